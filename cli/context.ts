@@ -17,11 +17,11 @@ import {
   UsageError,
 } from "./exit-code.js";
 import { type Colours, coloursFor } from "./output/colour.js";
-import { doubtOf } from "./output/health.js";
+import { stalenessWarning } from "./output/health.js";
 import { type OutputFormat, structuredText } from "./output/json.js";
 import { ProgressBar, type ProgressOptions } from "./output/progress.js";
 import { profileOf } from "./profiles.js";
-import type { EndingSignal, Terminal } from "./terminal.js";
+import type { Terminal, TerminationSignal } from "./terminal.js";
 
 /** Options before or after any verb. */
 export type GlobalOptions = {
@@ -56,8 +56,8 @@ export class Context implements AsyncDisposable {
   readonly #waits = new Set<ProgressBar>();
   /** Stops the verb's work early, so that it ends by itself. */
   #stop: (() => void) | undefined;
-  #endedBy: EndingSignal | undefined;
-  /** How current the last answer about the cluster is. */
+  #endedBy: TerminationSignal | undefined;
+  /** How current the last response about the cluster is. */
   #asOf: AsOf | undefined;
 
   constructor(terminal: Terminal, options: GlobalOptions) {
@@ -107,7 +107,7 @@ export class Context implements AsyncDisposable {
   /** The client, after it has fetched the topology. */
   async connected(): Promise<CacheClient> {
     const { client } = this;
-    // No retry: the user should see at once that nobody answers.
+    // No retry: the user should see at once that no node responds.
     if (client.map.mapVersion === 0) {
       await this.during("connecting", client.start({ retry: false }));
     }
@@ -115,14 +115,14 @@ export class Context implements AsyncDisposable {
   }
 
   /**
-   * Asks about the cluster and shows what the command waits for. If no leader confirmed the answer,
-   * {@link emit} says so.
+   * Asks about the cluster and shows what the command waits for. If no leader confirmed the
+   * response, {@link emit} says so.
    * @param ask must pass the options on
    */
-  ask<Answer>(
+  ask<Reply>(
     what: string,
-    ask: (admin: AdminClient, options: AdminOptions) => Promise<Answer>,
-  ): Promise<Answer> {
+    ask: (admin: AdminClient, options: AdminOptions) => Promise<Reply>,
+  ): Promise<Reply> {
     const onAnswer = (asOf: AsOf): void => {
       this.#asOf = asOf;
     };
@@ -139,7 +139,7 @@ export class Context implements AsyncDisposable {
    * @returns ok, as the verb's exit code
    */
   emit(value: unknown, text: () => string): ExitCode {
-    const doubt = this.#asOf === undefined ? undefined : doubtOf(this.#asOf);
+    const doubt = this.#asOf === undefined ? undefined : stalenessWarning(this.#asOf);
     if (this.options.output !== "table") {
       if (doubt !== undefined) this.note(`cachectl: ${doubt}`);
       this.terminal.out(structuredText(value, this.options.output, this.terminal.outIsTerminal));
@@ -170,12 +170,12 @@ export class Context implements AsyncDisposable {
   }
 
   /**
-   * Lets a person think again. Scripts go on: nobody could answer them.
-   * @throws {UsageError} when the answer is no
+   * Lets a person think again. Scripts continue without a prompt.
+   * @throws {UsageError} when the response is no
    */
-  async confirmed(question: string): Promise<void> {
+  async confirmed(prompt: string): Promise<void> {
     const { ask } = this.terminal;
-    if (ask === undefined || (await ask(question))) return;
+    if (ask === undefined || (await ask(prompt))) return;
     throw new UsageError("cancelled; nothing was changed");
   }
 
@@ -232,10 +232,10 @@ export class Context implements AsyncDisposable {
     const interruption = new Promise<never>((_, reject) => {
       release = this.terminal.onInterrupt((signal) => {
         this.#endedBy = signal;
-        const farewell = [...this.#waits].at(-1)?.farewell ?? "interrupted";
+        const exitMessage = [...this.#waits].at(-1)?.exitMessage ?? "interrupted";
         if (this.#stop === undefined) {
           for (const wait of this.#waits) wait[Symbol.dispose]();
-          reject(new InterruptedError(signal, farewell));
+          reject(new InterruptedError(signal, exitMessage));
         } else this.#stop();
       });
     });

@@ -3,7 +3,7 @@
 import { CommanderError } from "commander";
 import { exitCodeOf } from "../src/model/cache-error.js";
 import { CacheError } from "../src/sdk/index.js";
-import { type EndingSignal, OutputError } from "./terminal.js";
+import { OutputError, type TerminationSignal } from "./terminal.js";
 
 /**
  * 0 ok · 1 refused or failed · 2 usage · 3 not found · 4 indeterminate · 130 ended by Ctrl-C, 143
@@ -33,15 +33,15 @@ export class NotFoundError extends Error {
 /** The user interrupted a waiting command. The message says what continues without it. */
 export class InterruptedError extends Error {
   override readonly name = "InterruptedError";
-  readonly signal: EndingSignal;
+  readonly signal: TerminationSignal;
 
-  constructor(signal: EndingSignal, message: string) {
+  constructor(signal: TerminationSignal, message: string) {
     super(message);
     this.signal = signal;
   }
 }
 
-export function exitCodeOfSignal(signal: EndingSignal): ExitCode {
+export function exitCodeOfSignal(signal: TerminationSignal): ExitCode {
   return signal === "SIGINT" ? exitCodes.interrupted : exitCodes.terminated;
 }
 

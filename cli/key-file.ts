@@ -11,20 +11,20 @@ export type KeyFileFlag = { readonly keyFile?: boolean };
 export const keyFileHelp = "treat each <key> as a file containing the key; `-` reads stdin";
 
 /**
- * The keys of a call: the words themselves, or with `--key-file` the content of the files that they
- * name, without trailing blanks and line ends.
+ * The keys of a call: the arguments themselves, or with `--key-file` the content of the files that
+ * they name, without trailing blanks and line ends.
  */
 export async function keysOf(
   { terminal }: Context,
-  words: readonly string[],
+  args: readonly string[],
   { keyFile = false }: KeyFileFlag,
 ): Promise<readonly string[]> {
-  if (!keyFile) return words;
-  if (words.filter((word) => word === "-").length > 1) {
+  if (!keyFile) return args;
+  if (args.filter((arg) => arg === "-").length > 1) {
     throw new UsageError("only one key can be read from stdin (`-`)");
   }
   return Promise.all(
-    words.map(async (path) => withoutTrailingBlanks(await fileText(terminal, path))),
+    args.map(async (path) => withoutTrailingBlanks(await fileText(terminal, path))),
   );
 }
 

@@ -51,7 +51,7 @@ type ParsedGlobals = {
 
 /**
  * Runs one command line.
- * @param args the words after `cachectl`
+ * @param args the arguments after `cachectl`
  */
 export async function runCachectl(args: readonly string[], terminal: Terminal): Promise<ExitCode> {
   let code: ExitCode = exitCodes.ok;
@@ -180,8 +180,8 @@ function report(error: unknown, args: readonly string[], terminal: Terminal): Ex
   const failure = exitOf(helped ? new UsageError("missing command") : error);
   const { red } = coloursFor(terminal.errIsTerminal, terminal.env);
   // Keys may contain an "@" too, so other failures hide only what looks like a URL.
-  const words = [...args, ...args.map((arg) => arg.replace(/^--[\w-]+=/, ""))];
-  const secret = failure.code === "USAGE" ? words : words.filter((word) => /:\/|\/\//.test(word));
+  const argv = [...args, ...args.map((arg) => arg.replace(/^--[\w-]+=/, ""))];
+  const secret = failure.code === "USAGE" ? argv : argv.filter((arg) => /:\/|\/\//.test(arg));
   const line = oneLine(redactedIn(failure.message, secret));
   const code = failure.code === "USAGE" ? "" : ` [${failure.code}]`;
   if (!helped) terminal.err(`cachectl: ${red(line)}${code}\n`);
@@ -222,9 +222,9 @@ function hintFor(error: unknown, args: readonly string[], verbNames: readonly st
   const verb = isVerb ? (/'(.+?)'/.exec(error.message)?.[1] ?? "") : "";
   const other = Object.hasOwn(elsewhere, verb) ? elsewhere[verb] : undefined;
   const before = args.slice(0, args.indexOf(verb));
-  if (other === undefined || before.some((word) => verbNames.includes(word))) return error;
-  const words = other.startsWith("`") ? other : `\`cachectl ${other}\``;
-  return new UsageError(`unknown command \`cachectl ${verb}\`; try ${words}`);
+  if (other === undefined || before.some((arg) => verbNames.includes(arg))) return error;
+  const argv = other.startsWith("`") ? other : `\`cachectl ${other}\``;
+  return new UsageError(`unknown command \`cachectl ${verb}\`; try ${argv}`);
 }
 
 function oneLine(message: string): string {

@@ -4,7 +4,7 @@
 
 import { footprintOf } from "../src/cache/footprint.js";
 
-export type Demand = {
+export type Workload = {
   readonly items: number;
   /** Mean bytes of a key and of a value. */
   readonly keyBytes: number;
@@ -14,7 +14,7 @@ export type Demand = {
   /** Requests a second at the peak, in all regions together. */
   readonly reads: number;
   readonly writes: number;
-  /** Requests that one process of the application has under way at once. */
+  /** Requests that one process of the application has in flight at once. */
   readonly inFlight: number;
   readonly copies: number;
   readonly regions: number;
@@ -26,10 +26,10 @@ export type Demand = {
 /** The nodes of one region. All are alike, and use one core each. */
 export type RegionSize = {
   readonly role: "home" | "other";
-  /** Copies of each shard there, followers included. */
+  /** Replicas of each shard there, followers included. */
   readonly copies: number;
   readonly nodes: number;
-  /** What asks for so many nodes. */
+  /** The constraint that determines the node count. */
   readonly limitedBy: "memory" | "requests" | "copies";
   /** For `--memory`, and for the container or machine. */
   readonly memoryBytes: number;
@@ -50,14 +50,14 @@ export type ClusterSize = {
 const mib = 1024 ** 2;
 /** Keys never spread quite evenly, and a namespace is full when one node's part is. */
 const unevenKeys = 1.05;
-/** Memory for each byte of a budget: fragmentation, and nodes with more copies than others. */
+/** Memory for each byte of a budget: fragmentation, and nodes with more replicas than others. */
 export const memoryPerBudget = 1.12 / 0.9;
 /** Beyond this part of a core, requests wait for each other. */
 const busyMax = 0.6;
 
 /**
  * Microseconds of a node for a request, for the message that carries it, and for each KiB. They are
- * fitted to `bench:size` on a slow machine, which measures a write together with its copy.
+ * fitted to `bench:size` on a slow machine, which measures a write together with its replica.
  */
 const costsUs = {
   read: { request: 17, message: 100, kib: 5.5 },
@@ -65,14 +65,18 @@ const costsUs = {
   copy: { request: 7, message: 145, kib: 6.5 },
 };
 
-export function sizeOf(demand: Demand): ClusterSize {
-  const { items, keyBytes: key, valueBytes: value, copies, regions, survive } = demand;
-  const tags = Array.from({ length: demand.tags }, () => "t".repeat(16));
+export function sizeOf(workload: Workload): ClusterSize {
+  const { items, keyBytes: key, valueBytes: value, copies, regions, survive } = workload;
+  const tags = Array.from({ length: workload.tags }, () => "t".repeat(16));
   const itemBytes = footprintOf({ key, value, tags, rare: false });
   const maxBytes = roundedUp(items * itemBytes * unevenKeys, mib);
   const isSpread = survive === "region" && regions > 1;
-  const home = regionOf({ role: "home", copies: isSpread ? copies - 1 : copies }, maxBytes, demand);
-  const other = regionOf({ role: "other", copies: 1 }, maxBytes, demand);
+  const home = regionOf(
+    { role: "home", copies: isSpread ? copies - 1 : copies },
+    maxBytes,
+    workload,
+  );
+  const other = regionOf({ role: "other", copies: 1 }, maxBytes, workload);
   const others = Array.from({ length: regions - 1 }, () => other);
   return { itemBytes, maxBytes, regions: [home, ...others], needsWitness: isSpread && regions < 3 };
 }
@@ -80,9 +84,9 @@ export function sizeOf(demand: Demand): ClusterSize {
 type Duty = Pick<RegionSize, "role" | "copies">;
 
 /** The region carries its load with one node missing, as during every upgrade. */
-function regionOf(duty: Duty, maxBytes: number, demand: Demand): RegionSize {
+function regionOf(duty: Duty, maxBytes: number, workload: Workload): RegionSize {
   const bytes = maxBytes * duty.copies * memoryPerBudget;
-  const coresOf = (nodes: number): number => coresFor(duty, nodes, demand);
+  const coresOf = (nodes: number): number => coresFor(duty, nodes, workload);
   // With more nodes, fewer requests share a message; at worst each has its own.
   let forRequests = Math.ceil(coresOf(1) / busyMax);
   while (coresOf(forRequests + 1) > forRequests * busyMax) {
@@ -90,12 +94,12 @@ function regionOf(duty: Duty, maxBytes: number, demand: Demand): RegionSize {
   }
   const needs = [
     ["copies", Math.max(duty.copies, duty.role === "home" ? 2 : 1)],
-    ["memory", Math.ceil(bytes / demand.memoryBytesMax)],
+    ["memory", Math.ceil(bytes / workload.memoryBytesMax)],
     ["requests", forRequests],
   ] as const;
-  const [limitedBy, working] = needs.reduce((most, need) => (need[1] > most[1] ? need : most));
+  const [limitedBy, working] = needs.reduce((max, need) => (need[1] > max[1] ? need : max));
   const nodes = working + 1;
-  const memoryBytes = Math.min(roundedUp(bytes / working, 64 * mib), demand.memoryBytesMax);
+  const memoryBytes = Math.min(roundedUp(bytes / working, 64 * mib), workload.memoryBytesMax);
   const containerBytes = containerBytesFor(memoryBytes);
   return { ...duty, nodes, limitedBy, memoryBytes, containerBytes, cores: coresOf(nodes) };
 }
@@ -105,14 +109,14 @@ export function containerBytesFor(memoryBytes: number): number {
   return memoryBytes + 320 * mib + Math.min(memoryBytes / 4, 256 * mib);
 }
 
-/** The processor time that so many nodes of a region need together. */
-export function coresFor({ role, copies }: Duty, nodes: number, demand: Demand): number {
-  const requestsPerMessage = Math.max(1, demand.inFlight / nodes);
+/** The processor time that this many nodes of a region need together. */
+export function coresFor({ role, copies }: Duty, nodes: number, workload: Workload): number {
+  const requestsPerMessage = Math.max(1, workload.inFlight / nodes);
   const us = ({ request, message, kib }: typeof costsUs.read): number =>
-    request + message / requestsPerMessage + (kib * demand.valueBytes) / 1024;
+    request + message / requestsPerMessage + (kib * workload.valueBytes) / 1024;
   const { read, write, copy } = costsUs;
   const writeUs = role === "home" ? us(write) + (copies - 1) * us(copy) : copies * us(copy);
-  return ((demand.reads / demand.regions) * us(read) + demand.writes * writeUs) / 1e6;
+  return ((workload.reads / workload.regions) * us(read) + workload.writes * writeUs) / 1e6;
 }
 
 function roundedUp(bytes: number, step: number): number {

@@ -6,7 +6,7 @@ import { createInterface } from "node:readline/promises";
 import { buffer } from "node:stream/consumers";
 
 /** A signal that ends a running command. */
-export type EndingSignal = "SIGINT" | "SIGTERM";
+export type TerminationSignal = "SIGINT" | "SIGTERM";
 
 export type Terminal = {
   /** Writes to stdout. @throws {OutputError} when not all of it can be written */
@@ -17,13 +17,13 @@ export type Terminal = {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Reads stdin to its end. */
   readonly input: () => Promise<Uint8Array>;
-  /** Asks a person a yes-or-no question; undefined = nobody sits there, as in a script. */
-  readonly ask?: ((question: string) => Promise<boolean>) | undefined;
+  /** Prompts the user for yes or no; undefined = not interactive, as in a script. */
+  readonly ask?: ((prompt: string) => Promise<boolean>) | undefined;
   /**
    * Calls `interrupted` at Ctrl-C or SIGTERM, until the returned function is called. Only the first
    * signal is caught. A second one ends the process at once.
    */
-  readonly onInterrupt: (interrupted: (signal: EndingSignal) => void) => () => void;
+  readonly onInterrupt: (interrupted: (signal: TerminationSignal) => void) => () => void;
   /** The raw command line, each word ended by a 0 byte. Not available on every system. */
   readonly commandLine?: () => Buffer | undefined;
 };
@@ -60,29 +60,29 @@ export function processTerminal(): Terminal {
     input: () => buffer(process.stdin),
     // A script may have a terminal, too, but reads what is printed.
     ask:
-      process.stdin.isTTY && process.stdout.isTTY && process.stderr.isTTY ? askPerson : undefined,
+      process.stdin.isTTY && process.stdout.isTTY && process.stderr.isTTY ? promptUser : undefined,
     onInterrupt: (interrupted) => {
       const release = (): void => {
-        process.off("SIGINT", heard).off("SIGTERM", heard);
+        process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
       };
-      const heard = (signal: EndingSignal): void => {
+      const onSignal = (signal: TerminationSignal): void => {
         release();
         interrupted(signal);
       };
-      process.on("SIGINT", heard).on("SIGTERM", heard);
+      process.on("SIGINT", onSignal).on("SIGTERM", onSignal);
       return release;
     },
     commandLine: ownCommandLine,
   };
 }
 
-async function askPerson(question: string): Promise<boolean> {
+async function promptUser(prompt: string): Promise<boolean> {
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C and Ctrl-D close it, and then the question may never settle.
   const closed = new Promise<string>((resolve) => lines.once("close", () => resolve("")));
-  const answer = lines.question(`${question} [y/N] `).catch(() => "");
+  const response = lines.question(`${prompt} [y/N] `).catch(() => "");
   try {
-    return /^\s*y(?:es)?\s*$/i.test(await Promise.race([answer, closed]));
+    return /^\s*y(?:es)?\s*$/i.test(await Promise.race([response, closed]));
   } finally {
     lines.close();
   }

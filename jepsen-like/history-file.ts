@@ -1,7 +1,7 @@
 // Writes and reads a history of client operations as JSON lines: one line for each start and each
 // end, ordered by time. Other tools can check these files, and this suite can check theirs.
 
-import { type Action, type Answer, History, type Operation } from "./history.js";
+import { type Action, History, type Operation, type Result } from "./history.js";
 import type { ImpliedOperation } from "./implied.js";
 
 /** The message names the file and the line. */
@@ -118,7 +118,7 @@ function endLine(at: { process: number; time: number }, operation: Operation): L
     type,
     f: action.f,
     key: keyOf(operation),
-    value: ending === "ok" ? toldValue(action, value) : askedValue(action),
+    value: ending === "ok" ? reportedValue(action, value) : askedValue(action),
     time: at.time,
     id,
     client,
@@ -160,7 +160,7 @@ function askedValue(action: Action): unknown {
   }
 }
 
-function toldValue(action: Action, value: string | undefined): unknown {
+function reportedValue(action: Action, value: string | undefined): unknown {
   if (action.f === "get") return value ?? null;
   return action.f === "increment" && value !== undefined ? Number(value) : askedValue(action);
 }
@@ -203,7 +203,7 @@ const lineTypes: readonly unknown[] = ["invoke", "ok", "fail", "info"] satisfies
 
 class Reader {
   readonly history = new History();
-  readonly #underWay = new Map<number, Operation>();
+  readonly #inFlight = new Map<number, Operation>();
   #now = Number.NEGATIVE_INFINITY;
 
   take(line: Record<string, unknown>): void {
@@ -225,7 +225,7 @@ class Reader {
   }
 
   #begin(process: number, invokedAt: number, line: Record<string, unknown>): void {
-    const busy = this.#underWay.get(process);
+    const busy = this.#inFlight.get(process);
     if (busy !== undefined) {
       throw new Error(`process ${process} begins another operation while ${busy.action.f} lasts`);
     }
@@ -240,11 +240,11 @@ class Reader {
       linearizable: line["linearizable"] !== false,
       invokedAt,
     });
-    this.#underWay.set(process, operation);
+    this.#inFlight.set(process, operation);
   }
 
   #end(process: number, endedAt: number, line: Record<string, unknown>): void {
-    const operation = this.#underWay.get(process);
+    const operation = this.#inFlight.get(process);
     if (operation === undefined) {
       throw new Error(`process ${process} ends an operation that it never began`);
     }
@@ -252,7 +252,7 @@ class Reader {
     if (f !== operation.action.f) {
       throw new Error(`process ${process} ends ${f}, but had begun ${operation.action.f}`);
     }
-    this.#underWay.delete(process);
+    this.#inFlight.delete(process);
     operation.attempts = numberOr(line["attempts"], 1);
     operation.error = textOr(line["error"], "");
     if (line["type"] === "info") return;
@@ -260,7 +260,7 @@ class Reader {
     // An unmet condition is written as a failure, but shows the value that was there.
     const isAnswer = line["type"] === "ok" || line["stored"] === false;
     operation.ending = isAnswer ? "ok" : "fail";
-    if (isAnswer) operation.answer = answerOf(operation.action, line);
+    if (isAnswer) operation.answer = responseOf(operation.action, line);
   }
 }
 
@@ -310,7 +310,7 @@ function actionOf({ f, value, ttlMs, fromVersion }: Record<string, unknown>): Ac
   }
 }
 
-function answerOf({ f }: Action, line: Record<string, unknown>): Answer {
+function responseOf({ f }: Action, line: Record<string, unknown>): Result {
   const { value, stored, parts } = line;
   const shows = (f === "get" || f === "increment") && value !== null && value !== undefined;
   const conditional = f === "add" || f === "cas";

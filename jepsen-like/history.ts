@@ -34,7 +34,7 @@ export type Action =
   | { readonly f: "flush" };
 
 /** The result of an operation that ended ok. */
-export type Answer = {
+export type Result = {
   /** get: the value, undefined on a miss. increment: the sum as text. */
   readonly value?: string | undefined;
   /** Whether a conditional write was stored. */
@@ -68,7 +68,7 @@ export type Operation = {
   /** Infinite if it is unknown whether it took or will take effect. */
   endedAt: number;
   ending: Ending;
-  answer: Answer | undefined;
+  answer: Result | undefined;
   /** Requests sent for it; where that is allowed (delete), more than one may have taken effect. */
   attempts: number;
   /** The last refusal, as text. */

@@ -90,5 +90,5 @@ function refuse(error: unknown): number {
 }
 
 const code = await main().catch(refuse);
-// Exit explicitly: Node may wait for ever for a connection that a proxy has reset.
+// Exit explicitly: Node may wait forever for a connection that a proxy has reset.
 process.stdout.write("", () => process.exit(code));

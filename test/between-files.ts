@@ -1,5 +1,5 @@
 // Runs with every test file. Files share their worker's process: fake timers that one of them
-// leaves behind would let a later one wait for ever, another one in each run.
+// leaves behind would let a later one wait forever, another one in each run.
 import { afterAll, vi } from "vitest";
 
 afterAll(() => {

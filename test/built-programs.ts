@@ -19,7 +19,7 @@ const endMsMax = 300_000;
 export type Said = {
   readonly child: ChildProcess;
   output(): string;
-  /** The text on stderr, but for the line that tells of a machine too busy to be ready soon. */
+  /** The text on stderr, but for the line that reports a machine too busy to be ready soon. */
   errors(): string;
   /** Whether it has ended and all that it said is here. */
   isOver(): boolean;
@@ -36,29 +36,29 @@ export function build(): void {
 }
 
 /** Runs a program. The starter is the head of a process group, like a shell's job. */
-export function launch(program: string, words: readonly string[], folder = home): Said {
+export function launch(program: string, args: readonly string[], folder = home): Said {
   build();
-  const child = spawn(process.execPath, [program, ...words], {
+  const child = spawn(process.execPath, [program, ...args], {
     cwd: folder,
     stdio: ["ignore", "pipe", "pipe"],
     env: { ...process.env, NO_COLOR: "1", FORCE_COLOR: undefined },
     detached: program === programs.starter,
   });
-  const said = { output: "", errors: "", isOver: false };
+  const output = { output: "", errors: "", isOver: false };
   child.stdout?.on("data", (data: Buffer) => {
-    said.output += data.toString();
+    output.output += data.toString();
   });
   child.stderr?.on("data", (data: Buffer) => {
-    said.errors += data.toString();
+    output.errors += data.toString();
   });
   child.once("close", () => {
-    said.isOver = true;
+    output.isOver = true;
   });
   return {
     child,
-    output: () => said.output,
-    errors: () => said.errors.replace(/^holdfast: some shards are unavailable; .*\n/m, ""),
-    isOver: () => said.isOver,
+    output: () => output.output,
+    errors: () => output.errors.replace(/^holdfast: some shards are unavailable; .*\n/m, ""),
+    isOver: () => output.isOver,
   };
 }
 

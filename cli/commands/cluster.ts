@@ -96,7 +96,7 @@ function addBackup(cluster: Command, register: RegisterVerb): void {
   });
 }
 
-/** The obstacles to the next cluster version; undefined when there are none to tell. */
+/** What blocks the next cluster version; undefined if there is nothing to report. */
 export function upgradeText(view: VersionView): string | undefined {
   const { nextVersion, nextVersionWaitsFor: waits } = view;
   if (nextVersion === null) return undefined;
@@ -179,14 +179,14 @@ function settingTexts({ regions, ...view }: ClusterSettingsView): [string, strin
 }
 
 /** @throws {UsageError} naming all mistakes, before anything is sent */
-function assignmentsOf(words: readonly string[]): Readonly<Record<string, string>> {
+function assignmentsOf(args: readonly string[]): Readonly<Record<string, string>> {
   const settings: Record<string, string> = {};
-  for (const word of words) {
-    const equals = word.indexOf("=");
-    const name = word.slice(0, equals).trim().toLowerCase().replace("-", "_");
-    if (equals <= 0) throw new UsageError(`"${word}" is not of the form setting=value`);
+  for (const arg of args) {
+    const equals = arg.indexOf("=");
+    const name = arg.slice(0, equals).trim().toLowerCase().replace("-", "_");
+    if (equals <= 0) throw new UsageError(`"${arg}" is not of the form setting=value`);
     if (Object.hasOwn(settings, name)) throw new UsageError(`${name} is specified twice`);
-    settings[name] = word.slice(equals + 1);
+    settings[name] = arg.slice(equals + 1);
   }
   const parsed = parseClusterSettings(settings);
   if ("problems" in parsed) throw new UsageError(parsed.problems.join("; "));

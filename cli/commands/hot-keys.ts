@@ -9,8 +9,8 @@ import { keyText } from "../output/key-text.js";
 import { durationText, sizeText, table } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
 
-/** Milliseconds between two looks of --watch: nodes measure once a second. */
-const lookEveryMs = 1000;
+/** Milliseconds between refreshes of --watch: nodes measure once a second. */
+const pollMs = 1000;
 
 export function addHotKeys(program: Command, register: RegisterVerb): void {
   const hotKeys = program
@@ -32,7 +32,7 @@ async function watch(context: Context, stopped: Promise<"stopped">): Promise<Exi
     const code = await show(context);
     let timer: NodeJS.Timeout | undefined;
     const next = new Promise<"next">((resolve) => {
-      timer = setTimeout(() => resolve("next"), lookEveryMs);
+      timer = setTimeout(() => resolve("next"), pollMs);
     });
     const what = await Promise.race([next, stopped]);
     clearTimeout(timer);

@@ -143,23 +143,23 @@ function reportText(reports: readonly DatabaseReport[]): string {
     one.namespace,
     ...counts.map((name) => one[name]),
   ]);
-  const remarks = reports.flatMap(({ namespace, kept, evicted, missing, skippedKeys }) => [
+  const notices = reports.flatMap(({ namespace, kept, evicted, missing, skippedKeys }) => [
     ...skippedKeys.map((example) => `${namespace}: skipped ${example}`),
     ...(kept > 0 ? [`${namespace}: ${kept} existing keys kept; --replace overwrites them`] : []),
     ...(evicted > 0 ? [`${namespace}: evicted ${evicted} items; increase its max_bytes`] : []),
     ...(missing > 0 ? [`${namespace}: ${missing} source keys are not in the cluster`] : []),
   ]);
-  return [table([{ head: "DB" }, { head: "NAMESPACE" }, ...heads], rows), ...remarks].join("\n");
+  return [table([{ head: "DB" }, { head: "NAMESPACE" }, ...heads], rows), ...notices].join("\n");
 }
 
-/** Tells what happens on stderr, until the import is finished or the user ends the command. */
+/** Reports progress on stderr, until the import is finished or the user ends the command. */
 async function followUntilEnd(context: Context, importer: Importer): Promise<ExitCode> {
   let isOver = false;
   const ended = importer.ended.then(() => {
     isOver = true;
   });
   const shown = new Map<string, { readonly text: string; readonly at: number }>();
-  const narrate = async (): Promise<void> => {
+  const reportProgress = async (): Promise<void> => {
     while (!isOver) {
       await Promise.race([ended, delay(500)]);
       const statuses = importer.statuses();
@@ -167,14 +167,14 @@ async function followUntilEnd(context: Context, importer: Importer): Promise<Exi
         const status = statuses.find((one) => one.namespace === namespace);
         const text = status ? linesOf(status).join("\n  ") : `${namespace}: standby`;
         const last = shown.get(namespace) ?? { text: "", at: 0 };
-        const isNews = gistOf(last.text) !== gistOf(text);
-        if (!isNews && (last.text === text || performance.now() - last.at < repeatMs)) continue;
+        const isNew = summaryOf(last.text) !== summaryOf(text);
+        if (!isNew && (last.text === text || performance.now() - last.at < repeatMs)) continue;
         shown.set(namespace, { text, at: performance.now() });
         context.note(text);
       }
     }
   };
-  await context.stoppable(() => void importer.close(), narrate());
+  await context.stoppable(() => void importer.close(), reportProgress());
   await importer.close();
   const isFinished = !context.isInterrupted;
   return context.emit({ namespaces: importer.namespaces, isFinished }, () =>
@@ -185,7 +185,7 @@ async function followUntilEnd(context: Context, importer: Importer): Promise<Exi
 }
 
 /** Without what changes all the time: numbers, and the examples behind a colon. */
-function gistOf(text: string): string {
+function summaryOf(text: string): string {
   return text.replace(/\d+|(?<=\n.*): .*/g, "");
 }
 
@@ -229,14 +229,14 @@ async function showStatus(context: Context): Promise<ExitCode> {
 }
 
 /** @throws {NotFoundError} when there is none */
-async function namespacesUnderWay(context: Context): Promise<string[]> {
+async function namespacesInProgress(context: Context): Promise<string[]> {
   const views = await importsOf(await context.connected(), context.options.namespace);
   if (views.length === 0) throw new NotFoundError("no migration in progress");
   return views.map(({ namespace }) => namespace);
 }
 
 async function turnAll(context: Context, turn: "switch" | "back", { force = false }: Forced) {
-  const namespaces = await namespacesUnderWay(context);
+  const namespaces = await namespacesInProgress(context);
   const who =
     turn === "switch" ? "Holdfast is authoritative" : "the source server is authoritative again";
   for (const [at, namespace] of namespaces.entries()) {
@@ -251,7 +251,7 @@ async function turnAll(context: Context, turn: "switch" | "back", { force = fals
       },
     );
     // A database may have joined the migration meanwhile.
-    const present = await namespacesUnderWay(context);
+    const present = await namespacesInProgress(context);
     namespaces.push(...present.filter((name) => !namespaces.includes(name)));
   }
   const phase = turn === "switch" ? "switched" : "following";
@@ -259,7 +259,7 @@ async function turnAll(context: Context, turn: "switch" | "back", { force = fals
 }
 
 async function finishAll(context: Context, { force = false }: Forced): Promise<ExitCode> {
-  const namespaces = await namespacesUnderWay(context);
+  const namespaces = await namespacesInProgress(context);
   await context.confirmed(
     `Permanently stop replicating ${namespaces.join(", ")} to the source server?`,
   );

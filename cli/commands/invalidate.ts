@@ -47,12 +47,12 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
       const client = await context.connected();
       const items = client.namespace(context.namespace);
       const options = { wait, soft };
-      const asked = all
+      const requested = all
         ? items.invalidateAll(options)
         : tag.length > 0
           ? (everywhere ? client : items).invalidateTags(tag, options)
           : items.invalidateKeys(keys, options);
-      const receipt = await context.change("invalidating", asked);
+      const receipt = await context.change("invalidating", requested);
       const namespace = everywhere ? null : context.namespace;
       const record = { ...receiptRecord(receipt), namespace };
       return context.emit(record, () => receiptText(context, receipt, namespace));
@@ -66,8 +66,8 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
     .description("show which replicas and near caches have applied an invalidation")
     .argument("<receipt>", "receipt ID printed by `invalidate`");
   register(trace, async (context, call) => {
-    const asked = context.client.admin.traceInvalidation(argument(call, 0));
-    const trace = await context.during("tracing the invalidation", asked);
+    const pending = context.client.admin.traceInvalidation(argument(call, 0));
+    const trace = await context.during("tracing the invalidation", pending);
     return context.emit(trace, () => traceText(trace));
   });
 }

@@ -41,8 +41,8 @@ function addGet(program: Command, register: RegisterVerb): void {
     async (context, call): Promise<ExitCode> => {
       const key = await keyOf(context, call);
       const items = await context.items();
-      const asked = items.lookup(key, { readMode: call.options.readMode });
-      const lookup = await context.during(readingFrom(context), asked);
+      const pending = items.lookup(key, { readMode: call.options.readMode });
+      const lookup = await context.during(readingFrom(context), pending);
       if (lookup.status === "MISS") {
         context.note(`cachectl: no such key in namespace ${context.namespace}`);
         context.emit({ status: "MISS", key, value: null }, () => "");

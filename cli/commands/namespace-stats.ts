@@ -15,9 +15,9 @@ export function addNamespaceStats(namespace: Command, register: RegisterVerb): v
     .argument("[name]", "show only this namespace")
     .option("--by-shard", "add a row for each shard");
   register<StatsOption>(stats, async (context, call) => {
-    const question = { name: call.args[0], byShard: call.options.byShard };
+    const request = { name: call.args[0], byShard: call.options.byShard };
     const report = await context.ask("statistics", (admin, how) =>
-      admin.namespaceStats(question, how),
+      admin.namespaceStats(request, how),
     );
     return context.emit(report, () => {
       const { silentNodes, stats, regions } = report;

@@ -77,10 +77,10 @@ function addCreate(namespace: Command, register: RegisterVerb): void {
     const config = checkedConfig(assignments, newNamespaceConfig);
     const { dryRun } = call.options;
     const { admin } = context.client;
-    await noteBareNumbers(context, assignments);
+    await warnOfBareNumbers(context, assignments);
     const work = admin.createNamespace(name, fieldsOf(assignments), { dryRun });
     const change = await context.change(`creating ${name}`, work);
-    await noteFewItems(context, config);
+    await warnOfFewItems(context, config);
     if (dryRun) return showPlan(context, name, config);
     return finish(context, { name, change, wait: call.options.wait ?? false });
   });
@@ -104,10 +104,10 @@ function addSet(namespace: Command, register: RegisterVerb): void {
     const before = await admin.namespace(name);
     const config = checkedConfig(assignments, before.config);
     const { dryRun } = call.options;
-    await noteBareNumbers(context, assignments);
+    await warnOfBareNumbers(context, assignments);
     const work = admin.setNamespace(name, fieldsOf(assignments), { dryRun });
     const change = await context.change(`changing ${name}`, work);
-    await noteFewItems(context, config);
+    await warnOfFewItems(context, config);
     if (dryRun) return showPlan(context, name, config, before.config);
     return finish(context, {
       name,
@@ -147,8 +147,10 @@ function addDelete(namespace: Command, register: RegisterVerb): void {
   });
 }
 
-/** Shards keep what their node leads of max_items together, so few items move among many shards. */
-async function noteFewItems(context: Context, { maxItems }: NamespaceConfig): Promise<void> {
+/**
+ * The shards that a node leads share its part of max_items, so a few items move among many shards.
+ */
+async function warnOfFewItems(context: Context, { maxItems }: NamespaceConfig): Promise<void> {
   if (maxItems === 0) return;
   const { total } = (await context.client.admin.status()).shards;
   if (maxItems >= total) return;
@@ -173,14 +175,14 @@ async function finish(
   const namespace = await applied(context, name, change);
   if (before === undefined) return show(context, namespace);
   return context.emit(namespaceRecord(namespace), () => {
-    noteInactiveReadMode(context, namespace);
+    recordInactiveReadMode(context, namespace);
     const fields = fieldChanges(configTexts(before), configTexts(namespace.config));
     const update = { kind: "namespace", name, action: "update", fields } as const;
     return changesText(context.colours, fields.length === 0 ? [] : [update]);
   });
 }
 
-function noteInactiveReadMode(context: Context, { readModeWaits }: NamespaceView): void {
+function recordInactiveReadMode(context: Context, { readModeWaits }: NamespaceView): void {
   if (!readModeWaits) return;
   context.note("read_mode was set before the cluster supported it; set it again to apply it");
 }
@@ -256,7 +258,7 @@ function showPlan(
 function show(context: Context, namespace: NamespaceView): ExitCode {
   return context.emit(namespaceRecord(namespace), () => {
     const { configVersion, effectiveVersion, generation } = namespace;
-    noteInactiveReadMode(context, namespace);
+    recordInactiveReadMode(context, namespace);
     const behind = effectiveVersion < configVersion ? " (not yet applied by every shard)" : "";
     const head = facts([
       ["namespace", namespace.name],
@@ -273,8 +275,8 @@ function configText(config: NamespaceConfig): string {
   );
 }
 
-/** Tells how durations without a unit are understood, and lets a person think again. */
-async function noteBareNumbers(context: Context, assignments: readonly string[]): Promise<void> {
+/** Explains how durations without a unit are interpreted, and asks for confirmation. */
+async function warnOfBareNumbers(context: Context, assignments: readonly string[]): Promise<void> {
   for (const [name, text] of Object.entries(fieldsOf(assignments))) {
     const isDuration = settingRows.some(([, { kind, name: rowName }]) => {
       return kind === "ms" && rowName === name && !name.endsWith("_ms");

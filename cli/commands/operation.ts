@@ -15,8 +15,8 @@ export type BeginOptions = {
   readonly reason?: string;
 };
 
-/** Milliseconds between two looks at an operation. */
-const lookEveryMs = 200;
+/** Milliseconds between polls of an operation. */
+const pollMs = 200;
 /** The resolution of the progress bar. */
 const barParts = 1000;
 
@@ -109,7 +109,7 @@ export type Goal = {
  * Follows a new operation to its end. If it was refused because its goal is reached, or because
  * another operation is on the way there, that is not a failure.
  */
-export async function pursue(
+export async function followToEnd(
   context: Context,
   call: Call<BeginOptions>,
   { begun, goal }: { readonly begun: Promise<ChangeView>; readonly goal: Goal },
@@ -177,7 +177,7 @@ export async function untilEnded(
     if (performance.now() > deadline) {
       throw new CacheError("DEADLINE_EXCEEDED", goesOn);
     }
-    await new Promise((resolve) => setTimeout(resolve, lookEveryMs));
+    await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
 }
 

@@ -74,8 +74,8 @@ export function addProfile(program: Command, register: RegisterVerb): void {
     const name = argument(call, 0);
     const { env } = context.terminal;
     profileOf(env, name);
-    const kept = Object.entries(readProfiles(env)).filter(([other]) => other !== name);
-    writeProfiles(env, Object.fromEntries(kept));
+    const retained = Object.entries(readProfiles(env)).filter(([other]) => other !== name);
+    writeProfiles(env, Object.fromEntries(retained));
     return context.emit({ name }, () => `removed ${name}`);
   });
 }

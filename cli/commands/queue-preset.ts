@@ -32,23 +32,23 @@ export async function withQueueSettings(
   // Other mistakes are reported by the caller.
   if (named.has("durable") || !parseNamespaceAssignments(others, newNamespaceConfig).ok) return all;
   const parsed = parseNamespaceAssignments(all, newNamespaceConfig);
-  const obstacle = parsed.ok ? await versionObstacle(context) : parsed.problems.join("; ");
-  if (obstacle === undefined) {
+  const blocker = parsed.ok ? await versionBlocker(context) : parsed.problems.join("; ");
+  if (blocker === undefined) {
     context.note(`--queue sets ${durable}: nodes journal this namespace to disk`);
     return all;
   }
   context.note(
-    `warning: --queue cannot set ${durable} (${obstacle}), so a crash of all replicas loses jobs`,
+    `warning: --queue cannot set ${durable} (${blocker}), so a crash of all replicas loses jobs`,
   );
   return others;
 }
 
-async function versionObstacle(context: Context): Promise<string | undefined> {
-  for (let look = 1; ; look++) {
+async function versionBlocker(context: Context): Promise<string | undefined> {
+  for (let check = 1; ; check++) {
     const status = await context.ask("the cluster version", (admin, how) => admin.status(how));
     if (status.version >= durableSince) return undefined;
     const isRising = status.nextVersion !== null && status.nextVersionWaitsFor.length === 0;
-    if (!isRising || look === upgradeWait.looksMax) {
+    if (!isRising || check === upgradeWait.looksMax) {
       return `it needs cluster version ${durableSince}, and this cluster has ${status.version}`;
     }
     await delay(upgradeWait.everyMs);

@@ -14,7 +14,7 @@ import { addVoterChanges } from "./voters.js";
 type Silent = { readonly node: string; readonly address: string; readonly error: string };
 
 /** Milliseconds that one node may take. */
-const askMs = 1500;
+const requestMs = 1500;
 
 export function addRaft(program: Command, register: RegisterVerb): void {
   const raft = program
@@ -28,8 +28,8 @@ export function addRaft(program: Command, register: RegisterVerb): void {
         throw new CacheError("NO_LEADER", `no node responded: ${views.map(errorText).join("; ")}`);
       }
       return context.emit(views, () => {
-        const trouble = troubleOf(views);
-        const head = trouble === undefined ? [] : [context.colours.red(trouble)];
+        const problem = problemOf(views);
+        const head = problem === undefined ? [] : [context.colours.red(problem)];
         return [...head, raftTable(context, views)].join("\n\n");
       });
     },
@@ -46,9 +46,9 @@ type Target = { readonly node: string; readonly address: string };
  */
 async function viewsOf(context: Context): Promise<readonly (RaftView | Silent)[]> {
   const endpoints = context.client.endpoints;
-  const asked = Promise.all(endpoints.map((address) => ask(context, { node: address, address })));
+  const pending = Promise.all(endpoints.map((address) => ask(context, { node: address, address })));
   const status = await context.client.admin.status().catch(() => undefined);
-  const first = await asked;
+  const first = await pending;
   if (status === undefined) return first;
   // With the map, the client checks that each address leads to its node.
   await context.connected().catch(() => undefined);
@@ -63,14 +63,14 @@ async function viewsOf(context: Context): Promise<readonly (RaftView | Silent)[]
 }
 
 /** Whether there is a leader, or how many voters are missing to elect one. */
-function troubleOf(views: readonly (RaftView | Silent)[]): string | undefined {
-  const answers = views.filter(isView);
-  const newest = answers.reduce((a, b) => (b.appliedIndex > a.appliedIndex ? b : a));
+function problemOf(views: readonly (RaftView | Silent)[]): string | undefined {
+  const responses = views.filter(isView);
+  const newest = responses.reduce((a, b) => (b.appliedIndex > a.appliedIndex ? b : a));
   const { voters } = newest;
-  const present = voters.filter((id) => answers.some(({ node }) => node === id));
+  const present = voters.filter((id) => responses.some(({ node }) => node === id));
   const needed = Math.floor(voters.length / 2) + 1;
   const who = `${present.length} of ${voters.length} voters respond`;
-  if (answers.some(({ role }) => role === "leader")) {
+  if (responses.some(({ role }) => role === "leader")) {
     return present.length === voters.length ? undefined : `${who}; a quorum requires ${needed}.`;
   }
   return present.length >= needed
@@ -79,7 +79,7 @@ function troubleOf(views: readonly (RaftView | Silent)[]): string | undefined {
 }
 
 async function ask(context: Context, target: Target): Promise<RaftView | Silent> {
-  const timeoutMs = Math.min(askMs, context.options.timeout ?? askMs);
+  const timeoutMs = Math.min(requestMs, context.options.timeout ?? requestMs);
   try {
     return await context.client.admin.raftStatus(target.address, { timeoutMs });
   } catch (error) {

@@ -7,7 +7,7 @@ import type { Context } from "../context.js";
 import type { ExitCode } from "../exit-code.js";
 import { bytesText, sizeText, table } from "../output/table.js";
 import type { Call, RegisterVerb } from "../verb.js";
-import { type BeginOptions, type Goal, pursue, withBeginOptions } from "./operation.js";
+import { type BeginOptions, followToEnd, type Goal, withBeginOptions } from "./operation.js";
 
 type Onto = { readonly onto?: string };
 
@@ -38,14 +38,14 @@ export function addRebalance(program: Command, register: RegisterVerb): void {
 
 /**
  * Moves shards until every node, or `onto`, has its share.
- * @param wish `value` and `text` are the output when there is nothing to move
+ * @param options `value` and `text` are the output when there is nothing to move
  */
 export async function evenOut(
   context: Context,
   call: Call<BeginOptions>,
-  wish: { readonly onto?: string | undefined } & Pick<Goal, "value" | "text">,
+  options: { readonly onto?: string | undefined } & Pick<Goal, "value" | "text">,
 ): Promise<ExitCode> {
-  const { onto, value, text } = wish;
+  const { onto, value, text } = options;
   const { reason, requestId } = call.options;
   const { admin } = context.client;
   const begun = context.change(
@@ -59,7 +59,7 @@ export async function evenOut(
     value,
     text,
   };
-  return pursue(context, call, { begun, goal });
+  return followToEnd(context, call, { begun, goal });
 }
 
 export function showPlan(context: Context, plan: RebalanceView): ExitCode {

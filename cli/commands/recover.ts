@@ -54,8 +54,8 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
 function run({ fromSnapshot, data, id }: Options): Recovered {
   const root = createRequire(import.meta.url).resolve("holdfast/package.json");
   const program = resolve(root, "../dist/src/server/main.js");
-  const words = ["--recover-from", resolve(fromSnapshot), "--data", resolve(data), "--id", id];
-  const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...words], {
+  const args = ["--recover-from", resolve(fromSnapshot), "--data", resolve(data), "--id", id];
+  const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...args], {
     encoding: "utf8",
   });
   if (status === 0) return JSON.parse(stdout) as Recovered;

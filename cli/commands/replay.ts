@@ -68,7 +68,7 @@ async function replayed(
   }, 200);
   try {
     const items = await context.items();
-    const patienceMs = patienceOf(context.options.timeout);
+    const patienceMs = timeoutOf(context.options.timeout);
     const work = run.run({ trace, items, concurrency, valueBytes, patienceMs });
     await context.stoppable(() => run.stop(), work);
   } finally {
@@ -77,7 +77,7 @@ async function replayed(
 }
 
 /** At least as long as a failover: a short `--timeout` must not fail the replay then. */
-function patienceOf(timeoutMs = 0): number {
+function timeoutOf(timeoutMs = 0): number {
   return Math.max(giveUpMs, timeoutMs);
 }
 

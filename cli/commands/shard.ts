@@ -11,7 +11,7 @@ import { stateColour } from "../output/colour.js";
 import { facts, table } from "../output/table.js";
 import { argument, integerOption, type RegisterVerb, shardArgument } from "../verb.js";
 import { nodeNamed } from "./node-change.js";
-import { type BeginOptions, follow, pursue, unlessSo, withBeginOptions } from "./operation.js";
+import { type BeginOptions, follow, followToEnd, unlessSo, withBeginOptions } from "./operation.js";
 import { showPlan } from "./rebalance.js";
 
 export function addShard(program: Command, register: RegisterVerb): void {
@@ -50,7 +50,7 @@ function addMove(shard: Command, register: RegisterVerb): void {
     async (context, call) => {
       const id = shardArgument(argument(call, 0));
       const { to, from, reason, requestId } = call.options;
-      const asked = { shard: id, to, from, reason };
+      const request = { shard: id, to, from, reason };
       const { admin } = context.client;
       const goal = {
         isPursuedBy: (one: OperationView) =>
@@ -69,13 +69,13 @@ function addMove(shard: Command, register: RegisterVerb): void {
         text: `shard ${id} is already on ${to}`,
       };
       if (call.options.dryRun) {
-        const plan = await unlessSo(admin.planMove(asked), goal.isReached);
+        const plan = await unlessSo(admin.planMove(request), goal.isReached);
         context.note("dry run; nothing was changed");
         return plan ? showPlan(context, plan) : context.emit(goal.value, () => goal.text);
       }
-      const work = admin.moveShard(asked, { requestId });
+      const work = admin.moveShard(request, { requestId });
       const begun = context.change(`starting to move shard ${id}`, work);
-      return pursue(context, call, { begun, goal });
+      return followToEnd(context, call, { begun, goal });
     },
   );
 }
@@ -167,7 +167,7 @@ async function installed(
   before: { readonly id: number; readonly epoch: number },
 ): Promise<ShardStatus> {
   const deadline = performance.now() + context.waitMs;
-  const look = async (): Promise<ShardStatus> => {
+  const check = async (): Promise<ShardStatus> => {
     for (;;) {
       const view = await shardOf(context.client.admin, before.id);
       const { epoch, primary } = view.record;
@@ -181,7 +181,7 @@ async function installed(
   };
   return context.during(
     `waiting for the new primary of shard ${before.id}`,
-    look(),
+    check(),
     `the failover of shard ${before.id} continues; see \`cachectl shard show ${before.id}\``,
   );
 }

@@ -6,10 +6,10 @@ import { firstShardsFor } from "../../src/model/first-shards.js";
 import { limits } from "../../src/model/limits.js";
 import { UsageError } from "../exit-code.js";
 import { bytesText, facts, sizeText, table } from "../output/table.js";
-import { type ClusterSize, type Demand, sizeOf } from "../sizing.js";
+import { type ClusterSize, sizeOf, type Workload } from "../sizing.js";
 import { choiceOption, integerOption, type RegisterVerb, sizeOption } from "../verb.js";
 
-type Flags = Omit<Demand, "memoryBytesMax"> & { readonly memory: number };
+type Flags = Omit<Workload, "memoryBytesMax"> & { readonly memory: number };
 
 const mib = 1024 ** 2;
 
@@ -38,8 +38,8 @@ export function addSize(program: Command, register: RegisterVerb): void {
     const cluster = sizeOf({ ...options, memoryBytesMax: options.memory });
     const nodes = cluster.regions.reduce((sum, region) => sum + region.nodes, 0);
     if (nodes > limits.nodesMax) {
-      const most = `a cluster supports at most ${limits.nodesMax}`;
-      throw new UsageError(`this workload needs ${nodes} nodes, but ${most}; use several clusters`);
+      const max = `a cluster supports at most ${limits.nodesMax}`;
+      throw new UsageError(`this workload needs ${nodes} nodes, but ${max}; use several clusters`);
     }
     return context.emit({ nodes, ...cluster }, () => textOf(cluster));
   });
@@ -54,11 +54,11 @@ function countOption(text: string): number {
 }
 
 function check({ valueBytes, keyBytes, memory, survive, regions, copies }: Flags): void {
-  for (const [flag, bytes, most] of [
+  for (const [flag, bytes, max] of [
     ["--value-bytes", valueBytes, limits.valueBytesMax],
     ["--key-bytes", keyBytes, limits.keyBytesMax],
   ] as const) {
-    if (bytes > most) throw new UsageError(`${flag} must be at most ${sizeText(most)}`);
+    if (bytes > max) throw new UsageError(`${flag} must be at most ${sizeText(max)}`);
   }
   if (memory < 16 * mib) throw new UsageError("--memory must be at least 16mb");
   if (survive === "region" && (regions < 2 || copies < 2)) {

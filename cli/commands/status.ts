@@ -8,7 +8,7 @@ import { slowNodeProblems } from "../../src/model/slow-nodes.js";
 import { CacheError, type ClusterStatus } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes } from "../exit-code.js";
-import { doubtOf, healthIn } from "../output/health.js";
+import { healthIn, stalenessWarning } from "../output/health.js";
 import { facts, sizeText, timeText } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
 import { emitNext, watch } from "../watch.js";
@@ -45,9 +45,9 @@ function watchStatus(context: Context): Promise<ExitCode> {
 }
 
 async function showHealth(context: Context): Promise<ExitCode> {
-  const asked = context.client.admin.status();
-  // If nobody answers, scripts still get the same fields.
-  const report = await context.during("fetching status", asked).catch((error: unknown) => {
+  const pending = context.client.admin.status();
+  // If no node responds, scripts still get the same fields.
+  const report = await context.during("fetching status", pending).catch((error: unknown) => {
     if (error instanceof CacheError) return error;
     throw error;
   });
@@ -73,11 +73,11 @@ function statusRecord(status: ClusterStatus) {
   const regions = status.regions === null ? {} : { regions: status.regions };
   const { recovering, disks = [], linkProblems = [] } = status;
   const waits = recovering.length === 0 ? {} : { recovering };
-  const troubles = {
+  const problems = {
     ...(disks.length > 0 && { disks }),
     ...(linkProblems.length > 0 && { linkProblems }),
   };
-  const head = { clusterId, leader, term, mapVersion, nodes, shards, ...waits, ...troubles };
+  const head = { clusterId, leader, term, mapVersion, nodes, shards, ...waits, ...problems };
   const { redisRejections = {} } = status;
   const slowNodes = slowNodeProblems(status.delays ?? []).map(({ text }) => text);
   const slow = slowNodes.length === 0 ? {} : { slowNodes };
@@ -90,11 +90,11 @@ function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][]
   const isThere = nodes.some(({ region, state, pid }) => {
     return region === home && state !== "GONE" && pid !== null;
   });
-  const cure = "run `cachectl region home OTHER --lost` to fail over now";
+  const fix = "run `cachectl region home OTHER --lost` to fail over now";
   const meanwhile =
     shards.serving === shards.total
       ? "other regions are serving its shards"
-      : `its shards are unavailable until the region_patience timeout; ${cure}`;
+      : `its shards are unavailable until the region_patience timeout; ${fix}`;
   if (!isThere) return [["home", `${home}, unreachable: ${meanwhile}`]];
   const survived =
     leftOut.length > 0 ? `node only, since region ${leftOut.join(", ")} is out of sync` : survive;
@@ -132,7 +132,7 @@ function statusText(context: Context, status: ClusterStatus): string {
   const { green, red, yellow } = context.colours;
   const { total, serving, underReplicated } = status.shards;
   const { isHealthy, isFlawless, summary: opening } = healthIn(status);
-  const doubt = status.asOf === undefined ? undefined : doubtOf(status.asOf);
+  const doubt = status.asOf === undefined ? undefined : stalenessWarning(status.asOf);
   const servingText = `${serving} of ${total} serving`;
   const copies =
     underReplicated === 0

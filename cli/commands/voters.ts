@@ -13,7 +13,7 @@ type Force = { readonly force?: boolean };
 
 const pollMs = 100;
 /** Milliseconds that a change of members may take. */
-const patienceMs = 15_000;
+const timeoutMs = 15_000;
 
 export function addVoterChanges(raft: Command, register: RegisterVerb): void {
   const add = raft.command("add").description("wait until a node has caught up with the Raft log");
@@ -45,8 +45,8 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
   const replace = forced(raft.command("replace").description("replace a voter with another node"));
   replace.argument("<node>", "voter to demote").requiredOption("--with <node>", "node to promote");
   register<Force & { with: string }>(replace, async (context, call) => {
-    const { with: heir, force } = call.options;
-    return change(context, { add: [heir], remove: [argument(call, 0)], force });
+    const { with: successor, force } = call.options;
+    return change(context, { add: [successor], remove: [argument(call, 0)], force });
   });
   const transfer = raft
     .command("transfer")
@@ -65,20 +65,20 @@ function forced(command: Command): Command {
 
 async function change(
   context: Context,
-  wish: {
+  request: {
     readonly add: readonly string[];
     readonly remove: readonly string[];
     readonly force?: boolean | undefined;
   },
 ): Promise<ExitCode> {
-  if (wish.force === true) context.note("forced: the reachable voters may not form a quorum");
+  if (request.force === true) context.note("forced: the reachable voters may not form a quorum");
   // A former voter still follows the log, unless the node was removed altogether.
   const isDone = ({ voters, learners }: RaftView, nodes: readonly string[]): boolean =>
-    wish.add.every((id) => voters.includes(id) && !learners.includes(id)) &&
-    wish.remove.every((id) => {
+    request.add.every((id) => voters.includes(id) && !learners.includes(id)) &&
+    request.remove.every((id) => {
       return !voters.includes(id) && (learners.includes(id) || !nodes.includes(id));
     });
-  const work = context.client.admin.changeVoters(wish).then(() => true);
+  const work = context.client.admin.changeVoters(request).then(() => true);
   const changed = await unlessSo(context.change("changing the voters", work), async () => {
     const { view, nodes } = await leaderView(context);
     return view !== undefined && isDone(view, nodes);
@@ -94,9 +94,9 @@ async function reached(
   what: string,
   holds: (view: RaftView, nodes: readonly string[]) => boolean,
 ): Promise<ExitCode> {
-  const deadline = performance.now() + (context.options.timeout ?? patienceMs);
+  const deadline = performance.now() + (context.options.timeout ?? timeoutMs);
   const see = "see `cachectl raft status`";
-  const look = async (): Promise<{ readonly leader: string; readonly view: RaftView }> => {
+  const check = async (): Promise<{ readonly leader: string; readonly view: RaftView }> => {
     for (;;) {
       const { leader, view, nodes } = await leaderView(context);
       if (leader !== null && view !== undefined && holds(view, nodes)) return { leader, view };
@@ -107,7 +107,7 @@ async function reached(
     }
   };
   const goesOn = `the membership change continues; ${see}`;
-  const { leader, view } = await context.during(`waiting until ${what}`, look(), goesOn);
+  const { leader, view } = await context.during(`waiting until ${what}`, check(), goesOn);
   const { voters, learners } = view;
   return context.emit({ leader, voters, learners }, () => {
     return `${what}: voters ${voters.join(", ")}; leader ${leader}`;

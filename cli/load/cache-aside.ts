@@ -24,7 +24,7 @@ export class Replay {
   requests = 0;
   hits = 0;
   /** The last running request for each key. */
-  readonly #underWay = new Map<string, Promise<void>>();
+  readonly #inFlight = new Map<string, Promise<void>>();
   #stopped = false;
 
   /** Ends the replay after the running requests. */
@@ -41,11 +41,11 @@ export class Replay {
         const key = typeof next === "object" ? await next : next;
         if (key === undefined) return;
         const request = () => this.#request(Buffer.from(key, "latin1"), value, plan);
-        const before = this.#underWay.get(key);
+        const before = this.#inFlight.get(key);
         const mine = before === undefined ? request() : before.then(request);
-        this.#underWay.set(key, mine);
+        this.#inFlight.set(key, mine);
         await mine;
-        if (this.#underWay.get(key) === mine) this.#underWay.delete(key);
+        if (this.#inFlight.get(key) === mine) this.#inFlight.delete(key);
       }
     };
     try {

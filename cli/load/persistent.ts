@@ -43,7 +43,7 @@ export class Outcomes {
 
 /**
  * Runs a request until it succeeds or its time is up, by default ten seconds. Attempts that the
- * client repeats by itself count as failures. Redirects to the present owner do not.
+ * client repeats by itself count as failures. Redirects to the current owner do not.
  * @param request must call `options` before every operation, so that all share one deadline
  * @returns whether it succeeded
  * @throws errors that a retry cannot fix: defects and final refusals
@@ -51,7 +51,7 @@ export class Outcomes {
 export async function persist(
   request: (options: () => CallOptions) => Promise<void>,
   outcomes: Outcomes,
-  patienceMs = giveUpMs,
+  timeoutMs = giveUpMs,
 ): Promise<boolean> {
   const startedAt = performance.now();
   let failed = false;
@@ -59,7 +59,7 @@ export async function persist(
     if (error.code !== "STALE_EPOCH" && error.code !== "WRONG_OWNER") failed = true;
   };
   const options = (): CallOptions => {
-    const left = patienceMs - (performance.now() - startedAt);
+    const left = timeoutMs - (performance.now() - startedAt);
     return { timeoutMs: Math.max(1, left), onRetry };
   };
   for (;;) {
@@ -72,9 +72,9 @@ export async function persist(
       outcomes.succeeded();
       return true;
     } catch (error) {
-      if (!(error instanceof CacheError) || isHopeless(error)) throw error;
+      if (!(error instanceof CacheError) || cannotSucceed(error)) throw error;
       failed = true;
-      if (performance.now() - startedAt + pauseMs >= patienceMs) {
+      if (performance.now() - startedAt + pauseMs >= timeoutMs) {
         outcomes.failed(startedAt, error);
         return false;
       }
@@ -84,7 +84,7 @@ export async function persist(
 }
 
 /** Whether every further request would be refused in the same way. */
-function isHopeless(error: CacheError): boolean {
+function cannotSucceed(error: CacheError): boolean {
   const { code } = error;
   return (
     code === "UNKNOWN_NAMESPACE" ||

@@ -18,7 +18,7 @@ export type LoadPlan = {
 };
 
 /** Milliseconds after which a key that cannot be written ends the preparation. */
-const fillPatienceMs = 5000;
+const fillTimeoutMs = 5000;
 
 /** A load and its measurements so far. */
 export class SteadyLoad {
@@ -53,7 +53,7 @@ export class SteadyLoad {
         await persist(
           async (options) => void (await plan.items.set(key, value, options())),
           outcomes,
-          fillPatienceMs,
+          fillTimeoutMs,
         );
         if (outcomes.lastError !== undefined) throw notFilled(key, outcomes.lastError);
       }

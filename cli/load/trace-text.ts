@@ -9,7 +9,7 @@ import { UsageError } from "../exit-code.js";
 
 type Bytes = AsyncIterable<Buffer>;
 
-/** Bytes read from the file at once. Small, so that they tell the reader's progress. */
+/** Bytes read from the file at once. Small, so that they reflect the reader's progress. */
 const fileChunkBytes = 16 * 1024;
 const textChunkBytes = 64 * 1024;
 /** The first bytes, which identify the kind of file. */

@@ -20,8 +20,8 @@ export function healthIn(status: ClusterStatus): ClusterHealth {
   });
 }
 
-/** The warning for an answer that no leader confirmed; undefined for a current one. */
-export function doubtOf({ node, confirmed, leaderlessMs }: AsOf): string | undefined {
+/** The warning for a response that no leader confirmed; undefined for a current one. */
+export function stalenessWarning({ node, confirmed, leaderlessMs }: AsOf): string | undefined {
   if (confirmed) return undefined;
   if (leaderlessMs === 0) {
     return `Possibly stale: the leader did not confirm in time; showing node ${node}'s view.`;

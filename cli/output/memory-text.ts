@@ -12,7 +12,7 @@ import type {
 import { keyText } from "./key-text.js";
 import { bytesText, type Column, durationText, sizeText, table } from "./table.js";
 
-type Question = { readonly isSingle: boolean; readonly prefix: string | undefined };
+type ReportOptions = { readonly isSingle: boolean; readonly prefix: string | undefined };
 
 /** Rows of each table when several namespaces are shown. */
 const rowsMax = 10;
@@ -20,14 +20,14 @@ const rowsMax = 10;
 const right = (head: string): Column => ({ head, align: "right" });
 const groupColumns = ["ITEMS", "BYTES", "NEVER READ", "NO TTL"].map(right);
 
-export function memoryText(report: MemoryReport, { isSingle, prefix }: Question): string {
+export function memoryText(report: MemoryReport, { isSingle, prefix }: ReportOptions): string {
   const { namespaces } = report;
-  const most = isSingle ? Number.POSITIVE_INFINITY : rowsMax;
+  const max = isSingle ? Number.POSITIVE_INFINITY : rowsMax;
   const sections = [
     namespacesText(namespaces, prefix === undefined),
     prefix === undefined ? "" : prefixText(namespaces[0], prefix),
-    patternsText(namespaces, "prefixes", most),
-    patternsText(namespaces, "tags", most),
+    patternsText(namespaces, "prefixes", max),
+    patternsText(namespaces, "tags", max),
     agesText(namespaces),
     largestText(namespaces),
     isSingle ? "" : nodesText(report),
@@ -63,14 +63,14 @@ function prefixText(namespace: NamespaceMemory | undefined, prefix: string): str
 function patternsText(
   namespaces: readonly NamespaceMemory[],
   kind: "prefixes" | "tags",
-  most: number,
+  max: number,
 ): string {
   const rows = namespaces
     .flatMap(({ namespace, contents }) =>
       (contents?.[kind] ?? []).map((one) => ({ namespace, one })),
     )
     .sort((a, b) => b.one.bytes - a.one.bytes)
-    .slice(0, most)
+    .slice(0, max)
     .map(({ namespace, one }) => [keyText(one.pattern), namespace, ...groupCells(one)]);
   const head = kind === "tags" ? "TAGS" : "KEYS";
   return rows.length === 0 ? "" : table([{ head }, { head: "NAMESPACE" }, ...groupColumns], rows);
@@ -161,12 +161,12 @@ function adviceText(advice: MemoryAdvice): string {
 
 function groupCells(group: ItemGroup): (string | number)[] {
   const unread = unreadPartOf(group);
-  const lasting = group.bytes === 0 ? "-" : percent(group.lastingBytes / group.bytes);
+  const persistent = group.bytes === 0 ? "-" : percent(group.lastingBytes / group.bytes);
   return [
     group.items,
     sizeText(group.bytes),
     unread === undefined ? "?" : percent(unread),
-    lasting,
+    persistent,
   ];
 }
 

@@ -47,7 +47,7 @@ export class ProgressBar implements Disposable {
   }
 
   /** The message if the user interrupts the command now. */
-  get farewell(): string {
+  get exitMessage(): string {
     const { what, goesOn } = this.#options;
     return goesOn ?? `interrupted while ${what}`;
   }

@@ -15,10 +15,18 @@ export async function liveCommand(options: Options, scenario: string): Promise<n
   const history = options.history ?? kept;
   if (history !== undefined) makeFolderOf(history);
   const out = json ? process.stderr : process.stdout;
-  const hear = (line: string): void => void (trace || !json ? out.write(`${line}\n`) : undefined);
+  const receive = (line: string): void =>
+    void (trace || !json ? out.write(`${line}\n`) : undefined);
   let report: LiveReport;
   try {
-    report = await runLive({ scenario, seconds: minutes * 60, seed, basePort, history, hear });
+    report = await runLive({
+      scenario,
+      seconds: minutes * 60,
+      seed,
+      basePort,
+      history,
+      hear: receive,
+    });
   } catch (error) {
     if (!(error instanceof HarnessFailure)) throw error;
     process.stderr.write(`${error.message}\n`);

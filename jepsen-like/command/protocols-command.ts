@@ -33,7 +33,8 @@ type ProtocolSummary = {
 
 export async function protocolsCommand(options: Options): Promise<CommandResult> {
   const { firstSeed, minutes = Number.POSITIVE_INFINITY, basePort, json, verbose, trace } = options;
-  const hear = (line: string): void => void process[json ? "stderr" : "stdout"].write(`${line}\n`);
+  const receive = (line: string): void =>
+    void process[json ? "stderr" : "stdout"].write(`${line}\n`);
   const start = performance.now();
   const found: ProtocolFailure[] = [];
   const faults: Record<string, number> = {};
@@ -44,25 +45,25 @@ export async function protocolsCommand(options: Options): Promise<CommandResult>
     if (performance.now() - start > minutes * 60_000) break;
     const plan = planOf(seed, options.faults);
     seeds++;
-    hear(
+    receive(
       `seed ${seed}: ${Object.entries(plan.settings)
         .map((one) => one.join("="))
         .join(" ")}`,
     );
     try {
-      for await (const round of runProtocols(plan, { basePort, hear })) {
+      for await (const round of runProtocols(plan, { basePort, hear: receive })) {
         operations += round.calls;
         if (round.injected !== undefined) faults[round.fault] = (faults[round.fault] ?? 0) + 1;
         for (const failure of failuresOf(round)) {
           found.push(failure);
-          if (failure.bug === undefined || verbose || trace) hear(failureText(failure));
+          if (failure.bug === undefined || verbose || trace) receive(failureText(failure));
         }
       }
     } catch (error) {
       // One seed's failed setup must not discard the results of the others.
       const message = error instanceof Error ? (error.stack ?? error.message) : String(error);
       harnessErrors.push({ seed, message });
-      hear(`seed ${seed} could not be run: ${message}`);
+      receive(`seed ${seed} could not be run: ${message}`);
     }
   }
   const summary: ProtocolSummary = {
@@ -78,7 +79,7 @@ export async function protocolsCommand(options: Options): Promise<CommandResult>
     harnessErrors,
     inconclusive: found.filter(({ status }) => status === "inconclusive"),
   };
-  if (!json) hear(summaryText(summary));
+  if (!json) receive(summaryText(summary));
   const isClean =
     summary.failures.length + harnessErrors.length === 0 && Object.keys(faults).length > 0;
   return { code: isClean ? 0 : 1, summary };
@@ -98,7 +99,7 @@ function planOf(seed: number, names: readonly string[] | undefined): ProtocolPla
 
 function summaryText(summary: ProtocolSummary): string {
   const { seeds, seconds, operations, failures, expectedFailures: expected } = summary;
-  const doubtful = new Set(summary.inconclusive.map(({ replay }) => `  ${replay}`));
+  const suspect = new Set(summary.inconclusive.map(({ replay }) => `  ${replay}`));
   const replays = new Map(expected.map(({ bug, replay }) => [bug, replay]));
   return [
     "",
@@ -109,8 +110,8 @@ function summaryText(summary: ProtocolSummary): string {
     "",
     ...(replays.size === 0 ? [] : ["Known bugs that occurred (jepsen-like/expected-failures.ts):"]),
     ...[...replays].flatMap(([bug, replay]) => [`  ${bug}`, `    ${replay} --verbose`]),
-    ...(doubtful.size === 0 ? [] : ["Inconclusive, since the machine was saturated; repeat them:"]),
-    ...doubtful,
+    ...(suspect.size === 0 ? [] : ["Inconclusive, since the machine was saturated; repeat them:"]),
+    ...suspect,
     ...summary.harnessErrors.map(({ seed }) => `seed ${seed} could not be run; see above`),
     ...(failures.length === 0 && replays.size > 0 ? ["no other failures"] : verdictLines(failures)),
   ].join("\n");

@@ -38,7 +38,7 @@ export async function simCommand(
     plan === undefined ? runScenario(scenario, seed, watch) : runPlan(plan, watch);
   /** The seed whose history or page was requested. */
   let shown = firstSeed;
-  const hear = (report: FinishedJob): void => {
+  const receive = (report: FinishedJob): void => {
     totals.add(report);
     const { failure, seed } = report;
     if (totals.failures.length === (failure === undefined ? 0 : 1)) shown = seed;
@@ -48,10 +48,10 @@ export async function simCommand(
   };
   if (seeds === 1) {
     const report = await runHere(options, totals.scenario, (watch) => run(firstSeed, watch));
-    hear(report);
+    receive(report);
     if (!json) process.stdout.write(`trace ${report.traceHash}\n`);
   } else {
-    await runMany(options, scenario, stop, hear);
+    await runMany(options, scenario, stop, receive);
     if (isRecorded(options)) await runHere(options, scenario, (watch) => run(shown, watch));
   }
   // A shrunk plan could not be replayed with the mutant.
@@ -72,7 +72,7 @@ async function runMany(
   options: Options,
   scenario: string,
   stop: Stop,
-  hear: (report: FinishedJob) => void,
+  receive: (report: FinishedJob) => void,
 ): Promise<void> {
   const { firstSeed, seeds, minutes = Number.POSITIVE_INFINITY } = options;
   const deadline = performance.now() + minutes * 60_000;
@@ -82,7 +82,7 @@ async function runMany(
       yield seed;
     }
   }
-  await runSeeds({ scenario, seeds: wanted() }, hear);
+  await runSeeds({ scenario, seeds: wanted() }, receive);
 }
 
 function isRecorded({ history, report }: Options): boolean {
@@ -100,9 +100,9 @@ async function runHere(
   const out = json ? process.stderr : process.stdout;
   const print = trace ? (line: string): void => void out.write(`${line}\n`) : undefined;
   takeCheckCounts();
-  const began = performance.now();
+  const startedAt = performance.now();
   const report = await run({ print, recording });
-  const milliseconds = performance.now() - began;
+  const milliseconds = performance.now() - startedAt;
   if (recording !== undefined) {
     const { history, events } = recording;
     const { failure, seed, virtualMs: at } = report;

@@ -30,7 +30,7 @@ export class ColdStartWatch {
       const isNew = last !== undefined && last.epoch > 0 && last.epoch !== shard.epoch;
       if (isNew && shard.coldEpoch === shard.epoch && shard.restored?.epoch !== shard.epoch) {
         countCheck("I31");
-        this.#checkPatience(last, before);
+        this.#checkTimeout(last, before);
         // A script may lose single messages of a link that is open.
         if (this.#cluster.network.intercept === undefined) checkShard(this.#cluster, last, before);
       }
@@ -44,13 +44,13 @@ export class ColdStartWatch {
       return;
     }
     const outage = this.#outages.get(shard.id) ?? { since: this.#cluster.now, isRegionLost: false };
-    // A copy that may serve again ends the loss of its region.
+    // A replica that may serve again ends the loss of its region.
     if (shard.inSync.some((member) => isEligible(state.nodes, member))) outage.isRegionLost = false;
     outage.isRegionLost ||= isRegionLost(this.#cluster, shard, state);
     this.#outages.set(shard.id, outage);
   }
 
-  #checkPatience(shard: Shard, { settings, nodes }: ControlState): void {
+  #checkTimeout(shard: Shard, { settings, nodes }: ControlState): void {
     const outage = this.#outages.get(shard.id);
     if (outage?.isRegionLost !== true || settings.home === "" || settings.givenUp !== "") return;
     if (!shard.inSync.some((member) => isCurrent(nodes, member))) return;
@@ -62,7 +62,9 @@ export class ColdStartWatch {
   }
 }
 
-/** Whether all nodes in the regions of a shard's in-sync copies are fenced, and down or cut off. */
+/**
+ * Whether all nodes in the regions of a shard's in-sync replicas are fenced, and down or cut off.
+ */
 function isRegionLost(cluster: SimCluster, { inSync }: Shard, { nodes }: ControlState): boolean {
   const leader = cluster.leader();
   const regions = new Set(inSync.map(({ node }) => nodes.get(node)?.region));
@@ -97,12 +99,14 @@ function checkShard(cluster: SimCluster, shard: Shard, before: ControlState): vo
   // Messages and answers need their time, and so does the entry.
   const surelyMs = 3 * settings.leaseWaitMs + 1500;
   const nodes = [...cluster.nodes.values()];
-  const reached = nodes.filter((node) => node === leader || hears(cluster, leader, node, surelyMs));
+  const reached = nodes.filter(
+    (node) => node === leader || reaches(cluster, leader, node, surelyMs),
+  );
   for (const member of shard.inSync) {
     const holder = nodes.find((node) => isProcess(node, member));
     if (holder === undefined) continue;
     const witness = reached.find((node) => {
-      return node === holder || hears(cluster, node, holder, surelyMs);
+      return node === holder || reaches(cluster, node, holder, surelyMs);
     });
     if (witness === undefined) continue;
     const how = witness === leader ? "hears" : `reaches ${witness.id}, which hears`;
@@ -116,7 +120,7 @@ function isProcess({ running }: SimNode, { incarnation }: Member): boolean {
 }
 
 /** Whether messages have passed both ways for so long, and both processes were awake. */
-function hears(cluster: SimCluster, one: SimNode, other: SimNode, surelyMs: number): boolean {
+function reaches(cluster: SimCluster, one: SimNode, other: SimNode, surelyMs: number): boolean {
   const since = Math.max(
     cluster.network.openSince(one.id, other.id),
     cluster.network.openSince(other.id, one.id),

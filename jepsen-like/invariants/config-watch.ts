@@ -21,15 +21,16 @@ export class ConfigWatch {
   }
 
   /** Checks an answer as it leaves a node. */
-  answered(node: RunningNode, question: Question, attempt: Attempt): void {
-    if (attempt.kind !== "reply" || question.kind !== "data") return;
-    const { request } = question;
+  answered(node: RunningNode, query: Question, attempt: Attempt): void {
+    if (attempt.kind !== "reply" || query.kind !== "data") return;
+    const { request } = query;
     if (request.kind === "get" && (request.readMode ?? "linearizable") !== "linearizable") return;
     const { shard, epoch } = attempt.reply.fence;
-    const copy = node.driver.shard(shard);
-    if (copy?.record?.primary?.node !== node.driver.self || copy.replica.epoch() !== epoch) return;
+    const replica = node.driver.shard(shard);
+    if (replica?.record?.primary?.node !== node.driver.self || replica.replica.epoch() !== epoch)
+      return;
     const committed = this.#control.newest.namespaces.get(request.namespace);
-    const running = copy.store.resolve(request.namespace);
+    const running = replica.store.resolve(request.namespace);
     // Dropped, or created again: the name now belongs to another namespace.
     if (committed === undefined || running === undefined || running.id !== committed.id) return;
     if (committed.effectiveVersion < committed.version) this.#repliesUnderChange++;

@@ -38,8 +38,8 @@ export class ControlWatch {
     const before = seen?.boots === node.boots ? seen.state : undefined;
     if (state === before) return;
     this.#seen.set(node.id, { boots: node.boots, state });
-    this.#demandSpoken(node);
-    if (before !== undefined) this.#demandStep(node.id, before, state);
+    this.#requireSpoken(node);
+    if (before !== undefined) this.#requireStep(node.id, before, state);
     this.#checkHash(node.id, state);
     this.#note(state);
   }
@@ -56,7 +56,7 @@ export class ControlWatch {
   }
 
   /** A release that cannot read an entry would skip it and compute another state. */
-  #demandSpoken({ id, running }: SimNode): void {
+  #requireSpoken({ id, running }: SimNode): void {
     const spoken = running?.driver.options.ports.transport.factsOf(id)?.versions;
     const version = running?.driver.state.clusterVersion ?? 0;
     if (spoken === undefined || version <= spoken.newest) return;
@@ -71,7 +71,7 @@ export class ControlWatch {
     this.#onNewest(state, last);
   }
 
-  #demandStep(node: NodeId, before: ControlState, after: ControlState): void {
+  #requireStep(node: NodeId, before: ControlState, after: ControlState): void {
     // A state from a snapshot shares no object with the one before it.
     const restored = before.nodes !== after.nodes && before.namespaces !== after.namespaces;
     const broken = restored

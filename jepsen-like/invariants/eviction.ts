@@ -5,10 +5,10 @@ import type { DataRecord } from "../../src/model/data-record.js";
 import { demand } from "./violation.js";
 
 /** Workloads write such keys only without a TTL, and only where those are never evicted. */
-export const lastingPrefix = "lasting-";
+export const persistentPrefix = "lasting-";
 
 export function checkEviction(record: DataRecord): void {
   if (record.kind !== "evict") return;
   const key = fromUtf8(record.key);
-  demand(!key.startsWith(lastingPrefix), "I42", () => `${key} was evicted`);
+  demand(!key.startsWith(persistentPrefix), "I42", () => `${key} was evicted`);
 }

@@ -4,7 +4,7 @@
 
 import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";
-import { type Answer, type History, type Operation, operationText } from "../history.js";
+import { type History, type Operation, operationText, type Result } from "../history.js";
 import { demand } from "./violation.js";
 
 /** Checks the reads of a namespace whose values begin with their tag: `red:17`. */
@@ -32,7 +32,7 @@ export function checkInvalidations(history: History, namespace: string): void {
 /** Whether a value that was read should have been gone after the invalidation. */
 export function isKilled(
   key: string,
-  answer: Answer,
+  answer: Result,
   write: Operation | undefined,
   killer: Operation,
 ): boolean {

@@ -2,7 +2,7 @@
 // real time and with every response. It uses the algorithm of Wing and Gong with Lowe's
 // memoization, as Porcupine does, and three optimizations that miss no valid order:
 //
-// - A read that the present state explains is taken at once: moving it to the front of any order
+// - A read that the current state explains is taken at once: moving it to the front of any order
 //   keeps that order legal.
 // - An operation of unknown end is taken only if the next one depends on it, that is, would be
 //   illegal without it or lead to another state. Otherwise the order is legal without it.

@@ -3,7 +3,7 @@
 
 import type { ControlState } from "../../src/control/state/control-state.js";
 import { holdsItems } from "../../src/control/state/registry.js";
-import { copiesAt, countAt, isAt, sitesOf } from "../../src/control/state/sites.js";
+import { countAt, isAt, replicasAt, sitesOf } from "../../src/control/state/sites.js";
 import type { NodeId } from "../../src/model/ids.js";
 import { followersOf, holdersOf, type Shard } from "../../src/model/shard-map.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
@@ -55,19 +55,19 @@ function missingShard(cluster: SimCluster): string | undefined {
   const { shards, nodes } = cluster.control.newest;
   if (shards.length === 0) return "shards are missing";
   const sites = sitesOf(cluster.control.newest);
-  const copies = Math.min(copiesAt(sites), cluster.knobs.nodes);
+  const replicas = Math.min(replicasAt(sites), cluster.knobs.nodes);
   for (const shard of shards) {
     if (shard.primary === undefined) return `shard ${shard.id} has no primary`;
     if (shard.recovery !== undefined) return `shard ${shard.id} is closed`;
-    if (shard.inSync.length !== copies) {
-      return `shard ${shard.id} has ${shard.inSync.length} of ${copies} copies in sync`;
+    if (shard.inSync.length !== replicas) {
+      return `shard ${shard.id} has ${shard.inSync.length} of ${replicas} copies in sync`;
     }
-    if (shard.backups.length + shard.joining.length + 1 !== copies) {
+    if (shard.backups.length + shard.joining.length + 1 !== replicas) {
       return `shard ${shard.id} has superfluous copies`;
     }
     const inSync = shard.inSync.map(({ node }) => node);
     const lacking = sites.find(
-      (site) => countAt(site, inSync, nodes) < Math.min(site.copies, copies),
+      (site) => countAt(site, inSync, nodes) < Math.min(site.copies, replicas),
     );
     if (lacking !== undefined) return `shard ${shard.id} lacks a copy in ${lacking.region}`;
     if (sites[0] !== undefined && !isAt(sites[0], nodes.get(shard.primary.node))) {
@@ -81,8 +81,8 @@ function missingShard(cluster: SimCluster): string | undefined {
     if (primary === undefined || !serves) return `shard ${shard.id} is not served`;
     if (!primary.journal.isReady) return `the journal of shard ${shard.id} is not ready`;
     for (const backup of [...shard.backups, ...followersOf(shard)]) {
-      const copy = cluster.nodes.get(backup.node)?.running?.driver.shard(shard.id);
-      const last = copy?.replica.last();
+      const replica = cluster.nodes.get(backup.node)?.running?.driver.shard(shard.id);
+      const last = replica?.replica.last();
       if (last !== primary.replica.last()) {
         return `shard ${shard.id} on ${backup.node} is at ${last}, not ${primary.replica.last()}`;
       }

@@ -82,7 +82,7 @@ export class MapStreams {
     if (!full) this.#deltas++;
     previous.version = mapVersion;
     previous.messages++;
-    demandCover(map, name);
+    requireCover(map, name);
     if (map.mapVersion !== mapVersion) return;
     demand(mapText(map) === sent, "map-stream", () => {
       return `${name} lacks something of map ${mapVersion}:\n${mapText(map)}\n— sent —\n${sent}`;
@@ -91,7 +91,7 @@ export class MapStreams {
 }
 
 /** I12: the ranges cover every slot once. */
-function demandCover(map: WatchedMap, name: string): void {
+function requireCover(map: WatchedMap, name: string): void {
   if (map.shards.length === 0) return;
   let next = 0;
   for (const { slots } of [...map.shards].sort((a, b) => a.slots.lo - b.slots.lo)) {

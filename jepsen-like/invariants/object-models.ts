@@ -1,7 +1,7 @@
 // The sequential models for the linearizability checker: a register and a counter, each under one
 // key. Also converts a key's operations to the checker's input.
 
-import type { Action, Answer, Operation } from "../history.js";
+import type { Action, Operation, Result } from "../history.js";
 import type { Model, Timed } from "./linearizability.js";
 
 /** The relevant fields of an operation, or of an event that the world caused. */
@@ -77,7 +77,7 @@ function isBlind({ action: { f } }: KeyEvent): boolean {
 /** Whether the value may be the one that cas named, but under another version. */
 function metOtherVersion(
   { fromVersion }: Extract<Action, { f: "cas" }>,
-  answer: Answer | undefined,
+  answer: Result | undefined,
 ): boolean {
   if (fromVersion === undefined || answer?.stored !== false) return false;
   return Number.isFinite(answer.version) && answer.version !== fromVersion;

@@ -11,7 +11,7 @@ import { type InvariantName, Violation } from "./violation.js";
 export class RaftWatch {
   #lost = new GroupChecker();
   #checker = this.#lost;
-  /** The present group has the terms from here on. */
+  /** The current group has the terms from here on. */
   #firstTerm = 0;
   readonly #boots = new Map<NodeId, number>();
 

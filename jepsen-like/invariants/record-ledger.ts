@@ -18,7 +18,7 @@ export type LedgerRecord = {
   readonly identity: string;
   /** The epoch that continued without it; 0 while it is valid. */
   lostAt: number;
-  /** The clients' answers: none, done here, or done on all in-sync copies. */
+  /** The clients' answers: none, done here, or done on all in-sync replicas. */
   acked: "no" | "async" | "insync";
 };
 
@@ -42,9 +42,9 @@ export type EpochStart = {
    * copies of the lost region had.
    */
   readonly staleAt?: number;
-  /** The last sequence of its copy before. */
+  /** The last sequence of its replica before. */
   readonly inherited: number;
-  /** The last epoch in its copy's lineage; those in between left no trace. 0 = it was empty. */
+  /** The last epoch in its replica's lineage; those in between left no trace. 0 = it was empty. */
   readonly parent: number;
 };
 
@@ -57,7 +57,7 @@ type ShardLedger = {
   /** Sequences of the valid records, ascending. */
   standing: number[];
   readonly epochs: EpochStart[];
-  /** Epochs that began only after a later one: without a lease, but copies may follow. */
+  /** Epochs that began only after a later one: without a lease, but replicas may follow. */
   readonly lateEpochs: EpochStart[];
   /** Identity → sequence of the valid record. */
   readonly identities: Map<string, number>;
@@ -68,7 +68,7 @@ export class RecordLedger {
   /** By id, the oldest first. */
   readonly #shards = new Map<number, ShardLedger[]>();
 
-  /** A copy applies a record, possibly again. `hash` = the record's fingerprint. */
+  /** A replica applies a record, possibly again. `hash` = the record's fingerprint. */
   applied(life: ShardLife, sequence: number, record: DataRecord, hash: number): void {
     const ledger = this.#of(life);
     const { id: shard } = lifeOf(life);
@@ -134,7 +134,7 @@ export class RecordLedger {
       ledger.standing.push(record.sequence);
       if (record.lostAt !== 0) revived.push(record);
     }
-    // An epoch in between had given them up, but died before the present copy had done so.
+    // An epoch in between had given them up, but died before the current replica had done so.
     for (const record of revived) {
       record.lostAt = 0;
       this.#claimIdentity(ledger, shard, record);
@@ -278,8 +278,8 @@ function checkKept(ledger: ShardLedger, loss: LossRecord): void {
   const start = ledger.epochs.find(({ epoch }) => epoch === loss.toEpoch);
   if (start === undefined || start.beginning === "cold") return;
   demand(loss.keptThrough <= start.inherited, "I20", () => {
-    const said = `the loss record says kept through ${loss.keptThrough}`;
-    return `shard ${loss.shard}: epoch ${loss.toEpoch} began at ${start.inherited}, but ${said}`;
+    const claim = `the loss record says kept through ${loss.keptThrough}`;
+    return `shard ${loss.shard}: epoch ${loss.toEpoch} began at ${start.inherited}, but ${claim}`;
   });
 }
 

@@ -34,43 +34,43 @@ export class ReplyWatch {
 
   /** After each step of a node, notes the shards that it has released. */
   stepEnded(node: RunningNode): void {
-    for (const copy of node.driver.copies()) {
-      const release = copy.replica.released();
+    for (const replica of node.driver.copies()) {
+      const release = replica.replica.released();
       if (release === undefined) continue;
       let released = this.#released.get(node.process);
       if (released === undefined) {
         released = new Map();
         this.#released.set(node.process, released);
       }
-      released.set(copy.shard, release.epoch);
+      released.set(replica.shard, release.epoch);
     }
   }
 
   /** Checks an answer as it leaves a node. */
-  answered(node: RunningNode, question: Question, attempt: Attempt): void {
+  answered(node: RunningNode, query: Question, attempt: Attempt): void {
     if (attempt.kind === "receipt" && attempt.complete) {
       for (const { shard, epoch, sequence } of attempt.parts) {
         this.#ledger.acked({ shard, epoch, sequence, insync: true });
       }
     }
-    if (attempt.kind !== "reply" || question.kind !== "data") return;
+    if (attempt.kind !== "reply" || query.kind !== "data") return;
     const { reply } = attempt;
-    const { epoch } = question;
+    const { epoch } = query;
     demand(epoch === 0 || epoch === reply.fence.epoch, "I8", () => {
       return `asked shard ${reply.fence.shard} at epoch ${epoch}, answered at ${reply.fence.epoch}`;
     });
-    const insync = this.#repliesInsync(question.request);
+    const insync = this.#repliesInsync(query.request);
     const sequence = writtenSequence(reply);
     if (sequence > 0) {
       this.#ledger.acked({ ...reply.fence, sequence, insync });
-      if (insync) this.#demandReplicated(node, reply, sequence);
+      if (insync) this.#requireReplicated(node, reply, sequence);
     }
-    const { request } = question;
+    const { request } = query;
     const isLinearizable =
       request.kind === "load" ||
       (request.kind === "get" && (request.readMode ?? "linearizable") === "linearizable");
     if (isLinearizable && reply.kind === "get" && reply.status === "HIT") {
-      if (this.#isInsync(request.namespace)) this.#demandReplicated(node, reply, reply.version);
+      if (this.#isInsync(request.namespace)) this.#requireReplicated(node, reply, reply.version);
     }
     if (request.kind !== "get" || isLinearizable) this.#checkPrimary(node, reply);
   }
@@ -85,7 +85,7 @@ export class ReplyWatch {
   }
 
   /** I11: every in-sync member has the records that an in-sync reply reveals. */
-  #demandReplicated(answering: RunningNode, reply: DataReply, sequence: number): void {
+  #requireReplicated(answering: RunningNode, reply: DataReply, sequence: number): void {
     const { shard, epoch } = reply.fence;
     const { newest } = this.#control;
     const { state } = answering.driver;
@@ -96,9 +96,9 @@ export class ReplyWatch {
     for (const { node, incarnation } of record.inSync) {
       const running = this.#nodes.get(node)?.running;
       if (running?.driver.member?.incarnation !== incarnation) continue;
-      const copy = running.driver.shard(shard);
+      const replica = running.driver.shard(shard);
       // It had the record, but has just forgotten everything because it is about to end.
-      if (copy === undefined && (running.driver.leaving || running.process.doomed)) continue;
+      if (replica === undefined && (running.driver.leaving || running.process.doomed)) continue;
       const last = running.driver.lastOf(shard);
       demand(last >= sequence, "I11", () => {
         return `shard ${shard} reveals ${sequence}; in-sync ${node} is at ${last} (epoch ${epoch})`;
@@ -109,13 +109,13 @@ export class ReplyWatch {
   /** I7, I8 and I13, if the answering node is the primary itself. */
   #checkPrimary(node: RunningNode, reply: DataReply): void {
     const { shard, epoch } = reply.fence;
-    const copy = node.driver.shard(shard);
-    const record: Shard | undefined = copy?.record;
-    if (copy === undefined || record?.primary?.node !== node.driver.self) return;
-    if (copy.replica.epoch() !== epoch) return;
+    const replica = node.driver.shard(shard);
+    const record: Shard | undefined = replica?.record;
+    if (replica === undefined || record?.primary?.node !== node.driver.self) return;
+    if (replica.replica.epoch() !== epoch) return;
     // A process that stood still after it checked its lease may answer late: that is unavoidable.
     const late = node.process.stoodStill;
-    demand(late || node.process.observe(() => copy.hasLease()), "I7", () => {
+    demand(late || node.process.observe(() => replica.hasLease()), "I7", () => {
       return `${node.driver.self} answers for shard ${shard} at epoch ${epoch} without a lease`;
     });
     // Answers from the step that completes the release leave before the release is announced.

@@ -33,21 +33,21 @@ export class ServingWatch {
   check(running: RunningNode, thorough: boolean): void {
     const epochs = this.#of(running);
     const { process, driver } = running;
-    for (const copy of driver.copies()) {
-      const epoch = copy.record?.epoch ?? 0;
-      const before = epochs.get(copy.shard);
+    for (const replica of driver.copies()) {
+      const epoch = replica.record?.epoch ?? 0;
+      const before = epochs.get(replica.shard);
       if (before === epoch && !thorough) continue;
-      const isPrimary = copy.record?.primary?.node === driver.self;
+      const isPrimary = replica.record?.primary?.node === driver.self;
       if (before === undefined && !isPrimary) continue;
-      const serving = process.observe(() => copy.mayServe());
+      const serving = process.observe(() => replica.mayServe());
       if (!serving) {
-        if (before !== undefined) this.#lapsed(epochs, copy.shard, isPrimary);
+        if (before !== undefined) this.#lapsed(epochs, replica.shard, isPrimary);
         continue;
       }
       if (before === epoch) continue;
-      epochs.set(copy.shard, epoch);
-      this.#checkAlone(running, copy);
-      this.onBegin(copy.shard, epoch);
+      epochs.set(replica.shard, epoch);
+      this.#checkAlone(running, replica);
+      this.onBegin(replica.shard, epoch);
     }
   }
 
@@ -62,13 +62,13 @@ export class ServingWatch {
     const others = [...this.#nodes.values()].flatMap((node) => node.processes());
     for (const { process, driver } of others) {
       if (driver === running.driver) continue;
-      for (const copy of driver.copies()) {
-        const slots = copy.record?.slots;
+      for (const replica of driver.copies()) {
+        const slots = replica.record?.slots;
         if (slots === undefined || slots.hi < lo || hi < slots.lo) continue;
-        const both = process.observe(() => copy.mayServe());
+        const both = process.observe(() => replica.mayServe());
         demand(!both, "I7", () => {
           const one = `${running.driver.self} (epoch ${record.epoch})`;
-          const other = `${driver.self} (epoch ${copy.record?.epoch})`;
+          const other = `${driver.self} (epoch ${replica.record?.epoch})`;
           return `${one} and ${other} serve shard ${record.id}`;
         });
       }

@@ -131,14 +131,14 @@ export const controlPlaneMutants: readonly Mutant[] = [
     rule: "§3 R11 a vote that nobody casts passes to a living node",
     at: "gone-vote-passes-on",
     change: alwaysFalse,
-    test: "test/control/gone-voters.test.ts",
+    test: "test/control/voter-replacement.test.ts",
   },
   {
     name: "group-shrinks-by-one-lost",
     rule: "§3 R11 a group gets smaller only if that bears more losses",
     at: "group-shrinks-by-two",
     change: without(1, { of: 2 }),
-    test: "test/control/gone-voters.test.ts",
+    test: "test/control/voter-replacement.test.ts",
   },
   {
     name: "drained-voter-keeps-its-vote",

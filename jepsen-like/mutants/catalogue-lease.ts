@@ -184,7 +184,7 @@ export const leaseMutants: readonly Mutant[] = [
     name: "votes-while-a-leader-is-heard",
     rule: "§3 R5",
     at: "no-vote-under-a-leader",
-    change: replaced("hearsLeader(state)", "state.leadership !== undefined"),
+    change: replaced("hasLeaderContact(state)", "state.leadership !== undefined"),
     scenarios: ["raft-stable-leader"],
     seedsMax: 50,
   },

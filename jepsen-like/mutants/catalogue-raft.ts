@@ -300,7 +300,7 @@ export const raftMutants: readonly Mutant[] = [
     name: "learner-keeps-its-vote",
     rule: "§3 joint consensus",
     at: "no-vote-under-a-leader",
-    change: valued("(!message.transfer && hearsLeader(state)) || !state.isRightful"),
+    change: valued("(!message.transfer && hasLeaderContact(state)) || !state.isLegitimate"),
     scenarios: ["raft-unaware-voter"],
     seedsMax: 10,
   },

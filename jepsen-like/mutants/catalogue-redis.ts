@@ -191,7 +191,7 @@ export const redisMutants: readonly Mutant[] = [
     name: "empty-step-is-async",
     rule: "§16 the recorded result of an `insync` step survives a failover, even without changes",
     at: "empty-step-follows-write-concern",
-    change: valued("needsCopies"),
+    change: valued("needsReplicas"),
     scenarios: ["step-without-effect-is-replicated"],
     seedsMax: 3,
   },

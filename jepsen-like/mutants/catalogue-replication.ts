@@ -36,7 +36,7 @@ const inSyncSet: readonly Mutant[] = [
     name: "in-sync-candidate-not-counted",
     rule: "§5 in-sync set: a copy counts as needed before it is proposed",
     at: "in-sync-candidate-counts",
-    change: valued("this.mayBePromoted(member) ? ackedBy(member) : least"),
+    change: valued("this.mayBePromoted(member) ? ackedBy(member) : min"),
     scenarios: ["replication-addition-gap"],
     seedsMax: 10,
   },
@@ -143,7 +143,7 @@ const acknowledgements: readonly Mutant[] = [
     name: "sequence-not-raised-at-an-epoch",
     rule: "§1 sequence: a new epoch starts above everything, also above a lost suffix",
     at: "epoch-begins-higher",
-    change: valued("copy.last === 0 ? firstSequence(shard.ordinal) : copy.last + 1"),
+    change: valued("data.last === 0 ? firstSequence(shard.ordinal) : data.last + 1"),
     scenarios: ["replication-lost-suffix"],
     seedsMax: 5,
   },
@@ -155,8 +155,8 @@ const rewind: readonly Mutant[] = [
     rule: "§6.5 rewind: throws nothing away before the switch",
     at: "rewind-is-staged",
     change: followedBy(
-      `copy.truncateAfter(common);
-      for (const { name } of suffix.names) copy.store.remove(name.name ?? name);`,
+      `data.truncateAfter(common);
+      for (const { name } of suffix.names) data.store.remove(name.name ?? name);`,
     ),
     scenarios: ["replication-rewind-interrupted"],
     seedsMax: 10,
@@ -234,7 +234,7 @@ const rewind: readonly Mutant[] = [
     name: "memory-of-the-last-copy-only",
     rule: "C2 a shard fills no more than the process with the least memory allows",
     at: "least-memory-counts",
-    change: replaced("Math.min(least, this.#peers.get(node) ?? 1)", "this.#peers.get(node) ?? 1"),
+    change: replaced("Math.min(min, this.#peers.get(node) ?? 1)", "this.#peers.get(node) ?? 1"),
     test: "test/driver/allowances.test.ts",
   },
   {
@@ -248,21 +248,21 @@ const rewind: readonly Mutant[] = [
     name: "inherited-readable-at-once",
     rule: "§5 what was inherited is un-acked until every in-sync member acked EPOCH",
     at: "epoch-begins-higher",
-    change: followedBy("this.#acked = copy.last;"),
+    change: followedBy("this.#acked = data.last;"),
     scenarios: ["replication-inherited-unacked"],
     seedsMax: 10,
   },
 ];
 
-const copies: readonly Mutant[] = [
+const replicas: readonly Mutant[] = [
   {
     name: "expiry-on-a-backup",
     rule: "§5 nothing but a record removes an item: a backup never expires on its own",
     at: "only-primary-expires",
     change: precededBy(
       `if (this.#role === "backup") {
-        const now = this.#copy.clock.now(this.#now);
-        this.#copy.store.apply(this.#copy.last, { kind: "time", now }, 0);
+        const now = this.#data.clock.now(this.#now);
+        this.#data.store.apply(this.#data.last, { kind: "time", now }, 0);
       }`,
     ),
     scenarios: ["replication-expiry-by-record"],
@@ -273,10 +273,10 @@ const copies: readonly Mutant[] = [
     rule: "§5 nothing but a record removes an item: a backup never evicts on its own",
     at: "only-primary-evicts",
     change: replaced(
-      "copy.apply(entry)",
+      "data.apply(entry)",
       `{
-        copy.apply(entry);
-        const { store } = copy;
+        data.apply(entry);
+        const { store } = data;
         if (store.stats().some(({ items }) => items > 3)) {
           for (const item of store.walk(0, 1).items) store.remove(item);
         }
@@ -418,7 +418,7 @@ export const replicationMutants: readonly Mutant[] = [
   ...inSyncSet,
   ...acknowledgements,
   ...rewind,
-  ...copies,
+  ...replicas,
   ...tags,
   {
     name: "copies-memory-ignored",

@@ -25,7 +25,7 @@ export const restartMutants: readonly Mutant[] = [
     name: "partial-primary-continued",
     rule: "§12 no replica continues under a primary that lacks evictable items",
     at: "partial-primary-supersedes",
-    change: replaced("copy.supersedeOthers()", "copy.isPartial = false"),
+    change: replaced("data.supersedeOthers()", "data.isPartial = false"),
     scenarios: ["restart-partial-checkpoints"],
     seedsMax: 3,
   },
@@ -49,7 +49,7 @@ export const restartMutants: readonly Mutant[] = [
     name: "sealed-primary-was-alone",
     rule: "§6.4 a successor that comes back does not shorten the wait for those before it",
     at: "sealed-alone",
-    change: replaced(" && copy.alone", ""),
+    change: replaced(" && replica.alone", ""),
     test: "test/control/apply-nodes.test.ts",
   },
   {
@@ -112,14 +112,14 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§12 a copy keeps what an invalidation killed until that can not be undone",
     at: "sealed-with-the-dead",
     change: replaced("walkAll(at, partBytes, room, only)", "walk(at, partBytes)"),
-    test: "test/replication/sealed-copy.test.ts",
+    test: "test/replication/sealed-replica.test.ts",
   },
   {
     name: "restored-copy-rewinds-tags",
     rule: "§12 a copy that was read from a file does not rewind across a tag's invalidation",
     at: "restored-tags-stay",
     change: replaced(", tagChangedAt", ""),
-    test: "test/replication/sealed-copy.test.ts",
+    test: "test/replication/sealed-replica.test.ts",
   },
   {
     name: "given-up-copy-comes-back",
@@ -170,7 +170,7 @@ export const restartMutants: readonly Mutant[] = [
     name: "last-copy-leaves",
     rule: "§12 a node with a shard's last copy stays until another has it",
     at: "last-copy-stays",
-    change: valued("patience.until"),
+    change: valued("timeouts.until"),
     test: "test/driver/departure.test.ts",
   },
   {

@@ -93,14 +93,14 @@ export const writeBehindMutants: readonly Mutant[] = [
     name: "invalidation-hides-a-dirty-item",
     rule: "PROTOCOL §14 a dirty item always answers",
     at: "dirty-always-answers",
-    change: valued("isKept"),
+    change: valued("isRetained"),
     test: items,
   },
   {
     name: "copies-lack-killed-dirty-items",
     rule: "PROTOCOL §14 a dirty item is never dead",
     at: "dirty-is-not-dead",
-    change: valued("!isKept"),
+    change: valued("!isRetained"),
     test: items,
   },
   {

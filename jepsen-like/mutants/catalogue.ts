@@ -3,7 +3,6 @@
 
 import { controlPlaneMutants } from "./catalogue-control-plane.js";
 import { coordinationMutants } from "./catalogue-coordination.js";
-import { copyReadMutants } from "./catalogue-copy-reads.js";
 import { durableMutants } from "./catalogue-durable.js";
 import { failoverMutants } from "./catalogue-failover.js";
 import { hotKeyMutants } from "./catalogue-hot-keys.js";
@@ -22,6 +21,7 @@ import { raftMutants } from "./catalogue-raft.js";
 import { redisMutants } from "./catalogue-redis.js";
 import { regionFailoverMutants } from "./catalogue-region-failover.js";
 import { regionMutants } from "./catalogue-regions.js";
+import { replicaReadMutants } from "./catalogue-replica-reads.js";
 import { replicationMutants } from "./catalogue-replication.js";
 import { requestMutants } from "./catalogue-requests.js";
 import { restartMutants } from "./catalogue-restarts.js";
@@ -49,7 +49,7 @@ export const catalogue: readonly Mutant[] = [
   ...splitMutants,
   ...mergeMutants,
   ...serviceMutants,
-  ...copyReadMutants,
+  ...replicaReadMutants,
   ...nearMutants,
   ...tagMutants,
   ...hotKeyMutants,

@@ -42,12 +42,12 @@ export type MutantsReport = {
 const wallLimitMs = 300_000;
 
 /**
- * Runs the gate; `hear` is called for every mutant as it ends, in no particular order.
+ * Runs the gate; `receive` is called for every mutant as it ends, in no particular order.
  * @throws {Error} when a mutant does not fit its marker
  */
 export async function runMutants(
   { mutants, workers = availableParallelism() }: MutantOptions,
-  hear: (killed: Killed) => void = () => undefined,
+  receive: (killed: Killed) => void = () => undefined,
 ): Promise<MutantsReport> {
   const source = new MarkedSource();
   const tree = new CompiledTree();
@@ -55,14 +55,14 @@ export async function runMutants(
     const mutated = mutants.map((mutant) => ({ mutant, file: source.mutated(mutant) }));
     const killed = new Map<string, Killed>();
     await inParallel(mutated, workers, async ({ mutant, file }) => {
-      const began = performance.now();
-      const fate = await ("test" in mutant
+      const startedAt = performance.now();
+      const outcome = await ("test" in mutant
         ? killByTest(mutant.test, file)
         : kill(mutant, file, tree));
-      const milliseconds = Math.round(performance.now() - began);
-      const result = { name: mutant.name, rule: mutant.rule, ...fate, milliseconds };
+      const milliseconds = Math.round(performance.now() - startedAt);
+      const result = { name: mutant.name, rule: mutant.rule, ...outcome, milliseconds };
       killed.set(mutant.name, result);
-      hear(result);
+      receive(result);
     });
     const inOrder = mutants.flatMap(({ name }) => killed.get(name) ?? []);
     const baseline = await runBaseline(tree.original, mutants, inOrder, workers);
@@ -169,7 +169,7 @@ function runTests(run: TestRun): Promise<readonly FailedTest[] | string> {
 }
 
 /** Runs a Node.js program with this input and returns its output. */
-function ask<Answer>(program: readonly string[], question: unknown): Promise<Answer | string> {
+function ask<Reply>(program: readonly string[], request: unknown): Promise<Reply | string> {
   const child = spawn(process.execPath, program, { cwd: root, stdio: ["pipe", "pipe", "pipe"] });
   let output = "";
   let errors = "";
@@ -180,11 +180,11 @@ function ask<Answer>(program: readonly string[], question: unknown): Promise<Ans
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     errors = (errors + text).slice(-4000);
   });
-  child.stdin.end(JSON.stringify(question));
+  child.stdin.end(JSON.stringify(request));
   return new Promise((resolve) => {
     child.on("close", (code, signal) => {
       clearTimeout(limit);
-      if (code === 0) resolve(JSON.parse(output) as Answer);
+      if (code === 0) resolve(JSON.parse(output) as Reply);
       else resolve(signal === "SIGKILL" ? `no end within ${wallLimitMs} ms` : errors);
     });
   });

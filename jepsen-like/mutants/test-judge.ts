@@ -12,7 +12,7 @@ export type TestRun = { readonly tests: readonly string[]; readonly file?: Mutat
 export type FailedTest = { readonly name: string; readonly by: string; readonly message: string };
 
 /** Only the first failure is reported: on a busy machine, a slow test must not hide the others. */
-const patience = { testTimeout: 120_000, hookTimeout: 120_000 };
+const timeouts = { testTimeout: 120_000, hookTimeout: 120_000 };
 
 async function run({ tests, file }: TestRun): Promise<FailedTest[]> {
   const mutation = {
@@ -20,7 +20,7 @@ async function run({ tests, file }: TestRun): Promise<FailedTest[]> {
     enforce: "pre" as const,
     load: (id: string) => (file !== undefined && id === join(root, file.path) ? file.text : null),
   };
-  const untilFirstFailure = { bail: 1, pool: "forks", maxWorkers: 1, ...patience };
+  const untilFirstFailure = { bail: 1, pool: "forks", maxWorkers: 1, ...timeouts };
   const vitest = await startVitest(
     "test",
     [...tests],

@@ -1,5 +1,5 @@
 // Runs seeds on all cores: child processes that each run one seed at a time. A process that dies or
-// hangs fails its present seed, and another takes its place.
+// hangs fails its current seed, and another takes its place.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { availableParallelism } from "node:os";
@@ -46,15 +46,15 @@ const aheadMax = 64;
  * Runs seeds of a scenario on all cores.
  * @param options `seeds` is asked for the next one when a worker is free, so a generator may end
  * the run at any time
- * @param hear is called once for every seed, in the order of `seeds`, whatever order they end in
+ * @param receive is called once for every seed, in the order of `seeds`, whatever order they end in
  * @throws when a process cannot be started
  */
 export function runSeeds(
   options: PoolOptions & { readonly scenario: string; readonly seeds: Iterable<number> },
-  hear: (report: FinishedJob) => void,
+  receive: (report: FinishedJob) => void,
 ): Promise<void> {
   const { scenario, seeds } = options;
-  return runJobs(jobsOf(scenario, seeds), options, hear);
+  return runJobs(jobsOf(scenario, seeds), options, receive);
 }
 
 function* jobsOf(scenario: string, seeds: Iterable<number>): Generator<SeedJob> {
@@ -65,10 +65,10 @@ function* jobsOf(scenario: string, seeds: Iterable<number>): Generator<SeedJob> 
 export async function runJobs(
   jobs: Iterable<SeedJob>,
   options: PoolOptions,
-  hear: (report: FinishedJob) => void,
+  receive: (report: FinishedJob) => void,
 ): Promise<void> {
   const { workers = availableParallelism(), seedMsMax = seedMsMaxDefault } = options;
-  const queue = new OrderedQueue(jobs, hear);
+  const queue = new OrderedQueue(jobs, receive);
   const running = Array.from({ length: workers }, () => work(queue, seedMsMax));
   try {
     await Promise.all(running);
@@ -164,7 +164,7 @@ function ended(job: SeedJob, why: string): FinishedJob {
 /** Hands out jobs in order, and passes on their results in the same order. */
 class OrderedQueue {
   readonly #jobs: Iterator<SeedJob>;
-  readonly #hear: (report: FinishedJob) => void;
+  readonly #receive: (report: FinishedJob) => void;
   /** Results that wait for earlier ones, by position. */
   readonly #early = new Map<number, FinishedJob>();
   readonly #waiting = new RingBuffer<() => void>();
@@ -172,9 +172,9 @@ class OrderedQueue {
   #heard = 0;
   #over = false;
 
-  constructor(jobs: Iterable<SeedJob>, hear: (report: FinishedJob) => void) {
+  constructor(jobs: Iterable<SeedJob>, receive: (report: FinishedJob) => void) {
     this.#jobs = jobs[Symbol.iterator]();
-    this.#hear = hear;
+    this.#receive = receive;
   }
 
   /** The next job, once no other is too far behind; undefined when there is none. */
@@ -198,7 +198,7 @@ class OrderedQueue {
       const next = this.#early.get(this.#heard);
       if (next === undefined) break;
       this.#early.delete(this.#heard++);
-      this.#hear(next);
+      this.#receive(next);
     }
     this.#wakeAll();
   }

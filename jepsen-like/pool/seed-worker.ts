@@ -9,13 +9,13 @@ import type { FinishedJob, SeedJob } from "./seed-pool.js";
 const framesShown = 10;
 
 async function run(job: SeedJob): Promise<FinishedJob> {
-  const began = performance.now();
+  const startedAt = performance.now();
   const go = () => ("plan" in job ? runPlan(job.plan) : runScenario(job.scenario, job.seed));
   Error.stackTraceLimit = 0;
   takeCheckCounts();
   let report = await go();
   const checks = takeCheckCounts();
-  const milliseconds = performance.now() - began;
+  const milliseconds = performance.now() - startedAt;
   Error.stackTraceLimit = framesShown;
   if (report.failure !== undefined) report = await go();
   return { ...report, checks, milliseconds };
@@ -27,7 +27,7 @@ process.on("message", async (job: SeedJob) => {
   process.send?.(finished, undefined, undefined, () => undefined);
 });
 // Ctrl-C and the signal of `timeout` reach the whole process group; the parent ends the run after
-// the present seeds.
+// the current seeds.
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => undefined);
 process.on("disconnect", () => process.exit());
 process.send?.("ready");

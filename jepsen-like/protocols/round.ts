@@ -99,7 +99,7 @@ export class Round implements Disposable {
     return client;
   }
 
-  /** Lends an idle client, as an application's connection pool does. */
+  /** Provides an idle client, as an application's connection pool does. */
   async pooled<T>(target: Target, use: (client: Client) => Promise<T>): Promise<T> {
     const name = `${target.protocol} ${target.node} ${target.namespace}`;
     const idle = this.#idle.get(name) ?? [];

@@ -10,14 +10,14 @@ export type Coverage = {
   readonly resumption: number;
   readonly leaseExpiredUnderClient: number;
   readonly rewind: number;
-  /** Full catch-ups of a shard's copy. */
+  /** Full catch-ups of a shard's replica. */
   readonly snapshotInstall: number;
   /** Snapshots of the control state that replaced a node's log. */
   readonly controlSnapshotInstall: number;
   readonly compaction: number;
   readonly handOver: number;
   readonly handOverAborted: number;
-  /** Copies that moved between nodes, and moves that were given up. */
+  /** Replicas that moved between nodes, and moves that were given up. */
   readonly moveCommitted: number;
   readonly moveAborted: number;
   readonly split: number;

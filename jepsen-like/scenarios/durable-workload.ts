@@ -117,14 +117,14 @@ export class DurableLoad {
       `LRANGE ${tag}list 0 -1`,
     ];
     const identity = { clientId: clientId(tag), requestSeq: number, ackedUpTo: number - 1 };
-    const question = {
+    const request = {
       kind: "data",
       request: redisRequest(name, lines, { identity }),
       epoch: 0,
     } as const;
     const [index, until] = [control.newest.appliedIndex, this.#cluster.now + giveUpMs];
     const attempt = (): void => {
-      door.ask(this.#random.pick([...nodes.keys()]), question, attemptMs, (answer) => {
+      door.ask(this.#random.pick([...nodes.keys()]), request, attemptMs, (answer) => {
         const reply = answer.kind === "reply" ? answer.reply : undefined;
         client.isCurrent = reply?.kind === "step";
         if (reply?.kind === "step") this.#judge(client, repliesText(reply.result), index);
@@ -142,10 +142,11 @@ export class DurableLoad {
   }
 
   #judge(client: Client, reply: string, index: number): void {
-    const words = reply.split(" ").slice(3);
-    const values = words.slice(0, keyCount).map((word) => (word === "-" ? 0 : Number(word)));
-    const list = words.slice(keyCount).map(Number);
-    const told = (): string => `client ${client.id} had ${client.list}, and got ${values}; ${list}`;
+    const args = reply.split(" ").slice(3);
+    const values = args.slice(0, keyCount).map((arg) => (arg === "-" ? 0 : Number(arg)));
+    const list = args.slice(keyCount).map(Number);
+    const reported = (): string =>
+      `client ${client.id} had ${client.list}, and got ${values}; ${list}`;
     const isFull = list.length === listLength;
     const isConsistent = values.every((value, key) => {
       const last = list.findLast((number) => number % keyCount === key);
@@ -153,11 +154,11 @@ export class DurableLoad {
     });
     // A request that was given up may still arrive after later ones.
     const isOwn = list.includes(client.sent) && new Set(list).size === list.length;
-    demand(isConsistent && isOwn, "I46", () => `a state that never existed: ${told()}`);
+    demand(isConsistent && isOwn, "I46", () => `a state that never existed: ${reported()}`);
     const added = list.filter((number) => number === client.sent || client.doubtful.has(number));
     const expected = [...client.list, ...added].slice(-listLength);
     const isKept = `${expected}` === `${list}` || this.#mayHaveLost(client);
-    demand(isKept, "I44", () => `an unrecorded loss: ${told()}`);
+    demand(isKept, "I44", () => `an unrecorded loss: ${reported()}`);
     for (const number of added) client.doubtful.delete(number);
     client.list = list;
     client.index = index;

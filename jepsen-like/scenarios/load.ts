@@ -90,7 +90,7 @@ export class Load {
     for (const one of [...this.#nearCaches, ...this.#loaders]) one.start();
   }
 
-  /** Clients finish their present operation and begin no more. */
+  /** Clients finish their current operation and begin no more. */
   stop(): void {
     this.#stopped = true;
     for (const one of [...this.#clients, ...this.#operators]) one.stop();

@@ -6,7 +6,7 @@ import { utf8 } from "../../src/base/bytes.js";
 import type { Random } from "../../src/base/random.js";
 import { after } from "../../src/base/time.js";
 import type { DataRequest } from "../../src/model/data-request.js";
-import { lastingPrefix } from "../invariants/eviction.js";
+import { persistentPrefix } from "../invariants/eviction.js";
 import { demand } from "../invariants/violation.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 import { setRequest } from "./directed/parts.js";
@@ -84,7 +84,7 @@ export class MemoryLoad {
       return { ...write("pool-volatile", `entry-${random.between(0, 2000)}`, bytes), ttl: 600_000 };
     }
     const namespace = random.pick(["pool-volatile", "backlog"]);
-    return write(namespace, `${lastingPrefix}${random.between(0, 60)}`, random.between(1, 4000));
+    return write(namespace, `${persistentPrefix}${random.between(0, 60)}`, random.between(1, 4000));
   }
 
   #send(request: DataRequest, done: (outcome: string) => void): void {

@@ -203,8 +203,8 @@ export class RedisLoad {
 
   #attempt(call: Call, done: () => void): void {
     const { door, nodes, scheduler } = this.#cluster;
-    const question = { kind: "data", request: call.request, epoch: 0 } as const;
-    door.ask(this.#random.pick([...nodes.keys()]), question, attemptMs, (attempt) => {
+    const request = { kind: "data", request: call.request, epoch: 0 } as const;
+    door.ask(this.#random.pick([...nodes.keys()]), request, attemptMs, (attempt) => {
       const error = attempt.kind === "error" ? attempt.error : undefined;
       call.isInDoubt ||= attempt.kind === "lost" || error?.outcome === "indeterminate";
       const isFinal = attempt.kind === "reply" || error?.code === "INVALID_ARGUMENT";

@@ -22,7 +22,7 @@ export function spreadOut(plan: Plan): Plan {
   const of = random.pick(layouts);
   const far = random.pick([1, 10, 40]);
   const { network } = plan.knobs;
-  // A region with one node holds one copy, and the other must be elsewhere.
+  // A region with one node holds one replica, and the other must be elsewhere.
   const atHome = of.filter((region) => region === "eu").length;
   const survive = atHome === 1 ? "region" : random.pick(["zone", "region", "region"] as const);
   const copies = survive === "zone" ? atHome : random.between(2, atHome + 1);

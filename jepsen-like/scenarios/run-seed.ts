@@ -101,7 +101,7 @@ class Run {
   #stoodStillMs = 0;
   /** Total time for which the network held messages back, to deliver them late. */
   #heldMs = 0;
-  /** How far wall clocks jumped while nothing else counted the time of a node's copies. */
+  /** How far wall clocks jumped while nothing else counted the time of a node's replicas. */
   #shiftedMs = 0;
 
   constructor(plan: Plan, { print, recording }: RunWatch) {

@@ -35,7 +35,7 @@ export function configOf({ name, kind, insync }: CheckedNamespace): Record<strin
   return { ...common, max_bytes: "32kb", eviction: "none" };
 }
 
-/** Whether plain writes of a namespace are acknowledged by all in-sync copies. */
+/** Whether plain writes of a namespace are acknowledged by all in-sync replicas. */
 export function isInsync(namespace: string): boolean {
   return workloadNamespaces.some((one) => one.name === namespace && one.insync);
 }
@@ -61,7 +61,7 @@ const hastyShare = 0.25;
 export class MixedWorkload implements Workload {
   readonly #knobs: WorkloadKnobs;
   readonly #total: number;
-  /** Whether reads may ask any copy. False if every operation must be linearizable. */
+  /** Whether reads may ask any replica. False if every operation must be linearizable. */
   readonly #anyReads: boolean;
   /** The last value read under each key, for the next cas. */
   readonly #read = new Map<string, { readonly value: string; readonly version: number }>();

@@ -74,8 +74,8 @@ export class ItemSource<Value> {
   }
 
   /**
-   * Closes the client if it came from a function: nobody else has it. The next use connects again.
-   * A client that the application has connected stays open.
+   * Closes the client if it came from a function: it is not shared. The next use connects again. A
+   * client that the application has connected stays open.
    */
   async close(): Promise<void> {
     if (typeof this.#source !== "function") return;
@@ -91,12 +91,12 @@ export class ItemSource<Value> {
   #begin(cache: Cache): Connection<Value> {
     const { namespace, codec, isCreatedElsewhere } = this.#target;
     const items = cache.namespace(namespace, { codec });
-    if (namespace !== "default" && !isCreatedElsewhere) void this.#lookForNamespace(cache);
+    if (namespace !== "default" && !isCreatedElsewhere) void this.#findNamespace(cache);
     return { cache, items };
   }
 
   /** Warns if the namespace is missing, since many frameworks swallow their stores' errors. */
-  async #lookForNamespace(cache: Cache): Promise<void> {
+  async #findNamespace(cache: Cache): Promise<void> {
     const { namespace, settings = "" } = this.#target;
     const error: unknown = await cache
       .namespace(namespace)

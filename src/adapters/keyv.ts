@@ -90,7 +90,7 @@ export class KeyvHoldfast extends EventEmitter {
 
   /** Writes many items. Returns for each whether it was stored. */
   setMany(entries: KeyvItem[]): SetManyResult {
-    const stored = this.#inPortions(entries, async ({ key, value, ttl }) => {
+    const stored = this.#inBatches(entries, async ({ key, value, ttl }) => {
       try {
         return await this.set(key, value, ttl);
       } catch (error) {
@@ -108,7 +108,7 @@ export class KeyvHoldfast extends EventEmitter {
 
   /** Deletes many items. Returns whether any of them existed. */
   async deleteMany(keys: string[]): Promise<boolean> {
-    return (await this.#inPortions(keys, (key) => this.delete(key))).some(Boolean);
+    return (await this.#inBatches(keys, (key) => this.delete(key))).some(Boolean);
   }
 
   /** Returns whether the key exists. */
@@ -150,14 +150,14 @@ export class KeyvHoldfast extends EventEmitter {
     }
   }
 
-  /** Keyv adds the prefix itself, unless it was told not to. */
+  /** Keyv adds the prefix itself, unless configured not to. */
   #nameOf(key: string): string {
     const prefix = prefixOf(this.namespace);
     return key.startsWith(prefix) ? key : `${prefix}${key}`;
   }
 
   /** Does something for each of a long list, with a limited number at the same time. */
-  async #inPortions<One, Result>(
+  async #inBatches<One, Result>(
     all: readonly One[],
     work: (one: One) => Promise<Result>,
   ): Promise<Result[]> {

@@ -9,7 +9,7 @@ import {
   type Compiler,
   type Connection,
   kyselyCache,
-  type Lend,
+  type WithConnection,
   watchCompiler,
 } from "./query/kysely-connection.js";
 import { ReserveHooks } from "./query/kysely-hooks.js";
@@ -94,10 +94,10 @@ class CachedDriver implements Driver, Savepoints {
 
   constructor(cache: CacheSource, driver: Driver, options: QueryCacheOptions) {
     this.#driver = driver;
-    const lend: Lend = (work) => this.#lend(work);
+    const withConnection: WithConnection = (work) => this.#withConnection(work);
     this.#queries = kyselyCache(cache, options, async (work) => {
-      await this.#hooks.hearOnce(lend);
-      return lend(work);
+      await this.#hooks.hookOnce(withConnection);
+      return withConnection(work);
     });
     this.#hooks = new ReserveHooks(this.#queries, options.scope !== undefined);
   }
@@ -108,7 +108,7 @@ class CachedDriver implements Driver, Savepoints {
 
   /** The real connection is taken only when a query needs it. */
   async acquireConnection(...more: unknown[]): Promise<Connection> {
-    return new CachedConnection(this.#queries, (work) => this.#lend(work, more));
+    return new CachedConnection(this.#queries, (work) => this.#withConnection(work, more));
   }
 
   releaseConnection(connection: Connection): Promise<void> {
@@ -146,13 +146,13 @@ class CachedDriver implements Driver, Savepoints {
     return this.#driver.destroy(...more);
   }
 
-  async #lend<Result>(
+  async #withConnection<Result>(
     work: (connection: Connection) => Promise<Result>,
     more: unknown[] = [],
   ): Promise<Result> {
     const connection = await this.#driver.acquireConnection(...more);
     try {
-      return await this.#hooks.whileLent(connection, work);
+      return await this.#hooks.whileBorrowed(connection, work);
     } finally {
       await this.#driver.releaseConnection(connection);
     }

@@ -10,8 +10,8 @@ type Limits = { limit(key: Key, options: LimitOptions): Promise<LimitResult> };
 /** The request fields that Express and Fastify have in common. */
 export type LimitedRequest = { readonly ip?: string | undefined };
 
-/** An answer of Express, or of Fastify behind `raw`. */
-type Answer = {
+/** A response of Express, or of Fastify behind `raw`. */
+type Result = {
   setHeader(name: string, value: string): unknown;
   statusCode: number;
   readonly headersSent: boolean;
@@ -40,8 +40,8 @@ export type RateLimitOptions<Request extends LimitedRequest> = Pick<
 };
 
 /** Milliseconds that a request waits for the cache by default. */
-const usualTimeoutMs = 1000;
-/** Errors that do not end by themselves. */
+const defaultTimeoutMs = 1000;
+/** Errors that are not transient. */
 const mistakes: readonly unknown[] = [
   ...["INVALID_ARGUMENT", "KEY_TOO_LARGE", "UNKNOWN_NAMESPACE"],
   ...["UNAUTHENTICATED", "PERMISSION_DENIED"],
@@ -56,7 +56,7 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
   limits: Limits,
   options: RateLimitOptions<Request>,
 ): (request: Request, answer: object, next: (error?: Error) => void) => void {
-  const { max, per, timeoutMs = usualTimeoutMs, strict = false } = options;
+  const { max, per, timeoutMs = defaultTimeoutMs, strict = false } = options;
   const keyOf = options.key ?? (({ ip }: Request) => networkOf(ip || "unknown"));
   const prefix = `${options.name ?? `${max}/${per}`}:`;
   /** Returns undefined if the request is exempt, or passes because the cache is unavailable. */
@@ -69,13 +69,13 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
       return undefined;
     });
   };
-  return (request, answer, next) => {
+  return (request, response, next) => {
     const respond = (result: LimitResult | undefined): void => {
       // Something else, such as a timeout, has responded in the meantime.
-      if (result && ((isReply(answer) ? answer.raw : answer) as Answer).headersSent) return;
-      if (result !== undefined) setHeaders(answer, result, max);
+      if (result && ((isReply(response) ? response.raw : response) as Result).headersSent) return;
+      if (result !== undefined) setHeaders(response, result, max);
       if (result === undefined || result.allowed) next();
-      else refuse(answer);
+      else refuse(response);
     };
     // Without an error, `next` would let the request pass.
     count(request).then(respond, (error) =>
@@ -110,38 +110,38 @@ function withPrefix(prefix: string, key: Key): Key {
 const reported = new WeakMap<object, LimitResult>();
 
 /** Describes this limit in the headers, unless an earlier one is closer to being exceeded. */
-function setHeaders(answer: object, result: LimitResult, max: number): void {
+function setHeaders(response: object, result: LimitResult, max: number): void {
   const { allowed, remaining, resetMs, retryAfterMs } = result;
-  const earlier = reported.get(answer);
+  const earlier = reported.get(response);
   if (allowed && earlier && (remaining - earlier.remaining || earlier.resetMs - resetMs) > 0)
     return;
-  reported.set(answer, result);
-  addHeader(answer, "ratelimit-limit", `${max}`);
-  addHeader(answer, "ratelimit-remaining", `${remaining}`);
-  addHeader(answer, "ratelimit-reset", secondsOf(allowed ? resetMs : retryAfterMs));
-  if (!allowed) addHeader(answer, "retry-after", secondsOf(retryAfterMs));
+  reported.set(response, result);
+  addHeader(response, "ratelimit-limit", `${max}`);
+  addHeader(response, "ratelimit-remaining", `${remaining}`);
+  addHeader(response, "ratelimit-reset", secondsOf(allowed ? resetMs : retryAfterMs));
+  if (!allowed) addHeader(response, "retry-after", secondsOf(retryAfterMs));
 }
 
 function secondsOf(ms: number): string {
   return `${Math.ceil(ms / 1000)}`;
 }
 
-function isReply(answer: object): answer is Reply {
-  return "raw" in answer && "code" in answer;
+function isReply(response: object): response is Reply {
+  return "raw" in response && "code" in response;
 }
 
-function addHeader(answer: object, name: string, value: string): void {
-  if (isReply(answer)) answer.header(name, value);
-  else (answer as Answer).setHeader(name, value);
+function addHeader(response: object, name: string, value: string): void {
+  if (isReply(response)) response.header(name, value);
+  else (response as Result).setHeader(name, value);
 }
 
-function refuse(answer: object): void {
+function refuse(reply: object): void {
   const body = { error: "Too Many Requests" };
-  if (isReply(answer)) {
-    answer.code(429).send(body);
+  if (isReply(reply)) {
+    reply.code(429).send(body);
     return;
   }
-  const response = answer as Answer;
+  const response = reply as Result;
   response.statusCode = 429;
   response.setHeader("content-type", "application/json; charset=utf-8");
   response.end(JSON.stringify(body));

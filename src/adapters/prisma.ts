@@ -223,7 +223,7 @@ class CachedClient {
     const { clientMethod, args, transaction } = request;
     const name = textOf(args);
     this.#cache.notice(name, transaction !== undefined);
-    const isQuery = clientMethod.startsWith("$queryRaw") && classify(name).isQuestion;
+    const isQuery = clientMethod.startsWith("$queryRaw") && classify(name).isQuery;
     if (transaction !== undefined || !isQuery) {
       return this.#write(request, writesOf(name), () => this.#direct({ name }, run));
     }

@@ -28,10 +28,10 @@ type StoredCookie = {
   readonly originalMaxAge?: number | null | undefined;
 };
 /** The part of the base class that makes the session of a request from what the store has read. */
-type SessionMaker = { createSession(request: object, data: object): object };
+type SessionFactory = { createSession(request: object, data: object): object };
 type Done<Result = void> = (error?: unknown, result?: Result) => void;
 
-/** Milliseconds between questions whether the cluster is back. */
+/** Milliseconds between checks of whether the cluster is back. */
 const probeMs = 500;
 
 const nobody = (): void => undefined;
@@ -60,7 +60,7 @@ class Sessions {
     return session;
   }
 
-  /** A request goes on with `session`, which was made of `data`. */
+  /** A request continues with `session`, which was made of `data`. */
   opened(session: object, data: object): void {
     const version = this.#versions.get(data);
     if (version !== undefined) this.#versions.set(session, version);
@@ -105,9 +105,9 @@ class Sessions {
     const items = await this.#source.items();
     const sessions = new Map<string, StoredSession>();
     for await (const keys of portionsOf(items, this.#prefix)) {
-      const answers = await Promise.all(keys.map((key) => items.lookup(key)));
+      const responses = await Promise.all(keys.map((key) => items.lookup(key)));
       for (const [index, key] of keys.entries()) {
-        const value = sessionIn(answers[index]);
+        const value = sessionIn(responses[index]);
         if (value !== undefined) sessions.set(String(key).slice(this.#prefix.length), value);
       }
     }
@@ -148,7 +148,7 @@ export function sessionStore<Store>(
 ): Store & { close(): Promise<void> } {
   const sessions = new Sessions(cache, options);
   // The base class comes from the application: it must be the one of its own express-session.
-  const Base = session.Store as unknown as new () => EventEmitter & SessionMaker;
+  const Base = session.Store as unknown as new () => EventEmitter & SessionFactory;
 
   class SessionStore extends Base {
     #isAway = false;
@@ -238,7 +238,7 @@ function lifeOf(session: StoredSession, otherwise: Ttl): Ttl | undefined {
   if (expiresAt === undefined) return otherwise;
   const ms = expiresAt - Date.now();
   if (ms > 0) return `${Math.ceil(ms)}ms`;
-  // It ended while a long request was under way. The end of the request counts as a visit. An
+  // It ended while a long request was in flight. The end of the request counts as a visit. An
   // application that ends a session leaves no age above 0.
   const age = session.cookie?.originalMaxAge ?? 0;
   return age > 0 ? `${Math.ceil(age)}ms` : undefined;

@@ -246,8 +246,8 @@ export class Writer {
     assert(before.length > 0 || this.#length === 0, "a finished writer is used again");
     const { length } = this;
     // The fields after a large value must not double the buffer again.
-    const least = needed - this.#start;
-    this.#bytes = new Uint8Array(Math.max(least + (least >> 8), length * 2));
+    const min = needed - this.#start;
+    this.#bytes = new Uint8Array(Math.max(min + (min >> 8), length * 2));
     this.#bytes.set(before.subarray(this.#start, this.#length));
     if (this.#isScratch) release(before);
     this.#isScratch = false;
@@ -290,7 +290,7 @@ export class Reader {
     return this.#at;
   }
 
-  /** Goes on at a position up to which somebody else has read. */
+  /** Continues at a position that another reader has reached. */
   skipTo(offset: number): void {
     this.#take(offset - this.#at);
   }

@@ -26,9 +26,9 @@ export function reuseLargeBuffers(given: LargeBufferHost | undefined): void {
   spares.length = 0;
 }
 
-/** A buffer of at least so many bytes, with any contents. */
-export function takeLargeBuffer(least: number): ArrayBuffer {
-  const bytes = Math.max(largeBufferBytes, sizeClassOf(least - headerBytes)) + headerBytes;
+/** A buffer of at least this many bytes, with any contents. */
+export function takeLargeBuffer(min: number): ArrayBuffer {
+  const bytes = Math.max(largeBufferBytes, sizeClassOf(min - headerBytes)) + headerBytes;
   host?.onTake();
   for (let at = spares.length - 1; at >= 0; at--) {
     if (spares[at]?.bytes !== bytes) continue;

@@ -38,8 +38,8 @@ export function latencyFrom(bucket: number): number {
 }
 
 /**
- * The latency in milliseconds that this share of the requests does not exceed, as far as the
- * buckets tell; undefined without requests.
+ * The latency in milliseconds that this share of the requests does not exceed, at the buckets'
+ * resolution; undefined without requests.
  */
 export function latencyAt(share: number, counts: ArrayLike<number>): number | undefined {
   let total = 0;

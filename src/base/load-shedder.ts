@@ -1,5 +1,5 @@
 // Decides which queued requests to reject by how long they have waited. A first-in, first-out queue
-// under lasting overload serves every request just too late. A burst looks the same at first, so
+// under sustained overload serves every request just too late. A burst looks the same at first, so
 // nothing is shed until requests keep missing their deadlines in a queue that moves.
 
 import type { Duration } from "./time.js";
@@ -29,7 +29,7 @@ export class LoadShedder {
     this.#timeoutMs = Math.max(this.#timeoutMs, timeoutMs + 1);
   }
 
-  /** How long a request may wait. An impatient caller's misses cost patient ones nothing. */
+  /** How long a request may wait. Missed short deadlines do not affect callers with longer ones. */
   waitMsMax(timeoutMs: Duration, now: number): Duration {
     const isAtRisk = now < this.#calmAt && timeoutMs <= this.#timeoutMs;
     return isAtRisk ? timeoutMs * waitedPart : Number.POSITIVE_INFINITY;

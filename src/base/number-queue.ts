@@ -2,7 +2,7 @@
 // would move to the old generation and keep later garbage alive.
 
 /** An emptied queue keeps the memory for this many numbers. */
-const keptMax = 1024;
+const retainedMax = 1024;
 
 /** First in, first out; numbers are also reachable by position. */
 export class NumberQueue {
@@ -34,7 +34,7 @@ export class NumberQueue {
   clear(): void {
     this.#start = 0;
     this.#end = 0;
-    if (this.#numbers.length > keptMax) this.#numbers = [];
+    if (this.#numbers.length > retainedMax) this.#numbers = [];
   }
 
   #moveToFront(): void {

@@ -52,10 +52,10 @@ function secretPartsOf(text: string): string[] {
   const shown = redacted(text);
   if (shown === text) return [];
   const start = shown.indexOf(mask);
-  const kept = shown.length - start - mask.length;
+  const retained = shown.length - start - mask.length;
   const hidden = text.slice(
     start,
-    shown.lastIndexOf(mask) === start ? text.length - kept : undefined,
+    shown.lastIndexOf(mask) === start ? text.length - retained : undefined,
   );
   return hidden.replace(/^\w*:/, "").match(/[\p{L}\p{N}]+/gu) ?? [];
 }

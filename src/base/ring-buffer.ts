@@ -1,7 +1,7 @@
 // A growable double-ended queue on a ring, with push and shift in constant time.
 
 /** A queue that has been longer gives its memory back. */
-const keptMax = 4096;
+const retainedMax = 4096;
 
 /** A queue whose elements can also be read by position. */
 export class RingBuffer<T> {
@@ -27,7 +27,7 @@ export class RingBuffer<T> {
     this.#head = (this.#head + 1) & (this.#slots.length - 1);
     this.#length--;
     const { length } = this.#slots;
-    if (length > keptMax && this.#length < length / 4) this.#resize(length / 2);
+    if (length > retainedMax && this.#length < length / 4) this.#resize(length / 2);
     return value;
   }
 

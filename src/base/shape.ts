@@ -30,14 +30,14 @@ type AnyShape = {
   wrong?(value: never): string | undefined;
 };
 /** A field that objects may omit. It is always encoded. */
-type Lackable<T> = Shape<T> & { readonly lackable: true };
+type Omittable<T> = Shape<T> & { readonly omittable: true };
 type Fields = Readonly<Record<string, AnyShape>>;
-type LackableOf<F extends Fields> = {
-  [Name in keyof F]: F[Name] extends { readonly lackable: true } ? Name : never;
+type OmittableOf<F extends Fields> = {
+  [Name in keyof F]: F[Name] extends { readonly omittable: true } ? Name : never;
 }[keyof F];
 type StructOf<F extends Fields> = Flat<
-  { readonly [Name in Exclude<keyof F, LackableOf<F>>]: ValueOf<F[Name]> } & {
-    readonly [Name in LackableOf<F>]?: ValueOf<F[Name]> | undefined;
+  { readonly [Name in Exclude<keyof F, OmittableOf<F>>]: ValueOf<F[Name]> } & {
+    readonly [Name in OmittableOf<F>]?: ValueOf<F[Name]> | undefined;
   }
 >;
 /** The same type as a single object, which is easier to read in an editor. */
@@ -174,11 +174,11 @@ export function optional<T>({ write, read, wrong }: Shape<T>): Shape<T | undefin
 }
 
 /** A field that objects may omit. It is then encoded as `absent`. */
-export function lackable<T>(shape: Shape<T>, absent: T): Lackable<T> {
+export function omittable<T>(shape: Shape<T>, absent: T): Omittable<T> {
   const { write, wrong } = shape;
   return {
     ...shape,
-    lackable: true,
+    omittable: true,
     write: (writer, value) => write(writer, value ?? absent),
     wrong: (value) => wrong?.(value ?? absent),
   };
@@ -197,8 +197,8 @@ export function sentAs<T, Sent>(
 }
 
 /** A field that is not encoded, so that it never leaves the process. */
-export function unsent<T>(): Lackable<T | undefined> {
-  return { lackable: true, write: () => undefined, read: () => undefined };
+export function unsent<T>(): Omittable<T | undefined> {
+  return { omittable: true, write: () => undefined, read: () => undefined };
 }
 
 /** A shape of objects. Its fields can also be read into an existing object. */
@@ -394,8 +394,8 @@ export type Rare<T> = Shape<T> & {
 type RareFields = Readonly<Record<string, AnyShape & { readonly introducedIn: number }>>;
 
 /** A field of {@link sparse} whose usual value takes no bytes. An empty list is a usual list. */
-export function rarely<S extends AnyShape>(shape: S, usual: ValueOf<S>, introducedIn = 1) {
-  return { ...shape, usual, introducedIn };
+export function rarely<S extends AnyShape>(shape: S, defaultValue: ValueOf<S>, introducedIn = 1) {
+  return { ...shape, usual: defaultValue, introducedIn };
 }
 
 /** Several fields that mostly have their usual values. */
@@ -424,7 +424,7 @@ export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F
   assert(rows.length <= 8, "one byte announces at most eight fields");
   const validBits = 2 ** rows.length - 1;
   const newest = Math.max(1, ...rows.map(({ introducedIn }) => introducedIn));
-  const usual = Object.freeze(
+  const defaultValue = Object.freeze(
     Object.fromEntries(rows.map((row) => [row.name, row.usual])),
   ) as Values;
   const codec = tiered(sparseLoops(rows), (by) => by.sparse(rows));
@@ -435,16 +435,16 @@ export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F
     return codec.readInto(reader, value as FieldValues, bits) as Values;
   };
   return {
-    usual,
+    usual: defaultValue,
     read(reader) {
       if (reader.next !== 0) return readInto(reader, {});
       reader.u8();
-      return usual;
+      return defaultValue;
     },
     readInto,
     isUsual: (value) => bitsOf(value) === 0,
     of(value) {
-      const values = { ...usual } as Record<string, unknown>;
+      const values = { ...defaultValue } as Record<string, unknown>;
       const given = value as Record<string, unknown>;
       for (const { name } of rows) values[name] = given[name] ?? values[name];
       return values as Values;
@@ -495,8 +495,10 @@ export function without<F extends Fields, const Name extends keyof F>(
   return Object.fromEntries(left) as Omit<F, Name>;
 }
 
-function isSame(value: unknown, usual: unknown): boolean {
-  return value === usual || value === undefined || (Array.isArray(value) && value.length === 0);
+function isSame(value: unknown, defaultValue: unknown): boolean {
+  return (
+    value === defaultValue || value === undefined || (Array.isArray(value) && value.length === 0)
+  );
 }
 
 type Joined<A, B> = B extends unknown ? Flat<A & B> : never;

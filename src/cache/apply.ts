@@ -45,7 +45,7 @@ export type ApplyContext = {
 };
 
 // tidy: flat table, one row per record kind
-/** Applies a record. On a copy that is still being filled, the affected item may be missing. */
+/** Applies a record. On a replica that is still being filled, the affected item may be missing. */
 export function applyRecord(state: ShardState, record: DataRecord, context: ApplyContext): void {
   const { sequence } = context;
   // ⚑ record-follows-deferred
@@ -288,7 +288,7 @@ function applyDirty(state: ShardState, record: DirtyRecord, context: ApplyContex
   state.dirty.note(namespace.id, dirtyRowOf(record, context));
 }
 
-/** Whoever began to load the key before comes too late. */
+/** Loads of the key that started earlier are now stale. */
 function endLoads(
   state: ShardState,
   { namespace, key }: Pick<DeleteRecord, "namespace" | "key">,
@@ -362,7 +362,7 @@ function applyTouch(state: ShardState, record: TouchRecord, context: ApplyContex
   if (item !== none) state.touch(state.ownerOf(item), item, record.expiresAt);
 }
 
-/** The item that a record names, unless this copy has freed it already. */
+/** The item that a record names, unless this replica has freed it already. */
 function presentItem(state: ShardState, id: NamespaceId, key: Uint8Array): Handle {
   const namespace = state.used(id);
   return namespace === undefined ? none : state.find(namespace, key);

@@ -12,14 +12,14 @@ import { type Amount, less, limitsOf, nothing, unlimited } from "./budget/shared
 import { type CacheLimits, type CacheRules, defaultCacheLimits } from "./limits.js";
 import type { ArenaOptions } from "./memory/arena.js";
 import { NodeMemory } from "./node-memory.js";
-import { PastCounts } from "./past-counts.js";
+import { RetiredCounters } from "./retired-counters.js";
 import type { Holder } from "./shard-state.js";
 import { CacheShardStore } from "./shard-store.js";
 import type { WaitingItems } from "./waiting-items.js";
 
 export type CacheEngineOptions = {
   /**
-   * Limits of every store's tables. They decide which records a primary logs and what a copy
+   * Limits of every store's tables. They decide which records a primary logs and what a replica
    * remembers, so they must be equal on all nodes. Default: those of model/limits.
    */
   readonly limits?: Partial<CacheLimits>;
@@ -43,7 +43,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
   const stores = new Map<ShardId, CacheShardStore>();
   const rules: CacheRules = { clusterVersion: spokenVersions.newest };
   const holders: (Holder | undefined)[] = [];
-  const past = new PastCounts();
+  const past = new RetiredCounters();
   /** The items of split and merged stores that have yet to move, oldest first. */
   const waiting: WaitingItems[] = [];
   let empty: ShardStore | undefined;
@@ -63,10 +63,10 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       waiting.push(store.merge(sources, at));
       return store;
     },
-    fork(shard, kept, parts) {
+    fork(shard, retained, parts) {
       const store = storeOf(stores, shard);
       const children = parts.map((part) => ({ store: open(part.shard), slots: part.slots }));
-      waiting.push(store.fork(kept, children));
+      waiting.push(store.fork(retained, children));
       return children.map((child) => child.store);
     },
     drop(shard) {
@@ -85,8 +85,8 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       return memory.budgets.crowded.size > 0;
     },
     endCrowding: () => memory.budgets.settle(),
-    reassign: (change, areCopiesAwaited) =>
-      memory.budgets.reassign(change, (id) => spareOf(stores, id, areCopiesAwaited)),
+    reassign: (change, areReplicasAwaited) =>
+      memory.budgets.reassign(change, (id) => spareOf(stores, id, areReplicasAwaited)),
     endOverdrafts: () => memory.budgets.endOverdrafts(),
     curves: memory.samplers,
     reads: memory.reads,
@@ -94,7 +94,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       empty ??= emptyStore(options);
       return empty.evaluate({ ...request, namespace: "" }, afterConfig);
     },
-    past: () => past.all(),
+    retiredCounters: () => past.all(),
     ...memoryControls(memory, stores),
     hasDeferred: () => memory.deferred.size > 0,
     writeDeferred: () => void memory.writeDeferred(),
@@ -136,7 +136,7 @@ function memoryControls(memory: NodeMemory, stores: Stores) {
   } satisfies Partial<CacheEngine>;
 }
 
-/** A store that is no shard of the node. Its only namespace has the empty name. */
+/** A store that is not a shard of the node. Its only namespace has the empty name. */
 function emptyStore(options: CacheEngineOptions): ShardStore {
   const store = createCacheEngine({ ...options, memory: {} }).open(0 as ShardId);
   const settings = { name: "", version: 1, generation: 1, shareBytes: 0, shareItems: 0 };
@@ -158,11 +158,11 @@ function storeOf(stores: Stores, shard: ShardId): CacheShardStore {
 }
 
 /**
- * The most that writes may add to an overdraft. What is never evicted cannot be paid back, so it
- * must fit into the room that the node's copies have, whoever leads them. Those that are still on
+ * The most that writes may add to an overdraft. Unevictable data cannot be reclaimed, so it must
+ * fit into the memory of the node's replicas, wherever their primaries are. Those that are still on
  * the disk may bring all the rest of the namespace.
  */
-function spareOf(stores: Stores, id: NamespaceId, areCopiesAwaited: boolean): Amount {
+function spareOf(stores: Stores, id: NamespaceId, areReplicasAwaited: boolean): Amount {
   const [share, held] = [{ ...nothing }, { ...nothing }];
   let limits = nothing;
   for (const store of stores.values()) {
@@ -176,7 +176,7 @@ function spareOf(stores: Stores, id: NamespaceId, areCopiesAwaited: boolean): Am
     held.bytes += bytes;
     held.items += items;
   }
-  return less(areCopiesAwaited ? limits : share, held);
+  return less(areReplicasAwaited ? limits : share, held);
 }
 
 type Stores = ReadonlyMap<ShardId, CacheShardStore>;

@@ -57,7 +57,7 @@ export class DedupeTable {
   #newest: Session | undefined;
   /** Clients with ended sessions → their highest request number, in the order of the ends. */
   readonly #forgotten = new Map<string, number>();
-  /** When this copy first saw sessions without a TIME record. Not replicated. */
+  /** When this replica first saw sessions without a TIME record. Not replicated. */
   #awaitedSince: ShardTime | undefined;
 
   constructor(limits: DedupeLimits) {
@@ -165,7 +165,8 @@ export class DedupeTable {
     const highestFloor = (client: string): number =>
       Math.max(...parts.map(({ table }) => floorOf(table, client)));
     for (const { table } of parts) {
-      for (const client of table.#forgotten.keys()) union.#noteEnded(client, highestFloor(client));
+      for (const client of table.#forgotten.keys())
+        union.#recordEnded(client, highestFloor(client));
     }
     for (const { table, behindMs } of parts) {
       for (const { client, highest, rows } of table.#inOrder()) {
@@ -252,10 +253,10 @@ export class DedupeTable {
     this.#sessions.delete(client);
     this.#unlink(session);
     // ⚑ expired-leaves-floor
-    this.#noteEnded(client, Math.max(session.highest, session.floor));
+    this.#recordEnded(client, Math.max(session.highest, session.floor));
   }
 
-  #noteEnded(client: string, highest: number): void {
+  #recordEnded(client: string, highest: number): void {
     this.#forgotten.set(client, highest);
     if (this.#forgotten.size <= this.#limits.clientsMax) return;
     for (const oldest of this.#forgotten.keys()) {

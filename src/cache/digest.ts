@@ -13,7 +13,7 @@ import { encodeSharedTables } from "./tables-codec.js";
 
 /**
  * An unsigned 32-bit hash of tables and items, including those in their grace. It excludes what may
- * differ between copies: usage and frequencies, remembered tags, what items were checked against,
+ * differ between replicas: usage and frequencies, remembered tags, what items were checked against,
  * write times, and dead items that are not freed yet.
  */
 export function digestOf(state: ShardState, now: ShardTime): number {

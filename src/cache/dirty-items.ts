@@ -131,7 +131,7 @@ export class DirtyItems {
     this.#fenced.add(id);
   }
 
-  /** A copy took over that may lack changes which were on their way to the origin. */
+  /** A replica took over that may lack changes which were in flight to the origin. */
   unfence(id: NamespaceId): void {
     this.#fenced.delete(id);
   }
@@ -142,15 +142,15 @@ export class DirtyItems {
     this.#fenced.delete(id);
   }
 
-  /** A copy with the items in these slots. */
+  /** A replica with the items in these slots. */
   within({ lo, hi }: SlotRange): DirtyItems {
     const { namespaces, fenced } = this.tables();
     const isWithin = ({ key }: DirtyRow): boolean => {
       const slot = slotOf(key);
       return lo <= slot && slot <= hi;
     };
-    const kept = namespaces.map(({ id, rows }) => ({ id, rows: rows.filter(isWithin) }));
-    return new DirtyItems({ namespaces: kept, fenced });
+    const retained = namespaces.map(({ id, rows }) => ({ id, rows: rows.filter(isWithin) }));
+    return new DirtyItems({ namespaces: retained, fenced });
   }
 
   /** In a canonical order. */

@@ -3,7 +3,7 @@
 // Hot path: bench:mix.
 
 import { tagsProblem } from "../model/argument-check.js";
-import { hasKeptFields } from "../model/data-record.js";
+import { hasOptionalFields } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { mayBePageKey } from "../model/page-key.js";
@@ -47,14 +47,14 @@ export function pagesOfPlain(state: ShardState, item: PlainItem): DraftPages | u
   const namespace = namespaceOfPlain(state, item);
   if (namespace === undefined) return undefined;
   const present = findPlain(state, namespace, item);
-  const pages = present === none ? undefined : state.items.kept(present).pages;
+  const pages = present === none ? undefined : state.items.optionalFields(present).pages;
   return pages && storedPages(state, namespace, pages);
 }
 
 /**
  * Makes the set its record, at its `time` and `stamp`. Returns the evictions that must be logged
- * before it; undefined = the set needs `evaluate`. The door has checked its identity and its time
- * to live.
+ * before it; undefined = the set needs `evaluate`. The listener has checked its identity and its
+ * time to live.
  */
 export function decidePlain(state: ShardState, item: PlainItem): readonly Eviction[] | undefined {
   const namespace = namespaceOfPlain(state, item);
@@ -100,7 +100,7 @@ function areValidAndDistinct(tags: readonly string[]): boolean {
 }
 
 /**
- * False if something of the present item may have to stay: a source's version, a dirty value, or
+ * False if something of the current item may have to stay: a source's version, a dirty value, or
  * the tags of an item that a Redis command changes.
  */
 function isReplaceable(
@@ -113,7 +113,9 @@ function isReplaceable(
   if (state.isDirty(namespace, present)) return false;
   if (!items.hasExtras(present)) return true;
   // Extras may also hold just an old stamp, as those of most items that a step has modified.
-  return (hasOwnTags || !items.isTagged(present)) && !hasKeptFields(items.kept(present));
+  return (
+    (hasOwnTags || !items.isTagged(present)) && !hasOptionalFields(items.optionalFields(present))
+  );
 }
 
 function demandOf(state: ShardState, item: PlainItem, bytes: number, present: Handle): Demand {
@@ -124,7 +126,7 @@ function demandOf(state: ShardState, item: PlainItem, bytes: number, present: Ha
     items: isNew ? 1 : 0,
   };
   // The expiry is not known yet. The general path decides exactly if this is refused.
-  return { growth, replaced: isNew ? noItems : [present], now, largest: bytes, isLasting: true };
+  return { growth, replaced: isNew ? noItems : [present], now, largest: bytes, isPersistent: true };
 }
 
 /**

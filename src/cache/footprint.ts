@@ -4,7 +4,7 @@
 import { utf8Length } from "../base/bytes.js";
 import type { PagesOf } from "../model/data-record.js";
 
-/** Bytes charged for an item's fixed fields. They take less, but copies must agree on charges. */
+/** Bytes charged for an item's fixed fields. They take less, but replicas must agree on charges. */
 const headerBytes = 32;
 
 /** Bytes charged for an item's share of the index. */

@@ -52,7 +52,8 @@ export function dropEvictableCollections(state: ShardState): void {
   if (state.index.size === 0) return;
   const collections: Handle[] = [];
   for (const item of state.all()) {
-    const isPaged = state.items.hasExtras(item) && state.items.kept(item).pages !== undefined;
+    const isPaged =
+      state.items.hasExtras(item) && state.items.optionalFields(item).pages !== undefined;
     if (isPaged && isEvictable(state, state.ownerOf(item), item)) collections.push(item);
   }
   for (const item of collections) state.take(item, false);

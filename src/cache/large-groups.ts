@@ -137,10 +137,10 @@ function writerOf(
   { record: { changes }, written, sequence, now }: Group,
   removed: readonly { readonly key: Uint8Array }[],
 ): (index: number) => number {
-  const wasAsked = state.asked;
+  const wasRequested = state.asked;
   const put = (key: Uint8Array, item: NewItem["item"]): number => {
     const { asked } = state;
-    state.asked = wasAsked;
+    state.asked = wasRequested;
     state.put(namespace, key, item, sequence, now);
     state.asked = asked;
     return item.value.length;

@@ -12,7 +12,7 @@ export class LargeSizes {
   bound = 0;
   #isBoundExact = true;
 
-  /** The size of the largest item. Rarely, this takes a look at all of them. */
+  /** The size of the largest item. Rarely, this scans all of them. */
   largest(): number {
     if (this.#isBoundExact) return this.bound;
     this.#isBoundExact = true;

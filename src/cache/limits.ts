@@ -16,7 +16,7 @@ export type CacheRules = {
 export type CacheLimits = {
   /** The most tags with their own stamp, over all namespaces, in cluster version 1. */
   readonly tagStampsMax: number;
-  /** The same limit in later versions, which may differ between copies. */
+  /** The same limit in later versions, which may differ between replicas. */
   readonly tagsRememberedMax: number;
   readonly keyStampBuckets: number;
   readonly dedupe: DedupeLimits;

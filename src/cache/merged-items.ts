@@ -3,22 +3,22 @@
 // its source shard's invalidations, and the new shard starts with no invalidations.
 
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
-import type { StorePast } from "../model/shard-store.js";
+import type { StoreHistory } from "../model/shard-store.js";
 import { DedupeTable } from "./dedupe.js";
 import { DirtyItems } from "./dirty-items.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { neverFresh } from "./expiry/expirations.js";
-import { MergedPast } from "./merged-past.js";
+import { MergeHistory } from "./merge-history.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 import { WaitingItems } from "./waiting-items.js";
 
-/** A shard that nobody uses any more. */
-export type MergedState = StorePast & { readonly state: ShardState };
+/** A shard that is no longer used. */
+export type MergedState = StoreHistory & { readonly state: ShardState };
 
 /**
  * Gives an empty shard the tables of the parts, and returns their items. The result depends only on
- * what is equal on all copies of the parts.
+ * what is equal on all replicas of the parts.
  * @param at no part has a later sequence or time
  */
 export function mergeInto(
@@ -35,12 +35,12 @@ export function mergeInto(
   merged.dedupe = DedupeTable.union(outcomes, merged.limits.dedupe);
   merged.dirty = DirtyItems.union(parts.map(dirtyItemsOf));
   merged.durable = [...new Set(parts.flatMap(({ state }) => state.durable))].sort((a, b) => a - b);
-  merged.past = MergedPast.of(
+  merged.past = MergeHistory.of(
     parts.map((part) => ({ ...part, past: part.state.past })),
     last,
   );
   const sources = parts.map((part) => {
-    part.state.heirFor = () => (merged.waitingItems === undefined ? undefined : merged);
+    part.state.successorFor = () => (merged.waitingItems === undefined ? undefined : merged);
     const give = (item: Handle) => (moveItem(item, part, merged) ? merged : undefined);
     return { state: part.state, give };
   });

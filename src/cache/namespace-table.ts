@@ -33,13 +33,13 @@ function statsOfUnused(view: ResolvedNamespace): NamespaceStats {
 
 /** The namespaces of a shard. Each is built on first use. */
 export class NamespaceTable {
-  readonly #surroundings: Host;
+  readonly #environment: Host;
   readonly #idle = new Map<NamespaceId, Idle>();
   readonly #used = new Map<NamespaceId, Namespace>();
   /** The newest namespace with each name, since names may be reused. */
   readonly #byName = new Map<string, ResolvedNamespace>();
   /** Whether an older namespace with the same name as a newer one is still here. */
-  #hasNamesakes = false;
+  #hasDuplicateNames = false;
   #allowance = 1;
   /** Whether they use the node's common budgets and orders. */
   #leads = false;
@@ -47,8 +47,8 @@ export class NamespaceTable {
   /** The last of `#used` that was asked for. Most requests are for the same one. */
   #recent: Namespace | undefined = undefined;
 
-  constructor(surroundings: Host) {
-    this.#surroundings = surroundings;
+  constructor(environment: Host) {
+    this.#environment = environment;
   }
 
   /** A used namespace, or a dropped one that still has items. */
@@ -73,14 +73,14 @@ export class NamespaceTable {
     return namespace;
   }
 
-  /** The present config with this id. */
+  /** The current config with this id. */
   view(id: NamespaceId): ResolvedNamespace | undefined {
     const used = this.#recent?.id === id ? this.#recent : this.#used.get(id);
     if (used === undefined) return this.#idle.get(id)?.view;
     return used.droppedAt === 0 ? used.settings : undefined;
   }
 
-  /** The present config with this name. */
+  /** The current config with this name. */
   named(name: string): ResolvedNamespace | undefined {
     return this.#byName.get(name);
   }
@@ -112,13 +112,13 @@ export class NamespaceTable {
   /**
    * Applies a config from a record, unless a newer one is present. The first config of a namespace,
    * and each of a new generation, invalidates everything. This also holds after a cold start, since
-   * a load that began before this copy's history comes too late.
+   * a load that began before this replica's history comes too late.
    */
   configure(config: ResolvedNamespace, at: { sequence: Sequence; counts: boolean }): void {
     const { id, version, generation } = config;
     const before = this.view(id);
     if (before !== undefined && version < before.version) return;
-    const view = this.#surroundings.memory.views.shared(config);
+    const view = this.#environment.memory.views.shared(config);
     const isNewGeneration = before !== undefined && generation > before.generation;
     const used = this.#used.get(id);
     if (used === undefined) {
@@ -251,7 +251,7 @@ export class NamespaceTable {
   /** Rebuilds the table of names. */
   nameAll(): void {
     this.#byName.clear();
-    this.#hasNamesakes = false;
+    this.#hasDuplicateNames = false;
     for (const view of this.views()) this.#name(view);
   }
 
@@ -259,11 +259,11 @@ export class NamespaceTable {
   unname(view: ResolvedNamespace): void {
     if (this.#byName.get(view.name)?.id !== view.id) return;
     this.#byName.delete(view.name);
-    if (this.#hasNamesakes) this.nameAll();
+    if (this.#hasDuplicateNames) this.nameAll();
   }
 
   #budgets() {
-    return this.#surroundings.memory.budgets;
+    return this.#environment.memory.budgets;
   }
 
   /** Adds an unused namespace's share to the common budget, or removes it with `sign` −1. */
@@ -289,12 +289,12 @@ export class NamespaceTable {
 
   #name(view: ResolvedNamespace): void {
     const other = this.#byName.get(view.name);
-    if (other !== undefined && other.id !== view.id) this.#hasNamesakes = true;
+    if (other !== undefined && other.id !== view.id) this.#hasDuplicateNames = true;
     if (other === undefined || other.id <= view.id) this.#byName.set(view.name, view);
   }
 
   #build({ view, all, createdAt }: Idle): Namespace {
-    const namespace = new Namespace(view.id, view, this.#surroundings);
+    const namespace = new Namespace(view.id, view, this.#environment);
     namespace.stamps.invalidateAll(all);
     namespace.stamps.createdAt = createdAt;
     return namespace;

@@ -31,11 +31,11 @@ import type { NodeMemory } from "./node-memory.js";
 import type { TagStamps } from "./tags/tag-stamps.js";
 
 /**
- * An order with so many items hears only one use in 32 while less than this part of its budget is
- * filled. Telling it costs more than the rest of a get, and it has nothing to decide for long.
+ * An order with this many items records only one use in 32 while less than this fraction of its
+ * budget is filled. Updating it costs more than the rest of a get, and no eviction is imminent.
  */
 const sampledItemsMin = 128;
-const roomyPart = 1 / 4;
+const underusedPart = 1 / 4;
 const sampledPolicies: ReadonlySet<EvictionPolicy> = new Set(["adaptive", "none"]);
 
 /** Above the size of any lock, even with a full queue. Larger values are not inspected. */
@@ -80,10 +80,10 @@ export class Namespace {
   /** Its estimated part of the items that wait, as its budget counts it. */
   readonly #awaited = { bytes: 0, items: 0 };
   /** After a split or merge: the namespaces that wait for its items. */
-  readonly #heirs: Namespace[] = [];
+  readonly #successors: Namespace[] = [];
   /**
    * The record that dropped it, or 0. A dropped namespace is invisible. Its items are freed like
-   * invalidated ones, since a copy may have to undo the record and keep them.
+   * invalidated ones, since a replica may have to undo the record and keep them.
    */
   droppedAt = 0 as Sequence;
   /** The part of its share that the nodes' memory allows; see compat/allowances.ts. */
@@ -99,9 +99,9 @@ export class Namespace {
   lastingBytes = 0;
   hotBytes = 0;
   readonly large = new LargeSizes();
-  /** Counters since the copy was opened. Present contents are counted separately. */
+  /** Counters since the replica was opened. Present contents are counted separately. */
   readonly counts: { -readonly [name in keyof NamespaceCounts]: number } = { ...noCounts };
-  /** The recent duration of loads in ms, as far as this copy was the primary; 0 = unknown. */
+  /** The recent duration of loads in ms, as far as this replica was the primary; 0 = unknown. */
   loadMs = 0;
   /** After a split or merge: where its items wait, and this shard's estimated part of them. */
   waiting: { readonly among: readonly Namespace[]; readonly part: number } | undefined = undefined;
@@ -187,20 +187,20 @@ export class Namespace {
     budget.largestBound = Math.max(budget.largestBound, this.large.bound);
     budget.count(this.share, 1);
     this.#countHeld(this.heldItems(), this.heldBytes());
-    this.#tellOrder();
+    this.#updateOrder();
   }
 
   /**
-   * Says whether its copy leads, so that its items may be in the node's order.
+   * Sets whether its replica is the primary, so that its items may be in the node's order.
    * @param mayEvict whether it may log records, too
    */
   lead(leads: boolean, mayEvict: boolean): void {
     this.#leads = leads;
     this.#mayEvict = mayEvict;
-    this.#tellOrder();
+    this.#updateOrder();
   }
 
-  #tellOrder(): void {
+  #updateOrder(): void {
     const { order } = this;
     const shares = this.#leads;
     if (order.shares && !shares && order.shared > 0) this.#memory.withdrawAll(this.owner);
@@ -212,13 +212,13 @@ export class Namespace {
     this.items += items;
     this.bytes += bytes;
     this.#countHeld(items, bytes);
-    for (let i = 0; i < this.#heirs.length; i++) this.#heirs[i]!.#countAwaited();
+    for (let i = 0; i < this.#successors.length; i++) this.#successors[i]!.#countAwaited();
   }
 
-  /** Says where its items wait after a split or merge; undefined = all have come. */
+  /** Sets where its items wait after a split or merge; undefined = all have arrived. */
   await(waiting: Namespace["waiting"]): void {
     this.waiting = waiting;
-    for (const source of waiting?.among ?? []) source.#heirs.push(this);
+    for (const source of waiting?.among ?? []) source.#successors.push(this);
     this.#countAwaited();
   }
 
@@ -269,7 +269,8 @@ export class Namespace {
     const stamp = this.#items.stamp(item);
     if (stamp >= soft.newest) return undefined;
     const items = this.#items;
-    const isLoaded = soft.loadedDistrusted !== undefined && items.kept(item).isLoaded === true;
+    const isLoaded =
+      soft.loadedDistrusted !== undefined && items.optionalFields(item).isLoaded === true;
     const mark = soft.of(stamp, items.isTagged(item) ? items.tags(item) : [], isLoaded);
     return mark !== undefined && this.#survivesFlush(item) ? undefined : mark;
   }
@@ -280,7 +281,7 @@ export class Namespace {
     return isKilled || this.soft.of(stamp, tags) !== undefined;
   }
 
-  /** Finds out what another size would bring, as long as this copy leads the shard. */
+  /** Finds out what another size would bring, as long as this replica leads the shard. */
   get sampler(): CurveSampler | undefined {
     const { budget } = this;
     if (budget.sampler !== undefined || !budget.isCommon || !this.evicts) return budget.sampler;
@@ -292,12 +293,12 @@ export class Namespace {
     item.hash = hashIn(item.view, item.keyAt, item.keyEnd, this.seed);
   }
 
-  /** Tells the policy that an item was read or replaced. */
-  noteUse(item: Handle): void {
+  /** Notifies the policy that an item was read or replaced. */
+  recordUse(item: Handle): void {
     const { held, share } = this.budget;
     const isMany = this.#maySample && this.items >= sampledItemsMin;
-    const isRoomy = isMany && held.bytes < roomyPart * share.bytes;
-    if (isRoomy && (share.items === 0 || held.items < roomyPart * share.items)) {
+    const isUnderused = isMany && held.bytes < underusedPart * share.bytes;
+    if (isUnderused && (share.items === 0 || held.items < underusedPart * share.items)) {
       // By chance, so that no client's rhythm hides a key.
       this.#chance = (Math.imul(this.#chance, 0x2c9277b5) + 0x2c564b05) | 0;
       if (this.#chance >>> 27 !== 0) return;
@@ -305,11 +306,11 @@ export class Namespace {
     this.order.hit(item);
   }
 
-  /** Counts a read that has found a live item, and tells the policy. */
+  /** Counts a read that has found a live item, and notifies the policy. */
   countHit(item: Handle, hash: number, now: ShardTime): void {
-    this.noteUse(item);
+    this.recordUse(item);
     this.counts.hits++;
-    this.#items.noteRead(item);
+    this.#items.recordRead(item);
     const bytes = this.#items.bytes(item);
     this.#memory.reads.note(this.host.shard, hash, bytes);
     this.#memory.heat.read(this, hash, bytes);
@@ -352,7 +353,7 @@ export class Namespace {
     return bytes <= (isCommon ? maxBytes : share.bytes);
   }
 
-  /** Whether an item of so many bytes surely fits, whatever it replaces and whoever else writes. */
+  /** Whether an item of this size is sure to fit, regardless of replacements and other writes. */
   hasSpare(bytes: number): boolean {
     const { held, share, weight } = this.budget;
     if (this.waiting !== undefined || this.config.maxItems > 0) return false;
@@ -395,7 +396,7 @@ export class Namespace {
   }
 
   /** Records how long a load took. */
-  noteLoad(ms: number): void {
+  recordLoad(ms: number): void {
     this.loadMs = this.loadMs === 0 ? ms : this.loadMs + (ms - this.loadMs) / 8;
   }
 
@@ -432,13 +433,13 @@ export class Namespace {
     this.order.checkInvariants(items);
     assert(this.items === items.length, "the namespace counts its items");
     let bytes = 0;
-    let lasting = 0;
+    let persistent = 0;
     for (const item of items) {
-      if (this.#items.expiresAt(item) === 0) lasting += this.#items.bytes(item);
+      if (this.#items.expiresAt(item) === 0) persistent += this.#items.bytes(item);
       assert(this.#items.owner(item) === this.owner, "an item knows its namespace");
       bytes += this.#items.bytes(item);
     }
-    assert(lasting === this.lastingBytes, "the namespace counts the bytes without a TTL");
+    assert(persistent === this.lastingBytes, "the namespace counts the bytes without a TTL");
     assert(bytes === this.bytes, () => `Σ footprint is ${bytes}, accounted ${this.bytes}`);
   }
 }

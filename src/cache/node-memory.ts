@@ -20,7 +20,7 @@ import { Arena, type ArenaOptions } from "./memory/arena.js";
 import { SharedViews } from "./shared-views.js";
 import { TagNames } from "./tags/tag-names.js";
 
-/** A record's item does not fit into memory, so this copy cannot follow its shard. */
+/** A record's item does not fit into memory, so this replica cannot follow its shard. */
 class OutOfMemory extends Error {
   override readonly name = "OutOfMemory";
 }
@@ -76,7 +76,7 @@ export class NodeMemory {
   readonly views = new SharedViews();
   /** Σ footprint of the items in all open stores. */
   bytes = 0;
-  /** The number of shards with a copy here. */
+  /** The number of shards with a replica here. */
   copies = 0;
   readonly tags = new TagNames();
   readonly budgets = new CommonBudgets();
@@ -87,7 +87,7 @@ export class NodeMemory {
   readonly samplers: CurveSamplers;
   readonly #arena: Arena;
   readonly #arenaBytesMax: number;
-  /** The present limit for `bytes`. */
+  /** The current limit for `bytes`. */
   #bytesMax: number;
   /** `bytes` when an item last did not fit, since the last check. A replica may be gone by now. */
   #fullAt: number | undefined = undefined;
@@ -95,7 +95,7 @@ export class NodeMemory {
   readonly #vacant: number[] = [];
   readonly #remains: Remains[] = [];
   readonly #orders = new Map<NamespaceId, NodeOrder>();
-  /** The indexes of copies whose items leave the node's orders, and how far each has come. */
+  /** The indexes of replicas whose items leave the node's orders, and how far each has come. */
   readonly #leaving = new Map<HashIndex, number>();
   readonly #range: Handle[] = [];
   readonly #moved = (from: Handle, to: Handle) => {
@@ -131,14 +131,14 @@ export class NodeMemory {
   }
 
   /**
-   * The present limit for `bytes`: a part of the memory, and less for a while after memory ran out.
+   * The current limit for `bytes`: a part of the memory, and less for a while after memory ran out.
    * Call it a few times a second.
    * @param hasGrants without them, only a lower limit makes room for a replica that did not fit
    */
   bytesMax(hasGrants: boolean): number {
     this.#arena.setAside(this.tags.bytes);
     const rest = this.#arenaBytesMax - this.tags.bytes;
-    const most = rest * itemsPart;
+    const max = rest * itemsPart;
     const { heldBytes } = this.#arena;
     // The items of a dropped store are neither in `bytes` nor free yet.
     const isSettled = !hasGrants || this.#remains.length === 0;
@@ -149,20 +149,20 @@ export class NodeMemory {
       // Scattered free space is compacted gradually, or at once for a write that needs it.
       const scattered = heldBytes - this.#arena.usedBytes;
       this.#bytesMax = Math.min(this.#bytesMax, this.bytes + scattered * usableScattered);
-    } else if (this.#bytesMax < most) {
-      this.#bytesMax += most * recoveredPart;
+    } else if (this.#bytesMax < max) {
+      this.#bytesMax += max * recoveredPart;
     }
-    this.#bytesMax = Math.min(this.#bytesMax, most);
+    this.#bytesMax = Math.min(this.#bytesMax, max);
     this.#fullAt = undefined;
     return this.#bytesMax;
   }
 
-  /** The order of the shards that the node leads; undefined = no copy here has had an item. */
+  /** The order of the shards that the node leads; undefined = no replica here has had an item. */
   orderOf(namespace: NamespaceId): NodeOrder | undefined {
     return this.#orders.get(namespace);
   }
 
-  /** The order of an item's own namespace and copy, even of a dropped one. */
+  /** The order of an item's own namespace and replica, even of a dropped one. */
   orderOfItem(item: Handle): ShardOrder | undefined {
     return this.#owners[this.layout.owner(item)]?.order;
   }
@@ -195,7 +195,7 @@ export class NodeMemory {
   removeOwner(number: number): void {
     const owner = this.#owners[number];
     if (owner?.order !== undefined) {
-      owner.order.bury();
+      owner.order.retire();
       if (--owner.order.node.users === 0) this.#orders.delete(owner.namespace);
     }
     this.#owners[number] = undefined;
@@ -206,8 +206,8 @@ export class NodeMemory {
   keepRoom(key: number, item: ItemContent, version: Sequence): boolean {
     const { room } = this.layout;
     const content = this.layout.contentOf(key, item, version);
-    const isKept = room.keep(content) || this.#makeRoom(() => room.keep(content));
-    return isKept || this.#noteFull();
+    const isRetained = room.keep(content) || this.#makeRoom(() => room.keep(content));
+    return isRetained || this.#recordFull();
   }
 
   /**
@@ -224,7 +224,7 @@ export class NodeMemory {
       const content = this.layout.contentOf(key.length, item, version);
       if (room.keepMore(content) || this.#makeRoom(() => room.keepMore(content))) continue;
       room.release();
-      return this.#noteFull();
+      return this.#recordFull();
     }
     return true;
   }
@@ -238,7 +238,7 @@ export class NodeMemory {
     return layout.room.covers(contents());
   }
 
-  /** The error of a copy that cannot follow, since a group of items does not fit. */
+  /** The error of a replica that cannot follow, since a group of items does not fit. */
   groupTooLarge(items: number): Error {
     return new OutOfMemory(`out of memory: cannot allocate ${items} items for an atomic operation`);
   }
@@ -260,8 +260,8 @@ export class NodeMemory {
   }
 
   /** Takes over all items of a dropped store. {@link tidy} frees them later. */
-  bury(index: HashIndex, owners: readonly number[]): void {
-    for (const number of owners) this.#owners[number]?.order?.bury();
+  retire(index: HashIndex, owners: readonly number[]): void {
+    for (const number of owners) this.#owners[number]?.order?.retire();
     this.#leaving.delete(index);
     if (index.size > 0) this.#remains.push({ index, owners, at: 0 });
     else for (const number of owners) this.removeOwner(number);
@@ -286,7 +286,7 @@ export class NodeMemory {
     this.#arena.checkInvariants();
   }
 
-  /** Writes a new item of so many bytes after making room for it. @throws {OutOfMemory} */
+  /** Writes a new item of this many bytes after making room for it. @throws {OutOfMemory} */
   #createLate(create: () => Handle, bytes: number): Handle {
     let item: Handle = none;
     const isCreated = () => {
@@ -294,11 +294,11 @@ export class NodeMemory {
       return item !== none;
     };
     if (this.#makeRoom(isCreated)) return item;
-    this.#noteFull();
+    this.#recordFull();
     throw new OutOfMemory(`out of memory: cannot allocate an item of ${bytes} bytes`);
   }
 
-  #noteFull(): false {
+  #recordFull(): false {
     this.#fullAt = Math.max(this.#fullAt ?? 0, this.bytes);
     return false;
   }

@@ -45,7 +45,7 @@ export class OutcomeRows {
   /** Adds a row. A record may be applied twice, if imported tables already had it. */
   add(requestSeq: number, { outcome, version, insync, result }: DedupeRow): void {
     if (requestSeq <= this.#highest && this.find(requestSeq) !== undefined) return;
-    this.#note(requestSeq);
+    this.#record(requestSeq);
     if (result !== undefined) this.#results.set(requestSeq, result);
     this.#hasResults ||= result !== undefined;
     this.#push(requestSeq, version, insync ? 1 : 0);
@@ -75,7 +75,7 @@ export class OutcomeRows {
     this.#highest = 0;
     for (let left = this.size; left > 0; left--) {
       if (numbers.at(0) > requestSeq) {
-        this.#note(numbers.at(0));
+        this.#record(numbers.at(0));
         this.#push(numbers.at(0), numbers.at(1), numbers.at(2));
         this.#push(numbers.at(3), numbers.at(4), numbers.at(5));
       }
@@ -111,7 +111,7 @@ export class OutcomeRows {
     return rows;
   }
 
-  #note(requestSeq: number): void {
+  #record(requestSeq: number): void {
     if (requestSeq > this.#highest) this.#highest = requestSeq;
     else this.#isMixed = true;
   }

@@ -54,7 +54,7 @@ export function planPages(
     if (change.kind === "write") written.push({ key, item: pageItem(change.value, sequence) });
     if (change.kind !== "edit") continue;
     const page = state.find(namespace, key);
-    // This copy is still being filled, and gets the page as it is after this record.
+    // This replica is still being filled, and gets the page as it is after this record.
     if (page === none) continue;
     if (fitsInPlace(state, page, change.edits, sequence)) inPlace.push(change);
     else {
@@ -105,7 +105,7 @@ export function isPageBuffer(page: Uint8Array): boolean {
 }
 
 /** The same bytes in memory that stays valid. */
-export function lastingPage(page: Uint8Array): Uint8Array {
+export function persistentPage(page: Uint8Array): Uint8Array {
   return isPageBuffer(page) ? pooledCopy(page) : page;
 }
 

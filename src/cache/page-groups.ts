@@ -88,14 +88,14 @@ export class PageGroups {
    * @param free removes the page with this key, if there is one
    */
   free(acked: Sequence, max: number, free: (of: Namespace, key: Uint8Array) => void): number {
-    let looks = 0;
+    let visits = 0;
     for (const group of this.#alone) {
-      if (looks >= max) break;
+      if (visits >= max) break;
       // ⚑ pages-outlive-their-item
       if (group.leftAt === undefined || group.leftAt > acked) continue;
-      looks += this.#freeSome(group, max - looks, free);
+      visits += this.#freeSome(group, max - visits, free);
     }
-    return looks;
+    return visits;
   }
 
   /** Frees all pages of a namespace. */
@@ -130,11 +130,11 @@ export class PageGroups {
 
   /** Returns how many pages it has looked for. */
   #freeSome(group: Group, max: number, free: (of: Namespace, key: Uint8Array) => void): number {
-    let looks = 0;
-    for (; looks < max && group.count > 0 && group.top >= 0; looks++) {
+    let visits = 0;
+    for (; visits < max && group.count > 0 && group.top >= 0; visits++) {
       free(group.namespace, pageKey(group.id, group.top--));
     }
-    return looks;
+    return visits;
   }
 
   #forgetEmpty(group: Group): void {

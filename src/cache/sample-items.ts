@@ -3,7 +3,7 @@
 
 import type { NamespaceId, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import { type SampleWish, walkEnd } from "../model/shard-store.js";
+import { type SampleOptions, walkEnd } from "../model/shard-store.js";
 import {
   largeItemBytes,
   type SampledItem,
@@ -15,7 +15,7 @@ import { staleness } from "./expiry/stale.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 
-/** The items of one step: those that are described, and those that are only looked at. */
+/** The items of one step: those that are described, and those that are only examined. */
 const describedPerStep = 128;
 const lookedPerStep = 4096;
 /** Up to this many items, a namespace is found by its order. A walk would mostly meet others. */
@@ -26,7 +26,7 @@ type Stratum = { readonly namespace: Namespace; readonly quota: number; items: S
 /** See {@link ShardStore.sample}. */
 export function* sampleItems(
   state: ShardState,
-  { quotas, looksMax, now }: SampleWish,
+  { quotas, looksMax, now }: SampleOptions,
 ): Steps<Map<NamespaceId, SampledItem[]>> {
   const samples = new Map<NamespaceId, SampledItem[]>();
   const walked = new Map<Namespace, Stratum>();
@@ -55,11 +55,11 @@ export function* sampleItems(
 function* walk(
   state: ShardState,
   open: Map<Namespace, Stratum>,
-  looksMax: number,
+  visitsMax: number,
   now: ShardTime,
 ): Steps<void> {
   const range: Handle[] = [];
-  for (let from = 0, looked = 0; from < walkEnd && looked < looksMax && open.size > 0; ) {
+  for (let from = 0, looked = 0; from < walkEnd && looked < visitsMax && open.size > 0; ) {
     from = state.index.range(from, range, describedPerStep);
     looked += Math.max(1, range.length);
     for (const item of range) {
@@ -126,7 +126,7 @@ function* sampleLarge(
       largest.push({ hash, size });
       largest.sort((a, b) => b.size - a.size).splice(quota.largest);
     }
-    // Writes may add items as fast as they are looked at.
+    // Writes may add items as fast as they are examined.
     if (++looked >= count) break;
     if (looked % lookedPerStep === 0) yield;
   }
@@ -142,7 +142,7 @@ function* sampleLarge(
   return [...named, ...weighted(others, total)];
 }
 
-/** Lets the items of a sample stand for so many items and bytes together. */
+/** Lets the items of a sample stand for this many items and bytes together. */
 function weighted(
   sample: readonly SampledItem[],
   total: { readonly items: number; readonly bytes: number },

@@ -26,7 +26,7 @@ import type { ItemLayout } from "./item/item-layout.js";
 import type { CacheLimits, CacheRules } from "./limits.js";
 import { LinkLog } from "./link-log.js";
 import { LoadLeases } from "./load-leases.js";
-import { MergedPast } from "./merged-past.js";
+import { MergeHistory } from "./merge-history.js";
 import { Namespace } from "./namespace.js";
 import { NamespaceTable } from "./namespace-table.js";
 import type { NodeMemory } from "./node-memory.js";
@@ -54,13 +54,13 @@ export type ItemSupply = {
   moveSome(max: number): boolean;
 };
 
-/** The copy and namespace that an item belongs to. */
+/** The replica and namespace that an item belongs to. */
 export type Holder = { readonly state: ShardState; readonly namespace: Namespace };
 
 /** What a new state is made with. Another state of the same shard will do. */
 export type StateBasis = Pick<ShardState, "shard" | "limits" | "memory" | "rules" | "holders">;
 
-/** Items that one step looks at to take some out of the node's order. */
+/** Items that one step examines to take some out of the node's order. */
 const withdrawalStep = 1024;
 
 const noAccounts: readonly RoomAccount[] = [];
@@ -70,7 +70,7 @@ export class ShardState {
   readonly limits: CacheLimits;
   readonly memory: NodeMemory;
   readonly rules: CacheRules;
-  /** By the numbers that mark items, for all copies of the node. */
+  /** By the numbers that mark items, for all replicas of the node. */
   readonly holders: (Holder | undefined)[];
   /** Reads and writes the items. */
   readonly items: ItemLayout;
@@ -96,29 +96,29 @@ export class ShardState {
   /** The record that is being applied, or was applied last. */
   last = 0 as Sequence;
   /**
-   * Whether this copy has decided a mutation since the last item was written. That item was then
+   * Whether this replica has decided a mutation since the last item was written. That item was then
    * requested here, not only copied.
    */
   asked = false;
-  /** Whether it counts evictions, expirations and invalidations. Only one copy does. */
+  /** Whether it counts evictions, expirations and invalidations. Only one replica does. */
   counts = true;
-  /** Whether this copy leads the shard, so that its items count in the node's common budgets. */
+  /** Whether this replica leads the shard, so that its items count in the node's common budgets. */
   leads = false;
   /** As primary: its room on each node with a replica, this one last. */
   accounts: readonly RoomAccount[] = noAccounts;
   /** Whether it is being handed over, so that no record may follow. */
   isReleased = false;
-  /** The last record before it began to lead. Another copy answered the reads until then. */
+  /** The last record before it began to lead. Another replica answered the reads until then. */
   ledSince = 0 as Sequence;
   /** No item is left that an invalidation up to this sequence has killed. */
   sweptTo = Number.POSITIVE_INFINITY;
   /** What is left of the shards that it was merged from. */
-  past = new MergedPast();
+  past = new MergeHistory();
   deferred: DeferredWrites | undefined = undefined;
   waitingItems: ItemSupply | undefined = undefined;
   /** After it was split or merged: the shard that one of its items waits for. */
-  heirFor: ((item: Handle) => ShardState | undefined) | undefined = undefined;
-  /** Where {@link withdrawSome} goes on. */
+  successorFor: ((item: Handle) => ShardState | undefined) | undefined = undefined;
+  /** Where {@link withdrawSome} continues. */
   #withdrawnTo = 0;
 
   constructor({ shard, limits, memory, rules, holders }: StateBasis) {
@@ -169,13 +169,13 @@ export class ShardState {
   }
 
   /**
-   * The copy here that an item belongs to, or waits for after a split or merge; undefined = it
+   * The replica here that an item belongs to, or waits for after a split or merge; undefined = it
    * has none.
    */
-  heirOf(item: Handle): Holder | undefined {
+  successorOf(item: Handle): Holder | undefined {
     const holder = this.holders[this.items.owner(item)];
-    if (holder?.state.heirFor === undefined) return holder;
-    const state = holder.state.heirFor(item);
+    if (holder?.state.successorFor === undefined) return holder;
+    const state = holder.state.successorFor(item);
     const namespace = state?.used(holder.namespace.id);
     return state && namespace && { state, namespace };
   }
@@ -216,12 +216,12 @@ export class ShardState {
   isLive(namespace: Namespace, item: Handle, now: ShardTime): boolean {
     const { through } = this.expirations;
     const expiresAt = this.items.expiresAt(item);
-    // A new primary's time may be behind a record's, but its answers must not be.
+    // A new primary's time may be behind a record's, but its responses must not be.
     const expired = expiresAt !== 0 && expiresAt <= (now > through ? now : through);
     if (expired) return false;
-    const isKept = namespace.killOf(item) === 0 && namespace.softenedBy(item) === undefined;
+    const isRetained = namespace.killOf(item) === 0 && namespace.softenedBy(item) === undefined;
     // ⚑ dirty-always-answers
-    return isKept || this.isDirty(namespace, item);
+    return isRetained || this.isDirty(namespace, item);
   }
 
   /** The last record that may have deleted a key. A merge stands for all that came before it. */
@@ -232,7 +232,7 @@ export class ShardState {
 
   /**
    * The greatest sequence that a miss reveals: a delete in the key's bucket, or the record that
-   * killed the present item. Keys in the same bucket may wait unnecessarily, but never too little.
+   * killed the current item. Keys in the same bucket may wait unnecessarily, but never too little.
    */
   revealedByMiss(namespace: Namespace, hash: number, present: Handle): Sequence {
     const deleted = this.deletedAt(hash);
@@ -244,10 +244,10 @@ export class ShardState {
   /** Whether records have killed the item, by an invalidation or after its expiry and grace. */
   isDead(namespace: Namespace, item: Handle): boolean {
     if (this.isPage(namespace, item)) return this.#isPageDead(namespace, item);
-    const isKept =
+    const isRetained =
       !this.expirations.killed(this.items.endsAt(item)) && namespace.killOf(item) === 0;
     // ⚑ dirty-is-not-dead
-    return !isKept && !this.isDirty(namespace, item);
+    return !isRetained && !this.isDirty(namespace, item);
   }
 
   isPage({ pageOwner }: Namespace, item: Handle): boolean {
@@ -291,13 +291,13 @@ export class ShardState {
       this.announce(present, undefined, writtenAt);
       const item = this.#replace(namespace, present, key, hash, fields, version);
       if (this.isPage(namespace, item)) return;
-      namespace.noteUse(item);
+      namespace.recordUse(item);
       namespace.sampler?.written(namespace, hash, item, writtenAt);
     }
     this.asked = false;
   }
 
-  /** {@link put} by a record that changes no length of the present item. */
+  /** {@link put} by a record that changes no length of the current item. */
   overwrite(namespace: Namespace, present: Handle, plain: PlainItem): void {
     const { items } = this;
     const { sequence, time, expiresAt } = plain;
@@ -306,15 +306,15 @@ export class ShardState {
     if (hasExpiry) this.announce(present, undefined, time);
     items.overwriteSame(present, plain);
     if (hasExpiry !== (expiresAt !== 0))
-      this.#countLasting(namespace, (hasExpiry ? 1 : -1) * items.bytes(present));
+      this.#countPersistent(namespace, (hasExpiry ? 1 : -1) * items.bytes(present));
     if (hasExpiry || expiresAt !== 0) this.index.expiresAt(plain.hash, present, expiresAt);
-    namespace.noteUse(present);
+    namespace.recordUse(present);
     namespace.sampler?.written(namespace, plain.hash >>> 0, present, time);
     this.asked = false;
   }
 
   /**
-   * Writes an item of another copy, with its frequency there. Copies like {@link put}. @throws
+   * Writes an item of another replica, with its frequency there. Copies like {@link put}. @throws
    * {OutOfMemory}
    */
   seed(namespace: Namespace, { item: plain, rare, writtenAt, frequency }: ItemCursor): void {
@@ -327,18 +327,18 @@ export class ShardState {
       const item = this.#add(namespace, key, hash, fields, version);
       if (!this.isPage(namespace, item)) namespace.order.seed(item, frequency);
     } else {
-      const wasLasting = this.items.expiresAt(present) === 0;
+      const wasPersistent = this.items.expiresAt(present) === 0;
       const item = this.#replace(namespace, present, key, hash, fields, version);
       // A repeated item keeps its rank, but volatile orders must learn of a TTL that came or went.
-      const hasChanged = wasLasting !== (this.items.expiresAt(item) === 0);
+      const hasChanged = wasPersistent !== (this.items.expiresAt(item) === 0);
       if (hasChanged && !this.isPage(namespace, item)) namespace.order.hit(item);
     }
   }
 
   touch(namespace: Namespace, item: Handle, expiresAt: ShardTime): void {
-    const lasting = this.#lastingBytes(item);
+    const persistent = this.#persistentBytes(item);
     this.items.setExpiresAt(item, expiresAt);
-    this.#countLasting(namespace, this.#lastingBytes(item) - lasting);
+    this.#countPersistent(namespace, this.#persistentBytes(item) - persistent);
     const hash = this.items.keyHash(item);
     this.index.expiresAt(hash, item, this.items.endsAt(item));
     namespace.order.hit(item);
@@ -384,9 +384,9 @@ export class ShardState {
   }
 
   /**
-   * Tells the listener that an item is about to leave. One whose time is over has expired, whatever
-   * removes it in the end.
-   * @param cause undefined = a live item goes without a word
+   * Notifies the listener that an item is about to leave. One whose time is over has expired,
+   * whatever removes it in the end.
+   * @param cause undefined = a live item is dropped silently
    */
   announce(item: Handle, cause: RemovalCause | undefined, now: ShardTime): void {
     const { listener } = this.rules;
@@ -403,8 +403,8 @@ export class ShardState {
   /**
    * Gives an item to another shard on this node, where it ranks behind earlier ones. False = that
    * one lacks its namespace, so it was freed.
-   * @param isContinued whether that shard goes on from this one's records. If not, an item that has
-   * left here may still be there, and need its pages.
+   * @param isContinued whether that shard continues from this one's records. If not, an item that
+   * has left here may still be there, and need its pages.
    * @param retimed how far this shard's clock is behind, and the item's expiry by the other one
    */
   give(
@@ -474,7 +474,7 @@ export class ShardState {
     this.dirty = from.dirty;
     this.durable = from.durable;
     // ⚑ halves-know-merges
-    this.past = new MergedPast(from.past.tables);
+    this.past = new MergeHistory(from.past.tables);
   }
 
   /** Adds a used namespace. */
@@ -528,7 +528,7 @@ export class ShardState {
 
   /**
    * Uses the common budgets and orders of the shards that the node leads, or the shard's own.
-   * Copies that only follow evict nothing.
+   * Replicas that only follow evict nothing.
    */
   chooseBudgets(): void {
     const leads = this.leads && this.rules.clusterVersion >= commonBudgetsSince;
@@ -546,7 +546,7 @@ export class ShardState {
     const owners = used.flatMap(({ owner, pageOwner }) => [owner, pageOwner]).filter(Boolean);
     for (const owner of owners) this.holders[owner] = undefined;
     this.namespaces.clear();
-    this.memory.bury(this.index, owners);
+    this.memory.retire(this.index, owners);
     this.index = new HashIndex(this.items, this.memory.segments);
     this.pages.clear();
     this.suspects.clear();
@@ -558,7 +558,7 @@ export class ShardState {
     this.leases.clear();
     this.links = new LinkLog();
     this.#writeTimes = new WriteTimes();
-    this.past = new MergedPast();
+    this.past = new MergeHistory();
     this.dirty = new DirtyItems();
     this.durable = [];
     this.waitingItems = undefined;
@@ -613,7 +613,7 @@ export class ShardState {
       return;
     }
     this.#account(namespace, hash, 0, this.items.bytes(item));
-    this.#countLasting(namespace, this.#lastingBytes(item));
+    this.#countPersistent(namespace, this.#persistentBytes(item));
   }
 
   #leave(namespace: Namespace, item: Handle): void {
@@ -626,12 +626,12 @@ export class ShardState {
     const pages = this.#pagesOf(item);
     if (pages !== undefined) this.pages.release(pages, this.items.key(item), this.last);
     this.#account(namespace, hash, this.items.bytes(item), 0);
-    this.#countLasting(namespace, -this.#lastingBytes(item));
+    this.#countPersistent(namespace, -this.#persistentBytes(item));
   }
 
   #pagesOf(item: Handle): PagesOf | undefined {
     if (this.pages.size === 0 || !this.items.hasExtras(item)) return undefined;
-    return this.items.kept(item).pages;
+    return this.items.optionalFields(item).pages;
   }
 
   /** Replaces an item's contents. Returns the item, which may have moved. */
@@ -647,7 +647,7 @@ export class ShardState {
     const isPage = this.isPage(namespace, present);
     const pages = this.#pagesOf(present);
     const before = items.bytes(present);
-    const lasting = this.#lastingBytes(present);
+    const persistent = this.#persistentBytes(present);
     const end = endOf(fields);
     const expires = end !== 0 || items.endsAt(present) !== 0;
     let item = present;
@@ -664,15 +664,15 @@ export class ShardState {
       items.free(old);
     }
     if (isPage) return item;
-    const isKept = pages !== undefined && fields.pages !== undefined;
-    if (!isKept || !bytesEqual(pages.id, fields.pages.id)) {
+    const isRetained = pages !== undefined && fields.pages !== undefined;
+    if (!isRetained || !bytesEqual(pages.id, fields.pages.id)) {
       if (pages !== undefined) this.pages.release(pages, key, this.last);
       if (fields.pages !== undefined) this.pages.claim(namespace, fields.pages, key);
     }
     const grown = items.bytes(item) - before;
     if (grown !== 0) namespace.order.grew(item, grown);
     this.#account(namespace, hash, before, before + grown);
-    this.#countLasting(namespace, this.#lastingBytes(item) - lasting);
+    this.#countPersistent(namespace, this.#persistentBytes(item) - persistent);
     return item;
   }
 
@@ -695,11 +695,11 @@ export class ShardState {
     if (bytes > 0) this.suspects.add(namespace);
   }
 
-  #lastingBytes(item: Handle): number {
+  #persistentBytes(item: Handle): number {
     return this.items.expiresAt(item) === 0 ? this.items.bytes(item) : 0;
   }
 
-  #countLasting(namespace: Namespace, bytes: number): void {
+  #countPersistent(namespace: Namespace, bytes: number): void {
     namespace.lastingBytes += bytes;
     if (namespace.budget.weight === 0 || !namespace.isVolatile) return;
     for (const account of this.accounts) account.pinned += bytes;

@@ -27,7 +27,6 @@ import {
   type HeldRange,
   type ItemClass,
   type ItemCopy,
-  type KeptItem,
   type KeyName,
   type KeyPage,
   type KeyQuery,
@@ -37,9 +36,10 @@ import {
   type PickedItems,
   type ReadResult,
   type ResolvedNamespace,
-  type SampleWish,
+  type RetainedItem,
+  type SampleOptions,
   type ShardStore,
-  type StorePast,
+  type StoreHistory,
   type WalkChunk,
   walkEnd,
 } from "../model/shard-store.js";
@@ -65,7 +65,7 @@ import { countStale, dropEvictableCollections, walkClass } from "./item-classes.
 import { hashOf } from "./key-hash.js";
 import { mergeInto } from "./merged-items.js";
 import type { Namespace } from "./namespace.js";
-import type { PastCounts } from "./past-counts.js";
+import type { RetiredCounters } from "./retired-counters.js";
 import { sampleItems } from "./sample-items.js";
 import { checkState, itemsAt } from "./shard-queries.js";
 import { ShardState, type StateBasis } from "./shard-state.js";
@@ -76,12 +76,12 @@ import { evaluate } from "./write/evaluate.js";
 import { mayRenewTo } from "./write/renewal.js";
 
 export type ShardStoreOptions = StateBasis & {
-  readonly past: PastCounts;
+  readonly past: RetiredCounters;
   readonly steps: StepProgram | undefined;
 };
 
 /** While memory for tags is short, items are checked once for this many invalidations of tags. */
-const tagsPerLook = 16;
+const tagsPerCheck = 16;
 /** The number of tags may grow by this part until all items are checked. */
 const spareTagsPart = 1 / 8;
 /** Keeps the checks short in a shard that has few of the node's tags. */
@@ -92,7 +92,7 @@ const noSequence = 0 as Sequence;
 /** The items and tables of one shard on one node; see {@link ShardStore}. */
 export class CacheShardStore implements ShardStore {
   readonly shard: ShardId;
-  readonly #past: PastCounts;
+  readonly #past: RetiredCounters;
   readonly #steps: StepProgram | undefined;
   #state: ShardState;
   #sweeper: Sweeper;
@@ -132,7 +132,7 @@ export class CacheShardStore implements ShardStore {
     }
     const hash = hash32(key, namespace.seed);
     const item = this.#state.find(namespace, key, hash);
-    const isHit = this.#answer(namespace, item, hash, now, out);
+    const isHit = this.#respond(namespace, item, hash, now, out);
     if (isHit) out.writtenAt = this.#state.writtenAt(item);
     return isHit;
   }
@@ -141,7 +141,7 @@ export class CacheShardStore implements ShardStore {
     const namespace = namespaceOfPlain(this.#state, plain);
     if (namespace === undefined) return false;
     const item = findPlain(this.#state, namespace, plain);
-    out.isHit = this.#answer(namespace, item, plain.hash, plain.time, out);
+    out.isHit = this.#respond(namespace, item, plain.hash, plain.time, out);
     return true;
   }
 
@@ -162,7 +162,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   /** Answers a read that has found this item, or none. */
-  #answer(
+  #respond(
     namespace: Namespace,
     item: Handle,
     hash: number,
@@ -181,7 +181,7 @@ export class CacheShardStore implements ShardStore {
     return true;
   }
 
-  noteReads(hashes: readonly number[]): void {
+  recordReads(hashes: readonly number[]): void {
     const state = this.#state;
     const found: Handle[] = [];
     for (const hash of hashes) {
@@ -224,7 +224,7 @@ export class CacheShardStore implements ShardStore {
     namespace.counts.misses--;
     namespace.counts[freshness]++;
     namespace.order.hit(item);
-    this.#state.items.noteRead(item);
+    this.#state.items.recordRead(item);
     // A stale value is loaded again, so it stays a miss for the curve.
     if (freshness === "negative") {
       namespace.sampler?.uncount(false);
@@ -288,7 +288,7 @@ export class CacheShardStore implements ShardStore {
     applyRecord(this.#state, record, { sequence, now });
     switch (record.kind) {
       case "config": {
-        // A new generation kills the present items; a new policy kills none.
+        // A new generation kills the current items; a new policy kills none.
         const namespace = this.#state.used(record.namespace);
         const isNewGeneration = namespace?.stamps.all === sequence;
         if (isNewGeneration && namespace.heldItems() > 0) this.#sweeper.note(sequence);
@@ -305,9 +305,9 @@ export class CacheShardStore implements ShardStore {
       default:
     }
     if (record.kind === "drop") this.#past.forget(record.namespace);
-    if (record.kind === "invalidate-tag") this.#forgetTags(sequence % tagsPerLook === 0);
+    if (record.kind === "invalidate-tag") this.#forgetTags(sequence % tagsPerCheck === 0);
     if (!mayExceedBudget(record)) return;
-    // The primary may have freed more dead items than this copy so far.
+    // The primary may have freed more dead items than this replica so far.
     const namespace = this.#state.used(record.namespace);
     if (namespace?.overBudget() || this.#state.memory.isOverfull) this.#sweeper.relieve();
   }
@@ -408,7 +408,10 @@ export class CacheShardStore implements ShardStore {
     return true;
   }
 
-  aside(from: number, max: number): { readonly items: readonly KeptItem[]; readonly to: number } {
+  aside(
+    from: number,
+    max: number,
+  ): { readonly items: readonly RetainedItem[]; readonly to: number } {
     return this.#aside === undefined
       ? { items: [], to: walkEnd }
       : namesFrom(this.#aside, from, max);
@@ -443,9 +446,9 @@ export class CacheShardStore implements ShardStore {
     return keysFrom(this.#state, namespace, from, query, now);
   }
 
-  *sample(wish: SampleWish): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>> {
+  *sample(request: SampleOptions): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>> {
     const state = this.#state;
-    const steps = sampleItems(state, wish);
+    const steps = sampleItems(state, request);
     // After a split or a full catch-up, this state no longer knows which tags were invalidated. It
     // would mark killed items as survivors.
     while (this.#state === state && state.leads) {
@@ -495,7 +498,7 @@ export class CacheShardStore implements ShardStore {
   giveUpAfter(sequence: Sequence): void {
     this.#state.deferred?.finish();
     this.#state.tags.giveUpAfter(sequence);
-    for (const { stamps } of this.#state.namespaces.values()) stamps.checkAnew();
+    for (const { stamps } of this.#state.namespaces.values()) stamps.recheck();
   }
 
   importTables(bytes: Uint8Array): void {
@@ -558,7 +561,7 @@ export class CacheShardStore implements ShardStore {
 
   /** Shares its items and tables with new, empty stores; see {@link CacheEngine.fork}. */
   fork(
-    kept: SlotRange,
+    retained: SlotRange,
     parts: readonly { readonly store: CacheShardStore; readonly slots: SlotRange }[],
   ): WaitingItems {
     this.#state.deferred?.finish();
@@ -568,7 +571,7 @@ export class CacheShardStore implements ShardStore {
     left.skips.reset();
     this.#state = new ShardState(left);
     this.#sweeper = new Sweeper(this.#state);
-    const children = [{ store: this, slots: kept }, ...parts];
+    const children = [{ store: this, slots: retained }, ...parts];
     for (const { store, slots } of children) {
       store.#state.inherit(left);
       // ⚑ halves-know-dirty-items
@@ -591,7 +594,7 @@ export class CacheShardStore implements ShardStore {
 
   /** Takes over the items and tables of other stores; see {@link CacheEngine.merge}. */
   merge(
-    parts: readonly (StorePast & { readonly store: CacheShardStore })[],
+    parts: readonly (StoreHistory & { readonly store: CacheShardStore })[],
     at: Pick<Merge, "last" | "time">,
   ): WaitingItems {
     const states = parts.map(({ store, ...part }) => ({ ...part, state: store.#giveUpState() }));
@@ -650,11 +653,11 @@ export class CacheShardStore implements ShardStore {
     if (through === 0) return;
     // Without its stamp, a killed item would be alive again.
     if (this.#sweeper.clearedTo >= through) {
-      tags.forget(through, (id, stamp) => namespaces.get(id)?.stamps.noteForgotten(stamp));
+      tags.forget(through, (id, stamp) => namespaces.get(id)?.stamps.recordForgotten(stamp));
     } else if (mayHasten && (tags.size > tagsMax || memory.tags.size > memory.tagsMax)) {
       const own = Math.min(tagsMax, Math.max(tags.size, ownTagsMin));
-      const part = tagsPerLook / (own * spareTagsPart);
-      this.#sweeper.hasten(Math.ceil(index.size * part));
+      const part = tagsPerCheck / (own * spareTagsPart);
+      this.#sweeper.expedite(Math.ceil(index.size * part));
     }
   }
 

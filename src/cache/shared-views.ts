@@ -6,7 +6,7 @@ import { limits } from "../model/limits.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
 
 /** Configs kept for one namespace. Shards differ by one slot, and during changes. */
-const kept = 4;
+const retained = 4;
 
 export class SharedViews {
   /** For each namespace, the latest first. */
@@ -18,7 +18,7 @@ export class SharedViews {
     const equal = existing?.find((one) => one === view || isEqual(one, view));
     if (equal !== undefined) return equal;
     if (existing === undefined) this.#add(view);
-    else if (existing.unshift(view) > kept) existing.pop();
+    else if (existing.unshift(view) > retained) existing.pop();
     return view;
   }
 

@@ -24,11 +24,11 @@ import { softMarks } from "./expiry/soft-stamps.js";
 import { KeyStamps } from "./expiry/stamps.js";
 import { LinkLog, linkTables, noLinkTables } from "./link-log.js";
 import { LoadLeases, leaseRows } from "./load-leases.js";
-import { MergedPast, noPastTables, pastTables } from "./merged-past.js";
+import { historyTables, MergeHistory, noHistoryTables } from "./merge-history.js";
 import { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 
-/** The parts of a namespace that are equal on all copies. */
+/** The parts of a namespace that are equal on all replicas. */
 const common = {
   id: counter<NamespaceId>(),
   settings: namespaceSettings,
@@ -52,7 +52,7 @@ const namespaceTables = struct({
     // ⚑ tables-forgotten-tags
     forgotten: since(2, stamp, 0 as Sequence),
   }),
-  /** The tags that this copy remembers. */
+  /** The tags that this replica remembers. */
   tags: list(struct({ text: bytes, stamp })),
   soft: softMarks,
 });
@@ -73,7 +73,7 @@ function tablesWith<T>(namespace: Shape<T>, limits: DedupeLimits) {
     dedupe,
     leases: leaseRows,
     dirty: since(2, dirtyTables, noDirtyTables),
-    past: since(3, pastTables, noPastTables),
+    past: since(3, historyTables, noHistoryTables),
     durable: since(4, list(counter<NamespaceId>()), []),
     links: since(4, linkTables, noLinkTables),
   });
@@ -115,7 +115,7 @@ function exportedValuesOf({ limits, dirty }: ShardState, ids: readonly Namespace
   return { dedupe: new DedupeTable(limits.dedupe), dirty: { namespaces, fenced: [] } };
 }
 
-/** The part that is equal on all copies, in a canonical order. */
+/** The part that is equal on all replicas, in a canonical order. */
 export function encodeSharedTables(state: ShardState): Uint8Array {
   const writer = new Writer(1024).at(spokenVersions.newest);
   const tables = tablesWith(sharedNamespace, state.limits.dedupe);
@@ -154,7 +154,7 @@ export function loadTables(state: ShardState, bytes: Uint8Array): void {
   // ⚑ tables-dirty-items
   state.dirty = new DirtyItems(dirty);
   // ⚑ tables-merged-past
-  state.past = new MergedPast(tables.past, state.past);
+  state.past = new MergeHistory(tables.past, state.past);
   // ⚑ tables-link-log
   state.links = new LinkLog(tables.links);
   state.expirations.load(tables.through, tables.passedAt);
@@ -175,7 +175,7 @@ function loadNamespaces(state: ShardState, tables: readonly NamespaceTables[]): 
     } else {
       namespace.configure(settings);
       namespace.droppedAt = 0 as Sequence;
-      // This copy now remembers the tags of both copies.
+      // This replica now remembers the tags of both replicas.
       // ⚑ forgotten-by-both
       const forgotten = Math.min(namespace.stamps.forgotten, stamps.forgotten) as Sequence;
       namespace.stamps.load({ ...stamps, forgotten });

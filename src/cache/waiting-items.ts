@@ -8,7 +8,7 @@ import { slotOf } from "../model/slot.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import type { ItemSupply, ShardState } from "./shard-state.js";
 
-/** A former state, which nobody else uses any more. */
+/** A former state, which is no longer used elsewhere. */
 export type ItemSource = {
   readonly state: ShardState;
   /** Moves an item to its shard and returns that; undefined = it was freed. */
@@ -16,7 +16,7 @@ export type ItemSource = {
 };
 
 /** A new shard without items, and the part of all items that it will probably get. */
-type Heir = { readonly state: ShardState; readonly part: number };
+type Successor = { readonly state: ShardState; readonly part: number };
 
 /** The most items checked to make room for one write. */
 const coldestMax = 1024;
@@ -24,15 +24,15 @@ const coldestMax = 1024;
 /** The items that new shards have yet to receive. */
 export class WaitingItems implements ItemSupply {
   readonly #sources: readonly ItemSource[];
-  readonly #heirs: readonly Heir[];
+  readonly #successors: readonly Successor[];
   readonly #range: Handle[] = [];
   /** Below this hash, a source has nothing left. */
   readonly #movedTo = new Map<ItemSource, number>();
 
-  constructor(sources: readonly ItemSource[], heirs: readonly Heir[]) {
+  constructor(sources: readonly ItemSource[], successors: readonly Successor[]) {
     this.#sources = sources;
-    this.#heirs = heirs;
-    for (const { state, part } of heirs) {
+    this.#successors = successors;
+    for (const { state, part } of successors) {
       state.waitingItems = this;
       state.chooseBudgets();
       for (const namespace of state.namespaces.values()) {
@@ -47,32 +47,32 @@ export class WaitingItems implements ItemSupply {
     left: ShardState,
     children: readonly { readonly state: ShardState; readonly slots: SlotRange }[],
   ): WaitingItems {
-    left.heirFor = (item) => {
+    left.successorFor = (item) => {
       const slot = slotOf(left.items.key(item));
       const child = children.find(({ slots }) => slots.lo <= slot && slot <= slots.hi)?.state;
       // A child that was emptied in the meantime gets no more items.
       return child?.waitingItems === undefined ? undefined : child;
     };
     const give = (item: Handle): ShardState | undefined => {
-      const child = left.heirFor?.(item);
+      const child = left.successorFor?.(item);
       if (child !== undefined) return left.give(item, child, true) ? child : undefined;
       left.take(item, false);
       return undefined;
     };
     const all = children.reduce((sum, { slots }) => sum + sizeOf(slots), 0);
-    const heirs = children.map(({ state, slots }) => ({ state, part: sizeOf(slots) / all }));
-    return new WaitingItems([{ state: left, give }], heirs);
+    const successors = children.map(({ state, slots }) => ({ state, part: sizeOf(slots) / all }));
+    return new WaitingItems([{ state: left, give }], successors);
   }
 
   /** Moves the item under a key to the shard that asks for it; `none` if there is none. */
   claim(
-    heir: ShardState,
+    successor: ShardState,
     name: { readonly namespace: NamespaceId; readonly key: Uint8Array; readonly hash: number },
   ): Handle {
     for (const { state, give } of this.#sources) {
       const namespace = state.namespaces.get(name.namespace);
       const item = namespace === undefined ? none : state.find(namespace, name.key, name.hash);
-      if (item !== none) return give(item) === heir ? item : none;
+      if (item !== none) return give(item) === successor ? item : none;
     }
     return none;
   }
@@ -90,7 +90,7 @@ export class WaitingItems implements ItemSupply {
 
   /** Moves the coldest items outside the node's order, until the shard has received this much. */
   bringColdest(
-    heir: ShardState,
+    successor: ShardState,
     id: NamespaceId,
     need: { readonly bytes: number; readonly items: number },
   ): void {
@@ -101,7 +101,7 @@ export class WaitingItems implements ItemSupply {
         const coldest = order?.coldestOwn() ?? none;
         if (coldest === none) break;
         const size = state.items.bytes(coldest);
-        if (give(coldest) !== heir) continue;
+        if (give(coldest) !== successor) continue;
         bytes -= size;
         items--;
       }
@@ -133,7 +133,7 @@ export class WaitingItems implements ItemSupply {
   }
 
   #end(): void {
-    for (const { state } of this.#heirs) {
+    for (const { state } of this.#successors) {
       if (state.waitingItems !== this) continue;
       state.waitingItems = undefined;
       for (const namespace of state.namespaces.values()) namespace.await(undefined);

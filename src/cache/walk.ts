@@ -9,10 +9,10 @@ import { ItemRun, itemWeight } from "../model/item-run.js";
 import type {
   HeldRange,
   ItemCopy,
-  KeptItem,
   KeyPage,
   KeyQuery,
   PickedItems,
+  RetainedItem,
   WalkChunk,
 } from "../model/shard-store.js";
 import { walkEnd } from "../model/shard-store.js";
@@ -23,7 +23,7 @@ import type { ShardState } from "./shard-state.js";
 /** The most items in one chunk, except for further ones at the last hash: well below 1 ms. */
 const itemsMax = 512;
 /** Items that are taken from the index at once: a chunk of large ones needs few. */
-const itemsPerLook = 64;
+const itemsPerCheck = 64;
 
 const everything: HeldRange = { to: walkEnd, isHeld: () => false };
 
@@ -86,7 +86,7 @@ export function walkFrom(
   /** The last hash of the chunk, once it is full. */
   let last: number | undefined;
   for (let to = from; to < end && last === undefined; ) {
-    to = state.range(to, range, itemsPerLook);
+    to = state.range(to, range, itemsPerCheck);
     for (const item of range) {
       const hash = state.items.computeHash(item);
       if ((last !== undefined && hash !== last) || hash >= end) break;
@@ -102,8 +102,8 @@ export function walkFrom(
   return { items: run.finish(), skipped, to, done: to >= walkEnd };
 }
 
-/** The most items that one chunk of {@link walkSome} looks at. */
-const looksMax = 16_384;
+/** The most items that one chunk of {@link walkSome} examines. */
+const visitsMax = 16_384;
 
 /** Like {@link walkFrom} for the items that pass a test. Others cost little, even if many. */
 export function walkSome(
@@ -117,9 +117,9 @@ export function walkSome(
   const range: Handle[] = [];
   let last: number | undefined;
   let to = from;
-  for (let looks = 0; to < walkEnd && last === undefined && looks < looksMax; ) {
-    to = state.range(to, range, itemsPerLook);
-    looks += range.length;
+  for (let visits = 0; to < walkEnd && last === undefined && visits < visitsMax; ) {
+    to = state.range(to, range, itemsPerCheck);
+    visits += range.length;
     for (const item of range) {
       if (last !== undefined && state.items.computeHash(item) !== last) break;
       const namespace = state.ownerOf(item);
@@ -160,25 +160,25 @@ export function namesFrom(
   state: ShardState,
   from: number,
   max: number,
-): { readonly items: readonly KeptItem[]; readonly to: number } {
-  const kept: KeptItem[] = [];
+): { readonly items: readonly RetainedItem[]; readonly to: number } {
+  const retained: RetainedItem[] = [];
   const range: Handle[] = [];
   let last = -1;
   let to = from;
-  while (to < walkEnd && kept.length < max) {
+  while (to < walkEnd && retained.length < max) {
     to = state.range(to, range);
     for (const item of range) {
       const hash = state.items.computeHash(item);
       if (hash === last) {
-        if (kept.at(-1)?.hash === hash) kept.pop();
+        if (retained.at(-1)?.hash === hash) retained.pop();
       } else {
         const [version, expiresAt] = [state.items.version(item), state.items.expiresAt(item)];
-        kept.push({ hash, version, expiresAt });
+        retained.push({ hash, version, expiresAt });
       }
       last = hash;
     }
   }
-  return { items: kept, to };
+  return { items: retained, to };
 }
 
 /** The keys of a namespace's live items from a hash on; see {@link KeyQuery}. */
@@ -246,10 +246,10 @@ export function hottestOf(state: ShardState, max: number): number[] {
     const end = hashes.size + share;
     const used = namespace.order.mostUsed().filter((hash) => state.index.seek(hash) !== none);
     for (const hash of used.slice(0, share)) hashes.add(hash | 0);
-    let looks = share;
+    let visits = share;
     namespace.order.visitHottest((item) => {
       if (hashes.size < end) hashes.add(state.items.computeHash(item) | 0);
-      return --looks > 0 && hashes.size < end;
+      return --visits > 0 && hashes.size < end;
     });
   }
   return Array.from(hashes, (hash) => hash >>> 0);

@@ -5,9 +5,9 @@ import type { Sequence, ShardTime } from "../model/ids.js";
 
 /** The most entries. Some are dropped when there are more. */
 const entriesMax = 1024;
-const entriesKept = 768;
+const entriesRetained = 768;
 /** At first, an entry is dropped if that makes no age longer by more than this part. */
-const errorLeast = 1 / 128;
+const errorMin = 1 / 128;
 
 /**
  * Times by sequence. Exact for the latest records, and for all while they were written at few
@@ -59,7 +59,7 @@ export class WriteTimes {
     this.#sequences[at] = sequence;
     this.#times[at] = time;
     if (++this.#count < entriesMax) return;
-    for (let error = errorLeast; this.#count > entriesKept; error *= 1.25) this.#thin(error);
+    for (let error = errorMin; this.#count > entriesRetained; error *= 1.25) this.#thin(error);
   }
 
   #grow(): void {
@@ -74,18 +74,18 @@ export class WriteTimes {
   #thin(error: number): void {
     const [sequences, times] = [this.#sequences, this.#times];
     const last = this.#count - 1;
-    let kept = last;
+    let retained = last;
     for (let at = last - 1; at >= 0; at--) {
-      const longer = times[kept]! - times[Math.max(0, at - 1)]!;
+      const longer = times[retained]! - times[Math.max(0, at - 1)]!;
       // Time may be behind after a change of the primary.
-      const age = Math.abs(times[last]! - times[kept]!);
+      const age = Math.abs(times[last]! - times[retained]!);
       if (at > 0 && longer <= (1 + age) * error) continue;
-      kept--;
-      sequences[kept] = sequences[at]!;
-      times[kept] = times[at]!;
+      retained--;
+      sequences[retained] = sequences[at]!;
+      times[retained] = times[at]!;
     }
-    this.#count = last + 1 - kept;
-    sequences.copyWithin(0, kept, last + 1);
-    times.copyWithin(0, kept, last + 1);
+    this.#count = last + 1 - retained;
+    sequences.copyWithin(0, retained, last + 1);
+    times.copyWithin(0, retained, last + 1);
   }
 }

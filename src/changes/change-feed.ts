@@ -23,7 +23,7 @@ type Transaction = {
   readonly counts: Map<string, number>;
   /** Namespaces in which one invalidation of everything stands for all its changes. */
   readonly covered: Set<string>;
-  /** undefined = it goes on. */
+  /** undefined = it continues. */
   end: LogPosition | undefined;
   /** The last batch with a target of it; 0 = none. */
   batch: number;
@@ -34,8 +34,8 @@ export type ChangeFeedOptions = {
   readonly from: LogPosition;
   /** How many replicas loaders read from. */
   readonly replicas: number;
-  /** Whether another worker may go on from what is confirmed. Default: true */
-  readonly hasHeirs?: boolean;
+  /** Whether another worker may continue from what is confirmed. Default: true */
+  readonly hasSuccessors?: boolean;
 };
 
 /** Targets in a full batch. */
@@ -43,10 +43,10 @@ const batchMax = 4096;
 /** A transaction with fewer targets in a namespace invalidates each by its name. */
 const coveredMin = 4096;
 const namedMax = 4096;
-/** Above so many targets that are not sent, the log waits. */
+/** Above this many targets that are not sent, the log waits. */
 const unsentMax = 20_000;
 /** A transaction that needs a second invalidation of more targets names whole namespaces. */
-const keptMax = 10_000;
+const retainedMax = 10_000;
 
 export class ChangeFeed {
   readonly #replicas: readonly ReplicaWait[];
@@ -61,14 +61,14 @@ export class ChangeFeed {
   /** All batches up to this one have receipts; so do those in `early`. */
   #received = 0;
   readonly #early = new Set<number>();
-  readonly #hasHeirs: boolean;
+  readonly #hasSuccessors: boolean;
   #confirmed: LogPosition;
   /** Up to here, everything is invalidated for readers of the primary database. */
   #invalidated: LogPosition;
   #read: LogPosition;
 
-  constructor({ from, replicas, hasHeirs = true }: ChangeFeedOptions) {
-    this.#hasHeirs = hasHeirs;
+  constructor({ from, replicas, hasSuccessors = true }: ChangeFeedOptions) {
+    this.#hasSuccessors = hasSuccessors;
     this.#confirmed = from;
     this.#invalidated = from;
     this.#read = from;
@@ -93,12 +93,12 @@ export class ChangeFeed {
 
   /** Up to here, the database may forget its log. */
   get forgettable(): LogPosition {
-    // This worker remembers what waits for a replica. If no other can go on from here, a replica
+    // This worker remembers what waits for a replica. If no other can continue from here, a replica
     // that is gone must not fill the primary's disk.
-    return this.#hasHeirs ? this.#confirmed : this.#invalidated;
+    return this.#hasSuccessors ? this.#confirmed : this.#invalidated;
   }
 
-  /** The end of the log, as far as it was heard of. If it is shorter later, it is another log. */
+  /** The last known end of the log. If it is shorter later, it is another log. */
   get reached(): LogPosition {
     return this.#read;
   }
@@ -143,7 +143,7 @@ export class ChangeFeed {
     if (commit > this.#read) this.#read = commit;
   }
 
-  /** The cache has so many items of a namespace: see {@link awaitedItems}. */
+  /** The cache has this many items of a namespace: see {@link awaitedItems}. */
   counted(namespace: string, items: number): void {
     if (this.#awaitedItems !== namespace) return;
     this.#awaitedItems = undefined;
@@ -162,7 +162,7 @@ export class ChangeFeed {
     if (transaction.covered.has(namespace)) return;
     if (transaction.kept !== undefined) {
       add(transaction.kept);
-      transaction.kept.limitTo(keptMax);
+      transaction.kept.limitTo(retainedMax);
     }
     const { named } = transaction;
     if (named !== undefined) {
@@ -204,7 +204,7 @@ export class ChangeFeed {
   }
 
   /** The log contains nothing else up to this position. */
-  heard(end: LogPosition): void {
+  advanceTo(end: LogPosition): void {
     const last = this.#transactions.at(-1);
     // The position counts once the transaction before it has ended.
     if (last !== undefined && last.end === undefined) return;
@@ -301,8 +301,8 @@ export class ChangeFeed {
   /** Moves the confirmed position over all transactions that are done with. */
   #settle(): void {
     const hasReceipt = (batch: number): boolean => {
-      // The database forgets what is confirmed. If the worker died without it, the old value
-      // would stay in the cache for ever ⚑.
+      // The database forgets what is confirmed. If the worker died without it, the old value would
+      // stay in the cache forever ⚑.
       // ⚑ confirm-after-receipts
       return this.#received >= batch;
     };
@@ -320,8 +320,8 @@ export class ChangeFeed {
     for (const replica of this.#replicas) replica.settle(hasReceipt);
     const [first, ...others] = this.#replicas.map((replica) => replica.done);
     if (first === undefined) return;
-    let least = first;
-    for (const done of others) if (done < least) least = done;
-    this.#confirmed = least;
+    let min = first;
+    for (const done of others) if (done < min) min = done;
+    this.#confirmed = min;
   }
 }

@@ -53,7 +53,7 @@ export class QueriedRows {
     this.#count++;
     const rows = [change.before, change.after].filter((row) => row !== undefined);
     const keys = rows.map((row) => this.table.key.map((column) => row[column]));
-    // Results with the tag of a row must hear of rows that are not named any more ⚑.
+    // Results with the tag of a row must be invalidated by rows that are not named any more ⚑.
     // ⚑ rows-or-all
     const areNamed = this.#count <= namedRowsMax && keys.every(isKnown);
     if (!areNamed) {

@@ -14,7 +14,7 @@ type Waiting = {
   batch: number | undefined;
 };
 
-/** Later changes join the last entry when there are so many. */
+/** Later changes join the last entry when there are this many. */
 const entriesMax = 256;
 /** An entry with more targets names whole namespaces. */
 const targetsMax = 10_000;

@@ -17,7 +17,7 @@ export type StoredPart = {
   readonly isFiltered: boolean;
   /** The columns whose old values the log has; null = all. */
   readonly identity: readonly string[] | null;
-  /** Changes when all its rows are written anew, if the log may lack what happened meanwhile. */
+  /** Changes when all its rows are written again, if the log may lack what happened meanwhile. */
   readonly file: string | null;
   /** Changes when it leaves the table that it is a part of, be it for a moment. */
   readonly joined: string | null;
@@ -43,16 +43,16 @@ export type SchemaSnapshot = {
 };
 
 export type Catalogue = {
-  /** Another text = another picture. */
+  /** The text changes whenever the schema does. */
   readonly text: string;
   /** In the order of the mapping. */
   readonly tables: readonly SchemaSnapshot[];
 };
 
 /** Why the log lacks changes of a table; undefined = it has all. */
-export function gapOf(picture: SchemaSnapshot): string | undefined {
-  const { oid, isComplete, parts } = picture;
-  const name = nameOf(picture);
+export function gapOf(snapshot: SchemaSnapshot): string | undefined {
+  const { oid, isComplete, parts } = snapshot;
+  const name = nameOf(snapshot);
   if (oid === null) return `there is no table ${name}`;
   for (const part of parts) {
     const of = part.oid === oid ? part.name : `${part.name}, which has rows of ${name},`;

@@ -23,8 +23,8 @@ export type LogHistory = {
 };
 
 /**
- * The name of a slot that the cache is up to date with, for a history and a picture of the tables:
- * one of the {@link slotLine}, so that the next picture's slot can go on from there.
+ * The name of a slot that the cache is up to date with, for a history and a schema snapshot: one of
+ * the {@link slotLine}, so that the next snapshot's slot can continue from there.
  */
 export function slotName(prefix: string, history: LogHistory, tables: string): string {
   // ⚑ slot-names-its-tables
@@ -49,7 +49,7 @@ export function slotFamily(prefix: string, { cache }: Pick<LogHistory, "cache">)
 export type SlotState = { readonly isLost: boolean };
 
 export type SlotFacts = {
-  /** The slot with the right name, or else the last one for another picture of the tables. */
+  /** The slot with the right name, or else the last one for another schema snapshot. */
   readonly existing: SlotState | undefined;
   /** The end of the database's log, and how far this worker has followed it before. */
   readonly end: LogPosition;
@@ -68,7 +68,7 @@ export type SlotStep = "drop" | "create" | "stream";
 /** The next step towards a stream of which nothing is missing. */
 export function nextSlotStep({ existing, end, followed, isCreated }: SlotFacts): SlotStep {
   if (existing === undefined) return isCreated ? "stream" : "create";
-  // The database has removed a part of the log, so nobody knows what changed there ⚑.
+  // The database has removed a part of the log, so the changes in it are unknown ⚑.
   // ⚑ lost-slot-is-dropped
   if (existing.isLost) return "drop";
   // A restored backup has lost the end of its log: the cache may hold rows that never were ⚑.

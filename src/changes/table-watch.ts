@@ -2,12 +2,12 @@
 // (PROTOCOL §14). It invalidates the affected namespaces and records that in the replication slot's
 // name.
 
-/** By whom something is seen: not by all readers, by those of the primary, or also of replicas. */
+/** Visibility: not yet to all readers, to those of the primary, or also to those of replicas. */
 export const reaches = { hidden: 0, visible: 1, everywhere: 2 } as const;
 export type Reach = (typeof reaches)[keyof typeof reaches];
 
 /**
- * - read: go by the present picture of the tables from now on
+ * - read: use the current schema snapshot from now on
  * - clear: invalidate the namespaces whose rows may be others
  * - wait: look again soon
  * - name: copy the slot under the name that belongs to the tables
@@ -16,24 +16,24 @@ export type Reach = (typeof reaches)[keyof typeof reaches];
 export type WatchStep = "read" | "clear" | "wait" | "name" | "rest";
 
 export type WatchFacts = {
-  /** Whether the catalogue has another picture than the one that changes are read with. */
+  /** Whether the catalogue differs from the snapshot used to decode changes. */
   readonly isChanged: boolean;
-  /** Who sees all that was begun before that picture was taken. */
+  /** Which readers see all transactions that began before that snapshot. */
   readonly reach: Reach;
-  /** The reach when the namespaces were last invalidated for the picture; undefined = never. */
+  /** The reach when the namespaces were last invalidated for the snapshot; undefined = never. */
   readonly cleared: Reach | undefined;
-  /** Whether the slot's name belongs to the picture, or the slot ends with its connection. */
+  /** Whether the slot's name belongs to the snapshot, or the slot ends with its connection. */
   readonly isNamed: boolean;
 };
 
 export function nextWatchStep({ isChanged, reach, cleared, isNamed }: WatchFacts): WatchStep {
-  // Rows can be replaced, and tables leave the log, without a word in it ⚑.
+  // Rows can be replaced, and tables leave the log, without a trace in it ⚑.
   // ⚑ watch-the-tables
   if (isChanged) return "read";
-  // No stream has the changes from before the slot, nor those that another picture hid ⚑.
+  // No stream has the changes from before the slot, nor those that a schema change hid ⚑.
   // ⚑ slot-then-clear
   if (cleared === undefined) return "clear";
-  // What was begun before may become visible later, and no stream tells of it ⚑.
+  // Earlier transactions may become visible later, and no stream reports them ⚑.
   // ⚑ clear-what-is-visible
   if (cleared < reach) return "clear";
   if (reach < reaches.everywhere) return "wait";
@@ -49,8 +49,8 @@ export function mayLeave(facts: WatchFacts): boolean {
 
 /** Whether the database may forget the log that was read. */
 export function mayForget({ isNamed }: Pick<WatchFacts, "isNamed">): boolean {
-  // The slot's name tells the next worker by which picture the log was read. It would not notice
-  // that changes were skipped by another one, if the tables are as before by then ⚑.
+  // The slot's name records for the next worker which snapshot was used to decode the log. It would
+  // not notice that changes were skipped by another one, if the tables are as before by then ⚑.
   // ⚑ forget-by-the-name
   return isNamed;
 }

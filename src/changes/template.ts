@@ -5,7 +5,7 @@ export type Row = Readonly<Record<string, string | null | undefined>>;
 
 type Part = { readonly text: string } | { readonly column: string };
 
-/** The most ways to read a text that are told, and steps to find them. */
+/** The maximum number of parses returned for a text, and of steps to find them. */
 const readingsMax = 8;
 const stepsMax = 1000;
 

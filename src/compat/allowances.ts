@@ -16,10 +16,10 @@ export type Holding = {
 /** A holding that uses less of its allowance than this needs little more than it has. */
 const fullFrom = 0.9;
 /**
- * Every namespace keeps this part of its share. If memory is still short, new copies stay away,
+ * Every namespace keeps this part of its share. If memory is still short, new replicas stay away,
  * rather than evicting everything else.
  */
-const leastAllowance = 0.25;
+const minAllowance = 0.25;
 
 /**
  * The largest part of their shares that all namespaces may fill so that they fit together; 1 = all
@@ -34,21 +34,21 @@ export function allowanceFor(
 ): number {
   let room = bytesMax;
   let shares = 0;
-  const wishes: { readonly bytes: number; readonly shareBytes: number }[] = [];
+  const demands: { readonly bytes: number; readonly shareBytes: number }[] = [];
   for (const { bytes, shareBytes, evicts } of holdings) {
     if (!evicts) room -= bytes;
     else if (shareBytes > 0) {
       const isFull = bytes >= shareBytes * before * fullFrom;
-      wishes.push({
+      demands.push({
         bytes: isFull ? shareBytes : Math.min(bytes / fullFrom, shareBytes),
         shareBytes,
       });
       shares += shareBytes;
     }
   }
-  wishes.sort((a, b) => a.bytes / a.shareBytes - b.bytes / b.shareBytes);
-  for (const { bytes, shareBytes } of wishes) {
-    if (bytes * shares > room * shareBytes) return Math.max(leastAllowance, room / shares);
+  demands.sort((a, b) => a.bytes / a.shareBytes - b.bytes / b.shareBytes);
+  for (const { bytes, shareBytes } of demands) {
+    if (bytes * shares > room * shareBytes) return Math.max(minAllowance, room / shares);
     room -= bytes;
     shares -= shareBytes;
   }
@@ -62,7 +62,7 @@ type Contents = {
   readonly bytes: number;
   readonly bytesMax: number;
   readonly holdings: () => readonly Holding[];
-  /** Whether a copy did not fit and will be tried again. */
+  /** Whether a replica did not fit and will be tried again. */
   readonly isRoomAwaited: boolean;
 };
 
@@ -70,11 +70,11 @@ export function nextAllowance(allowance: number, contents: Contents): number {
   const { bytes, bytesMax, holdings, isRoomAwaited } = contents;
   if (allowance === 1 && !isRoomAwaited && bytes <= bytesMax) return 1;
   const fair = allowanceFor(holdings(), bytesMax, allowance);
-  // Grow slowly, since freed memory is about to be used again. A copy that did not fit is not
-  // counted yet, so shrink until it fits.
-  // Shards that have more than their shares may fill the memory although all shares fit.
+  // Grow slowly, since freed memory is about to be used again. A replica that did not fit is not
+  // counted yet, so shrink until it fits. Shards that have more than their shares may fill the
+  // memory although all shares fit.
   return isRoomAwaited || bytes > bytesMax
-    ? Math.max(leastAllowance, Math.min(fair, allowance / allowanceStep))
+    ? Math.max(minAllowance, Math.min(fair, allowance / allowanceStep))
     : Math.min(fair, allowance * allowanceStep);
 }
 
@@ -95,11 +95,11 @@ export class Allowances {
     else this.#peers.delete(peer);
   }
 
-  /** The part that a shard with these copies may fill. One of them is here. */
-  of(copies: readonly Member[]): number {
-    let least = this.own;
+  /** The part that a shard with these replicas may fill. One of them is here. */
+  of(replicas: readonly Member[]): number {
+    let min = this.own;
     // ⚑ least-memory-counts
-    for (const { node } of copies) least = Math.min(least, this.#peers.get(node) ?? 1);
-    return least;
+    for (const { node } of replicas) min = Math.min(min, this.#peers.get(node) ?? 1);
+    return min;
   }
 }

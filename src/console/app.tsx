@@ -7,7 +7,7 @@ import type { NamespaceView, Views } from "../api/console/view.js";
 import { ActivityPage } from "./activity-page.js";
 import { ClientsPage } from "./clients-page.js";
 import { ClusterPage } from "./cluster-page.js";
-import { Confirm, PolicyForm, type Question } from "./confirm.js";
+import { Confirm, type ConfirmPrompt, PolicyForm } from "./confirm.js";
 import { Banner, Health, Scope, SignIn } from "./health.js";
 import { HotKeysPage } from "./hot-keys-page.js";
 import { KeysPage } from "./keys-page.js";
@@ -61,7 +61,7 @@ function pageNow(): Page {
 function App() {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const [page, setPage] = useState(pageNow);
-  const [question, setQuestion] = useState<Question>();
+  const [question, setQuestion] = useState<ConfirmPrompt>();
   const [policy, setPolicy] = useState<NamespaceView>();
   useEffect(() => {
     let isDue = false;
@@ -128,7 +128,7 @@ function Content({
   onPolicy,
 }: {
   readonly page: Page;
-  readonly ask: (question: Question) => void;
+  readonly ask: (question: ConfirmPrompt) => void;
   readonly onPolicy: (namespace: NamespaceView) => void;
 }) {
   const { welcome, cluster, shards = [], namespaces = [], operations = [] } = views;
@@ -158,7 +158,7 @@ function Content({
   );
 }
 
-/** Three copies that hold together. */
+/** Three replicas that hold together. */
 function Mark() {
   return (
     <svg viewBox="0 0 24 24" aria-hidden="true">

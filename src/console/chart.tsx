@@ -27,8 +27,8 @@ export function Chart({ title, values, beside, text, max, stepMs }: ChartProps) 
   const value = values[at ?? last] ?? null;
   const x = (index: number): number => (index / Math.max(1, values.length - 1)) * width;
   const when = whenText(values, at ?? last, stepMs);
-  const most = present.length === 0 ? null : Math.max(...present);
-  const label = `${title} in the last ${spanText(values, stepMs)}: ${whenText(values, last, stepMs)} ${text(values[last] ?? null)}, maximum ${text(most)}`;
+  const maximum = present.length === 0 ? null : Math.max(...present);
+  const label = `${title} in the last ${spanText(values, stepMs)}: ${whenText(values, last, stepMs)} ${text(values[last] ?? null)}, maximum ${text(maximum)}`;
   return (
     <figure class="chart">
       <figcaption>
@@ -59,7 +59,7 @@ export function Chart({ title, values, beside, text, max, stepMs }: ChartProps) 
           {spanText(values, stepMs) === "hour" ? "an hour" : spanText(values, stepMs)} ago
         </span>
         {beside && <span class="thin">thin line: {beside.name}</span>}
-        <span>{text(most)} max</span>
+        <span>{text(maximum)} max</span>
       </div>
     </figure>
   );

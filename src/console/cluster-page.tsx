@@ -5,7 +5,7 @@ import type { EventView, NodeView, OperationView, ShardView } from "../api/conso
 import { EventList, Operations } from "./activity-page.js";
 import { Chart } from "./chart.js";
 import { coloursOf } from "./colours.js";
-import type { Question } from "./confirm.js";
+import type { ConfirmPrompt } from "./confirm.js";
 import { bytesText, countText, latencyText, shareText } from "./format.js";
 import { type Choice, Nodes } from "./nodes.js";
 import { Ring, ShardDetail } from "./ring.js";
@@ -20,7 +20,7 @@ type ClusterPageProps = {
   readonly operations: readonly OperationView[];
   readonly events: readonly EventView[] | null;
   readonly mayOperate: boolean;
-  readonly ask: (question: Question) => void;
+  readonly ask: (question: ConfirmPrompt) => void;
 };
 
 export function ClusterPage(props: ClusterPageProps) {
@@ -33,7 +33,7 @@ export function ClusterPage(props: ClusterPageProps) {
   // biome-ignore lint/correctness/useExhaustiveDependencies: `places` stands for the nodes
   const colourOf = useMemo(() => coloursOf(nodes), [layout]);
   const silent = new Set(nodes.flatMap(({ id, answers }) => (answers ? [] : [id])));
-  const news = (
+  const update = (
     <>
       {operations.length > 0 && <Operations operations={operations} />}
       {events !== null && (
@@ -68,7 +68,7 @@ export function ClusterPage(props: ClusterPageProps) {
               onFailOver={mayOperate ? (one) => ask(failOver(one)) : undefined}
             />
           </section>
-          {isLarge && news}
+          {isLarge && update}
         </div>
         <div class="column">
           <section class="card" aria-labelledby="nodes">
@@ -78,7 +78,7 @@ export function ClusterPage(props: ClusterPageProps) {
               onDrain={mayOperate ? (one) => ask(drain(one)) : undefined}
             />
           </section>
-          {!isLarge && news}
+          {!isLarge && update}
         </div>
       </div>
     </>
@@ -113,7 +113,7 @@ function Totals({ capacity, traffic }: Pick<ClusterPageProps, "capacity" | "traf
   );
 }
 
-function failOver({ id, primary, copies }: ShardView): Question {
+function failOver({ id, primary, copies }: ShardView): ConfirmPrompt {
   const to = copies[0] ?? "";
   return {
     title: `Fail over shard ${id}?`,
@@ -123,7 +123,7 @@ function failOver({ id, primary, copies }: ShardView): Question {
   };
 }
 
-function drain({ id, state }: NodeView): Question {
+function drain({ id, state }: NodeView): ConfirmPrompt {
   if (state === "DRAINING") {
     const text = `Shards will be rebalanced onto ${id}.`;
     return {

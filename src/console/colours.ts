@@ -8,14 +8,14 @@ const coloursMax = 8;
 /** Gives the number of a node's colour; undefined = unknown nodes. */
 export type ColourOf = (node: string | null) => number | undefined;
 
-const sights: readonly ((node: NodeView) => string)[] = [
+const attributes: readonly ((node: NodeView) => string)[] = [
   ({ id }) => id,
   ({ region, zone }) => `${region}/${zone}`,
   ({ region }) => region,
 ];
 
 export function coloursOf(nodes: readonly NodeView[]): ColourOf {
-  const groupOf = sights.find((sight) => new Set(nodes.map(sight)).size <= coloursMax);
+  const groupOf = attributes.find((attribute) => new Set(nodes.map(attribute)).size <= coloursMax);
   const groups = [...new Set(nodes.map((node) => groupOf?.(node) ?? ""))];
   const colours = new Map(nodes.map((node) => [node.id, groups.indexOf(groupOf?.(node) ?? "")]));
   return (node) => (node === null ? undefined : colours.get(node));

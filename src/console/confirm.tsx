@@ -6,14 +6,14 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { Action, Done, NamespaceView, SettingView } from "../api/console/view.js";
 
 /** Without its identity, which is new for each confirmation. */
-type Wish<T extends Action = Action> = T extends Action ? Omit<T, "requestId"> : never;
+type ActionRequest<T extends Action = Action> = T extends Action ? Omit<T, "requestId"> : never;
 
 /** Something to confirm. */
-export type Question = {
+export type ConfirmPrompt = {
   readonly title: string;
   readonly text: string;
   readonly verb: string;
-  readonly wish: Wish;
+  readonly wish: ActionRequest;
   /** Called after the action has succeeded. */
   readonly onDone?: () => void;
 };
@@ -21,10 +21,10 @@ export type Question = {
 export type Act = (action: Action) => Promise<Done>;
 
 /** Random, so that a repetition at another node is recognized. */
-function newRequest(wish: Wish): Action {
+function newRequest(request: ActionRequest): Action {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   const requestId = [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
-  return { ...wish, requestId } as Action;
+  return { ...request, requestId } as Action;
 }
 
 /** A dialog that keeps the focus until it is closed. */
@@ -76,9 +76,9 @@ function Buttons({
 /** Does something once at a time, and keeps the error. */
 function useAct(act: Act) {
   const [state, setState] = useState({ isBusy: false, error: "" });
-  const run = async (wish: Wish): Promise<boolean> => {
+  const run = async (request: ActionRequest): Promise<boolean> => {
     setState({ isBusy: true, error: "" });
-    const { error } = await act(newRequest(wish));
+    const { error } = await act(newRequest(request));
     setState({ isBusy: false, error: error?.message ?? "" });
     return error === undefined;
   };
@@ -90,7 +90,7 @@ export function Confirm({
   act,
   onClose,
 }: {
-  readonly question: Question;
+  readonly question: ConfirmPrompt;
   readonly act: Act;
   readonly onClose: () => void;
 }) {
@@ -127,9 +127,13 @@ export function PolicyForm({
   const [isChecked, setIsChecked] = useState(false);
   const { isBusy, error, run } = useAct(act);
   const changes = Object.entries(wanted).filter(([key, value]) => value !== base.config[key]);
-  const wish = { kind: "set-policy", namespace: name, version: base.version } as const;
+  const request = { kind: "set-policy", namespace: name, version: base.version } as const;
   const go = async (): Promise<void> => {
-    const isDone = await run({ ...wish, config: Object.fromEntries(changes), isTrial: !isChecked });
+    const isDone = await run({
+      ...request,
+      config: Object.fromEntries(changes),
+      isTrial: !isChecked,
+    });
     if (isDone && isChecked) onClose();
     else if (isDone) setIsChecked(true);
   };

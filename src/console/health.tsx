@@ -33,7 +33,7 @@ function withCode(text: string): ComponentChildren {
   return text.split("`").map((part, at) => (at % 2 === 0 ? part : <code key={part}>{part}</code>));
 }
 
-/** Tells those who may not see everything what the page leaves out. */
+/** Shows users with restricted access what the page omits. */
 export function Scope({ names }: { readonly names: readonly string[] }) {
   return (
     <p class="quiet">

@@ -8,7 +8,7 @@ import type {
   NamespaceView,
   ShardView,
 } from "../api/console/view.js";
-import type { Question } from "./confirm.js";
+import type { ConfirmPrompt } from "./confirm.js";
 import { bytesText, durationText, plural } from "./format.js";
 import type { Query } from "./link.js";
 import { TextTable } from "./text-table.js";
@@ -19,7 +19,7 @@ type ItemDetailProps = {
   readonly entry: KeyView;
   readonly shards: readonly ShardView[];
   readonly query: Query;
-  readonly ask: (question: Question) => void;
+  readonly ask: (question: ConfirmPrompt) => void;
   readonly onRemoved: () => void;
 };
 

@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { KeysView, KeyView, NamespaceView, ShardView } from "../api/console/view.js";
-import type { Question } from "./confirm.js";
+import type { ConfirmPrompt } from "./confirm.js";
 import { plural } from "./format.js";
 import { ItemDetail } from "./item-detail.js";
 import type { Query } from "./link.js";
@@ -11,7 +11,7 @@ type KeysPageProps = {
   readonly namespaces: readonly NamespaceView[];
   readonly shards: readonly ShardView[];
   readonly query: Query;
-  readonly ask: (question: Question) => void;
+  readonly ask: (question: ConfirmPrompt) => void;
 };
 
 /** The page to fetch, and the keys of the pages before it. */

@@ -25,14 +25,14 @@ type Listener = {
 const silenceMs = 1300;
 const tickMs = 100;
 /** Milliseconds to wait after no node has answered. */
-const restMs = 500;
+const pauseMs = 500;
 const tokenKey = "holdfast-token";
 
 export class Link {
   readonly #listener: Listener;
   /** The node in use. Empty = the one that served the page. */
   #base = "";
-  /** Its name, once it has said so. */
+  /** Its name, once reported. */
   #node = location.host;
   #others: readonly string[] = [];
   #wake: () => void = () => undefined;
@@ -41,7 +41,7 @@ export class Link {
     this.#listener = listener;
   }
 
-  /** Where else to go on. */
+  /** Other nodes to reconnect to. */
   know(urls: readonly string[]): void {
     this.#others = urls.filter((url) => url !== location.origin);
   }
@@ -77,13 +77,13 @@ export class Link {
       const next = ["", ...this.#others].find((base) => !tried.has(base));
       if (next === undefined) {
         tried.clear();
-        await pause(restMs);
+        await pause(pauseMs);
       }
       this.#base = next ?? "";
     }
   }
 
-  /** Asks the present node to do something. The same request may be repeated at another node. */
+  /** Asks the current node to do something. The same request may be repeated at another node. */
   async act(action: Action): Promise<Done> {
     for (let attempt = 0; ; attempt++) {
       try {
@@ -159,7 +159,7 @@ export class Link {
         silentTicks = 0;
         const events = (text + value).split("\n\n");
         text = events.pop() ?? "";
-        for (const event of events) this.#hear(event);
+        for (const event of events) this.#onEvent(event);
       }
     } catch {
       return undefined;
@@ -169,7 +169,7 @@ export class Link {
     }
   }
 
-  #hear(event: string): void {
+  #onEvent(event: string): void {
     const parts = /^event: (\w+)\ndata: (.*)$/s.exec(event);
     if (parts === null) return;
     const name = parts[1] as keyof Views;

@@ -3,7 +3,7 @@
 
 import { useCallback, useState } from "preact/hooks";
 import type { GroupView, MemoryView, NamespaceMemoryView } from "../api/console/view.js";
-import type { Question } from "./confirm.js";
+import type { ConfirmPrompt } from "./confirm.js";
 import { bytesText, countText, durationText, plural, shareText } from "./format.js";
 import type { Query } from "./link.js";
 import { usePolled } from "./polled.js";
@@ -18,7 +18,7 @@ export function MemoryPage({
   mayOperate,
 }: {
   readonly query: Query;
-  readonly ask: (question: Question) => void;
+  readonly ask: (question: ConfirmPrompt) => void;
   readonly mayOperate: boolean;
 }) {
   const [chosen, setChosen] = useState<string>();
@@ -84,7 +84,7 @@ export function MemoryPage({
   );
 }
 
-/** The latest answer to a question, asked again and again; undefined until there is one. */
+/** The latest result of a polled query; undefined until there is one. */
 function useReport(
   query: Query,
   namespace: string | undefined,
@@ -108,7 +108,7 @@ function Advice({
   mayOperate,
 }: {
   readonly advice: MemoryView["advice"][number];
-  readonly ask: (question: Question) => void;
+  readonly ask: (question: ConfirmPrompt) => void;
   readonly mayOperate: boolean;
 }) {
   const title = `Move ${bytesText(bytes)} from ${from} to ${to}`;

@@ -9,7 +9,7 @@ import { shardText } from "./shard-text.js";
 
 const slots = 16_384;
 const centre = 200;
-/** Inner and outer radius of each copy's band. */
+/** Inner and outer radius of each replica's band. */
 const bands = [
   [150, 190],
   [133, 146],
@@ -126,7 +126,7 @@ function arc({
   );
 }
 
-/** The same in words, with a way to every shard for people who do not point. */
+/** A text alternative, with keyboard access to every shard. */
 export function ShardDetail({
   shards,
   shard,

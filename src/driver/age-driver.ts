@@ -7,9 +7,9 @@ import type { ControlState } from "../control/state/control-state.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { holdersOf, type Member, sameMember } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
-import { AgeAnswers, unserved } from "../replication/age-answers.js";
-import { type AgeQuestion, ageAnswer, ageQuestion } from "../replication/age-message.js";
-import { type AgeProof, AgeProofs, type AskedAt, ageOf } from "../replication/age-proofs.js";
+import { type AgeRequest, ageRequest, ageResponse } from "../replication/age-message.js";
+import { type AgeProof, AgeProofs, ageOf, type RequestTime } from "../replication/age-proofs.js";
+import { AgeResponses, unserved } from "../replication/age-responses.js";
 import { contactMs } from "../replication/contacts.js";
 import type { CallServer, PeerCalls } from "./peer-calls.js";
 import type { RegionWatch } from "./region-watch.js";
@@ -27,30 +27,30 @@ export type AgeDriverOptions = {
 
 type Call = Parameters<CallServer>[0];
 
-/** The first cluster version whose nodes know this question. */
+/** The first cluster version whose nodes know this request. */
 const version = 2;
-/** Milliseconds between two questions to a node. */
-const askEveryMs = 200;
+/** Milliseconds between two requests to a node. */
+const pollMs = 200;
 /** Milliseconds for which a reader is expected to come again. */
 const readersMs = 10_000;
-/** Milliseconds after which an answer would prove nothing that anybody asks for. */
-const answerMs = 5000;
+/** Milliseconds after which a response is too old to be useful. */
+const responseMs = 5000;
 
 export class AgeDriver {
   readonly #options: AgeDriverOptions;
   readonly #proofs = new AgeProofs();
-  readonly #answers: AgeAnswers;
-  /** Questions of this turn. */
+  readonly #responses: AgeResponses;
+  /** Requests of this turn. */
   #open: {
     readonly from: NodeId;
-    readonly question: AgeQuestion;
+    readonly question: AgeRequest;
     readonly reply: Call["reply"];
   }[] = [];
-  #askedAt: Instant = longAgo;
+  #requestedAt: Instant = longAgo;
   /** When a read last used a staleness proof. */
   #usedAt: Instant = longAgo;
   /** Nodes to ask before their turn. */
-  readonly #hurried = new Set<NodeId>();
+  readonly #expedited = new Set<NodeId>();
   /** Facts derived from the shards' records, and the records. */
   #shards: ControlState["shards"] = [];
   /** The primaries of the shards that have a replica on this node. */
@@ -60,24 +60,24 @@ export class AgeDriver {
 
   constructor(options: AgeDriverOptions) {
     this.#options = options;
-    this.#answers = new AgeAnswers(options.self.incarnation);
+    this.#responses = new AgeResponses(options.self.incarnation);
   }
 
   /** Asks the primaries when it is time. */
   tick(now: Instant): void {
     if (this.#options.state().clusterVersion < version) return;
     if (!this.#isDue(now)) {
-      for (const node of this.#hurried) this.#ask(node);
+      for (const node of this.#expedited) this.#ask(node);
     } else {
-      this.#askedAt = now;
+      this.#requestedAt = now;
       this.#follow();
       const { regions } = this.#options;
       // ⚑ other-regions-are-asked
-      const asked = new Set([...this.#primaries, ...regions.farVoters]);
-      regions.asking(asked, now);
-      for (const node of asked) this.#ask(node);
+      const onRequest = new Set([...this.#primaries, ...regions.farVoters]);
+      regions.asking(onRequest, now);
+      for (const node of onRequest) this.#ask(node);
     }
-    this.#hurried.clear();
+    this.#expedited.clear();
   }
 
   /** Whether proofs are needed five times a second. */
@@ -86,23 +86,23 @@ export class AgeDriver {
   }
 
   #isDue(now: Instant): boolean {
-    if (this.isUsed(now)) return now >= after(this.#askedAt, askEveryMs);
+    if (this.isUsed(now)) return now >= after(this.#requestedAt, pollMs);
     // Together with the heartbeats of idle replicas.
-    return !isSameBeat(this.#askedAt, now, contactMs);
+    return !isSameBeat(this.#requestedAt, now, contactMs);
   }
 
-  /** Takes another node's question. It is answered at the end of the turn. */
-  asked({ from, payload, reply }: Call): void {
-    this.#open.push({ from, question: ageQuestion.decode(payload), reply });
+  /** Takes another node's request. It is answered at the end of the turn. */
+  onRequest({ from, payload, reply }: Call): void {
+    this.#open.push({ from, question: ageRequest.decode(payload), reply });
     this.#options.wake();
   }
 
-  /** Answers the open questions. Call it behind the records of the turn. */
-  answer(): void {
+  /** Answers the open requests. Call it behind the records of the turn. */
+  respond(): void {
     if (this.#open.length === 0) return;
     this.#follow();
     for (const { from, question, reply } of this.#open) {
-      reply(ageAnswer.encode(this.#answerTo(from, question)));
+      reply(ageResponse.encode(this.#responseTo(from, question)));
     }
     this.#open = [];
   }
@@ -110,9 +110,9 @@ export class AgeDriver {
   /** The newest proof that the replica of a shard has reached. */
   proofOf(shard: ShardId): AgeProof | undefined {
     this.#usedAt = this.#options.clock.now();
-    const copy = this.#options.shards.get(shard);
-    if (copy === undefined) return undefined;
-    return this.#proofs.of(shard, (epoch, last) => copy.has(epoch, last));
+    const replica = this.#options.shards.get(shard);
+    if (replica === undefined) return undefined;
+    return this.#proofs.of(shard, (epoch, last) => replica.has(epoch, last));
   }
 
   /** How old the data behind a proof is by now, at most; in milliseconds. */
@@ -121,46 +121,46 @@ export class AgeDriver {
   }
 
   /** Readers need newer proofs of this node's shards: asks it at the next tick. */
-  hurry(node: NodeId): void {
-    this.#hurried.add(node);
+  expedite(node: NodeId): void {
+    this.#expedited.add(node);
   }
 
-  #present(): AskedAt {
+  #present(): RequestTime {
     const { clock } = this.#options;
     return { now: clock.now(), wall: clock.wall() };
   }
 
   #ask(to: NodeId): void {
     const { self, calls, clock } = this.#options;
-    // The clocks are read before the question leaves.
-    const askedAt = this.#present();
-    const question = this.#proofs.question(to);
+    // The clocks are read before the request leaves.
+    const requestedAt = this.#present();
+    const request = this.#proofs.nextRequest(to);
     if (to === self.node) {
       // A primary that loses its lease may continue as a replica whose staleness is known.
-      this.#proofs.take(to, askedAt, this.#answerTo(to, question), clock.now());
+      this.#proofs.take(to, requestedAt, this.#responseTo(to, request), clock.now());
       return;
     }
-    const payload = ageQuestion.encode(question);
-    const deadline = after(askedAt.now, answerMs);
-    const call = { to, method: "age", payload, deadline, decode: ageAnswer.decode } as const;
+    const payload = ageRequest.encode(request);
+    const deadline = after(requestedAt.now, responseMs);
+    const call = { to, method: "age", payload, deadline, decode: ageResponse.decode } as const;
     calls.call(call, (outcome) => {
       if (outcome.kind !== "answered") return;
       // ⚑ age-from-question
-      this.#proofs.take(to, askedAt, outcome.answer, clock.now());
+      this.#proofs.take(to, requestedAt, outcome.answer, clock.now());
     });
   }
 
-  #answerTo(asker: NodeId, question: AgeQuestion): ReturnType<AgeAnswers["answer"]> {
+  #responseTo(requester: NodeId, request: AgeRequest): ReturnType<AgeResponses["respond"]> {
     const { clock, shards } = this.#options;
     const now = clock.now();
-    const led = this.#ledFor.get(asker) ?? [];
-    // Read after the question came: an older position would pass as new ⚑.
+    const led = this.#ledFor.get(requester) ?? [];
+    // Read after the request came: an older position would pass as new ⚑.
     // ⚑ age-answer-in-one-turn
     const positions = led.map((shard) => {
       const position = shards.get(shard)?.position(now);
       return position === undefined ? unserved(shard) : { shard, ...position };
     });
-    return this.#answers.answer(asker, question, positions, now);
+    return this.#responses.respond(requester, request, positions, now);
   }
 
   /** Derives from the shard map which nodes to poll, and which shards others may ask about. */
@@ -184,7 +184,7 @@ export class AgeDriver {
     }
     this.#primaries = primaries;
     this.#ledFor = ledFor;
-    this.#answers.retain((node) => nodes.has(node));
+    this.#responses.retain((node) => nodes.has(node));
     this.#proofs.retain((shard) => table.get(shard) !== undefined);
   }
 }

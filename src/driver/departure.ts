@@ -24,7 +24,7 @@ export type DepartureOptions = {
 const stepMs = 25;
 
 /** How long a node waits until others do without it. */
-export type Patience = {
+export type Timeouts = {
   readonly until: Instant;
   /** For a shard of which only this node has a live replica, while another one can get it. */
   readonly untilCopied: Instant;
@@ -34,7 +34,7 @@ export type Patience = {
  * Calls `done` when the node is no longer needed, or the timeout passes. Meanwhile, the heartbeats
  * must say that the node is leaving.
  */
-export function depart(options: DepartureOptions, patience: Patience, done: () => void): void {
+export function depart(options: DepartureOptions, timeouts: Timeouts, done: () => void): void {
   const { self, raft, clock, timers, state } = options;
   const now = clock.now();
   const isMissed = state().shards.some((shard) => wouldMiss(shard, self, state()));
@@ -45,9 +45,9 @@ export function depart(options: DepartureOptions, patience: Patience, done: () =
     (node) => node.id !== self && node.state === "ACTIVE" && holdsItems(node),
   );
   const isLast =
-    leader !== undefined && state().shards.some((shard) => isLastCopy(shard, self, state()));
+    leader !== undefined && state().shards.some((shard) => isLastReplica(shard, self, state()));
   // ⚑ last-copy-stays
-  const deadline = isLast ? patience.untilCopied : patience.until;
+  const deadline = isLast ? timeouts.untilCopied : timeouts.until;
   const isFree = (!isMissed && !isVoter && role !== "leader") || isAlone;
   // ⚑ leave-after-hand-over
   if ((isFree && !isAnnouncing(options, leader)) || now >= deadline) {
@@ -55,7 +55,7 @@ export function depart(options: DepartureOptions, patience: Patience, done: () =
     return;
   }
   if (!isMissed) handLeadership(options, now);
-  timers.after(stepMs, () => depart(options, patience, done));
+  timers.after(stepMs, () => depart(options, timeouts, done));
 }
 
 /**
@@ -83,7 +83,7 @@ function wouldMiss({ primary, inSync }: Shard, self: NodeId, state: ControlState
 }
 
 /** Whether the shard would be gone with this node, although another node could take it. */
-function isLastCopy({ inSync }: Shard, self: NodeId, { nodes }: ControlState): boolean {
+function isLastReplica({ inSync }: Shard, self: NodeId, { nodes }: ControlState): boolean {
   const stays = (node: NodeId): boolean => node !== self && nodes.get(node)?.state === "ACTIVE";
   return inSync.some(({ node }) => node === self) && !inSync.some(({ node }) => stays(node));
 }

@@ -98,12 +98,12 @@ export class DiskWatch {
       this.#ports.logger.error("the disk hangs; leaving shards to other replicas", { of: sync.of });
     }
     this.#hanging = sync;
-    const hasHeir = ({ inSync }: Shard): boolean =>
+    const hasSuccessor = ({ inSync }: Shard): boolean =>
       inSync.some((member) => !sameMember(member, self) && isEligible(nodes, member));
     const own = shards.filter(({ inSync }) => hasMember(inSync, self));
-    const frees = own.some((shard) => sameMember(shard.primary, self) && hasHeir(shard));
+    const frees = own.some((shard) => sameMember(shard.primary, self) && hasSuccessor(shard));
     // ⚑ last-replica-outlasts-its-disk
-    return frees || own.every(hasHeir);
+    return frees || own.every(hasSuccessor);
   }
 
   #findHanging(now: Instant): Sync | undefined {

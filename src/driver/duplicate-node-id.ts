@@ -8,7 +8,7 @@ import type { ControlState, NodeRecord } from "../control/state/control-state.js
 import type { NodeId } from "../model/ids.js";
 import { fullLease } from "../model/settings.js";
 import type { Member } from "../model/shard-map.js";
-import type { Guest, Reception } from "../ports/peer-transport.js";
+import type { Admission, PeerProcess } from "../ports/peer-transport.js";
 import type { NodeOptions } from "./node-options.js";
 import type { PeerCalls } from "./peer-calls.js";
 
@@ -17,7 +17,7 @@ export type DuplicateNodeIdsOptions = {
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
   /** Whether this node has no cluster yet, and is to found one with a node of that name. */
-  readonly isFounding: (guest: NodeId) => boolean;
+  readonly isBootstrapping: (guest: NodeId) => boolean;
   /** Whether the leader confirmed this process within a lease. */
   readonly holdsLease: () => boolean;
   /** Whether this process was asked to stop: another one may already be there to replace it. */
@@ -30,24 +30,24 @@ export type DuplicateNodeIdsOptions = {
 };
 
 /** What a process says of itself when it is asked whether it is the node. */
-const answer = message(struct({ process: text(), address: text(), holdsLease: flag }));
+const responseFormat = message(struct({ process: text(), address: text(), holdsLease: flag }));
 
 /** A guest of whose name another process is connected. */
-type Rivalry = {
+type Conflict = {
   /** When the guest last came. */
   cameAt: Instant;
-  /** When the other one was first asked without any answer since. */
+  /** When the other one was first asked without any response since. */
   unansweredSince: Instant | undefined;
   isAsking: boolean;
   refusal: string | undefined;
 };
 
-/** Milliseconds for an answer, and for which a peer's doubt in this process counts. */
-const answerMsMax: Duration = 400;
+/** Milliseconds for a response, and for which a peer's suspicion of this process counts. */
+const responseMsMax: Duration = 400;
 const doubtMs: Duration = 1500;
 /** Rivalries remembered at once, and addresses for each node. */
-const rivalriesMax = 64;
-const sightingsMax = 4;
+const conflictsMax = 64;
+const observationsMax = 4;
 
 /** The process that registered with a boot id: one process may register several times. */
 function processOf(bootId: string): string {
@@ -57,23 +57,26 @@ function processOf(bootId: string): string {
 export class DuplicateNodeIds {
   readonly #options: DuplicateNodeIdsOptions;
   /** By the guest's process, the oldest first. */
-  readonly #rivalries = new Map<string, Rivalry>();
-  /** Peers that know another process of this name, and when they last said so. */
+  readonly #conflicts = new Map<string, Conflict>();
+  /** Peers that know another process of this name, and when they last reported it. */
   readonly #doubts = new Map<NodeId, Instant>();
   /** Where this node reached which processes, the latest last. */
-  readonly #sightings = new Map<NodeId, { readonly process: string; readonly address: string }[]>();
+  readonly #observations = new Map<
+    NodeId,
+    { readonly process: string; readonly address: string }[]
+  >();
 
   constructor(options: DuplicateNodeIdsOptions) {
     this.#options = options;
     const { node, calls, holdsLease, isLeaving } = options;
     const { transport } = node.ports;
     transport.onMeeting((guest, others) => this.#receive(guest, others));
-    transport.onReception?.((by, reception) => this.#received(by, reception));
+    transport.onAdmission?.((by, admission) => this.#received(by, admission));
     calls.serve("process", ({ reply }) => {
       const { process = "", address } = node;
       // A process that is shutting down yields its node ID to the newcomer.
       const stays = holdsLease() && !isLeaving();
-      reply(answer.encode({ process, address, holdsLease: stays }));
+      reply(responseFormat.encode({ process, address, holdsLease: stays }));
     });
   }
 
@@ -81,14 +84,14 @@ export class DuplicateNodeIds {
    * Whether a peer may know another process of this name. This one then takes no part in Raft: a
    * copied voter could vote a second time ⚑.
    */
-  get isDoubted(): boolean {
+  get isSuspected(): boolean {
     if (this.#doubts.size === 0) return false;
     const now = this.#now();
     // ⚑ doubted-voter-is-silent
-    return [...this.#doubts.values()].some((saidAt) => now < after(saidAt, doubtMs));
+    return [...this.#doubts.values()].some((reportedAt) => now < after(reportedAt, doubtMs));
   }
 
-  /** Whether this node itself reached that process, at an address that it looked at. */
+  /** Whether this node itself reached that process, at an address that it examined. */
   isReached(node: NodeId, process: string): boolean {
     const facts = this.#options.node.ports.transport.factsOf(node);
     return facts?.address !== undefined && (facts.process ?? "") === process;
@@ -122,24 +125,26 @@ export class DuplicateNodeIds {
     const before = processOf(bootId);
     // ⚑ earlier-one-stood-there
     return (
-      this.#sightings
+      this.#observations
         .get(id)
-        ?.some((sighting) => sighting.address === address && sighting.process === before) === true
+        ?.some(
+          (observation) => observation.address === address && observation.process === before,
+        ) === true
     );
   }
 
-  #receive(guest: Guest, others: readonly Guest[]): Reception {
+  #receive(guest: PeerProcess, others: readonly PeerProcess[]): Admission {
     // Other clusters may have the same names and still call this address: it learns none from them.
     // ⚑ founder-looks-where-it-was-told
-    if (this.#options.isFounding(guest.node)) return "beside";
-    const reception = this.#judge(guest, others);
-    if (reception !== "welcome") return reception;
-    this.#rivalries.delete(guest.process);
+    if (this.#options.isBootstrapping(guest.node)) return "beside";
+    const admission = this.#evaluate(guest, others);
+    if (admission !== "welcome") return admission;
+    this.#conflicts.delete(guest.process);
     if (guest.address !== "") this.#options.onArrival(guest.node, guest.address);
-    return reception;
+    return admission;
   }
 
-  #judge(guest: Guest, others: readonly Guest[]): Reception {
+  #evaluate(guest: PeerProcess, others: readonly PeerProcess[]): Admission {
     const { node, process } = guest;
     const record = this.#options.state().nodes.get(node);
     const isRegistered = record !== undefined && processOf(record.bootId) === process;
@@ -147,71 +152,71 @@ export class DuplicateNodeIds {
     if (process === "" || isRegistered || rivals.length === 0) return "welcome";
     const now = this.#now();
     const silenceMs = fullLease(this.#options.state().settings);
-    const rivalry = this.#rivalryOf(process, { now, silenceMs });
-    if (rivalry.refusal !== undefined) return { refusal: rivalry.refusal };
-    const { unansweredSince: since = now } = rivalry;
+    const conflict = this.#conflictOf(process, { now, silenceMs });
+    if (conflict.refusal !== undefined) return { refusal: conflict.refusal };
+    const { unansweredSince: since = now } = conflict;
     // ⚑ silent-namesake-goes
     if (now >= after(since, silenceMs)) return "welcome";
-    this.#ask(guest, rivalry);
+    this.#ask(guest, conflict);
     return "later";
   }
 
-  #rivalryOf(
+  #conflictOf(
     process: string,
     { now, silenceMs }: { readonly now: Instant; readonly silenceMs: Duration },
-  ): Rivalry {
-    const existing = this.#rivalries.get(process);
+  ): Conflict {
+    const existing = this.#conflicts.get(process);
     // While the newcomer was away, the other process was not probed.
     if (existing !== undefined && now < after(existing.cameAt, silenceMs)) {
       existing.cameAt = now;
       return existing;
     }
-    this.#rivalries.delete(process);
-    const [oldest] = this.#rivalries.keys();
-    if (oldest !== undefined && this.#rivalries.size >= rivalriesMax) {
-      this.#rivalries.delete(oldest);
+    this.#conflicts.delete(process);
+    const [oldest] = this.#conflicts.keys();
+    if (oldest !== undefined && this.#conflicts.size >= conflictsMax) {
+      this.#conflicts.delete(oldest);
     }
     const fresh = { unansweredSince: undefined, isAsking: false, refusal: undefined };
-    const rivalry: Rivalry = { cameAt: now, ...fresh };
-    this.#rivalries.set(process, rivalry);
-    return rivalry;
+    const conflict: Conflict = { cameAt: now, ...fresh };
+    this.#conflicts.set(process, conflict);
+    return conflict;
   }
 
   /** Asks the process that this node has as a peer whether it is the node. */
-  #ask({ node, process }: Guest, rivalry: Rivalry): void {
-    if (rivalry.isAsking) return;
-    rivalry.isAsking = true;
+  #ask({ node, process }: PeerProcess, conflict: Conflict): void {
+    if (conflict.isAsking) return;
+    conflict.isAsking = true;
     const now = this.#now();
-    rivalry.unansweredSince ??= now;
-    const deadline = after(now, answerMsMax);
-    const question = { to: node, method: "process", payload: new Uint8Array(0), deadline } as const;
-    this.#options.calls.call({ ...question, decode: answer.decode }, (outcome) => {
-      rivalry.isAsking = false;
+    conflict.unansweredSince ??= now;
+    const deadline = after(now, responseMsMax);
+    const request = { to: node, method: "process", payload: new Uint8Array(0), deadline } as const;
+    this.#options.calls.call({ ...request, decode: responseFormat.decode }, (outcome) => {
+      conflict.isAsking = false;
       if (outcome.kind !== "answered" || outcome.answer.process === process) return;
-      rivalry.unansweredSince = undefined;
+      conflict.unansweredSince = undefined;
       // Only the registered process has a lease. Another that lives may still have to give way.
       // ⚑ refused-by-a-lease
       if (!outcome.answer.holdsLease) return;
-      rivalry.refusal =
+      conflict.refusal =
         `duplicate node id: ${node} is already running at ` + `${outcome.answer.address}`;
     });
   }
 
   /** A peer received this process, or did not. */
-  #received(by: NodeId, reception: Reception): void {
-    if (reception === "later") {
+  #received(by: NodeId, admission: Admission): void {
+    if (admission === "later") {
       this.#doubts.set(by, this.#now());
       return;
     }
-    if (typeof reception === "object") {
-      this.#end(reception.refusal);
+    if (typeof admission === "object") {
+      this.#end(admission.refusal);
       return;
     }
     this.#doubts.delete(by);
     const { process = "", address } = this.#options.node.ports.transport.factsOf(by) ?? {};
     if (address === undefined) return;
-    const sightings = this.#sightings.get(by) ?? [];
-    this.#sightings.set(by, [...sightings, { process, address }].slice(-sightingsMax));
+    const observations = this.#observations.get(by) ?? [];
+    this.#observations.set(by, [...observations, { process, address }].slice(-observationsMax));
   }
 
   #end(refusal: string): void {

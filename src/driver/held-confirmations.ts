@@ -10,7 +10,7 @@ import type { NodeId } from "../model/ids.js";
 const lateShare = 1.25;
 
 type Holder = {
-  heardAt: Instant;
+  lastContactAt: Instant;
   /** The heartbeat whose confirmation can wait; 0 = none. */
   patientSeq: number;
   held: Confirmation | undefined;
@@ -25,20 +25,20 @@ export class HeldConfirmations {
   }
 
   /**
-   * Notes a heartbeat that needs no round. Its confirmation can wait if that of the one before has
-   * arrived, and is recent: then most of the lease is left.
+   * Records a heartbeat that needs no round. Its confirmation can wait if that of the one before
+   * has arrived, and is recent: then most of the lease is left.
    */
-  heard(heartbeat: Heartbeat, now: Instant, heartbeatMs: Duration): void {
+  onHeartbeat(heartbeat: Heartbeat, now: Instant, heartbeatMs: Duration): void {
     const { node, heartbeatSeq, heardSeq } = heartbeat;
     const holder = this.#holders.get(node);
     if (holder === undefined) {
-      this.#holders.set(node, { heardAt: now, patientSeq: 0, held: undefined });
+      this.#holders.set(node, { lastContactAt: now, patientSeq: 0, held: undefined });
       return;
     }
     const isSteady = heardSeq > 0 && heardSeq === heartbeatSeq - 1;
-    const isPatient = isSteady && now - holder.heardAt <= lateShare * heartbeatMs;
+    const isPatient = isSteady && now - holder.lastContactAt <= lateShare * heartbeatMs;
     holder.patientSeq = isPatient ? heartbeatSeq : 0;
-    holder.heardAt = now;
+    holder.lastContactAt = now;
   }
 
   /** Keeps a confirmation until `release`. False = it must leave now. */

@@ -25,29 +25,29 @@ export class IndirectProbeDriver {
     this.#options = options;
   }
 
-  /** Says which process is here. */
+  /** Identifies this process. */
   present(reply: (payload: Uint8Array) => void): void {
     reply(presence.encode({ incarnation: this.#options.self.incarnation }));
   }
 
   /** Reports to the leader which peers responded, once all have or the timeout passes. */
-  answer(leader: NodeId, query: IndirectProbeQuery, now: Instant): void {
+  respond(leader: NodeId, query: IndirectProbeQuery, now: Instant): void {
     const { self, calls, send } = this.#options;
     const { term, round, withinMs, nodes } = query;
     const heard: Member[] = [self];
     const others = nodes.filter((node) => node !== self.node);
     let open = others.length;
-    const tell = (): void => {
+    const notify = (): void => {
       const { incarnation } = self;
       send(leader, { kind: "hearing-answer", term, round, incarnation, heard });
     };
-    if (open === 0) tell();
+    if (open === 0) notify();
     const deadline = after(now, withinMs);
     for (const to of others) {
       const { decode } = presence;
       calls.call({ to, method: "present", payload: nothing, deadline, decode }, (outcome) => {
         if (outcome.kind === "answered") heard.push({ node: to, ...outcome.answer });
-        if (--open === 0) tell();
+        if (--open === 0) notify();
       });
     }
   }

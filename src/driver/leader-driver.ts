@@ -101,7 +101,7 @@ export class LeaderDriver {
   receive(from: NodeId, message: LeaseMessage, now: Instant): void {
     const readIndex = this.#readIndexFor(from, message);
     if (readIndex !== undefined && message.kind === "heartbeat" && from !== this.#options.self) {
-      this.#held.heard(message, now, this.#options.machine.state.settings.heartbeatMs);
+      this.#held.onHeartbeat(message, now, this.#options.machine.state.settings.heartbeatMs);
     }
     this.#coordinator.receive(from, message, now, readIndex);
   }
@@ -127,13 +127,13 @@ export class LeaderDriver {
   }
 
   /** Starts work on the group and the cluster's version, which only a leader may start. */
-  tend(now: Instant): void {
+  maintain(now: Instant): void {
     if (!this.#leading) return;
     this.#bootstrapOnce(now);
-    this.#noteChanges(now);
+    this.#recordChanges(now);
     this.#raiseVersion(now);
     const { voters, machine } = this.#options;
-    if (!voters.tend(machine.state, now)) this.#addLearner(now);
+    if (!voters.maintain(machine.state, now)) this.#addLearner(now);
   }
 
   /** Carries out the coordinator's effects. Returns whether there were any. */
@@ -191,8 +191,8 @@ export class LeaderDriver {
     });
   }
 
-  /** Records the present leader and voters in the history. */
-  #noteChanges(now: Instant): void {
+  /** Records the current leader and voters in the history. */
+  #recordChanges(now: Instant): void {
     const { machine, raft } = this.#options;
     const seen = { state: machine.state, membership: raft.membership() };
     if (isSame(this.#noted, seen)) return;

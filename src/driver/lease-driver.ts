@@ -16,7 +16,7 @@ import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
 import type { ShardTable } from "./shard/shard-table.js";
 
-/** Milliseconds without a lease after which a node counts as cut off from the majority. */
+/** Milliseconds without a lease after which a node counts as partitioned from the majority. */
 const cutOffMs = 1000;
 /** Milliseconds before its time from which on a heartbeat leaves with a tick. */
 const earlyMs = 25;
@@ -66,7 +66,7 @@ export class LeaseDriver {
     return this.#waits.isOver({ shard, epoch }, this.#options.clock.now());
   }
 
-  /** Whether this process holds a lease from `now` on, for so many milliseconds at least. */
+  /** Whether this process holds a lease from `now` on, for this many milliseconds at least. */
   isHeldFor(now: Instant, ms: Duration): boolean {
     const { clock, state } = this.#options;
     const { mapVersion } = state();
@@ -87,15 +87,15 @@ export class LeaseDriver {
    * Whether the leader's last confirmation is recent enough: newer than the last message of any
    * replica that now counts as silent.
    */
-  confirmedLately(): boolean {
+  confirmedRecently(): boolean {
     const { clock, state } = this.#options;
     return clock.now() - this.#confirmedAt < state().settings.inSyncTimeoutMs / 2;
   }
 
   /**
-   * Whether this process lost its lease so long ago that its region is probably cut off: usually,
-   * an election fits into a lease. In a cluster without a home region it is never so: requests wait
-   * there, since a busy machine alone may delay an election.
+   * Whether this process lost its lease so long ago that its region is probably partitioned:
+   * usually, an election fits into a lease. In a cluster without a home region it is never so:
+   * requests wait there, since a busy machine alone may delay an election.
    */
   isCutOff(): boolean {
     const { leaseMs, home } = this.#options.state().settings;
@@ -124,7 +124,7 @@ export class LeaseDriver {
   #take(shard: Shard, now: Instant): void {
     this.#waits.learned(shard, now);
     // An early heartbeat lets the leader report sooner how much of the wait is left.
-    if (shard.takeover === "fenced") this.hurry();
+    if (shard.takeover === "fenced") this.expedite();
   }
 
   /** Handles the leader's confirmation. True = the lease was renewed. */
@@ -143,14 +143,14 @@ export class LeaseDriver {
   }
 
   /** Makes a heartbeat due now, because there is something to report to the leader. */
-  hurry(): void {
-    this.#holder.hurry();
+  expedite(): void {
+    this.#holder.expedite();
   }
 
   /** Asks the leader to hand over all shards of this process. */
   leave(): void {
     this.#leaving = true;
-    this.hurry();
+    this.expedite();
   }
 
   /** Ends all leases here at once and reports it, so that remaining shards fail over now. */
@@ -167,7 +167,7 @@ export class LeaseDriver {
   /** Sends a heartbeat if one is due soon. `lateMs` = how late this call is. */
   tick(now: Instant, lateMs: Duration): void {
     this.#lagMs = Math.max(this.#lagMs, lateMs);
-    this.#tellService(now);
+    this.#logServingChange(now);
     this.beat(now, earlyMs);
   }
 
@@ -207,7 +207,7 @@ export class LeaseDriver {
   }
 
   /** Logs when this node has to stop serving, since there may be no leader that could log it. */
-  #tellService(now: Instant): void {
+  #logServingChange(now: Instant): void {
     const { state, self, leader, logger } = this.#options;
     // A node that is shutting down does not report changes of its lease.
     if (this.#options.shards().isSealed) return;

@@ -1,5 +1,5 @@
-// Notifies callers of answers that this node could not deliver (PROTOCOL §C1). A notice names the
-// last call concerned, and queues behind the answers that were not lost, so those arrive first.
+// Notifies callers of responses that this node could not deliver (PROTOCOL §C1). A notice names the
+// last call concerned, and queues behind the responses that were not lost, so those arrive first.
 
 import type { NodeId } from "../model/ids.js";
 

@@ -57,9 +57,11 @@ export type NodeOptions = {
    * The first voters of the cluster, the same on every node. Empty if only their names are known.
    */
   readonly voters: readonly { readonly id: NodeId; readonly storeId: StoreId }[];
-  /** Whether `voters` are the present voters, as reported by the cluster that this node joined. */
+  /** Whether `voters` are the current voters, as reported by the cluster that this node joined. */
   readonly joined: boolean;
-  /** The names of all founders of the cluster, this node included. Empty = it exists already. */
+  /**
+   * The names of all initial voters of the cluster, this node included. Empty = it exists already.
+   */
   readonly founders: readonly NodeId[];
   /** Addresses for reaching peers, which override the registry. */
   readonly peers: ReadonlyMap<NodeId, string>;

@@ -16,13 +16,13 @@ import { noSequence } from "../model/sequence.js";
 import type { Member, ShardMap } from "../model/shard-map.js";
 import type { PeerMessage } from "../ports/peer-transport.js";
 import type { LogEntry } from "../raft/log-entry.js";
-import { isRightfulVoter } from "../raft/membership.js";
+import { isLegitimateVoter } from "../raft/membership.js";
 import { Raft } from "../raft/raft.js";
 import type { RoleState } from "../raft/ready.js";
 import type { Snapshot } from "../raft/snapshot.js";
 import type { RaftStatus } from "../raft/status.js";
 import type { AgeDriver } from "./age-driver.js";
-import { depart, type Patience } from "./departure.js";
+import { depart, type Timeouts } from "./departure.js";
 import { DiskWatch } from "./disk-watch.js";
 import { DuplicateNodeIds } from "./duplicate-node-id.js";
 import { HotKeys } from "./hot-keys/hot-keys.js";
@@ -39,7 +39,7 @@ import { RaftDriver } from "./raft/raft-driver.js";
 import { recoverLog } from "./raft/recover-log.js";
 import { type Submitted, Submitter } from "./raft/submitter.js";
 import { VoterChanges } from "./raft/voter-changes.js";
-import { openProcess, positionAnswer, type RegisteredProcess } from "./registered-process.js";
+import { openProcess, positionResponse, type RegisteredProcess } from "./registered-process.js";
 import { bootstrapOf, Registration } from "./registration.js";
 import { Restart } from "./restart.js";
 import type { ShardDriver } from "./shard/shard-driver.js";
@@ -67,15 +67,15 @@ export class NodeDriver {
   readonly #registration: Registration;
   readonly #restart: Restart;
   readonly #directory: PeerDirectory;
-  readonly #founding: BootstrapDriver;
+  readonly #bootstrap: BootstrapDriver;
   readonly #lostVotes: LostVotes;
-  readonly #namesakes: DuplicateNodeIds;
+  readonly #duplicates: DuplicateNodeIds;
   readonly #ticker: Ticker;
   readonly #progressListeners: (() => void)[] = [];
   readonly #stopListeners: (() => void)[] = [];
   readonly #pacing: Pacing;
   /** Whether more than heartbeats has happened since the last turn that settled everything. */
-  #isStirred = true;
+  #hasActivity = true;
   #process: RegisteredProcess | undefined;
   #role: RoleState;
   #scheduled = false;
@@ -91,8 +91,8 @@ export class NodeDriver {
     this.self = options.self.id;
     this.#ticker = this.#newTicker();
     const { clock, timers, transport, logger, metrics } = options.ports;
-    this.#restart = new Restart(options.ports, () => this.#registration.beginAnew());
-    const { stored, founding: recovered } = recoverLog(options);
+    this.#restart = new Restart(options.ports, () => this.#registration.restart());
+    const { stored, bootstrap: recovered } = recoverLog(options);
     const [random, now] = [new Random(options.seed), clock.now()];
     this.#raft = new Raft({ self: options.self, config: options.raftConfig, stored, random, now });
     this.#pacing = new Pacing(this, this.#raft, options.settings);
@@ -110,7 +110,7 @@ export class NodeDriver {
       logger,
       metrics,
       compaction: options.compaction,
-      isSilent: () => this.#namesakes.isDoubted,
+      isSilent: () => this.#duplicates.isSuspected,
       onRole: (role) => this.#changeRole(role),
       wake: () => this.#schedule(),
       onFatal,
@@ -122,15 +122,15 @@ export class NodeDriver {
     const propose = (command: Command) => this.#submitInternal(command, true);
     const does = { propose, wake: () => this.#wake() };
     this.voters = new VoterChanges({ ...asking, node: options, raft, ...does });
-    this.#founding = new BootstrapDriver({ node: options, raft, calls, state, recovered, onFatal });
-    this.#namesakes = new DuplicateNodeIds({
+    this.#bootstrap = new BootstrapDriver({ ...asking, node: options, raft, recovered, onFatal });
+    this.#duplicates = new DuplicateNodeIds({
       ...asking,
       node: options,
-      isFounding: (guest) => this.#isFoundingWith(guest),
+      isBootstrapping: (guest) => this.#isBootstrappingWith(guest),
       holdsLease: () => this.holdsLease(),
       isLeaving: () => this.#leaving,
       mayLive: (member) => this.#leaderDriver.mayLive(member),
-      onArrival: (node, address) => this.#directory.hear(node, address),
+      onArrival: (node, address) => this.#directory.learnAddress(node, address),
       onFatal,
     });
     const voters = () => raft.membership().voters;
@@ -142,20 +142,20 @@ export class NodeDriver {
       raft: this.#raftDriver,
       machine,
       timers,
-      refusal: (command) => this.upgrade.refusal(command) ?? this.#namesakes.refusal(command),
+      refusal: (command) => this.upgrade.refusal(command) ?? this.#duplicates.refusal(command),
       voters: () => voters().map(({ id }) => id),
     });
     this.#registration = new Registration(options, this.#submitter, machine, {
       voters,
       votes: () => this.voters.votes,
       knowsLeader: () => this.leader !== undefined,
-      sealed: () => this.#restart.copiesOf(this.state.clusterId),
+      sealed: () => this.#restart.replicasOf(this.state.clusterId),
     });
-    this.#goOn(now);
+    this.#resume(now);
   }
 
   /** The restored state counts, too: the timing and the leader's waits depend on it. */
-  #goOn(now: Instant): void {
+  #resume(now: Instant): void {
     const { state } = this;
     this.#pacing.retime(state);
     this.#leaderDriver.applied(state, state, now);
@@ -193,25 +193,25 @@ export class NodeDriver {
   }
 
   #listen(): void {
-    this.calls.serve("age", (call) => this.#process?.ages.asked(call));
-    this.calls.serve("end-load", (call) => this.#process?.loadEnds.told(call));
-    this.calls.serve("present", ({ reply }) => this.#process?.hearing.present(reply));
+    this.calls.serve("age", (call) => this.#process?.ages.onRequest(call));
+    this.calls.serve("end-load", (call) => this.#process?.loadEnds.onLoadEnded(call));
+    this.calls.serve("present", ({ reply }) => this.#process?.probe.present(reply));
     this.machine.listen((state, before) => this.#stateMoved(state, before));
     this.options.ports.transport.onMessage((from, message, process) => {
       // Before bootstrap, a node accepts messages only from peers that it has dialed (R10).
-      const isHeard = !this.#isFoundingWith(from) || this.#namesakes.isReached(from, process);
+      const isHeard = !this.#isBootstrappingWith(from) || this.#duplicates.isReached(from, process);
       if (isHeard) this.#receive(from, message);
     });
   }
 
   /** Whether the peer may be one of another cluster that has the same names. */
-  #isFoundingWith(peer: NodeId): boolean {
-    if (this.#founding.isOpen) return true;
+  #isBootstrappingWith(peer: NodeId): boolean {
+    if (this.#bootstrap.isOpen) return true;
     // With a list of identities, the group is known at once, but not who calls under its names ⚑.
     // ⚑ listed-founder-looks-too
     if (this.state.clusterId !== undefined) return false;
     const { self, voters } = this.options;
-    const isListed = isRightfulVoter({ voters, learners: [] }, self);
+    const isListed = isLegitimateVoter({ voters, learners: [] }, self);
     return isListed && voters.some(({ id }) => id === peer) && this.raftStatus().lastIndex === 0;
   }
 
@@ -245,12 +245,12 @@ export class NodeDriver {
    * Hands over this node's primaries and Raft leadership. Calls `done` when that is complete or has
    * timed out. The node is still running then.
    */
-  leave(patience: Patience, done: () => void): void {
+  leave(timeouts: Timeouts, done: () => void): void {
     this.#leaving = true;
     this.#process?.leases.leave();
     const { clock, timers } = this.options.ports;
     const parts = { self: this.self, raft: this.#raft, clock, timers };
-    depart({ ...parts, state: () => this.state, wake: () => this.#wake() }, patience, () => {
+    depart({ ...parts, state: () => this.state, wake: () => this.#wake() }, timeouts, () => {
       // Shards that were not handed over fail over now, instead of after a lease.
       if (this.servingShards().length > 0) this.#process?.leases.giveUp();
       done();
@@ -261,7 +261,7 @@ export class NodeDriver {
    * Writes the shutdown checkpoint, as far as the deadline allows. From now on nothing is served or
    * acknowledged here. `done` receives the number of replicas that were saved.
    */
-  seal(deadline: Instant, done: (kept: number) => void): void {
+  seal(deadline: Instant, done: (retained: number) => void): void {
     this.#leaving = true;
     if (this.#process === undefined) done(0);
     else this.#restart.write(this.#process.shards, { state: this.state, deadline }, done);
@@ -273,7 +273,7 @@ export class NodeDriver {
 
   /** The nodes that bootstrap is waiting for, as text; undefined once the cluster exists. */
   get waitsFor(): string | undefined {
-    return this.#founding.waitsFor;
+    return this.#bootstrap.waitsFor;
   }
 
   /** Voters whose data directory is not the one that votes, so that their votes are lost. */
@@ -335,8 +335,8 @@ export class NodeDriver {
   }
 
   /** Whether all local replicas are idle: none has changed recently or has pending work. */
-  get areCopiesAtRest(): boolean {
-    return this.#process?.shards.isAtRest ?? true;
+  get areReplicasIdle(): boolean {
+    return this.#process?.shards.isIdle ?? true;
   }
 
   /** The origin of a namespace, as this node's shards use it; undefined if it has no budget. */
@@ -347,7 +347,9 @@ export class NodeDriver {
 
   /** The shards that this process serves as primary now. */
   servingShards(): ShardId[] {
-    return [...this.copies()].filter((copy) => copy.mayServe()).map((copy) => copy.shard);
+    return [...this.copies()]
+      .filter((replica) => replica.mayServe())
+      .map((replica) => replica.shard);
   }
 
   /** Grows whenever a request here waits before it takes effect. */
@@ -376,7 +378,7 @@ export class NodeDriver {
     return this.#process.regions.isCutOff || this.#process.leases.isCutOff();
   }
 
-  /** Whether this node is cut off from another one, which is in another region. */
+  /** Whether this node is partitioned from another one, which is in another region. */
   isCutOffFrom(node: NodeId): boolean {
     return this.isCutOff() && this.#process?.regions.isFar(node) === true;
   }
@@ -399,8 +401,8 @@ export class NodeDriver {
    * `isWaiting` holds, every 100 while any listener returns "again", and else twice a second. It
    * receives the longest delay of any tick since its last call.
    */
-  onTick(hear: TickListener, isWaiting?: () => boolean): void {
-    this.#pacing.listen(hear, isWaiting);
+  onTick(listener: TickListener, isWaiting?: () => boolean): void {
+    this.#pacing.listen(listener, isWaiting);
   }
 
   /** Adds a listener for the node's end. Everything that waits must end then. */
@@ -430,7 +432,7 @@ export class NodeDriver {
   /** Asks the leader for an index that, once applied here, shows everything committed so far. */
   readIndex(done: (index: number | undefined) => void): void {
     this.#raftDriver.readIndex((index) => {
-      this.#isStirred = true;
+      this.#hasActivity = true;
       done(index);
     });
   }
@@ -445,7 +447,7 @@ export class NodeDriver {
     // reported only after the held replies have left (I13).
     this.#process?.leases.tick(now, lateMs);
     this.#leaderDriver.tick(now);
-    if (depth === "tend") this.#leaderDriver.tend(now);
+    if (depth === "tend") this.#leaderDriver.maintain(now);
     this.#raftDriver.tick(now);
     this.hotKeys.tick(now);
     if (depth === "beat") this.#process?.shards.pass(now);
@@ -456,8 +458,8 @@ export class NodeDriver {
 
   /** Everything but heartbeats. */
   #tickAll(now: Instant, lateMs: Duration, depth: TickDepth): void {
-    this.#isStirred = true;
-    if (depth === "tend") this.#tend(now);
+    this.#hasActivity = true;
+    if (depth === "tend") this.#maintain(now);
     this.#process?.shards.tick(now, lateMs);
     this.#process?.ages.tick(now);
     this.#process?.regions.tick(now, lateMs);
@@ -465,17 +467,17 @@ export class NodeDriver {
   }
 
   /** Housekeeping that can wait for seconds, unless work is in progress. */
-  #tend(now: Instant): void {
+  #maintain(now: Instant): void {
     this.calls.tick(now);
-    this.#founding.tick(now);
+    this.#bootstrap.tick(now);
     this.#restart.tick(now);
-    this.#lostVotes.tell(this.machine.state);
-    if (!this.#founding.isOpen) this.#registration.tick(now);
+    this.#lostVotes.report(this.machine.state);
+    if (!this.#bootstrap.isOpen) this.#registration.tick(now);
   }
 
   /** Schedules a turn that settles everything. */
   #wake(): void {
-    this.#isStirred = true;
+    this.#hasActivity = true;
     this.#schedule();
   }
 
@@ -490,8 +492,8 @@ export class NodeDriver {
     this.#scheduled = false;
     const { clock } = this.options.ports;
     if (this.#ticker.join(clock.now())) return;
-    const isStirred = this.#settle();
-    if (!this.#stopped) this.#ticker.review(clock.now(), isStirred);
+    const hasActivity = this.#settle();
+    if (!this.#stopped) this.#ticker.review(clock.now(), hasActivity);
   };
 
   /** Carries out the effects of all cores, once a turn. False = those of heartbeats were all. */
@@ -500,20 +502,20 @@ export class NodeDriver {
     const now = this.options.ports.clock.now();
     this.#raftDriver.settle(now);
     while (this.#leaderDriver.settle(now)) this.#raftDriver.settle(now);
-    if (!this.#isStirred && this.#ticker.pace === "quiet") return false;
-    this.#isStirred = false;
+    if (!this.#hasActivity && this.#ticker.pace === "quiet") return false;
+    this.#hasActivity = false;
     this.#process?.shards.settle();
     this.#process?.leases.beat(now);
     for (const listener of this.#progressListeners) listener();
     this.#process?.shards.settle();
-    this.#process?.ages.answer();
+    this.#process?.ages.respond();
     return true;
   }
 
   #receive(from: NodeId, message: PeerMessage): void {
     if (this.#stopped) return;
     const now = this.options.ports.clock.now();
-    this.#process?.regions.heard(from);
+    this.#process?.regions.recordContact(from);
     try {
       this.#dispatch(from, message, now);
     } catch (error) {
@@ -527,12 +529,12 @@ export class NodeDriver {
     }
   }
 
-  #dispatch(from: NodeId, { kind, payload: lent }: PeerMessage, now: Instant): void {
+  #dispatch(from: NodeId, { kind, payload: borrowed }: PeerMessage, now: Instant): void {
     // The buffer is borrowed, and only replication is careful not to retain it.
-    const payload = kind === "replication" ? lent : new Uint8Array(lent);
+    const payload = kind === "replication" ? borrowed : new Uint8Array(borrowed);
     switch (kind) {
       case "raft":
-        if (this.#namesakes.isDoubted || this.#founding.holdsBack(payload)) return;
+        if (this.#duplicates.isSuspected || this.#bootstrap.holdsBack(payload)) return;
         this.#raftDriver.receive(payload, now);
         return;
       case "lease":
@@ -567,10 +569,10 @@ export class NodeDriver {
         this.#confirm(message, now);
         return;
       case "position-query":
-        if (this.#process) this.#sendLease(from, positionAnswer(this.#process, message));
+        if (this.#process) this.#sendLease(from, positionResponse(this.#process, message));
         break;
       case "hearing-query":
-        this.#process?.hearing.answer(from, message, now);
+        this.#process?.probe.respond(from, message, now);
         break;
       case "release-request":
       case "drop-request":
@@ -615,10 +617,10 @@ export class NodeDriver {
     const now = this.options.ports.clock.now();
     const leaderChanged = role.leader !== this.#role.leader;
     this.#role = role;
-    this.#isStirred = true;
-    this.#ticker.tendSoon();
+    this.#hasActivity = true;
+    this.#ticker.scheduleMaintenance();
     this.#leaderDriver.changeRole(role.role === "leader", role.term, now);
-    if (leaderChanged) this.#process?.leases.hurry();
+    if (leaderChanged) this.#process?.leases.expedite();
     this.options.ports.logger.info("Raft state changed", {
       role: role.role,
       term: role.term,
@@ -628,7 +630,7 @@ export class NodeDriver {
 
   #stateMoved(state: ControlState, before: ControlState): void {
     const now = this.options.ports.clock.now();
-    this.#ticker.tendSoon();
+    this.#ticker.scheduleMaintenance();
     this.#directory.update(state);
     this.#pacing.retime(state);
     this.#becomeRegistered(state, before, now);

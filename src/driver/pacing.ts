@@ -5,7 +5,7 @@ import { after, type Duration, earlier, type Instant, longAgo } from "../base/ti
 import type { ControlState } from "../control/state/control-state.js";
 import type { NodeId } from "../model/ids.js";
 import type { Settings } from "../model/settings.js";
-import { timingAtRest, timingForLease } from "../raft/config.js";
+import { idleTimingFor, timingForLease } from "../raft/config.js";
 import type { Raft } from "../raft/raft.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
 import type { PeerCalls } from "./peer-calls.js";
@@ -13,8 +13,8 @@ import type { RegisteredProcess } from "./registered-process.js";
 import type { Pace } from "./ticker.js";
 
 /** The first cluster version in which all nodes expect an idle leader's infrequent heartbeats. */
-const restingSince = 3;
-/** Milliseconds for which a quiet node's heartbeat waits to leave with an answer to the leader. */
+const idleSince = 3;
+/** Milliseconds for which a quiet node's heartbeat waits to leave with a response to the leader. */
 const followMs = 50;
 /** A process that works for this part of the time is not quiet, even if nothing changes. */
 const quietShareMax = 0.05;
@@ -40,7 +40,7 @@ export class Pacing {
   #isWatched = false;
   #lateMs: Duration = 0;
   /** What Raft's present timing is based on. */
-  #timedFor: Pick<Settings, "leaseMs" | "home"> & { readonly mayRest: boolean };
+  #timedFor: Pick<Settings, "leaseMs" | "home"> & { readonly mayIdle: boolean };
   /** Whether that timing lets heartbeats be as rare as those for leases. */
   #mayBeQuiet = false;
 
@@ -48,23 +48,23 @@ export class Pacing {
   constructor(node: PacedNode, raft: Pick<Raft, "dueAt" | "retime">, settings: Settings) {
     this.#node = node;
     this.#raft = raft;
-    this.#timedFor = { leaseMs: settings.leaseMs, home: settings.home, mayRest: false };
+    this.#timedFor = { leaseMs: settings.leaseMs, home: settings.home, mayIdle: false };
   }
 
-  listen(hear: TickListener, isWaiting: (() => boolean) | undefined): void {
-    this.#listeners.push(hear);
+  listen(listener: TickListener, isWaiting: (() => boolean) | undefined): void {
+    this.#listeners.push(listener);
     if (isWaiting !== undefined) this.#waiters.push(isWaiting);
   }
 
-  /** Notes how late a tick is. Call it for each. */
+  /** Records how late a tick is. Call it for each. */
   ticked(lateMs: Duration): void {
     this.#lateMs = Math.max(this.#lateMs, lateMs);
   }
 
   callListeners(now: Instant): void {
     this.#isWatched = false;
-    for (const hear of this.#listeners) {
-      if (hear(now, this.#lateMs) === "again") this.#isWatched = true;
+    for (const listener of this.#listeners) {
+      if (listener(now, this.#lateMs) === "again") this.#isWatched = true;
     }
     this.#lateMs = 0;
   }
@@ -72,18 +72,18 @@ export class Pacing {
   /** Adjusts Raft's timing, since an election must be shorter than a lease. */
   retime({ clusterId, clusterVersion, settings }: ControlState): void {
     const { leaseMs, home } = settings;
-    const [before, mayRest] = [this.#timedFor, clusterVersion >= restingSince];
-    const isSame = leaseMs === before.leaseMs && home === before.home && mayRest === before.mayRest;
+    const [before, mayIdle] = [this.#timedFor, clusterVersion >= idleSince];
+    const isSame = leaseMs === before.leaseMs && home === before.home && mayIdle === before.mayIdle;
     if (clusterId === undefined || isSame) return;
-    this.#timedFor = { leaseMs, home, mayRest };
-    const timing = (mayRest ? timingAtRest : timingForLease)(leaseMs, home !== "");
+    this.#timedFor = { leaseMs, home, mayIdle };
+    const timing = (mayIdle ? idleTimingFor : timingForLease)(leaseMs, home !== "");
     this.#mayBeQuiet = timing.restMs !== undefined;
     this.#raft.retime(timing);
   }
 
   pace(process: RegisteredProcess | undefined, now: Instant): Pace {
     const { leaving, leader, state, calls, hotKeys } = this.#node;
-    if (process?.shards.isAtRest !== true || leaving || leader === undefined) return "busy";
+    if (process?.shards.isIdle !== true || leaving || leader === undefined) return "busy";
     if (state.underWay.size > 0 || calls.isAwaited) return "busy";
     for (const isWaiting of this.#waiters) if (isWaiting()) return "busy";
     const isUsed = this.#isWatched || hotKeys.busy > quietShareMax || process.ages.isUsed(now);

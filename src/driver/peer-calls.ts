@@ -13,11 +13,11 @@ import { LargeMessages, wholeMessageBytesMax } from "./large-messages.js";
 import { LossNotices, lossNoticesSince } from "./loss-notices.js";
 
 /**
- * The outcome of a call. `unsent` = it surely never reached the peer. `timed-out` = no valid
+ * The outcome of a call. `unsent` = it definitely never reached the peer. `timed-out` = no valid
  * answer.
  */
-export type CallOutcome<Answer> =
-  | { readonly kind: "answered"; readonly answer: Answer }
+export type CallOutcome<Result> =
+  | { readonly kind: "answered"; readonly answer: Result }
   | { readonly kind: "timed-out" }
   | { readonly kind: "unsent" };
 
@@ -82,7 +82,7 @@ const methods = [
 ] as const;
 export type CallMethod = (typeof methods)[number];
 
-type Belated = {
+type LateResponse = {
   readonly to: NodeId;
   readonly until: Instant;
   readonly take: (payload: Uint8Array) => void;
@@ -96,36 +96,38 @@ type Pending = {
   call: OpenCall | undefined;
 };
 
-type OpenCall<Answer = unknown> = {
-  readonly question: Question<Answer>;
-  readonly done: (outcome: CallOutcome<Answer>) => void;
+type OpenCall<Result = unknown> = {
+  readonly question: PeerCall<Result>;
+  readonly done: (outcome: CallOutcome<Result>) => void;
   /** The last reason that the caller was given. */
   resend: ResendReason | undefined;
 };
 
-/** A question to one peer. `decode` reads its answer and may throw a DecodeError. */
-export type Question<Answer> = {
+/** A request to one peer. `decode` reads its response and may throw a DecodeError. */
+export type PeerCall<Result> = {
   readonly to: NodeId;
   readonly method: CallMethod;
   readonly payload: Uint8Array;
   readonly deadline: Instant;
-  readonly decode: (payload: Uint8Array) => Answer;
-  /** Called with an answer after the deadline, if it must not be lost. */
-  readonly late?: ((answer: Answer) => void) | undefined;
+  readonly decode: (payload: Uint8Array) => Result;
+  /** Called with a response after the deadline, if it must not be lost. */
+  readonly late?: ((response: Result) => void) | undefined;
   /** For a response in several parts: whether all have arrived. `done` is called for each. */
   readonly isComplete?: () => boolean;
   /** The deadline that the peer is given, if it is earlier than `deadline`. */
   readonly serveBy?: Instant;
   /** Checked at every tick: whether the caller has a reason of its own to resend. */
   readonly isOverdue?: ((now: Instant) => boolean) | undefined;
-  /** Called at most once for each reason. The call stays open, since its answer may still come. */
+  /**
+   * Called at most once for each reason. The call stays open, since its response may still come.
+   */
   readonly onResend?: (reason: ResendReason) => void;
 };
 
-/** `lost` = the transport or the peer has reported that the call or its answer may be lost. */
+/** `lost` = the transport or the peer has reported that the call or its response may be lost. */
 export type ResendReason = "lost" | "overdue";
 
-/** Milliseconds for which late answers are accepted. */
+/** Milliseconds for which late responses are accepted. */
 const lateMs: Duration = 30_000;
 
 export class PeerCalls {
@@ -133,8 +135,8 @@ export class PeerCalls {
   readonly #clock: Clock;
   readonly #servers = new Map<CallMethod, CallServer>();
   readonly #pending = new Map<number, Pending>();
-  /** Timed-out calls whose callers still need a late answer. */
-  readonly #belated = new Map<number, Belated>();
+  /** Timed-out calls whose callers still need a late response. */
+  readonly #lateResponses = new Map<number, LateResponse>();
   readonly #large: LargeMessages;
   readonly #notices = new LossNotices((to, lastCall) => this.#sendNotice(to, lastCall));
   /** Open calls by peer, so that one that stalls cannot use up the limit of the others. */
@@ -148,14 +150,14 @@ export class PeerCalls {
   }) {
     this.#transport = options.transport;
     this.#clock = options.clock;
-    // A late answer to an earlier process of this node must not match a new question (I15), so
+    // A late response to an earlier process of this node must not match a new request (I15), so
     // every process starts with a random number.
     this.#lastId = Number.parseInt(options.identity.unique().slice(0, 12), 16);
     this.#large = new LargeMessages({
       clock: options.clock,
       call: (part, done) => {
-        const question = { method: "message-part", decode: () => undefined, ...part } as const;
-        this.call(question, ({ kind }) => done(kind === "answered"));
+        const request = { method: "message-part", decode: () => undefined, ...part } as const;
+        this.call(request, ({ kind }) => done(kind === "answered"));
       },
       deliver: (from, kind, payload) =>
         kind === "call" ? this.#serveCall(from, payload) : this.receiveAnswer(from, payload),
@@ -184,7 +186,7 @@ export class PeerCalls {
     }
     return this.#large.send(to, ++this.#lastId, kind, payload, () => {
       if (kind === "answer") this.#notices.add(to, id);
-      else askToResend(this.#pending.get(id)?.call, "lost");
+      else requestResend(this.#pending.get(id)?.call, "lost");
     });
   }
 
@@ -200,7 +202,7 @@ export class PeerCalls {
   #reportLost(peer: NodeId, lastCall: number): void {
     for (const [id, { call }] of this.#pending) {
       if (id > lastCall) break;
-      if (call?.question.to === peer) askToResend(call, "lost");
+      if (call?.question.to === peer) requestResend(call, "lost");
     }
   }
 
@@ -210,7 +212,7 @@ export class PeerCalls {
   }
 
   /** Calls a peer. Calls `done` exactly once, at the deadline at the latest. */
-  call<Answer>(question: Question<Answer>, done: (outcome: CallOutcome<Answer>) => void): void {
+  call<Result>(question: PeerCall<Result>, done: (outcome: CallOutcome<Result>) => void): void {
     const { to, method, deadline, serveBy = deadline, payload } = question;
     const remaining = serveBy - this.#clock.now();
     const count = this.#counts.get(to) ?? 0;
@@ -219,7 +221,7 @@ export class PeerCalls {
       return;
     }
     const id = ++this.#lastId;
-    const call: OpenCall<Answer> = { question, done, resend: undefined };
+    const call: OpenCall<Result> = { question, done, resend: undefined };
     const pending: Pending = { call: call as OpenCall };
     this.#pending.set(id, pending);
     this.#counts.set(to, count + 1);
@@ -249,8 +251,8 @@ export class PeerCalls {
     const remaining = reader.varint();
     const server = method === undefined ? undefined : this.#servers.get(method);
     if (server === undefined) return;
-    const reply = (answer: Uint8Array): void => {
-      const writer = new Writer(answer.length + 12).varint(id).raw(answer);
+    const reply = (response: Uint8Array): void => {
+      const writer = new Writer(response.length + 12).varint(id).raw(response);
       if (!this.#send(from, "answer", id, writer.finishPooled())) this.#notices.add(from, id);
     };
     server({ from, payload: reader.raw(reader.remaining), remaining, reply });
@@ -262,9 +264,9 @@ export class PeerCalls {
     const id = reader.varint();
     const pending = this.#pending.get(id);
     if (pending?.call === undefined) {
-      const belated = this.#belated.get(id);
-      if (belated?.to === from && this.#belated.delete(id)) {
-        belated.take(reader.raw(reader.remaining));
+      const late = this.#lateResponses.get(id);
+      if (late?.to === from && this.#lateResponses.delete(id)) {
+        late.take(reader.raw(reader.remaining));
       }
       return;
     }
@@ -275,7 +277,7 @@ export class PeerCalls {
     if (question.isComplete?.() === true) this.#close(id, pending);
   }
 
-  /** Whether a call other than the regular ones waits for its answer. */
+  /** Whether a call other than the regular ones waits for its response. */
   get isAwaited(): boolean {
     for (const { call } of this.#pending.values()) if (call?.question.method !== "age") return true;
     return false;
@@ -290,19 +292,19 @@ export class PeerCalls {
       if (call === undefined) continue;
       const { to, deadline, late, decode, isOverdue } = call.question;
       if (deadline > now) {
-        if (call.resend === undefined && isOverdue?.(now) === true) askToResend(call, "overdue");
+        if (call.resend === undefined && isOverdue?.(now) === true) requestResend(call, "overdue");
         continue;
       }
       this.#close(id, pending);
-      if (late !== undefined && this.#belated.size < limits.peerCallsMax) {
-        const take = (answer: Uint8Array): void => late(decode(answer));
-        this.#belated.set(id, { to, until: after(now, lateMs), take });
+      if (late !== undefined && this.#lateResponses.size < limits.peerCallsMax) {
+        const take = (response: Uint8Array): void => late(decode(response));
+        this.#lateResponses.set(id, { to, until: after(now, lateMs), take });
       }
       call.done({ kind: "timed-out" });
     }
-    for (const [id, { until }] of this.#belated) {
+    for (const [id, { until }] of this.#lateResponses) {
       if (until > now) break;
-      this.#belated.delete(id);
+      this.#lateResponses.delete(id);
     }
   }
 
@@ -310,7 +312,7 @@ export class PeerCalls {
   stop(): void {
     const open = [...this.#pending.values()];
     this.#pending.clear();
-    this.#belated.clear();
+    this.#lateResponses.clear();
     for (const { call } of open) call?.done({ kind: "timed-out" });
   }
 }
@@ -326,21 +328,23 @@ function encodeCall(
   return writer.raw(payload).finishPooled();
 }
 
-function askToResend(call: OpenCall | undefined, reason: ResendReason): void {
+function requestResend(call: OpenCall | undefined, reason: ResendReason): void {
   if (call === undefined || call.resend === "lost") return;
   call.resend = reason;
   call.question.onResend?.(reason);
 }
 
-/** @throws {DecodeError} after telling the caller, so that the malformed answer is reported too */
-function answered<Answer>(
-  question: Question<Answer>,
+/**
+ * @throws {DecodeError} after notifying the caller, so that the malformed answer is reported too
+ */
+function answered<Result>(
+  request: PeerCall<Result>,
   payload: Uint8Array,
-  done: (outcome: CallOutcome<Answer>) => void,
+  done: (outcome: CallOutcome<Result>) => void,
 ): void {
-  let answer: Answer;
+  let answer: Result;
   try {
-    answer = question.decode(payload);
+    answer = request.decode(payload);
   } catch (error) {
     done({ kind: "timed-out" });
     throw error;

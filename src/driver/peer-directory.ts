@@ -10,7 +10,7 @@ export class PeerDirectory {
   readonly #options: NodeOptions;
   #state: ControlState = initialControlState;
   /** Addresses that nodes have reported since the registry's last update. */
-  readonly #heard = new Map<NodeId, string>();
+  readonly #learned = new Map<NodeId, string>();
 
   constructor(options: NodeOptions) {
     this.#options = options;
@@ -22,7 +22,8 @@ export class PeerDirectory {
     const { transport } = ports;
     transport.setVersion(state.clusterVersion);
     this.update(state);
-    for (const node of new Set([...peers.keys(), ...firstAddresses.keys()])) this.#tell(node);
+    for (const node of new Set([...peers.keys(), ...firstAddresses.keys()]))
+      this.#updateTransport(node);
   }
 
   /** Handles a change of the control state. */
@@ -37,16 +38,16 @@ export class PeerDirectory {
     }
     transport.setLease?.(state.settings.leaseMs);
     if (state.nodes === before.nodes && state.clusterVersion === before.clusterVersion) return;
-    this.#tellFar(state);
+    this.#updateRemotePeers(state);
     for (const { id, address } of state.nodes.values()) {
       if (before.nodes.get(id)?.address === address) continue;
-      this.#heard.delete(id);
-      this.#tell(id);
+      this.#learned.delete(id);
+      this.#updateTransport(id);
     }
   }
 
   /** Nodes of the first release cannot read compressed messages. */
-  #tellFar({ nodes, clusterVersion }: ControlState): void {
+  #updateRemotePeers({ nodes, clusterVersion }: ControlState): void {
     const { self, ports } = this.#options;
     const own = nodes.get(self.id)?.region;
     if (own === undefined) return;
@@ -57,22 +58,22 @@ export class PeerDirectory {
 
   /**
    * A process reports its address. The registry may learn it only after the node was answered ⚑:
-   * without the node's vote there may be no leader, and the other voters must answer it to
-   * learn more. But the report may also come from a replaced process. So its address is used only
-   * while nobody answers at the registered one.
+   * without the node's vote there may be no leader, and the other voters must answer it to learn
+   * more. But the report may also come from a replaced process. So its address is used only while
+   * nothing responds at the registered one.
    */
-  hear(node: NodeId, address: string): void {
+  learnAddress(node: NodeId, address: string): void {
     // ⚑ peer-says-where-it-is
-    if (this.#heard.get(node) === address) return;
-    this.#heard.set(node, address);
-    this.#tell(node);
+    if (this.#learned.get(node) === address) return;
+    this.#learned.set(node, address);
+    this.#updateTransport(node);
   }
 
-  #tell(node: NodeId): void {
+  #updateTransport(node: NodeId): void {
     const { self, peers, firstAddresses, ports } = this.#options;
     if (node === self.id) return;
     const registered = this.#state.nodes.get(node)?.address;
-    const candidates = [registered, this.#heard.get(node), firstAddresses.get(node)];
+    const candidates = [registered, this.#learned.get(node), firstAddresses.get(node)];
     const fixed = peers.get(node);
     // A voter that never registered may have no address.
     const addresses = new Set(

@@ -9,7 +9,7 @@ import type { Logger } from "../ports/logger.js";
 
 /** Milliseconds without any message from another region after which it is out of reach. */
 const silentMsMin = 600;
-/** From so many milliseconds on, the time by which a tick is late is no silence of the others. */
+/** A tick delay of at least this many milliseconds does not count as silence of other nodes. */
 const lateMsMin = 75;
 
 export type RegionWatchOptions = {
@@ -22,11 +22,11 @@ export type RegionWatchOptions = {
 export class RegionWatch {
   readonly #options: RegionWatchOptions;
   /** The nodes in other regions that are asked regularly. */
-  #asked: ReadonlySet<NodeId> = new Set();
+  #requested: ReadonlySet<NodeId> = new Set();
   /** When each node was first polled since its last response; absent if it has responded since. */
-  readonly #unheard = new Map<NodeId, Instant>();
+  readonly #silentSince = new Map<NodeId, Instant>();
   /** Whether another region has ever responded: at first there may be no cluster yet. */
-  #hasHeard = false;
+  #hasContact = false;
   #isCutOff = false;
 
   constructor(options: RegionWatchOptions) {
@@ -40,7 +40,7 @@ export class RegionWatch {
 
   /**
    * The voters in other regions. A node asks them, too: while one answers, it is not its own region
-   * that is cut off, although all primaries may be silent.
+   * that is partitioned, although all primaries may be silent.
    */
   get farVoters(): readonly NodeId[] {
     const { settings } = this.#options.state();
@@ -56,21 +56,24 @@ export class RegionWatch {
 
   /** These nodes are asked now. */
   asking(nodes: Iterable<NodeId>, now: Instant): void {
-    this.#asked = new Set([...nodes].filter((node) => this.isFar(node)));
-    for (const node of this.#unheard.keys()) if (!this.#asked.has(node)) this.#unheard.delete(node);
-    for (const node of this.#asked) if (!this.#unheard.has(node)) this.#unheard.set(node, now);
+    this.#requested = new Set([...nodes].filter((node) => this.isFar(node)));
+    for (const node of this.#silentSince.keys())
+      if (!this.#requested.has(node)) this.#silentSince.delete(node);
+    for (const node of this.#requested)
+      if (!this.#silentSince.has(node)) this.#silentSince.set(node, now);
   }
 
   /** Any message of a node shows that it is within reach. */
-  heard(node: NodeId): void {
-    if (this.#unheard.size > 0 && this.#unheard.delete(node)) this.#hasHeard = true;
+  recordContact(node: NodeId): void {
+    if (this.#silentSince.size > 0 && this.#silentSince.delete(node)) this.#hasContact = true;
   }
 
   /** @param lateMs how late this tick is */
   tick(now: Instant, lateMs: Duration): void {
     if (lateMs > lateMsMin) {
       // Answers may wait to be read.
-      for (const [node, since] of this.#unheard) this.#unheard.set(node, after(since, lateMs));
+      for (const [node, since] of this.#silentSince)
+        this.#silentSince.set(node, after(since, lateMs));
     }
     const before = this.#isCutOff;
     // ⚑ silence-is-a-cut
@@ -82,9 +85,9 @@ export class RegionWatch {
   }
 
   #isSilentElsewhere(now: Instant): boolean {
-    if (!this.#hasHeard || this.#options.state().settings.home === "") return false;
-    if (this.#asked.size === 0 || this.#unheard.size < this.#asked.size) return false;
-    for (const since of this.#unheard.values()) if (now - since < silentMsMin) return false;
+    if (!this.#hasContact || this.#options.state().settings.home === "") return false;
+    if (this.#requested.size === 0 || this.#silentSince.size < this.#requested.size) return false;
+    for (const since of this.#silentSince.values()) if (now - since < silentMsMin) return false;
     return true;
   }
 

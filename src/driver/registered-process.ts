@@ -30,10 +30,10 @@ export type RegisteredProcess = {
   readonly regions: RegionWatch;
   readonly origins: Origins;
   readonly loadEnds: LoadEnds;
-  readonly hearing: IndirectProbeDriver;
+  readonly probe: IndirectProbeDriver;
 };
 
-export type ProcessSurroundings = {
+export type ProcessEnvironment = {
   readonly options: NodeOptions;
   readonly hotKeys: HotKeys;
   readonly disk: DiskWatch;
@@ -48,7 +48,7 @@ export type ProcessSurroundings = {
 };
 
 /** Creates the parts of a newly registered process. */
-export function openProcess(member: Member, node: ProcessSurroundings): RegisteredProcess {
+export function openProcess(member: Member, node: ProcessEnvironment): RegisteredProcess {
   const { options, calls, hotKeys, state, leader, raftTerm, voters, submit, send, wake } = node;
   const { clock, timers, transport, logger, metrics } = options.ports;
   const origins = new Origins(new Random(options.seed));
@@ -77,9 +77,9 @@ export function openProcess(member: Member, node: ProcessSurroundings): Register
     hasLease: (shard, epoch) => leases.hasLease(shard, epoch),
     isAlone: (shard, epoch) => leases.isTakeoverWaitOver(shard, epoch),
     mapVersion: () => state().mapVersion,
-    confirmedLately: () => leases.confirmedLately(),
+    confirmedRecently: () => leases.confirmedRecently(),
     submit,
-    onNews: () => leases.hurry(),
+    onUpdate: () => leases.expedite(),
     wake,
   });
   node.disk.journals = shards.journals;
@@ -102,15 +102,21 @@ export function openProcess(member: Member, node: ProcessSurroundings): Register
   });
   const regions = new RegionWatch({ self: member.node, state, voters, logger });
   const ages = new AgeDriver({ self: member, clock, calls, state, shards, regions, wake });
-  const hearing = new IndirectProbeDriver({ self: member, calls, send });
-  return { member, shards, leases, requests, ages, regions, origins, loadEnds, hearing };
+  const probe = new IndirectProbeDriver({ self: member, calls, send });
+  return { member, shards, leases, requests, ages, regions, origins, loadEnds, probe };
 }
 
 /** Reports the replication positions that the leader has asked for. */
-export function positionAnswer(
+export function positionResponse(
   { member, shards }: RegisteredProcess,
-  { term, round, shards: asked }: Extract<LeaseMessage, { kind: "position-query" }>,
+  { term, round, shards: requested }: Extract<LeaseMessage, { kind: "position-query" }>,
 ): LeaseMessage {
   const { incarnation } = member;
-  return { kind: "position-answer", term, round, incarnation, answers: shards.positions(asked) };
+  return {
+    kind: "position-answer",
+    term,
+    round,
+    incarnation,
+    answers: shards.positions(requested),
+  };
 }

@@ -2,7 +2,7 @@
 // it, and again if a delayed registration of an earlier process replaced it.
 
 import { after, type Instant, longAgo } from "../base/time.js";
-import type { Bootstrap, SealedCopies } from "../control/commands/command.js";
+import type { Bootstrap, SealedReplicas } from "../control/commands/command.js";
 import type { ControlState } from "../control/state/control-state.js";
 import { clusterId, type Incarnation } from "../model/ids.js";
 import type { GroupMember } from "../raft/membership.js";
@@ -42,7 +42,7 @@ export class Registration {
   #bootId: string;
   #beginnings = 0;
   /** The marks that this process registers with; see {@link Restart}. */
-  #sealed: (() => SealedCopies | undefined) | undefined;
+  #sealed: (() => SealedReplicas | undefined) | undefined;
   #wasRegistered = false;
   #busyUntil: Instant = longAgo;
   /** Logged registrations that have not arrived here. */
@@ -52,20 +52,20 @@ export class Registration {
     options: NodeOptions,
     submitter: Submitter,
     machine: ControlMachine,
-    asked: {
+    requested: {
       /** The voters of the control plane, as far as this node knows. */
       readonly voters: () => readonly GroupMember[];
       /** Whether this node is a voter of the control plane now. */
       readonly votes: () => boolean;
       readonly knowsLeader: () => boolean;
       /** The replicas in the shutdown checkpoint of this node's previous process. */
-      readonly sealed?: () => SealedCopies | undefined;
+      readonly sealed?: () => SealedReplicas | undefined;
     },
   ) {
-    this.#sealed = asked.sealed;
-    this.#voters = asked.voters;
-    this.#votes = asked.votes;
-    this.#knowsLeader = asked.knowsLeader;
+    this.#sealed = requested.sealed;
+    this.#voters = requested.voters;
+    this.#votes = requested.votes;
+    this.#knowsLeader = requested.knowsLeader;
     this.#options = options;
     this.#submitter = submitter;
     this.#machine = machine;
@@ -79,7 +79,7 @@ export class Registration {
   }
 
   /** Registers again as a new process, without replicas. */
-  beginAnew(): void {
+  restart(): void {
     this.#sealed = undefined;
     this.#wasRegistered = false;
     this.#bootId = `${this.#process}/${++this.#beginnings}`;
@@ -96,7 +96,7 @@ export class Registration {
     }
     if (mine === undefined && this.#wasRegistered) {
       // A delayed registration of an earlier process replaced this one: register as a new one.
-      this.beginAnew();
+      this.restart();
     }
     return mine;
   }
@@ -157,8 +157,8 @@ export class Registration {
       if (!submitted.ok) return;
       if (submitted.result.ok) {
         const doubled = arrivalMs.first * 2 ** Math.min(this.#awaited++, 10);
-        const patience = Math.min(arrivalMs.max, doubled);
-        this.#busyUntil = after(this.#options.ports.clock.now(), patience);
+        const timeout = Math.min(arrivalMs.max, doubled);
+        this.#busyUntil = after(this.#options.ports.clock.now(), timeout);
         return;
       }
       // The node was removed, perhaps by an entry that has not arrived here. It ends when its vote

@@ -3,13 +3,13 @@
 
 import { counter, double, message, struct, text } from "../base/shape.js";
 import { after, type Duration, type Instant } from "../base/time.js";
-import { type SealedCopies, sealedCopies } from "../control/commands/command.js";
+import { type SealedReplicas, sealedReplicas } from "../control/commands/command.js";
 import type { ControlState } from "../control/state/control-state.js";
 import type { ClusterId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { followersOf, hasMember, type Member, type Shard } from "../model/shard-map.js";
-import { CopyReader } from "../replication/copy-reader.js";
-import type { RestoredCopy } from "../replication/sealed-copy.js";
+import { CheckpointReader } from "../replication/checkpoint-reader.js";
+import type { RestoredReplica } from "../replication/sealed-replica.js";
 import type { NodePorts } from "./node-options.js";
 import type { ShardTable } from "./shard/shard-table.js";
 
@@ -22,7 +22,7 @@ export const checkpointSummary = message(
     clusterId: text<ClusterId>(),
     /** The wall clock at the time of the checkpoint; no other clock runs across a restart. */
     wall: double(),
-    copies: sealedCopies,
+    copies: sealedReplicas,
   }),
 );
 
@@ -38,7 +38,7 @@ export class Restart {
   readonly #onDamage: () => void;
   #left: ReturnType<typeof checkpointSummary.decode> | undefined;
   /** The shards whose replicas are being read, and when the last part came. */
-  #reading: { readonly shards: ShardTable; heardAt: Instant } | undefined;
+  #reading: { readonly shards: ShardTable; lastContactAt: Instant } | undefined;
 
   /** @param onDamage the checkpoint is unreadable: the process must register without it */
   constructor(ports: RestartPorts, onDamage: () => void) {
@@ -48,7 +48,7 @@ export class Restart {
   }
 
   /** The checkpointed replicas, if they belong to this cluster, for the registration. */
-  copiesOf(cluster: ClusterId | undefined): SealedCopies | undefined {
+  replicasOf(cluster: ClusterId | undefined): SealedReplicas | undefined {
     const left = this.#left;
     // A node without a Raft log may not know its cluster yet; the store ID also identifies it.
     return cluster === undefined || left?.clusterId === cluster ? left?.copies : undefined;
@@ -57,7 +57,7 @@ export class Restart {
   /** The last record of a checkpointed replica that is still being read. For checkers. */
   lastOf(shard: ShardId): Sequence | undefined {
     if (this.#reading === undefined) return undefined;
-    return this.#left?.copies.copies.find((copy) => copy.shard === shard)?.last;
+    return this.#left?.copies.copies.find((replica) => replica.shard === shard)?.last;
   }
 
   /** Reads the replicas with which this process was registered into its shards. */
@@ -77,22 +77,22 @@ export class Restart {
     if (awayMs < 0) {
       logger.warn("the clock moved backwards during the downtime; expiring all items with a TTL");
     }
-    shards.awaitCopies(awaited);
-    const began = clock.now();
+    shards.awaitReplicas(awaited);
+    const startedAt = clock.now();
     let partial = 0;
-    const reader = new CopyReader(
+    const reader = new CheckpointReader(
       (shard) => shards.openAwaited(shard),
-      (store, copy) => {
-        if (copy.isPartial) partial++;
-        shards.restore(store, aged(copy, awayMs), clock.now());
+      (store, replica) => {
+        if (replica.isPartial) partial++;
+        shards.restore(store, aged(replica, awayMs), clock.now());
       },
       (shard) => shards.isReading(shard),
     );
-    const reading = { shards, heardAt: began };
+    const reading = { shards, lastContactAt: startedAt };
     this.#reading = reading;
     const take = (part: Uint8Array): boolean => {
       if (this.#reading !== reading) return false;
-      reading.heardAt = clock.now();
+      reading.lastContactAt = clock.now();
       try {
         reader.take(part);
         return true;
@@ -111,7 +111,7 @@ export class Restart {
         return;
       }
       this.#reading = undefined;
-      const tookMs = Math.round(clock.now() - began);
+      const tookMs = Math.round(clock.now() - startedAt);
       logger.info("shutdown checkpoint restored", { shards: awaited.length, awayMs, tookMs });
       if (error === undefined) checkpoints.discard?.();
       if (partial === 0) return;
@@ -122,8 +122,8 @@ export class Restart {
 
   /** Times out an unresponsive disk, since other nodes are waiting for these replicas. */
   tick(now: Instant): void {
-    const heardAt = this.#reading?.heardAt;
-    if (heardAt === undefined || now < after(heardAt, silenceMs)) return;
+    const lastContactAt = this.#reading?.lastContactAt;
+    if (lastContactAt === undefined || now < after(lastContactAt, silenceMs)) return;
     this.#giveUp(`the disk has not responded for ${silenceMs / 1000} s`);
   }
 
@@ -147,26 +147,27 @@ export class Restart {
   write(
     shards: ShardTable,
     { state, deadline }: { readonly state: ControlState; readonly deadline: Instant },
-    ended: (kept: number) => void,
+    ended: (retained: number) => void,
   ): void {
     const { checkpoints, clock, logger } = this.#ports;
     const { clusterId } = state;
     this.#reading = undefined;
     // Others could not read the registration that brings them back.
-    const isKept = checkpoints !== undefined && clusterId !== undefined && state.clusterVersion > 1;
+    const isRetained =
+      checkpoints !== undefined && clusterId !== undefined && state.clusterVersion > 1;
     const sealed = shards.seal(clock.now());
     let pending = 2;
-    let kept = 0;
-    const done = (count = kept): void => {
-      kept = count;
-      if (--pending === 0) ended(kept);
+    let retained = 0;
+    const done = (count = retained): void => {
+      retained = count;
+      if (--pending === 0) ended(retained);
     };
     shards.journals.syncClosed(() => done());
-    if (!isKept || sealed.length === 0) {
+    if (!isRetained || sealed.length === 0) {
       done(0);
       return;
     }
-    const copies: SealedCopies["copies"][number][] = [];
+    const copies: SealedReplicas["copies"][number][] = [];
     const wall = clock.wall();
     // Stopping empties the stores. What is written after that must not pass for a whole replica ⚑.
     // ⚑ emptied-copy-is-not-kept
@@ -229,7 +230,7 @@ export class Restart {
   /** The shards that have this process in the place of the one that left them. */
   #awaited(self: Member, state: ControlState): readonly Shard[] {
     const awaited: Shard[] = [];
-    for (const { shard: id, lo, hi } of this.copiesOf(state.clusterId)?.copies ?? []) {
+    for (const { shard: id, lo, hi } of this.replicasOf(state.clusterId)?.copies ?? []) {
       const shard = state.shards[id];
       const isSame = shard?.slots.lo === lo && shard.slots.hi === hi;
       if (isSame && hasMember([...shard.backups, ...followersOf(shard)], self)) awaited.push(shard);
@@ -242,8 +243,8 @@ export class Restart {
  * Advances a restored replica's clock by the downtime. If that is unknown, everything with a TTL
  * expires.
  */
-function aged(copy: RestoredCopy, awayMs: number): RestoredCopy {
+function aged(replica: RestoredReplica, awayMs: number): RestoredReplica {
   const passed = awayMs < 0 ? limits.ttlMsMax : awayMs;
-  const time = (copy.time + passed) as ShardTime;
-  return { ...copy, time, outageMs: (copy.outageMs ?? 0) + passed };
+  const time = (replica.time + passed) as ShardTime;
+  return { ...replica, time, outageMs: (replica.outageMs ?? 0) + passed };
 }

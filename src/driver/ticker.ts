@@ -29,7 +29,7 @@ const watchMs = 100;
 /** Milliseconds after a tick from which an idle node ticks again whenever it is awake anyway. */
 const joinMs = 60;
 /** Milliseconds between the ticks of an idle node that also look for work to begin. */
-const tendMs = 500;
+const maintenanceMs = 500;
 
 export type TickerOptions = {
   readonly clock: Clock;
@@ -47,7 +47,7 @@ export class Ticker {
   #tickAt: Instant = longAgo;
   /** When the last tick was, and the last one that looked for work to begin. */
   #tickedAt: Instant = longAgo;
-  #tendedAt: Instant = longAgo;
+  #maintainedAt: Instant = longAgo;
   #isStopped = false;
   /** What the next tick was planned for. */
   pace: Pace = "busy";
@@ -67,8 +67,8 @@ export class Ticker {
   }
 
   /** Makes the next tick look for work to begin. */
-  tendSoon(): void {
-    this.#tendedAt = longAgo;
+  scheduleMaintenance(): void {
+    this.#maintainedAt = longAgo;
   }
 
   /** On an idle node, runs a tick early if it is due soon. Returns whether it did. */
@@ -81,11 +81,11 @@ export class Ticker {
 
   /**
    * Brings the next tick forward if a turn between two ticks has made that necessary.
-   * @param isStirred whether more than heartbeats has happened
+   * @param hasActivity whether more than heartbeats has happened
    */
-  review(now: Instant, isStirred: boolean): void {
+  review(now: Instant, hasActivity: boolean): void {
     if (this.pace === "busy") return;
-    if (isStirred) this.pace = this.#options.pace(now);
+    if (hasActivity) this.pace = this.#options.pace(now);
     const tickAt = this.#dueAt(now);
     if (tickAt >= this.#tickAt) return;
     this.#timer?.cancel();
@@ -96,9 +96,10 @@ export class Ticker {
     if (this.#isStopped) return;
     const { clock, tick, pace } = this.#options;
     const now = clock.now();
-    const isTending = this.pace === "busy" || !isSameBeat(this.#tendedAt, now, tendMs);
-    if (isTending) this.#tendedAt = now;
-    const depth = isTending ? "tend" : this.pace === "quiet" ? "beat" : "full";
+    const isMaintenanceDue =
+      this.pace === "busy" || !isSameBeat(this.#maintainedAt, now, maintenanceMs);
+    if (isMaintenanceDue) this.#maintainedAt = now;
+    const depth = isMaintenanceDue ? "tend" : this.pace === "quiet" ? "beat" : "full";
     this.#tickedAt = now;
     tick(now, Math.max(0, now - this.#tickAt), depth);
     this.pace = pace(now);

@@ -18,7 +18,7 @@ const requestMs = 15_000;
 const retryMs = { pause: 500, total: 60_000 };
 /** How long the replicas may take to acknowledge what was exported. */
 const acknowledgementMs = { pause: 10, total: 30_000 };
-const lasting: readonly ErrorCode[] = [
+const permanent: readonly ErrorCode[] = [
   "INVALID_ARGUMENT",
   "PERMISSION_DENIED",
   "UNAUTHENTICATED",
@@ -30,14 +30,14 @@ const scratch = 0 as ShardId;
 export async function exportCluster(cache: CacheClient, target: RdbExport): Promise<void> {
   const { signal } = target.options;
   target.declare(await cache.admin.namespaces({ signal }));
-  target.demandAllDeclared();
+  target.requireAllDeclared();
   const engine = createCacheEngine();
   let giveUpAt: number | undefined;
   for (let slot = 0; slot < slotCount; ) {
     const image = await readShard(cache, target, slot as Slot, engine.open(scratch)).catch(
       (error: unknown) => {
         giveUpAt ??= systemClock.now() + retryMs.total;
-        demandPassing(error);
+        requireTransient(error);
         if (systemClock.now() > giveUpAt) throw error;
         return delay(retryMs.pause, undefined, { signal });
       },
@@ -52,8 +52,8 @@ export async function exportCluster(cache: CacheClient, target: RdbExport): Prom
   }
 }
 
-function demandPassing(error: unknown): void {
-  if (!(error instanceof CacheError) || lasting.includes(error.code)) throw error;
+function requireTransient(error: unknown): void {
+  if (!(error instanceof CacheError) || permanent.includes(error.code)) throw error;
   if (error.code !== "UNIMPLEMENTED") return;
   throw new CacheError("UNIMPLEMENTED", "a node is too old to export items; finish the upgrade");
 }
@@ -65,13 +65,13 @@ async function readShard(
   store: ShardStore,
 ): Promise<ShardImage> {
   const { signal, onProgress } = target.options;
-  const question = { namespaces: target.names, slot, clusterVersion: spokenVersions.newest };
+  const request = { namespaces: target.names, slot, clusterVersion: spokenVersions.newest };
   const address = primaryOf(cache, slot);
   let waitedMs = 0;
   for (let part = 0, session = ""; waitedMs < acknowledgementMs.total; part++) {
     const reply = await cache.admin.exportShard(
       address,
-      { session, part, ...question },
+      { session, part, ...request },
       { signal, timeoutMs: requestMs },
     );
     const { frames, lastSlot, progress, wall } = reply;

@@ -20,10 +20,10 @@ import type { SlotRange } from "../model/shard-map.js";
 import { slotCount } from "../model/slot.js";
 import { openCheckpoints } from "../platform/checkpoint-file.js";
 import { JournalDirectory } from "../platform/journal-directory.js";
-import { demandUnlocked, openLogStore } from "../platform/level-log-store.js";
+import { openLogStore, requireUnlocked } from "../platform/level-log-store.js";
 import { nodeTimers } from "../platform/node-timers.js";
 import type { StoreError } from "../ports/log-store.js";
-import { CopyReader } from "../replication/copy-reader.js";
+import { CheckpointReader } from "../replication/checkpoint-reader.js";
 import { looksOneSlot, type RdbExport, type ShardImage } from "./rdb-export.js";
 
 type Metadata = { readonly state: ControlState; readonly storeId: StoreId };
@@ -63,11 +63,11 @@ export class DataExport {
     const { warnings } = this.#target;
     if (done > checkpointed) warnings.add("a journal has only the durable namespaces");
     if (done < slotCount) warnings.add(`${directory} has data of ${done} of ${slotCount} slots`);
-    this.#target.demandAllDeclared();
+    this.#target.requireAllDeclared();
   }
 
   async #readMetadata(): Promise<void> {
-    await demandUnlocked(this.#directory).catch(({ message }: Error) => {
+    await requireUnlocked(this.#directory).catch(({ message }: Error) => {
       throw new CacheError("INVALID_ARGUMENT", `${message}; stop the node, or omit --from-data`);
     });
     try {
@@ -90,9 +90,9 @@ export class DataExport {
     const node = [...(state?.nodes.values() ?? [])].find((one) => one.storeId === storeId);
     // A later process may have changed the data.
     if (node !== undefined && node.incarnation > copies.incarnation) return;
-    const sealed = new Map(copies.copies.map((copy) => [copy.shard, copy]));
+    const sealed = new Map(copies.copies.map((replica) => [replica.shard, replica]));
     const images: ShardImage[] = [];
-    const reader = new CopyReader(
+    const reader = new CheckpointReader(
       (shard) => (sealed.has(shard) ? this.#engine.open(shard) : undefined),
       (store, { time, last, isPartial }) => {
         if (isPartial) {
@@ -146,7 +146,7 @@ export class DataExport {
     scanner: Scanner,
     files: JournalDirectory,
   ): Promise<void> {
-    const verdict = await finished(scanner.judge(file, part.slots));
+    const verdict = await finished(scanner.evaluate(file, part.slots));
     if (scanner.damage !== undefined) this.#damaged(scanner.damage);
     const scan = scanner.scans.get(file);
     if (scan?.position === undefined) return;

@@ -15,7 +15,7 @@ import { slotOf } from "../model/slot.js";
 import type { StepItems, StepProgram } from "../model/step.js";
 import { type ExportedNamespace, opcodes, ownFields } from "../redis/rdb/rdb-layout.js";
 import { RdbOutput } from "../redis/rdb/rdb-output.js";
-import type { Maker } from "../redis/rdb/rdb-values.js";
+import type { Vendor } from "../redis/rdb/rdb-values.js";
 import { type ValueWriter, valueWriterOf } from "../redis/rdb/value-writers.js";
 import { kindOf } from "../redis/types/collections.js";
 import { Items } from "../redis/types/items.js";
@@ -35,7 +35,7 @@ export type ExportOptions = {
   /** undefined = all. */
   readonly namespaces: readonly string[] | undefined;
   /** Whose encoding hashes with expiring fields get. */
-  readonly dialect: Maker;
+  readonly dialect: Vendor;
   readonly signal: AbortSignal;
   /** @param slots how many of all slots are done */
   readonly onProgress: (slots: number, keys: number) => void;
@@ -65,7 +65,7 @@ const keyQuery = { prefix: emptyBytes, pattern: emptyBytes, looks: 4096, headByt
 /** One view of the items reads 160 MiB at most, so larger collections take several. */
 const oneViewBytesMax = 64 * 1024 * 1024;
 const largeElementsAtOnce = 8;
-const usualDatabases = 16;
+const defaultDatabases = 16;
 
 export class RdbExport implements Disposable {
   readonly options: ExportOptions;
@@ -108,7 +108,7 @@ export class RdbExport implements Disposable {
   }
 
   /** @throws {CacheError} UNKNOWN_NAMESPACE if a wanted namespace was not declared */
-  demandAllDeclared(): void {
+  requireAllDeclared(): void {
     const missing = this.options.namespaces?.find((name) => !this.#targets.has(name));
     if (missing === undefined) return;
     throw new CacheError("UNKNOWN_NAMESPACE", `namespace "${missing}" was not found`);
@@ -136,7 +136,7 @@ export class RdbExport implements Disposable {
       0,
       ...namespaces.map(({ keys, database }) => (keys > 0 ? database : 0)),
     );
-    if (highest >= usualDatabases) {
+    if (highest >= defaultDatabases) {
       this.warnings.add(`Redis and Valkey need \`databases ${highest + 1}\` to load this file`);
     }
     if (this.#hasFieldExpiry) {

@@ -49,7 +49,7 @@ export type ImportStatus = {
 };
 
 /** What an operator wants. */
-export type Wish = {
+export type PhaseRequest = {
   readonly id: string;
   readonly turn: "switch" | "back";
   readonly isForced: boolean;
@@ -75,8 +75,8 @@ const boardConfig = {
 /** Milliseconds after which a silent importer is replaced. Requests wait longer than that. */
 const claimMs = 3000;
 const claimTriesMax = 3;
-/** Milliseconds for which a wish counts unless its operator repeats it. */
-const wishMs = 5000;
+/** Milliseconds for which a request is valid unless it is renewed. */
+const requestTtlMs = 5000;
 
 export class Board {
   readonly #cache: CacheClient;
@@ -94,8 +94,8 @@ export class Board {
   }
 
   /**
-   * Says that this importer has the namespace. Returns the version of its claim, which grows from
-   * claim to claim; undefined = another importer has it.
+   * Announces that this importer owns the namespace. Returns the version of its claim, which grows
+   * from claim to claim; undefined = another importer has it.
    */
   async claim(status: ImportStatus): Promise<number | undefined> {
     const key = `status:${status.namespace}`;
@@ -180,13 +180,13 @@ export class Board {
     await this.#items().set(`flushed:${namespace}`, flushes, { ttl: "none" });
   }
 
-  wish(namespace: string): Promise<Wish | undefined> {
+  phaseRequest(namespace: string): Promise<PhaseRequest | undefined> {
     return this.#get(`wish:${namespace}`);
   }
 
-  async setWish(namespace: string, wish: Wish | undefined): Promise<void> {
-    if (wish === undefined) await this.#items().delete(`wish:${namespace}`);
-    else await this.#items().set(`wish:${namespace}`, wish, { ttl: wishMs });
+  async setPhaseRequest(namespace: string, request: PhaseRequest | undefined): Promise<void> {
+    if (request === undefined) await this.#items().delete(`wish:${namespace}`);
+    else await this.#items().set(`wish:${namespace}`, request, { ttl: requestTtlMs });
   }
 
   #items<Value>() {

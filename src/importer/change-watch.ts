@@ -22,8 +22,8 @@ export class ChangeWatch {
   }
 
   /**
-   * Resolves once every later change will be heard.
-   * @throws {ServerError} when the server does not tell of changes
+   * Resolves once every later change will be reported.
+   * @throws {ServerError} when the server does not report changes
    * @throws {Unreachable}
    */
   static async begin(server: RedisServer, listener: ChangeListener): Promise<ChangeWatch> {
@@ -49,8 +49,8 @@ export class ChangeWatch {
   }
 
   /**
-   * Resolves once the listener has heard of every change that was acknowledged before this call.
-   * @throws {Unreachable} when it will hear no more
+   * Resolves once the listener has received every change that was acknowledged before this call.
+   * @throws {Unreachable} when notifications have stopped
    */
   async caughtUp(): Promise<void> {
     if (this.#server.primaries.join() !== this.#primaries) {

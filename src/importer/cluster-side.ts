@@ -9,7 +9,7 @@ import type { CacheClient } from "../sdk/cache-client.js";
 import { Connection, Unreachable } from "./connection.js";
 import { RedisServer } from "./redis-server.js";
 
-/** A client of the cluster, and how to make channels of one's own to its nodes. */
+/** A client of the cluster, and how to open dedicated channels to its nodes. */
 export type Cluster = {
   readonly cache: CacheClient;
   readonly dial: (address: string) => Client;
@@ -53,7 +53,7 @@ export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
 /**
  * Resolves once every node that takes part has the namespace's settings, has ended the streams of
  * earlier importers, and runs no write from before.
- * @throws {Unreachable} naming a node that has not said so
+ * @throws {Unreachable} naming a node that has not confirmed
  */
 export async function settleNodes(cluster: Cluster, opening: Opening): Promise<void> {
   const settle = async (address: string) => (await open(cluster, address, opening)).close();

@@ -4,15 +4,15 @@
 import { createHash } from "node:crypto";
 import type { Part } from "../redis/rdb/key-content.js";
 import { isPlaceholder } from "../redis/rdb/stream-content.js";
-import { bytesOf, textOf, type Word } from "./connection.js";
+import { type Arg, bytesOf, textOf } from "./connection.js";
 import { readKey } from "./key-reader.js";
 import type { RedisServer, Sides } from "./redis-server.js";
 
 /** Larger keys are not compared. */
 const elementsMax = 1000;
-/** Milliseconds by which a copy may live longer: it, and the questions, took their time. */
+/** Milliseconds by which a copy may live longer: it, and the requests, took their time. */
 const expiryMsMax = 60_000;
-/** Words of an element, by the command that adds it in any order. */
+/** Arguments of an element, by the command that adds it in any order. */
 const unordered: Readonly<Record<string, number>> = { HSET: 2, ZADD: 2, SADD: 1 };
 
 /** Compares one key. undefined = it is too large, or one side lacks it. */
@@ -40,10 +40,10 @@ async function summaryOf(server: RedisServer, key: Uint8Array) {
   return { digest: hash.digest("hex"), expiresAt: content.expiresAt ?? Number.POSITIVE_INFINITY };
 }
 
-/** Leaves out what depends on the moment of the question. */
-function elementsOf([name, ...words]: Part): string[] {
-  const text = (word: Word) => (word instanceof Uint8Array ? textOf(bytesOf(word)) : String(word));
-  const texts = words.map(text);
+/** Leaves out what depends on the moment of the request. */
+function elementsOf([name, ...args]: Part): string[] {
+  const text = (arg: Arg) => (arg instanceof Uint8Array ? textOf(bytesOf(arg)) : String(arg));
+  const texts = args.map(text);
   if (name === "SET" || name === "XADD") return [JSON.stringify([name, texts])];
   const size = name === "RPUSH" ? 1 : unordered[name];
   if (size === undefined) return [];

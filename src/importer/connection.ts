@@ -2,11 +2,11 @@
 // one event loop iteration are pipelined, and replies stay raw bytes so that they can be relayed.
 
 import type { Duplex } from "node:stream";
-import type { Word } from "../redis/rdb/key-content.js";
+import type { Arg } from "../redis/rdb/key-content.js";
 import { type ParsedReply, parseReply, ReplyParser, ServerError } from "../resp/reply-parser.js";
 
-export type { Word };
-export type Command = readonly Word[];
+export type { Arg };
+export type Command = readonly Arg[];
 
 /** A server could not be asked, or has not answered. */
 export class Unreachable extends Error {
@@ -28,7 +28,7 @@ const pushType = 0x3e;
 const lineEnd = Buffer.from("\r\n");
 
 export class Connection {
-  /** Hears the messages that nobody asked for. */
+  /** Receives push messages. */
   onPush: (message: ParsedReply) => void = () => undefined;
   onClose: (reason: string) => void = () => undefined;
   readonly #stream: Duplex;
@@ -38,7 +38,7 @@ export class Connection {
   #waiters: Waiter[] = [];
   #answered = 0;
   #unsent: Uint8Array[] = [];
-  #heardAt = 0;
+  #lastContactAt = 0;
   #endReason: string | undefined;
 
   /** @param name of the server, for errors */
@@ -51,7 +51,7 @@ export class Connection {
       stream.on(end, () => this.close("connection closed by the server"));
     this.#watchdog = setInterval(() => {
       const isOwed = this.#waiters.length > this.#answered;
-      if (isOwed && performance.now() - this.#heardAt > silenceMsMax)
+      if (isOwed && performance.now() - this.#lastContactAt > silenceMsMax)
         this.close("timed out waiting for a response");
     }, 1000).unref();
   }
@@ -66,7 +66,7 @@ export class Connection {
       return Promise.reject(new Unreachable(this.#endReason, false));
     }
     if (this.#unsent.length === 0) setImmediate(() => this.#flush());
-    if (this.#waiters.length === this.#answered) this.#heardAt = performance.now();
+    if (this.#waiters.length === this.#answered) this.#lastContactAt = performance.now();
     encodeInto(this.#unsent, command);
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
   }
@@ -104,7 +104,7 @@ export class Connection {
   }
 
   #receive(chunk: Buffer): void {
-    this.#heardAt = performance.now();
+    this.#lastContactAt = performance.now();
     this.#parser.push(chunk);
     try {
       for (let reply = this.#parser.next(); reply !== undefined; reply = this.#parser.next()) {
@@ -124,11 +124,11 @@ export class Connection {
 
 function encodeInto(parts: Uint8Array[], command: Command): void {
   let text = `*${command.length}\r\n`;
-  for (const word of command) {
-    if (word instanceof Uint8Array) {
-      parts.push(Buffer.from(`${text}$${word.length}\r\n`), word);
+  for (const arg of command) {
+    if (arg instanceof Uint8Array) {
+      parts.push(Buffer.from(`${text}$${arg.length}\r\n`), arg);
       text = "\r\n";
-    } else text += `$${Buffer.byteLength(String(word))}\r\n${word}\r\n`;
+    } else text += `$${Buffer.byteLength(String(arg))}\r\n${arg}\r\n`;
   }
   parts.push(text === "\r\n" ? lineEnd : Buffer.from(text));
 }

@@ -19,7 +19,7 @@ export type CopierOptions = Sides & {
    * removes the keys that `from` lacks. Otherwise only `prune` does that.
    */
   readonly isForward: boolean;
-  /** Hears of every key that has changed; undefined = any may have. */
+  /** Called for every key that has changed; undefined = any may have. */
   readonly onChange?: (key: Uint8Array | undefined) => void;
 };
 
@@ -32,7 +32,7 @@ const skippedMax = 10_000;
 const turnMs = 20;
 const checkMs = 1000;
 /** Milliseconds for which a failure is shown. */
-const troubleMs = 6000;
+const problemMs = 6000;
 /** After a whole copy of a large or slow key, the next one waits five times as long as it took. */
 const slowMs = 250;
 const largeLength = 1000;
@@ -51,7 +51,7 @@ export class Copier {
   readonly skipped = new Map<string, string>();
   /** Keys that the present or last pass has seen. */
   scanned = 0;
-  /** Why the server tells of no changes; undefined = it does. */
+  /** Why the server reports no changes; undefined = it does. */
   deafness: string | undefined;
   /** How many passes over all keys have begun. */
   passes = 0;
@@ -65,7 +65,7 @@ export class Copier {
   readonly #unchanged = new Set<Set<string>>();
   #targetDisconnects: number;
   readonly #running = new Map<string, Promise<void>>();
-  readonly #restsUntil = new Map<string, number>();
+  readonly #pausedUntil = new Map<string, number>();
   #watch: ChangeWatch | undefined;
   /** Counts the reasons for a pass, and those that one has covered. The first is its beginning. */
   #doubts = 1;
@@ -80,15 +80,15 @@ export class Copier {
     this.#targetDisconnects = options.to.disconnects;
   }
 
-  /** Whether a pass has covered everything that was not heard. */
+  /** Whether a pass has covered all missed changes. */
   get isComplete(): boolean {
     return this.#covered === this.#doubts;
   }
 
   /** Why something has just failed. */
-  get trouble(): string | undefined {
+  get problem(): string | undefined {
     const { reason, at = 0 } = this.#failure ?? {};
-    return performance.now() - at < troubleMs ? reason : undefined;
+    return performance.now() - at < problemMs ? reason : undefined;
   }
 
   /** Changed keys that are not copied yet. */
@@ -167,18 +167,18 @@ export class Copier {
     this.#unchanged.add(names);
     try {
       const results = await Promise.all(copied.map(test));
-      if (results.includes(true)) await this.heard();
+      if (results.includes(true)) await this.caughtUp();
       return copied.filter((key, at) => results[at] && names.has(textOf(key)));
     } finally {
       this.#unchanged.delete(names);
     }
   }
 
-  /** Resolves once all earlier changes are heard. @throws {Error} when they cannot be */
-  async heard(): Promise<void> {
+  /** Resolves once all earlier changes have been received. @throws {Error} when they cannot be */
+  async caughtUp(): Promise<void> {
     const watch = this.#watch;
     if (watch === undefined && this.deafness !== undefined) return;
-    if (watch === undefined) throw new Error(this.trouble ?? "change tracking is not active");
+    if (watch === undefined) throw new Error(this.problem ?? "change tracking is not active");
     try {
       await watch.caughtUp();
     } catch (error) {
@@ -198,7 +198,7 @@ export class Copier {
   async drain(): Promise<void> {
     this.#drains++;
     try {
-      await this.heard();
+      await this.caughtUp();
       await Promise.all(this.#running.values());
       const names = [...this.#changed.keys()].values();
       let failure: string | undefined;
@@ -206,8 +206,8 @@ export class Copier {
         for (const name of names) {
           while (this.#running.has(name)) await this.#running.get(name);
           if (!this.#changed.has(name)) continue;
-          const trouble = await this.#copy(name);
-          failure ??= trouble;
+          const problem = await this.#copy(name);
+          failure ??= problem;
         }
       };
       await Promise.all(Array.from({ length: atOnce }, copyAll));
@@ -269,7 +269,7 @@ export class Copier {
     try {
       if (from.isCluster) await from.discover();
       if (this.#watch === undefined && this.deafness === undefined) await this.#beginWatch();
-      await this.heard();
+      await this.caughtUp();
     } catch (error) {
       this.#failed(messageOf(error));
       if (this.#watch === undefined) this.doubt();
@@ -305,8 +305,8 @@ export class Copier {
   async #passIfDue(): Promise<void> {
     if (this.isComplete) return;
     this.passes++;
-    // What changes from here on is heard, or is another doubt.
-    await this.heard();
+    // Later changes are either reported or trigger another pass.
+    await this.caughtUp();
     const doubts = this.#doubts;
     this.scanned = 0;
     this.skipped.clear();
@@ -336,7 +336,7 @@ export class Copier {
     const mayWait = this.#options.isForward && this.#changed.size < changedMax / 2;
     if (mayWait && this.#covered === 0) return;
     const now = performance.now();
-    for (const [name, until] of this.#restsUntil) if (until <= now) this.#restsUntil.delete(name);
+    for (const [name, until] of this.#pausedUntil) if (until <= now) this.#pausedUntil.delete(name);
     if (this.#drains > 0) return;
     for (const name of this.#members.overdue(memberwiseMsMax)) this.#changed.set(name, "whole");
     let left = this.#changed.size;
@@ -344,7 +344,7 @@ export class Copier {
       while (this.#running.size >= 2 * atOnce) await delay(1);
       if (left-- === 0 || this.#drains > 0 || this.#end.signal.aborted) return;
       const extent = this.#changed.get(name);
-      const isDue = extent === "members" || (extent === "whole" && !this.#restsUntil.has(name));
+      const isDue = extent === "members" || (extent === "whole" && !this.#pausedUntil.has(name));
       if (isDue && !this.#running.has(name)) void this.#copy(name);
     }
   }
@@ -358,7 +358,7 @@ export class Copier {
       () => undefined,
       (error: unknown) => {
         this.#changed.set(name, "whole");
-        this.#restsUntil.set(name, performance.now() + slowMs);
+        this.#pausedUntil.set(name, performance.now() + slowMs);
         return this.#failed(`${shownKey(Buffer.from(name, "latin1"))}: ${messageOf(error)}`);
       },
     );
@@ -368,13 +368,13 @@ export class Copier {
   }
 
   async #writeMembers(name: string): Promise<void> {
-    if (!(await this.#members.copy(name, () => this.heard()))) await this.#write(name);
+    if (!(await this.#members.copy(name, () => this.caughtUp()))) await this.#write(name);
   }
 
   async #write(name: string): Promise<void> {
     const { from, to } = this.#options;
     const key = Buffer.from(name, "latin1");
-    const begunAt = performance.now();
+    const startedAt = performance.now();
     const commands = new Set<string>();
     this.skipped.delete(name);
     this.#members.beginWhole(name);
@@ -384,8 +384,8 @@ export class Copier {
       const observed = isLarge ? { ...content, parts: recording(content, commands) } : content;
       const end = observed && (await writeKey(to, key, observed, "in-place"));
       this.#members.endWhole(name, commands);
-      const tookMs = performance.now() - begunAt;
-      if (isLarge || tookMs > slowMs) this.#restsUntil.set(name, performance.now() + 5 * tookMs);
+      const tookMs = performance.now() - startedAt;
+      if (isLarge || tookMs > slowMs) this.#pausedUntil.set(name, performance.now() + 5 * tookMs);
       if (end === "written") return;
     } catch (error) {
       if (isPassing(error)) throw error;

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../model/cache-error.js";
 import type { ImportPhase } from "../model/namespace-config.js";
 import type { NamespaceView } from "../sdk/admin/admin-view.js";
-import type { Board, ImportStatus, Wish } from "./board.js";
+import type { Board, ImportStatus, PhaseRequest } from "./board.js";
 import { type Cluster, clusterSide, settleNodes } from "./cluster-side.js";
 import { isEqual } from "./comparison.js";
 import { bytesOf, messageOf, shownKey } from "./connection.js";
@@ -71,7 +71,7 @@ export class DatabaseImport {
       old: parts.old,
       onWritten: (key) => (key === undefined ? this.#copier.doubt() : this.#copier.changed(key)),
       beginWrite: (write) => this.#copier.beginWrite(write),
-      heard: () => this.#copier.heard(),
+      caughtUp: () => this.#copier.caughtUp(),
       lives: () => this.#namespace.config,
     });
   }
@@ -103,7 +103,7 @@ export class DatabaseImport {
   }
 
   progress(): Progress {
-    const { isComplete, scanned, pending, skipped, trouble, deafness } = this.#copier;
+    const { isComplete, scanned, pending, skipped, problem, deafness } = this.#copier;
     const skippedKeys = this.#copier.skippedExamples(examplesMax);
     return {
       ...this.#facts,
@@ -112,11 +112,13 @@ export class DatabaseImport {
       phase: this.#namespace.config.import,
       relayed: this.relay.relayed,
       deafness: deafness ?? null,
-      trouble: trouble ?? this.#scriptProblem ?? null,
+      trouble: problem ?? this.#scriptProblem ?? null,
     };
   }
 
-  /** Reads the namespace's settings again. Returns false if somebody else has changed its phase. */
+  /**
+   * Reads the namespace's settings again. Returns false if another process has changed its phase.
+   */
   async isCurrent(): Promise<boolean> {
     const present = await this.#parts.cluster.cache.admin.namespace(this.#namespace.name);
     if (present.configVersion <= this.#namespace.configVersion) return true;
@@ -179,7 +181,7 @@ export class DatabaseImport {
   }
 
   /** @throws {Refusal} when everything has stayed as it was */
-  async turn({ turn, isForced }: Wish, isWanted: () => boolean): Promise<void> {
+  async turn({ turn, isForced }: PhaseRequest, isWanted: () => boolean): Promise<void> {
     if (this.#isSwitched() === (turn === "switch")) return;
     const wanted = (): void => {
       this.#parts.signal.throwIfAborted();
@@ -196,7 +198,7 @@ export class DatabaseImport {
       await (turn === "switch" ? this.#switch(verification) : this.#return(verification));
       this.#openRelay();
     } catch (error) {
-      // Otherwise nobody knows which side decides: requests wait for the next term.
+      // Otherwise the authoritative side is unknown: requests wait for the next term.
       if (error instanceof Refusal) this.#openRelay();
       throw error;
     }
@@ -237,11 +239,11 @@ export class DatabaseImport {
   }
 
   async #checkConditions(): Promise<void> {
-    const problem = (await this.#parts.checkDatabases()) ?? (await this.#obstacle());
+    const problem = (await this.#parts.checkDatabases()) ?? (await this.#blocker());
     if (problem !== undefined) throw new Refusal(`${problem}${forceHint}`);
   }
 
-  async #obstacle(): Promise<string | undefined> {
+  async #blocker(): Promise<string | undefined> {
     const { name, config } = this.#namespace;
     if (this.#isSwitched()) {
       if (config.nearAllowed) return undefined;

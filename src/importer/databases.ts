@@ -95,7 +95,7 @@ export async function namespacesOf(
   return names;
 }
 
-/** How many live items the namespace has evicted, as far as its present primaries remember. */
+/** How many live items the namespace has evicted, as far as its current primaries remember. */
 export async function evictionsOf({ admin }: CacheClient, name: string): Promise<number> {
   const [stats] = (await admin.namespaceStats({ name })).stats;
   const { maxBytes = 0, maxItems = 0, shrunk = 0 } = stats?.evictions ?? {};

@@ -78,7 +78,7 @@ export class Enrollment {
     await this.refresh();
   }
 
-  /** Notes that a client is waiting for a reserved namespace. */
+  /** Records that a client is waiting for a reserved namespace. */
   request(namespace: string): void {
     this.#requested.add(namespace);
   }
@@ -112,7 +112,7 @@ export class Enrollment {
   async #begun(views: readonly NamespaceView[]): Promise<Map<string, number>> {
     const prefix = `${this.#old.address}/`;
     const begun = new Map<string, number>();
-    for (const { name } of views.filter(isUnderWay)) {
+    for (const { name } of views.filter(isInProgress)) {
       const { source = "" } = (await this.#board.record(name)) ?? {};
       if (source.startsWith(prefix)) begun.set(name, Number(source.slice(prefix.length)));
     }
@@ -142,7 +142,7 @@ export class Enrollment {
   async #enrollNew(): Promise<string | undefined> {
     const views = await this.#parts.cache.admin.namespaces();
     const active = views.filter(
-      (view) => isUnderWay(view) && this.databases.some((one) => one.namespace === view.name),
+      (view) => isInProgress(view) && this.databases.some((one) => one.namespace === view.name),
     );
     const phase = active.some(({ config }) => config.import === "following")
       ? "following"
@@ -213,15 +213,15 @@ export class Enrollment {
     }
     const namespace = await cache.admin.namespace(name);
     const { config } = namespace;
-    if (isUnderWay(namespace)) await demandSource(one, this.#board);
-    if (isUnderWay(namespace) || (config.import === "finished" && !isAsked)) return undefined;
+    if (isInProgress(namespace)) await requireSource(one, this.#board);
+    if (isInProgress(namespace) || (config.import === "finished" && !isAsked)) return undefined;
     if (config.origin !== "none" || config.writePolicy !== "cache" || !config.nearAllowed) {
       const needed = "origin=none write_policy=cache near_allowed=true";
       throw invalid(`namespace ${name} needs ${needed} for a live migration`);
     }
     if (phase === "switched" || (await isEmpty(cache, name))) return namespace;
     // Its keys may be the first copies of an importer that has begun meanwhile.
-    if (isUnderWay(await cache.admin.namespace(name))) return undefined;
+    if (isInProgress(await cache.admin.namespace(name))) return undefined;
     const fix = `run cachectl namespace flush ${name}, or choose another namespace`;
     throw invalid(
       `namespace ${name} is not empty, and the import would replace its contents; ${fix}`,
@@ -240,17 +240,17 @@ export class Enrollment {
       await admin.setNamespace(namespace, { import: phase }, { expectVersion: view.configVersion });
     } catch (error) {
       // Another importer may have begun at the same time.
-      if (!isUnderWay(await admin.namespace(namespace))) throw error;
+      if (!isInProgress(await admin.namespace(namespace))) throw error;
     }
   }
 }
 
-export function isUnderWay({ config }: NamespaceView): boolean {
+export function isInProgress({ config }: NamespaceView): boolean {
   return config.import !== "none" && config.import !== "finished";
 }
 
 /** Copies would overwrite the keys of a server that has nothing to do with the import. */
-export async function demandSource(
+export async function requireSource(
   { namespace, source }: EnrolledDatabase,
   board: Board,
 ): Promise<void> {

@@ -7,19 +7,19 @@ import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import type { cache } from "../gen/messages.js";
-import { type RelayAnswer, relayAnswer, relayQuestion } from "../model/relay.js";
+import { type RelayResponse, relayRequest, relayResponse } from "../model/relay.js";
 import type { Logger } from "../ports/logger.js";
 import { NodeLinks } from "../sdk/node-links.js";
-import { Board, type ImportStatus, type Wish } from "./board.js";
+import { Board, type ImportStatus, type PhaseRequest } from "./board.js";
 import { messageOf } from "./connection.js";
 import { DatabaseImport, type Progress, Refusal } from "./database-import.js";
 import type { DatabaseChoice } from "./databases.js";
 import {
-  demandSource,
   type EnrolledDatabase,
   Enrollment,
   type EnrollmentParts,
-  isUnderWay,
+  isInProgress,
+  requireSource,
 } from "./enrollment.js";
 import { type OldServerOptions, oldAddressOf } from "./old-address.js";
 
@@ -28,7 +28,7 @@ export type ImportOptions = OldServerOptions & DatabaseChoice;
 export type ImporterParts = EnrollmentParts & { readonly logger?: Logger | undefined };
 
 /** One database, whether or not this importer has it now. */
-type Seat = EnrolledDatabase & {
+type Assignment = EnrolledDatabase & {
   term: { readonly number: number; readonly work: DatabaseImport } | undefined;
   answer: ImportStatus["answer"];
   trouble: string | undefined;
@@ -54,7 +54,7 @@ export class Importer implements AsyncDisposable {
   readonly #parts: ImporterParts;
   readonly #board: Board;
   readonly #enrollment: Enrollment;
-  readonly #seats: Seat[] = [];
+  readonly #assignments: Assignment[] = [];
   readonly #campaigns: Promise<void>[] = [];
   readonly #links: NodeLinks;
   readonly #end = new AbortController();
@@ -86,12 +86,14 @@ export class Importer implements AsyncDisposable {
   }
 
   get namespaces(): readonly string[] {
-    return this.#seats.map(({ namespace }) => namespace);
+    return this.#assignments.map(({ namespace }) => namespace);
   }
 
   /** Of the databases that it has now. */
   statuses(): readonly ImportStatus[] {
-    return this.#seats.filter(({ term }) => term !== undefined).map((one) => this.#statusOf(one));
+    return this.#assignments
+      .filter(({ term }) => term !== undefined)
+      .map((one) => this.#statusOf(one));
   }
 
   /** Stops, and lets another importer take over at once. */
@@ -108,10 +110,10 @@ export class Importer implements AsyncDisposable {
 
   async #run(): Promise<void> {
     const { signal } = this.#end;
-    this.#seatNewDatabases();
+    this.#assignNewDatabases();
     for (;;) {
       await delay(inspectionMs, undefined, { signal }).catch(() => undefined);
-      if (signal.aborted || this.#seats.every(({ isFinished }) => isFinished)) break;
+      if (signal.aborted || this.#assignments.every(({ isFinished }) => isFinished)) break;
       await this.#checkDatabases();
     }
     await Promise.all(this.#campaigns);
@@ -122,26 +124,26 @@ export class Importer implements AsyncDisposable {
     if (this.#end.signal.aborted) return undefined;
     const before = this.#enrollment.reserved.join();
     await this.#enrollment.refresh();
-    this.#seatNewDatabases();
-    if (before !== this.#enrollment.reserved.join()) this.#links.tell();
+    this.#assignNewDatabases();
+    if (before !== this.#enrollment.reserved.join()) this.#links.report();
     return this.#enrollment.problem;
   }
 
-  #seatNewDatabases(): void {
-    for (const database of this.#enrollment.databases.slice(this.#seats.length)) {
-      const seat = {
+  #assignNewDatabases(): void {
+    for (const database of this.#enrollment.databases.slice(this.#assignments.length)) {
+      const assignment = {
         term: undefined,
         answer: null,
         trouble: undefined,
         isFinished: false,
         ...database,
       };
-      this.#seats.push(seat);
-      this.#campaigns.push(this.#campaign(seat));
+      this.#assignments.push(assignment);
+      this.#campaigns.push(this.#campaign(assignment));
     }
   }
 
-  #statusOf({ namespace, source, term, answer, trouble }: Seat): ImportStatus {
+  #statusOf({ namespace, source, term, answer, trouble }: Assignment): ImportStatus {
     const progress = term?.work.progress() ?? noProgress;
     const whose = { namespace, source, importer: this.#name };
     return {
@@ -156,7 +158,7 @@ export class Importer implements AsyncDisposable {
     const statuses = this.statuses();
     const sum = (of: "relayed" | "compared" | "different") =>
       statuses.reduce((total, status) => total + status[of], 0);
-    const terms = this.#seats.flatMap(({ namespace, term }) =>
+    const terms = this.#assignments.flatMap(({ namespace, term }) =>
       term === undefined ? [] : [[namespace, term.number] as const],
     );
     const reserved = this.#enrollment.reserved.map((name) => [name, reservationTerm] as const);
@@ -170,19 +172,19 @@ export class Importer implements AsyncDisposable {
   }
 
   async #perform(task: cache.v1.OriginTask): Promise<cache.v1.TaskResult.$Properties> {
-    const seat = this.#seats.find(({ namespace }) => namespace === task.namespace);
-    const relay = seat?.term?.work.relay;
+    const assignment = this.#assignments.find(({ namespace }) => namespace === task.namespace);
+    const relay = assignment?.term?.work.relay;
     let reason = "the importer has stopped";
-    if (seat === undefined && this.#enrollment.reserved.includes(task.namespace)) {
+    if (assignment === undefined && this.#enrollment.reserved.includes(task.namespace)) {
       this.#enrollment.request(task.namespace);
       reason = (await this.#checkDatabases()) ?? "the importer is not ready";
     }
     try {
-      const question = relayQuestion.decode(task.relay ?? new Uint8Array());
-      const stopped: RelayAnswer = { kind: "again", reason };
-      const answer = (await relay?.answer(question, task.deadlineMs)) ?? stopped;
-      const value = relayAnswer.encode(answer);
-      if (value.length <= answerBytesMax) return { item: { value } };
+      const request = relayRequest.decode(task.relay ?? new Uint8Array());
+      const stopped: RelayResponse = { kind: "again", reason };
+      const response = (await relay?.execute(request, task.deadlineMs)) ?? stopped;
+      const value = relayResponse.encode(response);
+      if (value.length <= responseBytesMax) return { item: { value } };
       const message =
         "the source server's reply exceeds 32 MiB; read the collection in smaller ranges";
       return { failure: { message } };
@@ -192,98 +194,99 @@ export class Importer implements AsyncDisposable {
   }
 
   /** Serves one term after the other, and waits while another importer has one. */
-  async #campaign(seat: Seat): Promise<void> {
+  async #campaign(assignment: Assignment): Promise<void> {
     const { signal } = this.#end;
-    while (!signal.aborted && !seat.isFinished) {
+    while (!signal.aborted && !assignment.isFinished) {
       try {
-        const term = await this.#board.claim(this.#statusOf(seat));
-        if (term !== undefined) await this.#serve(seat, term);
+        const term = await this.#board.claim(this.#statusOf(assignment));
+        if (term !== undefined) await this.#serve(assignment, term);
       } catch (error) {
-        this.#note(seat, error);
+        this.#record(assignment, error);
       }
       await delay(claimMs, undefined, { signal }).catch(() => undefined);
     }
-    await this.#board.release(seat.namespace, this.#name).catch(() => undefined);
+    await this.#board.release(assignment.namespace, this.#name).catch(() => undefined);
   }
 
-  async #serve(seat: Seat, number: number): Promise<void> {
+  async #serve(assignment: Assignment, number: number): Promise<void> {
     const { cache, logger } = this.#parts;
-    const namespace = await cache.admin.namespace(seat.namespace);
-    seat.isFinished = !isUnderWay(namespace);
-    if (seat.isFinished) return;
-    await demandSource(seat, this.#board);
+    const namespace = await cache.admin.namespace(assignment.namespace);
+    assignment.isFinished = !isInProgress(namespace);
+    if (assignment.isFinished) return;
+    await requireSource(assignment, this.#board);
     const over = new AbortController();
     const signal = AbortSignal.any([over.signal, this.#end.signal]);
-    const parts = { ...seat, cluster: this.#parts, board: this.#board, term: number, signal };
+    const parts = { ...assignment, cluster: this.#parts, board: this.#board, term: number, signal };
     const work = new DatabaseImport(
       { checkDatabases: () => this.#checkDatabases(), chosen: this.#enrollment.chosen, ...parts },
       namespace,
     );
-    let wish: Wish | undefined;
-    seat.term = { number, work };
-    seat.trouble = undefined;
-    this.#links.tell();
-    logger?.info("import started", { namespace: seat.namespace, source: seat.source });
-    // Requests go on while the board cannot be reached: nodes prefer the highest term anyway.
-    const claiming = this.#every(claimMs, signal, seat, async () => {
-      if ((await this.#board.claim(this.#statusOf(seat))) === undefined) over.abort();
-      wish = await this.#board.wish(seat.namespace);
+    let request: PhaseRequest | undefined;
+    assignment.term = { number, work };
+    assignment.trouble = undefined;
+    this.#links.report();
+    logger?.info("import started", { namespace: assignment.namespace, source: assignment.source });
+    // Requests continue while the board cannot be reached: nodes prefer the highest term anyway.
+    const claiming = this.#every(claimMs, signal, assignment, async () => {
+      if ((await this.#board.claim(this.#statusOf(assignment))) === undefined) over.abort();
+      request = await this.#board.phaseRequest(assignment.namespace);
     });
     let inspecting: Promise<void>[] = [];
     try {
       await work.begin();
       const duties = [() => work.inspect(), () => work.applyFlushes(), () => work.forwardEvents()];
-      inspecting = duties.map((duty) => this.#every(inspectionMs, signal, seat, duty));
+      inspecting = duties.map((duty) => this.#every(inspectionMs, signal, assignment, duty));
       while (!signal.aborted && (await work.isCurrent().catch(() => true))) {
-        if (wish !== undefined && wish.id !== seat.answer?.id) {
-          const { id } = wish;
-          seat.answer = await this.#grant(work, wish, () => wish?.id === id);
+        if (request !== undefined && request.id !== assignment.answer?.id) {
+          const { id } = request;
+          assignment.answer = await this.#grant(work, request, () => request?.id === id);
         }
         await delay(claimMs, undefined, { signal }).catch(() => undefined);
       }
     } finally {
       over.abort();
-      seat.term = undefined;
-      this.#links.tell();
+      assignment.term = undefined;
+      this.#links.report();
       // What has begun is answered, so that a planned end costs no client an error.
       await work.relay.hold();
       await Promise.all([work.close(), claiming, ...inspecting]);
     }
   }
 
-  async #grant(work: DatabaseImport, wish: Wish, isWanted: () => boolean) {
+  async #grant(work: DatabaseImport, request: PhaseRequest, isWanted: () => boolean) {
     try {
-      await work.turn(wish, isWanted);
+      await work.turn(request, isWanted);
       // Reservations depend on the phase.
       await this.#checkDatabases();
       this.#parts.logger?.info("import phase changed", { phase: work.progress().phase });
-      return { id: wish.id, refusal: null };
+      return { id: request.id, refusal: null };
     } catch (error) {
-      if (error instanceof Refusal) return { id: wish.id, refusal: error.message };
+      if (error instanceof Refusal) return { id: request.id, refusal: error.message };
       throw error;
     }
   }
 
-  async #every(ms: number, signal: AbortSignal, seat: Seat, work: () => Promise<void>) {
+  async #every(ms: number, signal: AbortSignal, assignment: Assignment, work: () => Promise<void>) {
     let reason: string | undefined;
     while (!signal.aborted) {
       try {
         await work();
-        if (seat.trouble === reason) seat.trouble = undefined;
+        if (assignment.trouble === reason) assignment.trouble = undefined;
       } catch (error) {
-        if (!signal.aborted) reason = this.#note(seat, error);
+        if (!signal.aborted) reason = this.#record(assignment, error);
       }
       await delay(ms, undefined, { signal }).catch(() => undefined);
     }
   }
 
-  #note(seat: Seat, error: unknown): string {
+  #record(assignment: Assignment, error: unknown): string {
     const reason = messageOf(error);
-    if (reason !== seat.trouble) this.#parts.logger?.warn("import failed; retrying", { reason });
-    seat.trouble = reason;
+    if (reason !== assignment.trouble)
+      this.#parts.logger?.warn("import failed; retrying", { reason });
+    assignment.trouble = reason;
     return reason;
   }
 }
 
-/** As much as the Redis door answers by itself. */
-const answerBytesMax = 32 * 1024 * 1024;
+/** As much as the Redis listener answers by itself. */
+const responseBytesMax = 32 * 1024 * 1024;

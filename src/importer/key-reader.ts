@@ -49,8 +49,8 @@ export async function readKey(
   key: Uint8Array,
   options: ReadOptions,
 ): Promise<(KeyContent & { readonly length: number }) | undefined> {
-  // Counted from before the question, the end of its life is never too late.
-  const askedAt = Date.now();
+  // Measured from before the request, its expiry is never too late.
+  const requestedAt = Date.now();
   const [type, ttlMs] = (
     await server.run(key, [
       ["TYPE", key],
@@ -59,7 +59,7 @@ export async function readKey(
   ).map(contentOf);
   const name = textOf(type);
   if (name === "none") return undefined;
-  const expiresAt = Number(ttlMs) < 0 ? undefined : askedAt + Number(ttlMs);
+  const expiresAt = Number(ttlMs) < 0 ? undefined : requestedAt + Number(ttlMs);
   if (name !== "string") {
     const collection = collections.get(name);
     if (collection === undefined) throw new NotCopyable(`type ${name} is not supported`);
@@ -68,19 +68,20 @@ export async function readKey(
     const isDumped = name === "list" || length <= dumpedLengthMax;
     return { expiresAt, length, parts: isDumped ? readDump(server, key, paged) : paged };
   }
-  // A string may have 512 MiB, which nobody should read in vain.
+  // A string may have 512 MiB, so avoid reading it needlessly.
   const commands = [
     ["GETRANGE", key, 0, limits.valueBytesMax],
     ["PTTL", key],
   ];
-  // A read-only user may not use MULTI. GET tells an empty string from a key that was just deleted.
+  // A read-only user may not use MULTI. GET distinguishes an empty string from a key that was just
+  // deleted.
   const [range, left] = (await server.run(key, commands)).map(contentOf);
   const reply = bytesOf(range).length > 0 ? range : await server.call(key, "GET", key);
   if (left === -2 || reply === null) return undefined;
   const value = bytesOf(reply);
   if (value.length > limits.valueBytesMax) throw new NotCopyable("the value exceeds 8 MiB");
   return {
-    expiresAt: left === -1 ? undefined : askedAt + Number(left),
+    expiresAt: left === -1 ? undefined : requestedAt + Number(left),
     length: 1,
     parts: [["SET", value]],
   };
@@ -118,25 +119,25 @@ async function callIfAvailable(
 async function* scanned(server: RedisServer, key: Uint8Array, name: string) {
   let cursor = "0";
   do {
-    const [next, words] = listOf(await server.call(key, name, key, cursor, "COUNT", pageSize));
+    const [next, args] = listOf(await server.call(key, name, key, cursor, "COUNT", pageSize));
     cursor = textOf(next);
-    yield listOf(words).map(bytesOf);
+    yield listOf(args).map(bytesOf);
   } while (cursor !== "0");
 }
 
-function pairsOf<T>(words: readonly T[]): (readonly [T, T])[] {
-  return words.flatMap((word, at) => (at % 2 === 0 ? [[word, words[at + 1] as T] as const] : []));
+function pairsOf<T>(args: readonly T[]): (readonly [T, T])[] {
+  return args.flatMap((arg, at) => (at % 2 === 0 ? [[arg, args[at + 1] as T] as const] : []));
 }
 
 async function* readHash(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
-  for await (const words of scanned(server, key, "HSCAN")) {
-    const pairs = pairsOf(words);
-    const askedAt = Date.now();
+  for await (const args of scanned(server, key, "HSCAN")) {
+    const pairs = pairsOf(args);
+    const requestedAt = Date.now();
     const names = pairs.map(([name]) => name);
     const ttls = await fieldTtls(server, key, names);
     const fields = pairs.map(([name, value], at) => {
       const ms = Number(ttls[at] ?? -1);
-      return { name, value, expiresAt: ms === -1 ? undefined : askedAt + ms };
+      return { name, value, expiresAt: ms === -1 ? undefined : requestedAt + ms };
     });
     yield* fieldParts(fields, Date.now());
   }
@@ -158,10 +159,10 @@ async function* readSet(server: RedisServer, key: Uint8Array): AsyncIterable<Par
 }
 
 async function* readSortedSet(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
-  for await (const words of scanned(server, key, "ZSCAN")) {
+  for await (const args of scanned(server, key, "ZSCAN")) {
     yield* inParts(
       "ZADD",
-      pairsOf(words).map(([member, score]) => [score, member]),
+      pairsOf(args).map(([member, score]) => [score, member]),
     );
   }
 }

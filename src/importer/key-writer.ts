@@ -7,8 +7,8 @@ import {
   type KeyContent,
   NotCopyable,
   type Part,
+  partArgsMax,
   partBytesMax,
-  partWordsMax,
   sizeOf,
 } from "../redis/rdb/key-content.js";
 import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
@@ -75,8 +75,8 @@ function setCommand(
   { ms, mode, tags }: { ms: number | undefined; mode: WriteMode; tags: readonly string[] },
 ): Command {
   const life = ms === undefined ? [] : ["PX", Math.max(1, ms)];
-  const words = [key, ...value, ...life, ...(mode === "if-absent" ? ["NX"] : [])];
-  return tags.length === 0 ? ["SET", ...words] : ["HOLDFAST.SET", ...words, "TAGS", ...tags];
+  const args = [key, ...value, ...life, ...(mode === "if-absent" ? ["NX"] : [])];
+  return tags.length === 0 ? ["SET", ...args] : ["HOLDFAST.SET", ...args, "TAGS", ...tags];
 }
 
 /** A collection while it is written. */
@@ -86,7 +86,7 @@ class Draft {
   readonly #mode: WriteMode;
   #name: Uint8Array | undefined;
   #commands: Command[] = [];
-  #words = 0;
+  #args = 0;
   #bytes = 0;
   #isBegun = false;
 
@@ -96,13 +96,13 @@ class Draft {
     this.#mode = mode;
   }
 
-  async add([name, ...words]: Part): Promise<void> {
-    const bytes = sizeOf(words);
-    const isFull = this.#words >= partWordsMax || this.#bytes + bytes > partBytesMax;
+  async add([name, ...args]: Part): Promise<void> {
+    const bytes = sizeOf(args);
+    const isFull = this.#args >= partArgsMax || this.#bytes + bytes > partBytesMax;
     if (isFull && this.#name !== undefined) await this.#send([["PEXPIRE", this.#name, draftMs]]);
     this.#name ??= this.#mode === "in-place" ? this.#key : draftNameOf(this.#key);
-    this.#commands.push([...name.split(" "), this.#name, ...words]);
-    this.#words += words.length;
+    this.#commands.push([...name.split(" "), this.#name, ...args]);
+    this.#args += args.length;
     this.#bytes += bytes;
   }
 
@@ -132,7 +132,7 @@ class Draft {
     const commands = [[isFirst ? "UNLINK" : "EXISTS", name], ...this.#commands, ...ending];
     this.#isBegun = true;
     this.#commands = [];
-    this.#words = 0;
+    this.#args = 0;
     this.#bytes = 0;
     const replies = (await this.#server.run(name, commands, { isAtomic: true })).map(contentOf);
     // The rest alone would look like the whole collection.

@@ -34,7 +34,7 @@ export type OldAddress = {
   readonly tls: Readonly<Partial<Record<"ca" | "cert" | "key", string>>> | undefined;
 };
 
-/** By which `CLIENT LIST` tells importers from applications. */
+/** The name that distinguishes importers from applications in `CLIENT LIST`. */
 export const clientName = "holdfast-import";
 const connectMsMax = 5000;
 
@@ -55,7 +55,7 @@ export function oldAddressOf({ url, password, ...files }: OldServerOptions): Old
     address: `${parsed.hostname}:${parsed.port || 6379}`,
     database: database[1] === undefined ? undefined : Number(database[1]),
     // As for redis-cli, a name alone is the password.
-    credentials: [user, secret ?? ""].filter((word) => word !== ""),
+    credentials: [user, secret ?? ""].filter((arg) => arg !== ""),
     tls: isSecure ? tlsOf(files) : undefined,
   };
 }
@@ -98,11 +98,14 @@ export function oldDial(old: OldAddress, database: number): Dial {
       if (version === 3) await connection.call("HELLO", 3);
       if (database > 0) await connection.call("SELECT", database);
       // Managed servers may refuse these, and the import works without them.
-      const wishes = [
+      const parameters = [
         ["CLIENT", "SETNAME", clientName],
         ["CLIENT", "NO-EVICT", "ON"],
       ];
-      await Promise.all([connection.call("PING"), ...wishes.map((one) => connection.send(one))]);
+      await Promise.all([
+        connection.call("PING"),
+        ...parameters.map((one) => connection.send(one)),
+      ]);
       return connection;
     } catch (error) {
       connection.close();

@@ -6,8 +6,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../model/cache-error.js";
 import type { ImportPhase } from "../model/namespace-config.js";
 import type { CacheClient } from "../sdk/cache-client.js";
-import { Board, type ImportStatus, type Wish } from "./board.js";
-import { isUnderWay } from "./enrollment.js";
+import { Board, type ImportStatus, type PhaseRequest } from "./board.js";
+import { isInProgress } from "./enrollment.js";
 
 export type ImportView = {
   readonly namespace: string;
@@ -17,13 +17,13 @@ export type ImportView = {
 };
 
 const pauseMs = 100;
-/** Milliseconds without an importer after which nobody waits for one. */
+/** Milliseconds without an importer after which no caller waits for one. */
 const absentMsMax = 6000;
 
-/** The imports under way, or that of one namespace. */
+/** The imports in progress, or that of one namespace. */
 export async function importsOf(cache: CacheClient, only?: string): Promise<ImportView[]> {
   const board = new Board(cache);
-  const namespaces = (await cache.admin.namespaces()).filter(isUnderWay);
+  const namespaces = (await cache.admin.namespaces()).filter(isInProgress);
   const views = namespaces
     .filter(({ name }) => (only ?? name) === name)
     .map(async ({ name, config }) => {
@@ -39,19 +39,22 @@ export async function importsOf(cache: CacheClient, only?: string): Promise<Impo
 export async function turnImport(
   cache: CacheClient,
   namespace: string,
-  { onStatus, ...wanted }: Omit<Wish, "id"> & { readonly onStatus?: (now: ImportStatus) => void },
+  {
+    onStatus,
+    ...wanted
+  }: Omit<PhaseRequest, "id"> & { readonly onStatus?: (now: ImportStatus) => void },
 ): Promise<void> {
   const board = new Board(cache);
-  const wish = { id: randomUUID(), ...wanted };
+  const request = { id: randomUUID(), ...wanted };
   for (let seenAt = performance.now(); performance.now() - seenAt < absentMsMax; ) {
-    await board.setWish(namespace, wish);
+    await board.setPhaseRequest(namespace, request);
     await delay(pauseMs);
     const status = await board.status(namespace);
     if (status === undefined) continue;
     seenAt = performance.now();
     onStatus?.(status);
-    if (status.answer?.id !== wish.id) continue;
-    await board.setWish(namespace, undefined);
+    if (status.answer?.id !== request.id) continue;
+    await board.setPhaseRequest(namespace, undefined);
     const { refusal } = status.answer;
     if (refusal === null) return;
     throw new CacheError(
@@ -59,11 +62,11 @@ export async function turnImport(
       `the import phase of namespace ${namespace} was not changed: ${refusal}`,
     );
   }
-  await board.setWish(namespace, undefined);
-  const cure = "restart cachectl import --follow or holdfast origin";
+  await board.setPhaseRequest(namespace, undefined);
+  const fix = "restart cachectl import --follow or holdfast origin";
   throw new CacheError(
     "ORIGIN_FAILED",
-    `no importer is running for namespace ${namespace}; ${cure}`,
+    `no importer is running for namespace ${namespace}; ${fix}`,
   );
 }
 
@@ -79,12 +82,12 @@ export async function finishImport(
   const { config, configVersion: expectVersion } = await admin.namespace(namespace);
   const isGivenUp = config.import === "following";
   if (isGivenUp && !isForced) {
-    const cure =
+    const fix =
       "run cachectl import switch first, or use --force to abort the " +
       "import and empty the namespace";
     throw new CacheError(
       "CONFLICT",
-      `namespace ${namespace} has not been cut over from the source server; ${cure}`,
+      `namespace ${namespace} has not been cut over from the source server; ${fix}`,
     );
   }
   if (!isGivenUp) {

@@ -4,7 +4,7 @@ import { CacheError } from "../model/cache-error.js";
 import { type KeyContent, NotCopyable, type Part } from "../redis/rdb/key-content.js";
 import { DamagedFile, RdbInput, type RdbSource } from "../redis/rdb/rdb-input.js";
 import { type ExportedNamespace, opcodes, ownFields } from "../redis/rdb/rdb-layout.js";
-import { type Maker, skipModuleData, valueReaderOf } from "../redis/rdb/rdb-values.js";
+import { skipModuleData, type Vendor, valueReaderOf } from "../redis/rdb/rdb-values.js";
 import { messageOf, shownKey } from "./connection.js";
 import { fileSource } from "./rdb-source.js";
 
@@ -16,7 +16,7 @@ export type RdbKey = KeyContent & {
 };
 
 const checksumSince = 5;
-const otherWay = "load it into the server that wrote it, then import from that server";
+const alternative = "load it into the server that wrote it, then import from that server";
 
 export type RdbOptions = {
   /** Reads the base of an append-only file, without the changes that follow it. */
@@ -63,7 +63,7 @@ export class RdbFile implements Disposable {
       for (; next.done !== true; next = keys.next()) {
         file.counts.set(next.value.database, 1 + (file.counts.get(next.value.database) ?? 0));
       }
-      if (next.value >= checksumSince) demandChecksum(input, options);
+      if (next.value >= checksumSince) requireChecksum(input, options);
       return file;
     } catch (error) {
       const suffix = (input?.offset ?? 0) > headBytes ? ` at byte ${input?.offset}` : "";
@@ -84,14 +84,14 @@ export class RdbFile implements Disposable {
 
 const headBytes = 9;
 
-function headOf(input: RdbInput): { readonly maker: Maker; readonly version: number } {
+function headOf(input: RdbInput): { readonly vendor: Vendor; readonly version: number } {
   const head = input.bytes(Math.min(headBytes, input.size)).toString("latin1");
   const [, redis, valkey] = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/.exec(head) ?? [];
-  if (redis !== undefined) return { maker: "Redis", version: Number(redis) };
-  if (valkey !== undefined) return { maker: "Valkey", version: Number(valkey) };
+  if (redis !== undefined) return { vendor: "Redis", version: Number(redis) };
+  if (valkey !== undefined) return { vendor: "Valkey", version: Number(valkey) };
   if (head === "") throw new DamagedFile("the file is empty");
   if (/^(?:\*\d+\r\n|#TS:)/.test(head))
-    throw new DamagedFile(`this is an append-only file (AOF); ${otherWay}`);
+    throw new DamagedFile(`this is an append-only file (AOF); ${alternative}`);
   throw new DamagedFile("not an RDB file: it does not begin with REDIS or VALKEY");
 }
 
@@ -101,7 +101,7 @@ function* keysIn(
   options: RdbOptions,
   namespaces: Map<number, ExportedNamespace>,
 ): Generator<RdbKey, number> {
-  const { maker, version } = headOf(input);
+  const { vendor, version } = headOf(input);
   let database = 0;
   let tags: readonly string[] | undefined;
   let expiresAt: number | undefined;
@@ -112,8 +112,8 @@ function* keysIn(
     else if (type === opcodes.auxiliary) tags = readProperty(input, options, namespaces);
     else if (skips[type] !== undefined) skips[type]?.(input);
     else {
-      const reader = valueReaderOf(type, maker);
-      if (reader === undefined) throw unknownType(input, type, `${maker} RDB version ${version}`);
+      const reader = valueReaderOf(type, vendor);
+      if (reader === undefined) throw unknownType(input, type, `${vendor} RDB version ${version}`);
       const key = input.string();
       const parts = reader(input)[Symbol.iterator]();
       // Without `return`, a user that gives up leaves the reader where it is.
@@ -130,7 +130,7 @@ function* keysIn(
 function unknownType(input: RdbInput, type: number, format: string): DamagedFile {
   const whose = type < 0x80 ? `key ${shownKey(input.string())} has ` : "";
   const what = `unknown type ${type} in ${format}`;
-  return new DamagedFile(`${whose}${what}. If the file is not corrupt, ${otherWay}`);
+  return new DamagedFile(`${whose}${what}. If the file is not corrupt, ${alternative}`);
 }
 
 /** Returns the tags of the next key, if that is what the field has. */
@@ -174,7 +174,7 @@ function skipRest(parts: Iterator<Part>): void {
   }
 }
 
-function demandChecksum(input: RdbInput, { allowIncomplete }: RdbOptions): void {
+function requireChecksum(input: RdbInput, { allowIncomplete }: RdbOptions): void {
   const end = input.offset;
   const written = input.bytes(8).readBigUInt64LE();
   // A server with `rdbchecksum no` writes none.
@@ -185,7 +185,7 @@ function demandChecksum(input: RdbInput, { allowIncomplete }: RdbOptions): void 
   if (!allowIncomplete && input.offset < input.size && "*#".includes(input.bytes(1).toString())) {
     throw new DamagedFile(
       "the RDB data is followed by append-only file (AOF) commands; " +
-        `${otherWay}, or use --allow-incomplete`,
+        `${alternative}, or use --allow-incomplete`,
     );
   }
 }

@@ -144,7 +144,7 @@ export class RedisServer {
     return this.#owners?.[slotOf(key)] ?? this.#address;
   }
 
-  /** A connection that nobody else uses. Its user closes it. */
+  /** A dedicated connection. Its user closes it. */
   dial(address: string, version: Version): Promise<Connection> {
     return this.#dial(address, version);
   }
@@ -194,13 +194,13 @@ export async function sendAll(
   return repliesIn(replies.at(-1) ?? new Uint8Array());
 }
 
-function ownersIn(ranges: ParsedReply, asked: string): string[] {
-  const owners = new Array<string>(slotCount).fill(asked);
+function ownersIn(ranges: ParsedReply, requested: string): string[] {
+  const owners = new Array<string>(slotCount).fill(requested);
   for (const range of listOf(ranges)) {
     const [lo, hi, primary] = listOf(range);
     const [host, port] = listOf(primary);
     // A node that knows no name of its own is where it was asked.
-    const name = textOf(host).replace(/^\?$/, "") || hostOf(asked);
+    const name = textOf(host).replace(/^\?$/, "") || hostOf(requested);
     owners.fill(`${name}:${Number(port)}`, Number(lo), Number(hi) + 1);
   }
   return owners;

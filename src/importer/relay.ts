@@ -4,7 +4,7 @@
 import { createHash, randomInt } from "node:crypto";
 import { LRUCache } from "lru-cache";
 import { CacheError } from "../model/cache-error.js";
-import type { RelayAnswer, RelayQuestion } from "../model/relay.js";
+import type { RelayRequest, RelayResponse } from "../model/relay.js";
 import { ServerError } from "../resp/reply-parser.js";
 import { type Command, type Connection, messageOf, textOf, Unreachable } from "./connection.js";
 import { type RedisServer, sendAll, type Version } from "./redis-server.js";
@@ -12,23 +12,26 @@ import { RelayedItems } from "./relayed-items.js";
 
 export type RelayParts = {
   readonly old: RedisServer;
-  /** Hears of keys that may have been changed; undefined = all. */
+  /** Called with keys that may have been changed; undefined = all. */
   readonly onWritten: (key: Uint8Array | undefined) => void;
   /** Called instead for Redis commands, before they run. Its result is called afterwards. */
   readonly beginWrite: (write: Commands) => (mayHaveChanged: boolean) => void;
-  /** Resolves once all earlier changes of the old server were heard. */
-  readonly heard: () => Promise<void>;
+  /** Resolves once all earlier changes of the old server were received. */
+  readonly caughtUp: () => Promise<void>;
   /** Of the namespace: milliseconds, 0 = none. */
   readonly lives: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
 };
 
-/** Who answers: the old server, or the cluster with that version of the namespace's settings. */
-export type Route = "old" | Extract<RelayAnswer, { kind: "switched" | "again" }>;
+/**
+ * The authoritative side: the old server, or the cluster with that version of the namespace's
+ * settings.
+ */
+export type Route = "old" | Extract<RelayResponse, { kind: "switched" | "again" }>;
 
-type Commands = Extract<RelayQuestion, { kind: "commands" }>;
+type Commands = Extract<RelayRequest, { kind: "commands" }>;
 
 /** Milliseconds before its deadline at which a request is no longer begun. */
-const answerMs = 200;
+const responseMs = 200;
 /** Idle connections for transactions that watch keys. */
 const sparesMax = 16;
 /** Nodes accept SCAN cursors below 2^52. From this value on, they stand for longer ones. */
@@ -49,7 +52,7 @@ export class Relay {
 
   constructor(parts: RelayParts) {
     this.#parts = parts;
-    const runIf = (question: Commands) => this.#run(question);
+    const runIf = (request: Commands) => this.#run(request);
     this.items = new RelayedItems({ ...parts, runIf, markOf });
   }
 
@@ -59,7 +62,7 @@ export class Relay {
     await Promise.all(this.#running);
   }
 
-  /** Lets requests go on, the held ones first. */
+  /** Lets requests continue, the held ones first. */
   open(route: Route): void {
     this.#route = route;
     for (const release of this.#held.splice(0)) release();
@@ -71,8 +74,8 @@ export class Relay {
   }
 
   /** Never rejects. @param waitMs for how long the node waits */
-  async answer(question: RelayQuestion, waitMs: number): Promise<RelayAnswer> {
-    const until = performance.now() + waitMs - answerMs;
+  async execute(request: RelayRequest, waitMs: number): Promise<RelayResponse> {
+    const until = performance.now() + waitMs - responseMs;
     while (this.#route === undefined && performance.now() < until) {
       await new Promise<void>((release) => {
         const late = setTimeout(release, until - performance.now());
@@ -84,29 +87,29 @@ export class Relay {
     }
     if (this.#route === undefined) return { kind: "again", reason: "the importer is not ready" };
     if (this.#route !== "old") return this.#route;
-    const running = this.#perform(question).catch((error: unknown) => failure(error, question));
+    const running = this.#perform(request).catch((error: unknown) => failure(error, request));
     this.#running.add(running);
     this.relayed++;
-    const answer = await running;
+    const response = await running;
     this.#running.delete(running);
-    return answer;
+    return response;
   }
 
-  async #perform(question: RelayQuestion): Promise<RelayAnswer> {
+  async #perform(request: RelayRequest): Promise<RelayResponse> {
     const { old } = this.#parts;
-    switch (question.kind) {
+    switch (request.kind) {
       case "commands":
-        return this.#run(question);
+        return this.#run(request);
       case "item":
-        return { kind: "item", reply: await this.items.answer(question.request) };
+        return { kind: "item", reply: await this.items.execute(request.request) };
       case "marks": {
-        const dumps = question.keys.map((key) => old.run(key, [["DUMP", key]]));
+        const dumps = request.keys.map((key) => old.run(key, [["DUMP", key]]));
         const marks = (await Promise.all(dumps)).map(([dump]) => markOf(dump));
         const replies = marks.map((mark) => Buffer.from(`$${mark.length}\r\n${mark}\r\n`));
         return { kind: "replies", isAborted: false, replies };
       }
       case "scan": {
-        const { cursor, count, pattern, type } = question;
+        const { cursor, count, pattern, type } = request;
         const options = ["MATCH", pattern, "COUNT", count, ...(type === "" ? [] : ["TYPE", type])];
         // An unknown alias, as from another importer, restarts the scan so that no key is missed.
         const from = cursor < firstAlias ? BigInt(cursor) : (this.#cursors.get(cursor) ?? 0n);
@@ -114,7 +117,7 @@ export class Relay {
         return { kind: "keys", keys: page.keys, cursor: this.#shortCursor(page.cursor) };
       }
       case "delete": {
-        const { keys } = question;
+        const { keys } = request;
         const unlink = (key: Uint8Array) => old.call(key, "UNLINK", key);
         const work = () =>
           keys.length > 0 ? Promise.all(keys.map(unlink)) : old.everywhere("FLUSHDB", "ASYNC");
@@ -131,7 +134,7 @@ export class Relay {
     return alias;
   }
 
-  /** Notes the keys before, which ends loads, and afterwards, which copies the result. */
+  /** Records the keys before, which ends loads, and afterwards, which copies the result. */
   async #writing<T>(keys: readonly (Uint8Array | undefined)[], work: () => Promise<T>): Promise<T> {
     for (const key of keys) this.items.changed(key);
     try {
@@ -141,8 +144,8 @@ export class Relay {
     }
   }
 
-  async #run(question: Commands): Promise<Extract<RelayAnswer, { kind: "replies" }>> {
-    const { key, commands, version, watched, written } = question;
+  async #run(request: Commands): Promise<Extract<RelayResponse, { kind: "replies" }>> {
+    const { key, commands, version, watched, written } = request;
     const names = commands.map(([name]) => textOf(name));
     if (names.some((name) => /^holdfast\./i.test(name))) {
       throw new CacheError(
@@ -154,10 +157,10 @@ export class Relay {
     // Nothing blocks inside a transaction.
     const isAtomic = commands.length > 1 || isPoll;
     for (const one of written) this.items.changed(one);
-    const ended = this.#parts.beginWrite(question);
+    const ended = this.#parts.beginWrite(request);
     const running =
       watched.length > 0
-        ? this.#runWatched(question)
+        ? this.#runWatched(request)
         : this.#parts.old.run(key, commands, { isAtomic, version });
     const replies = await running.catch((error: unknown) => {
       ended(true);
@@ -173,16 +176,16 @@ export class Relay {
     const { name, connection } = await this.#borrow(this.#parts.old.ownerOf(key), version);
     try {
       const keys = watched.map((one) => one.key);
-      const looks: Command[] = [["WATCH", ...keys], ...keys.map((one) => ["DUMP", one])];
-      const [, ...dumps] = await Promise.all(looks.map((one) => connection.send(one)));
+      const reads: Command[] = [["WATCH", ...keys], ...keys.map((one) => ["DUMP", one])];
+      const [, ...dumps] = await Promise.all(reads.map((one) => connection.send(one)));
       if (watched.every(({ mark }, at) => mark === markOf(dumps[at]))) {
         return await sendAll(connection, commands, { isAtomic: true });
       }
       await connection.call("UNWATCH");
       return undefined;
     } finally {
-      const isKept = this.#spares.length < sparesMax && this.#route === "old";
-      if (isKept) this.#spares.push({ name, connection });
+      const isRetained = this.#spares.length < sparesMax && this.#route === "old";
+      if (isRetained) this.#spares.push({ name, connection });
       else connection.close();
     }
   }
@@ -209,16 +212,16 @@ function isNull(reply: Uint8Array | undefined): boolean {
   return reply?.[0] === 0x5f || reply?.[1] === 0x2d;
 }
 
-function failure(error: unknown, question: RelayQuestion): RelayAnswer {
+function failure(error: unknown, request: RelayRequest): RelayResponse {
   if (error instanceof CacheError)
     return { kind: "failed", code: error.code, message: error.message };
   const message = `request to the source server failed: ${messageOf(error)}`;
   if (!(error instanceof Unreachable)) return { kind: "failed", code: "ORIGIN_FAILED", message };
   const isRead =
-    question.kind === "scan" ||
-    question.kind === "marks" ||
-    (question.kind === "commands" && question.isRead) ||
-    (question.kind === "item" && /^(?:get|load)$/.test(question.request.kind));
+    request.kind === "scan" ||
+    request.kind === "marks" ||
+    (request.kind === "commands" && request.isRead) ||
+    (request.kind === "item" && /^(?:get|load)$/.test(request.request.kind));
   if (isRead || !error.wasSent) return { kind: "again", reason: message };
   return { kind: "failed", code: "INDETERMINATE", message };
 }

@@ -9,7 +9,7 @@ import { CacheError } from "../model/cache-error.js";
 import type * as data from "../model/data-request.js";
 import type { Epoch, MapVersion, NodeId, Sequence, ShardId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import type { RelayAnswer, RelayQuestion } from "../model/relay.js";
+import type { RelayRequest, RelayResponse } from "../model/relay.js";
 import { crc16 } from "../model/slot.js";
 import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
 import { bytesOf, type Command, contentOf, textOf } from "./connection.js";
@@ -18,12 +18,12 @@ import type { RedisServer } from "./redis-server.js";
 export type RelayedItemsParts = {
   readonly old: RedisServer;
   readonly onWritten: (key: Uint8Array) => void;
-  readonly heard: () => Promise<void>;
+  readonly caughtUp: () => Promise<void>;
   readonly lives: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
   /** Runs commands unless a watched key has another mark than {@link markOf} gave it. */
   readonly runIf: (
-    question: Extract<RelayQuestion, { kind: "commands" }>,
-  ) => Promise<Extract<RelayAnswer, { kind: "replies" }>>;
+    request: Extract<RelayRequest, { kind: "commands" }>,
+  ) => Promise<Extract<RelayResponse, { kind: "replies" }>>;
   readonly markOf: (dump: Uint8Array | undefined) => string;
 };
 
@@ -73,7 +73,7 @@ export class RelayedItems {
   }
 
   /** @throws {CacheError} @throws {ServerError} @throws {Unreachable} */
-  answer(request: data.DataRequest): Promise<data.DataReply> {
+  execute(request: data.DataRequest): Promise<data.DataReply> {
     const identity = "identity" in request ? request.identity : undefined;
     if (identity === undefined) return this.#perform(request);
     const name = `${identity.clientId} ${identity.requestSeq}`;
@@ -136,13 +136,13 @@ export class RelayedItems {
       return { ...noValue, status: "HIT", value, version: versionOf(value), ttlMs: msOf(left) };
     }
     // What made it miss, such as its expiry, must not count as a change during the load.
-    await this.#parts.heard().catch(() => undefined);
+    await this.#parts.caughtUp().catch(() => undefined);
     const loadStamp = this.#nextStamp();
     if (request.kind === "get") return { ...noValue, loadStamp };
     const load = this.#loads.get(name);
     if (load !== undefined) return { ...noValue, status: load.isAbsent ? "NEGATIVE" : "LOADING" };
     if (request.lease === "none") return { ...noValue, loadStamp };
-    // Another caller's load may have ended since the question.
+    // Another caller's load may have ended since the request.
     const isOvertaken = (this.#changedAt[crc16(key)] ?? 0) > before;
     if (isOvertaken && (await this.#parts.old.call(key, "EXISTS", key)) === 1) {
       return this.#read(request);
@@ -156,9 +156,9 @@ export class RelayedItems {
   async #fill({ key, lease, loaded, ttl }: data.FillRequest): Promise<data.DataReply> {
     const name = textOf(key);
     const reply = { kind: "fill", version: 0, ...written } as const;
-    const isHeard = await this.#isHeard();
+    const isCaughtUp = await this.#isCaughtUp();
     if (this.#loads.get(name)?.stamp !== lease) return { ...reply, status: "SUPERSEDED" };
-    if (loaded.kind === "value" && isHeard) {
+    if (loaded.kind === "value" && isCaughtUp) {
       const { value } = loaded;
       const storing = this.#write(key, [["SET", key, value, ...this.#lifeOf(ttl), "NX"]]);
       const [stored] = await storing;
@@ -183,7 +183,8 @@ export class RelayedItems {
     const stored = { ...refused, status: "STORED", version: versionOf(value) } as const;
     const isLate = (stamp: number): boolean =>
       stamp < this.#firstStamp || stamp > this.#stamp || (this.#changedAt[crc16(key)] ?? 0) > stamp;
-    if (loadStamp !== undefined && (!(await this.#isHeard()) || isLate(loadStamp))) return refused;
+    if (loadStamp !== undefined && (!(await this.#isCaughtUp()) || isLate(loadStamp)))
+      return refused;
     const set = ["SET", key, value, ...this.#lifeOf(request.ttl)];
     if (condition.kind === "none") {
       await this.#write(key, [set]);
@@ -194,15 +195,15 @@ export class RelayedItems {
       const [present, reply] = await this.#write(key, [["GET", key], conditional]);
       return reply === null ? { ...refused, version: versionOf(present) } : stored;
     }
-    const looks = [["GET", key] as const, ["DUMP", key] as const];
-    const [present = emptyBytes, dump] = await this.#parts.old.run(key, looks, { isAtomic: true });
+    const reads = [["GET", key] as const, ["DUMP", key] as const];
+    const [present = emptyBytes, dump] = await this.#parts.old.run(key, reads, { isAtomic: true });
     const version = versionOf(contentOf(present));
     if (version !== condition.version) return { ...refused, version };
     const { isAborted, replies } = await this.#parts.runIf({
       kind: "commands",
       version: 2,
       key,
-      commands: [set.map((word) => (word instanceof Uint8Array ? word : Buffer.from(`${word}`)))],
+      commands: [set.map((arg) => (arg instanceof Uint8Array ? arg : Buffer.from(`${arg}`)))],
       isRead: false,
       watched: [{ key, mark: this.#parts.markOf(dump) }],
       written: [key],
@@ -245,8 +246,8 @@ export class RelayedItems {
     }
   }
 
-  #isHeard(): Promise<boolean> {
-    return this.#parts.heard().then(
+  #isCaughtUp(): Promise<boolean> {
+    return this.#parts.caughtUp().then(
       () => true,
       () => false,
     );

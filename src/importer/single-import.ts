@@ -41,14 +41,14 @@ export type DatabaseReport = {
 
 export type SingleImportParts = Cluster & {
   readonly replaces: boolean;
-  /** Hears how many keys there are, and gets what hears how many are done. */
+  /** Called with the total number of keys; returns a progress callback. */
   readonly onBegin: (total: number) => (done: number) => void;
 };
 
 const atOnce = 128;
 const examplesMax = 20;
 /** Milliseconds for which a failure of either side is sat out. */
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 
 /** @throws {CacheError} when a side cannot be used, or fails for long */
 export async function importServer(
@@ -71,9 +71,9 @@ export async function importServer(
     for (const [database, server] of servers) {
       const copy = (key: Uint8Array) =>
         intake.take(database, key, () => readKey(server, key, { isTracked: false }));
-      for await (const keys of server.keyPages(patiently)) await Promise.all(keys.map(copy));
+      for await (const keys of server.keyPages(withRetries)) await Promise.all(keys.map(copy));
     }
-    return await intake.reports((database) => servers.get(database)?.keyPages(patiently) ?? []);
+    return await intake.reports((database) => servers.get(database)?.keyPages(withRetries) ?? []);
   } finally {
     catalog.close();
     for (const server of servers.values()) server.close();
@@ -224,11 +224,11 @@ class Intake implements Disposable {
     const { server, report, persists } = target;
     const mode = this.#parts.replaces ? "replace" : "if-absent";
     try {
-      const end = await patiently(async () => {
+      const end = await withRetries(async () => {
         const content = await read();
         const result = content === undefined ? "empty" : await writeKey(server, key, content, mode);
         if (persists && result === "written" && content?.expiresAt === undefined) {
-          await patiently(() => server.call(key, "PERSIST", key));
+          await withRetries(() => server.call(key, "PERSIST", key));
         }
         return result;
       });
@@ -247,7 +247,7 @@ class Intake implements Disposable {
       const evicted = report.evicted + (await evictionsOf(this.#parts.cache, report.namespace));
       const lookUp = async (key: Uint8Array): Promise<void> => {
         const isValid = key.length > 0 && key.length <= limits.keyBytesMax;
-        if (!isValid || (await patiently(() => server.call(key, "EXISTS", key))) === 0)
+        if (!isValid || (await withRetries(() => server.call(key, "EXISTS", key))) === 0)
           report.missing++;
       };
       if (evicted !== 0) {
@@ -264,14 +264,14 @@ class Intake implements Disposable {
 }
 
 /** @throws {CacheError} ORIGIN_FAILED when a failure does not pass; other errors as they are */
-async function patiently<T>(work: () => Promise<T>): Promise<T> {
+async function withRetries<T>(work: () => Promise<T>): Promise<T> {
   let until: number | undefined;
   for (;;) {
     try {
       return await work();
     } catch (error) {
       if (!isPassing(error)) throw error;
-      until ??= performance.now() + patienceMs;
+      until ??= performance.now() + timeoutMs;
       const text = `the import stopped and can safely be run again: ${messageOf(error)}`;
       if (performance.now() > until) throw new CacheError("ORIGIN_FAILED", text);
       await delay(250);

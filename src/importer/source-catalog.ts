@@ -5,7 +5,7 @@ import { errorIn, parseReply } from "../resp/reply-parser.js";
 import { type Connection, contentOf, listOf, messageOf, textOf } from "./connection.js";
 import { type OldAddress, oldDial } from "./old-address.js";
 
-/** Redis has so many databases by default, and the cluster creates so many on demand. */
+/** Redis has this many databases by default, and the cluster creates this many on demand. */
 const defaultCount = 16;
 const probedMax = 10_000;
 
@@ -39,7 +39,7 @@ export class SourceCatalog {
     });
   }
 
-  /** How the server keeps its data on disk; undefined = it does not, or does not tell. */
+  /** How the server keeps its data on disk; undefined = it does not, or does not report it. */
   persistence(): Promise<string | undefined> {
     return this.#with(async (connection) => {
       if (/^aof_enabled:1/m.test(textOf(await connection.send(["INFO"])))) return "an AOF";

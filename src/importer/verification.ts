@@ -76,7 +76,7 @@ export class Verification {
       throwIfCancelled();
       if (copier.passes > lastPass) {
         const cause =
-          copier.trouble ?? "flushes, tag invalidations or failovers keep restarting the copy";
+          copier.problem ?? "flushes, tag invalidations or failovers keep restarting the copy";
         throw new Error(`cannot finish copying all keys: ${cause}`);
       }
       await Promise.all([from.everywhere("PING"), to.everywhere("PING"), delay(50)]);

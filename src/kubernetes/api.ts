@@ -68,7 +68,7 @@ export type Secret = {
   replace(files: SecretFiles): Promise<void>;
 };
 
-const answerMsMax = 10_000;
+const responseMsMax = 10_000;
 
 /** Every method throws an Error that names the object and Kubernetes' reason. */
 export class KubernetesApi {
@@ -137,7 +137,7 @@ export class KubernetesApi {
       "content-length": Buffer.byteLength(body),
     };
     const target = `${url.replace(/\/$/, "")}${path}`;
-    const signal = AbortSignal.timeout(answerMsMax);
+    const signal = AbortSignal.timeout(responseMsMax);
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       request(target, { method, headers, ca, signal }, resolve).on("error", reject).end(body);
     }).catch((error: Error) => {

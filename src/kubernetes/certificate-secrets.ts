@@ -25,7 +25,7 @@ export type CertificateSecretsOptions = {
 
 /** Certificates for pods that do not exist yet: a machine may see a secret a minute late. */
 const sparePods = 8;
-/** How long all pods get to learn of a new authority before anybody shows its certificates. */
+/** How long all pods get to learn of a new authority before any pod presents its certificates. */
 const spreadMs = 300_000;
 
 /** The authorities that are trusted. The first one signs. */

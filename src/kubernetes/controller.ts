@@ -17,12 +17,12 @@ export type ControllerOptions = {
   readonly endpoints: readonly string[];
   /** A folder with ca.pem, client-admin.pem and client-admin.key; undefined = no TLS. */
   readonly credentials: string | undefined;
-  /** undefined = somebody else makes the certificates. */
+  /** undefined = certificates are issued externally. */
   readonly certificates: CertificateSecrets | undefined;
   readonly scaleDown: ScaleDown;
   readonly rollingUpdate: RollingUpdate;
   /** Called when a task begins to fail, fails for another reason, or works again (no reason). */
-  readonly onTrouble: (task: string, reason: string | undefined) => void;
+  readonly onProblem: (task: string, reason: string | undefined) => void;
 };
 
 const everyMs = 2000;
@@ -31,7 +31,7 @@ const certificatesEveryMs = 60_000;
 
 export class Controller {
   readonly #options: ControllerOptions;
-  readonly #troubles = new Map<string, string | undefined>();
+  readonly #problems = new Map<string, string | undefined>();
   #client: CacheClient | undefined;
   #certified = { replicas: -1, at: 0 };
 
@@ -83,7 +83,7 @@ export class Controller {
       () => undefined,
       (error: unknown) => (error instanceof Error ? error.message : String(error)),
     );
-    if (reason !== this.#troubles.get(task)) this.#options.onTrouble(task, reason);
-    this.#troubles.set(task, reason);
+    if (reason !== this.#problems.get(task)) this.#options.onProblem(task, reason);
+    this.#problems.set(task, reason);
   }
 }

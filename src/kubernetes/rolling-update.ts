@@ -44,7 +44,7 @@ export class RollingUpdate {
     if (missing.length > 0) throw new Error(`waiting for ${missing.join(", ")} to become ready`);
     if (set.podCount > set.replicas) throw new Error("waiting for the scale-down to finish");
     // Kubernetes takes most of a minute to notice a dead host, and knows nothing of replicas.
-    if (next.state === "ready") demandHealthy(await health());
+    if (next.state === "ready") requireHealthy(await health());
     await this.#replace(next);
   }
 
@@ -54,7 +54,7 @@ export class RollingUpdate {
   }
 }
 
-function demandHealthy({ leader, silentVoters, lostVotes, shards }: ClusterHealth): void {
+function requireHealthy({ leader, silentVoters, lostVotes, shards }: ClusterHealth): void {
   if (leader === null) throw new Error("waiting for a Raft leader");
   const voters = [...silentVoters, ...lostVotes];
   if (voters.length > 0) throw new Error(`waiting for the Raft voters ${voters.join(", ")}`);

@@ -61,7 +61,7 @@ export class ScaleDown {
     }
   }
 
-  /** −1 for a node that is no pod of this StatefulSet. */
+  /** −1 for a node that is not a pod of this StatefulSet. */
   #ordinalOf({ id }: NodeView): number {
     const prefix = `${this.#options.name}-`;
     const rest = id.startsWith(prefix) ? id.slice(prefix.length) : "";

@@ -3,7 +3,7 @@
 // is configured.
 
 import { type LogPosition, logPosition, positionText } from "../changes/log-position.js";
-import { Database, databaseTrouble } from "../postgres/database.js";
+import { Database, databaseProblem } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
 import { flushWalQuery, walEndQuery } from "../sdk/query-board.js";
 import type { TargetSettings } from "./link-options.js";
@@ -99,7 +99,7 @@ async function explained<T>(
   try {
     return await read(AbortSignal.timeout(queryMs));
   } catch (cause) {
-    throw new Error(`cannot read the WAL position of ${subject}: ${databaseTrouble(cause)}`, {
+    throw new Error(`cannot read the WAL position of ${subject}: ${databaseProblem(cause)}`, {
       cause,
     });
   }

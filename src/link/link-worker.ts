@@ -215,12 +215,12 @@ export class LinkWorker implements AsyncDisposable {
       if (reason === undefined) this.#reports.onInfo("link resumed", { link });
       else this.#reports.onWarning("link stalled", { link, reason });
     }
-    const began = performance.now();
-    if (began < this.#saveNotBefore) return;
+    const startedAt = performance.now();
+    if (startedAt < this.#saveNotBefore) return;
     this.#saveNotBefore = Number.POSITIVE_INFINITY;
     await this.#save();
     this.#saveNotBefore =
-      began + Math.min(savePauseMsMax, (performance.now() - began) / savingShareMax);
+      startedAt + Math.min(savePauseMsMax, (performance.now() - startedAt) / savingShareMax);
   }
 
   async #save(): Promise<void> {

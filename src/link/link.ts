@@ -13,7 +13,7 @@ import type { ShardId } from "../model/ids.js";
 import type { Heartbeat, HeartbeatReply } from "../model/links.js";
 import type { SlotRange } from "../model/shard-map.js";
 import type { NearShard } from "../near/near-shard.js";
-import type { NearNews } from "../near/near-table.js";
+import type { NearUpdate } from "../near/near-table.js";
 import { type SavedPositions, ShardPositions } from "../near/shard-positions.js";
 import { type FeedSource, InvalidationFeed } from "../sdk/near/invalidation-feed.js";
 
@@ -54,7 +54,7 @@ export type LinkState = {
   readonly error: string | undefined;
 };
 
-type Position = Pick<NearNews, "epoch" | "sequence"> & { readonly slots: SlotRange };
+type Position = Pick<NearUpdate, "epoch" | "sequence"> & { readonly slots: SlotRange };
 
 /** Positions that count as delivered once the lane has confirmed `ticket` invalidations. */
 type Checkpoint = {
@@ -109,7 +109,7 @@ export class Link {
       source,
       greeting,
       positions: saved.read,
-      apply: (shard, news) => this.#apply(shard, news),
+      apply: (shard, update) => this.#apply(shard, update),
       replaced: () => {
         this.#checkpoints.length = 0;
         this.#delivered.forgetAll();
@@ -172,20 +172,20 @@ export class Link {
     return instant(this.#ports.source.now());
   }
 
-  #apply(shard: NearShard, news: NearNews): void {
+  #apply(shard: NearShard, update: NearUpdate): void {
     const now = this.#now();
     // Nodes of release 0.4 do not mark the events of a gap, and send no others with them.
-    const isUnmarked = news.gap && !news.events.some(({ gap }) => gap);
-    const all = news.events.flatMap((event) => namesOf(event, isUnmarked) ?? []);
+    const isUnmarked = update.gap && !update.events.some(({ gap }) => gap);
+    const all = update.events.flatMap((event) => namesOf(event, isUnmarked) ?? []);
     for (const names of all) this.#lane.add(names, now);
-    if (news.gap) {
+    if (update.gap) {
       this.#ports.onGap(all.flatMap(({ kind, namespace }) => (kind === "gap" ? namespace : [])));
     }
-    const slots = news.slots ?? shard.slots;
+    const slots = update.slots ?? shard.slots;
     if (slots === undefined) return;
     this.#checkpoint().positions.set(shard.id, {
-      epoch: news.epoch,
-      sequence: news.sequence,
+      epoch: update.epoch,
+      sequence: update.sequence,
       slots,
     });
     // Every shard reports a tag separately. Those that arrive together share a request.
@@ -258,7 +258,7 @@ export class Link {
 
   #start(task: LaneTask): void {
     const lane = this.#lane;
-    /** Notes whether the task failed, gives its result to the lane, and continues. */
+    /** Records whether the task failed, gives its result to the lane, and continues. */
     const finish = <Result>(take: (result: Result | undefined, now: Instant) => void) => {
       const subject = task.kind === "replayed" ? `${task.replica}` : task.kind;
       return (result: Result | Error): void => {
@@ -315,7 +315,7 @@ export class Link {
   }
 }
 
-function namesOf(event: NearNews["events"][number], isGap: boolean): Names | undefined {
+function namesOf(event: NearUpdate["events"][number], isGap: boolean): Names | undefined {
   if (event.kind === "lost") return undefined;
   const { namespace, soft = false } = event;
   if (event.kind === "key") return { namespace, soft, kind: "keys", names: [byteText(event.key)] };

@@ -5,8 +5,8 @@ import type { NodeId } from "./ids.js";
 import { type Grant, type Role, sameGrant } from "./user.js";
 
 /**
- * One wish of a caller. With a namespace it concerns only that one, otherwise the cluster with
- * all its namespaces.
+ * An access that a caller requests. With a namespace it concerns only that one, otherwise the
+ * cluster with all its namespaces.
  *
  * - `see`: topology, status, metrics; of a namespace its settings and statistics
  * - `read`, `write`: items. Loads and invalidations are writes
@@ -104,11 +104,11 @@ export function changedGrants(
   grants: readonly Grant[],
   change: { readonly add: readonly Grant[]; readonly remove: readonly Grant[] },
 ): readonly Grant[] {
-  const kept = grants.filter((one) => !change.remove.some((gone) => sameGrant(gone, one)));
+  const retained = grants.filter((one) => !change.remove.some((gone) => sameGrant(gone, one)));
   const added = change.add.filter(
     (one, at) =>
-      !kept.some((other) => sameGrant(other, one)) &&
+      !retained.some((other) => sameGrant(other, one)) &&
       change.add.findIndex((other) => sameGrant(other, one)) === at,
   );
-  return [...kept, ...added];
+  return [...retained, ...added];
 }

@@ -10,7 +10,7 @@ import { isPageKey } from "./page-key.js";
 export type Problem = { readonly code: ErrorCode; readonly message: string };
 
 /** @throws {CacheError} when there is a problem */
-export function demand(problem: Problem | undefined): void {
+export function assertValid(problem: Problem | undefined): void {
   if (problem !== undefined) throw new CacheError(problem.code, problem.message);
 }
 
@@ -47,12 +47,12 @@ export function textProblem(name: string, text: string): Problem | undefined {
   return invalid(`${name} is malformed text: an unpaired surrogate at position ${at}`);
 }
 
-/** Checks the tags of one item, or with `most` those of an invalidation. */
+/** Checks the tags of one item, or with `max` those of an invalidation. */
 export function tagsProblem(
   tags: readonly string[],
-  most: number = limits.tagsPerItemMax,
+  max: number = limits.tagsPerItemMax,
 ): Problem | undefined {
-  const count = countProblem("tags", tags.length, most);
+  const count = countProblem("tags", tags.length, max);
   if (count !== undefined) return count;
   for (const tag of tags) {
     const malformed = textProblem("a tag", tag);
@@ -64,9 +64,9 @@ export function tagsProblem(
   return undefined;
 }
 
-export function countProblem(name: string, count: number, most: number): Problem | undefined {
-  if (count <= most) return undefined;
-  return invalid(`${name} has ${count} entries; at most ${most} are allowed`);
+export function countProblem(name: string, count: number, max: number): Problem | undefined {
+  if (count <= max) return undefined;
+  return invalid(`${name} has ${count} entries; at most ${max} are allowed`);
 }
 
 export function numberProblem(

@@ -45,8 +45,8 @@ const processesPattern = /(?:^|, )URI:holdfast:\/\/processes\/(\d{1,2})(?:, |$)/
 const uriPattern = /^URI:holdfast:\/\/(node|user)\/([^/]*)$/;
 
 /**
- * Whom a certificate names, from the text that OpenSSL makes of its alternative names; undefined =
- * nobody here. The certificate's signature must have been checked.
+ * A certificate's subject, from the text that OpenSSL makes of its alternative names; undefined =
+ * none of this cluster. The certificate's signature must have been checked.
  * @param validFrom in seconds since 1970. Other authorities do not say when they issue it
  */
 export function certifiedNameOf(

@@ -29,7 +29,7 @@ export type SettingsChange = {
   readonly onHomeLost?: "cold" | "stale" | undefined;
   /** The region that comes after home; empty = the one with most memory. */
   readonly nextRegion?: string | undefined;
-  /** A region that is gone for good; empty = none. */
+  /** A region that is permanently lost; empty = none. */
   readonly givenUp?: string | undefined;
   readonly returnWaitMs?: Duration | undefined;
   /** With leaseMs: the usual lease, to which a slow machine returns. */
@@ -90,7 +90,7 @@ export const clusterSettingHelp: Readonly<Record<SettingName, string>> = {
 
 /** The shortest and the longest lease in milliseconds. */
 const leaseMsRange = { min: 200, max: 60_000 } as const;
-const patienceMsMax = 24 * 3_600_000;
+const timeoutMsMax = 24 * 3_600_000;
 const followersMax = 9;
 
 /** The form of a link's name. */
@@ -106,8 +106,10 @@ const parsers: Readonly<Record<SettingName, Parse>> = {
     return leaseMs !== undefined && isLease(leaseMs) ? { leaseMs } : wanted;
   },
   copies: (text) => {
-    const copies = wholeNumber(text);
-    return isCopies(copies) ? { copies } : `a whole number from 1 to ${limits.nodesMax}`;
+    const replicaCount = wholeNumber(text);
+    return isReplicationFactor(replicaCount)
+      ? { copies: replicaCount }
+      : `a whole number from 1 to ${limits.nodesMax}`;
   },
   auto_upgrade: switchParser("autoUpgrade"),
   auto_voters: switchParser("autoVoters"),
@@ -115,7 +117,7 @@ const parsers: Readonly<Record<SettingName, Parse>> = {
   auto_split: switchParser("autoSplit"),
   return_wait: (text) => {
     const returnWaitMs = parseDuration(text) ?? -1;
-    const isAllowed = returnWaitMs >= 0 && returnWaitMs <= patienceMsMax;
+    const isAllowed = returnWaitMs >= 0 && returnWaitMs <= timeoutMsMax;
     return isAllowed ? { returnWaitMs } : "a duration from 0 to 24h";
   },
   links: (text) => {
@@ -135,7 +137,7 @@ const parsers: Readonly<Record<SettingName, Parse>> = {
   recovery_timeout: (text) => {
     if (text === "none") return { recoveryTimeoutMs: 0 };
     const recoveryTimeoutMs = parseDuration(text) ?? 0;
-    const isAllowed = recoveryTimeoutMs >= 1000 && recoveryTimeoutMs <= patienceMsMax;
+    const isAllowed = recoveryTimeoutMs >= 1000 && recoveryTimeoutMs <= timeoutMsMax;
     return isAllowed ? { recoveryTimeoutMs } : "a duration from 1s to 24h, or none";
   },
   home: (text) => (text === "" ? "a region, or none" : { home: text === "none" ? "" : text }),
@@ -153,7 +155,7 @@ const parsers: Readonly<Record<SettingName, Parse>> = {
   },
   region_patience: (text) => {
     const regionPatienceMs = parseDuration(text) ?? -1;
-    const isAllowed = regionPatienceMs >= 0 && regionPatienceMs <= patienceMsMax;
+    const isAllowed = regionPatienceMs >= 0 && regionPatienceMs <= timeoutMsMax;
     return isAllowed ? { regionPatienceMs } : "a duration from 0 to 24h";
   },
   on_home_lost: (text) => {
@@ -203,9 +205,9 @@ export function isLease(leaseMs: Duration): boolean {
   return leaseMs >= leaseMsRange.min && leaseMs <= leaseMsRange.max;
 }
 
-/** Whether shards may have this many copies. */
-export function isCopies(copies: number): boolean {
-  return Number.isSafeInteger(copies) && copies >= 1 && copies <= limits.nodesMax;
+/** Whether shards may have this many replicas. */
+export function isReplicationFactor(replicaCount: number): boolean {
+  return Number.isSafeInteger(replicaCount) && replicaCount >= 1 && replicaCount <= limits.nodesMax;
 }
 
 type RegionValues = Pick<Settings, "followers" | "regionPatienceMs"> &

@@ -10,8 +10,8 @@ import {
   finite,
   flag,
   joined,
-  lackable,
   list,
+  omittable,
   optional,
   rarely,
   type Shape,
@@ -89,9 +89,9 @@ const pagesOf = struct({
 export type PagesOf = ValueOf<typeof pagesOf>;
 
 /**
- * Fields that few items have. Records, copies and stored items carry them by this description, so a
- * new one needs only its row at the end, and the code that sets and obeys it (see
- * docs/internals/contributing.md). Declare it `lackable` to leave it out elsewhere.
+ * Fields that few items have. Records, replicas and stored items carry them by this description, so
+ * a new one needs only its row at the end, and the code that sets and obeys it (see
+ * docs/internals/contributing.md). Declare it `omittable` to leave it out elsewhere.
  */
 const itemFields = {
   /** Shard time at which it expires; 0 = never. */
@@ -101,25 +101,25 @@ const itemFields = {
   graceMs: rarely(counter(), 0),
   /** The highest version at the origin (source_version condition); 0 = none. */
   sourceVersion: rarely(counter(), 0),
-  /** Whether the write is acknowledged only when all in-sync copies have it. */
+  /** Whether the write is acknowledged only when all in-sync replicas have it. */
   insync: rarely(flag, false),
   /** The pages with the rest of its value; undefined = there are none. */
-  pages: rarely(lackable(optional(pagesOf), undefined), undefined, 3),
+  pages: rarely(omittable(optional(pagesOf), undefined), undefined, 3),
   /** Set if a load stored it in a namespace that never evicts; see `trusted_outage=auto`. */
-  isLoaded: rarely(lackable(optional(flag), undefined), undefined, 4),
+  isLoaded: rarely(omittable(optional(flag), undefined), undefined, 4),
 };
 export const rareFields = sparse(itemFields);
-/** The flags of the two that are not so rare, for those who write and read them by hand. */
+/** The flags of the two more common fields, for hand-written codecs. */
 export const expiryBit = 1;
 export const tagsBit = 2;
 export const insyncBit = 16;
 export type RareFields = ValueOf<typeof rareFields>;
 
 /** The rare fields for which a stored item has no fixed place. */
-export const keptFields = sparse(without(itemFields, ["expiresAt", "tags", "insync"]));
+export const optionalFields = sparse(without(itemFields, ["expiresAt", "tags", "insync"]));
 
 /** Whether an item has any of them. By hand, since every write asks: name new ones here, too. */
-export function hasKeptFields(item: ValueOf<typeof keptFields>): boolean {
+export function hasOptionalFields(item: ValueOf<typeof optionalFields>): boolean {
   const { graceMs, sourceVersion, pages, isLoaded } = item;
   return graceMs !== 0 || sourceVersion !== 0 || pages !== undefined || Boolean(isLoaded);
 }
@@ -148,7 +148,7 @@ export const itemCopy = joined(
     version: stamp,
     stamp,
     writtenAt: recordTime,
-    /** How often it was recently requested, 0 to 15. Only a hint for the copy's eviction. */
+    /** How often it was recently requested, 0 to 15. Only a hint for the replica's eviction. */
     frequency: bits8,
   }),
   rareFields,
@@ -161,13 +161,13 @@ const change = union({
   touch: struct({ key: itemKey, expiresAt: recordTime }),
 });
 
-/** A part of a page that is replaced: so many bytes from a place on, by others. */
+/** A replacement of a byte range in a page. */
 const pageEdit = struct({ at: counter(), removed: counter(), added: bytes });
 export type PageEdit = ValueOf<typeof pageEdit>;
 
 export const pageChange = union({
   write: struct({ key: itemKey, value: itemValue }),
-  /** One after the other. On a copy that is still being filled, the page may be missing. */
+  /** One after the other. On a replica that is still being filled, the page may be missing. */
   edit: struct({ key: itemKey, edits: list(pageEdit) }),
   remove: struct({ key: itemKey }),
 });
@@ -176,10 +176,10 @@ export type PageChange = ValueOf<typeof pageChange>;
 const group = struct({
   namespace,
   changes: sized(list(change), 0, limits.longStepChangesMax),
-  /** Whether the step is acknowledged only when all in-sync copies have it. */
+  /** Whether the step is acknowledged only when all in-sync replicas have it. */
   insync: flag,
   dedupe: optional(dedupe),
-  /** The answer to a repetition; undefined = it is too long to remember. */
+  /** The response to a repetition; undefined = it is too long to remember. */
   result: optional(sized(bytes, 0, limits.stepResultBytesMax)),
   /** Its keys and values are not borrowed, so a store may retain them; see `groupSlice`. */
   isOwned: unsent<boolean>(),
@@ -273,8 +273,8 @@ export const dataRecord = union({
    */
   distrust: struct({ namespaces: list(counter<NamespaceId>()) }),
   /**
-   * All changes of one step, of different keys in one slot. They are one record, so that no copy's
-   * last sequence can stand between them (PROTOCOL §16). Used since cluster version 2.
+   * All changes of one step, of different keys in one slot. They are one record, so that no
+   * replica's last sequence can stand between them (PROTOCOL §16). Used since cluster version 2.
    */
   group,
   /**
@@ -353,7 +353,7 @@ export type TagFloorRecord = Of<"tag-floor">;
 export type TouchRecord = Of<"touch">;
 
 /**
- * The changes in a record, for those who only need to know what changed: the changes of a group,
+ * The changes in a record, for callers that only need to know what changed: the changes of a group,
  * and plain changes instead of those of dirty items. Any other record stands for itself. Pages are
  * left out, since they never change without their item.
  */

@@ -6,8 +6,8 @@ import {
   bytes,
   counter,
   flag,
-  lackable,
   list,
+  omittable,
   optional,
   type Shape,
   sentAs,
@@ -21,7 +21,7 @@ import {
   type ValueOf,
   word,
 } from "../base/shape.js";
-import { demand, numberProblem } from "./argument-check.js";
+import { assertValid, numberProblem } from "./argument-check.js";
 import {
   type ClientId,
   type Epoch,
@@ -84,16 +84,16 @@ export function itemNumbersOf(
   nameOf: (field: string) => string = (field) => field,
 ): ItemNumbers {
   let taken = noItemNumbers;
-  for (const [name, most] of itemNumberRows) {
+  for (const [name, max] of itemNumberRows) {
     const value = given[name] ?? undefined;
     if (value === undefined) continue;
-    demand(numberProblem(nameOf(name), value, 0, most));
+    assertValid(numberProblem(nameOf(name), value, 0, max));
     taken = { ...taken, [name]: value };
   }
   return taken;
 }
 
-/** At most one condition on the present item. */
+/** At most one condition on the current item. */
 const setCondition = union({
   none: struct({}),
   "if-absent": struct({}),
@@ -115,7 +115,7 @@ const loaded = union({
   "not-found": struct({}),
   failed: struct({
     /** The caller never asked the origin, or has left, so that this says nothing about it. */
-    isUnused: lackable(since(2, optional(flag), undefined), undefined),
+    isUnused: omittable(since(2, optional(flag), undefined), undefined),
   }),
 });
 
@@ -141,7 +141,7 @@ const locality = sentAs<boolean | "gap", "no" | "yes" | "gap">(word(["no", "yes"
  * Whether an invalidation is withheld from linked clusters. With `gap`, it also replaces
  * invalidations that a link has missed, and spares unevictable items.
  */
-const local = lackable(since(4, optional(locality), undefined), undefined);
+const local = omittable(since(4, optional(locality), undefined), undefined);
 
 /** A request that one shard answers. */
 export const dataRequest = union({
@@ -149,19 +149,19 @@ export const dataRequest = union({
     ...item,
     /** undefined = linearizable. */
     readMode,
-    /** Only for bounded reads: how old the answer may be; undefined = the namespace's default. */
+    /** Only for bounded reads: how old the response may be; undefined = the namespace's default. */
     maxStalenessMs: unsent<number>(),
     /**
      * Only for session reads: what the session has seen of the key's shard, in ascending order. The
      * last sequence, and those of earlier epochs that may be lost.
      */
-    seen: lackable(list(counter<Sequence>()), []),
+    seen: omittable(list(counter<Sequence>()), []),
     /** For replicas: the last sequence of the key's shard that the client itself has written. */
     atLeast: unsent<Sequence>(),
     /** For replicas: what a caller that can load the value accepts besides hits. */
     loader: unsent<"needs-fresh" | "takes-stale">(),
     /** Whether the caller has a near cache and needs its terms. */
-    near: lackable(flag, false),
+    near: omittable(flag, false),
   }),
   set: struct({
     ...item,
@@ -177,12 +177,12 @@ export const dataRequest = union({
     loadStamp: optional(counter()),
     identity: optional(identity),
     /** Whether deletes after `loadStamp` do not count. Dropping it only refuses more values. */
-    ignoreDeletes: lackable(since(4, optional(flag), undefined), undefined),
+    ignoreDeletes: omittable(since(4, optional(flag), undefined), undefined),
   }),
   delete: struct({
     ...item,
     /** Whether the item may still be served as stale, within its grace. */
-    soft: lackable(flag, false),
+    soft: omittable(flag, false),
     local,
   }),
   touch: struct({ ...item, ttl, ...asWritten }),
@@ -205,7 +205,7 @@ export const dataRequest = union({
     tags: list(text()),
     wait: word(["PRIMARY", "IN_SYNC"]),
     /** Whether the items may still be served as stale, within their grace. */
-    soft: lackable(flag, false),
+    soft: omittable(flag, false),
     local,
   }),
   /**
@@ -238,7 +238,7 @@ export const dataRequest = union({
     graceMs: optional(counter()),
     ...asWritten,
     /** Whether it completes a write-through, which linked clusters must learn of. */
-    isWrite: lackable(since(4, optional(flag), undefined), undefined),
+    isWrite: omittable(since(4, optional(flag), undefined), undefined),
   }),
   /**
    * Runs a program on the items of one slot, in one turn of the shard's primary (PROTOCOL §16).
@@ -259,9 +259,9 @@ export const dataRequest = union({
     ...asWritten,
     ...asRead,
     /** Milliseconds that its caller waits for something to do. */
-    waitMs: lackable(since(3, counter(), 0), 0),
-    /** For how long it has waited already, which decides who comes first. */
-    waitedMs: lackable(since(3, counter(), 0), 0),
+    waitMs: omittable(since(3, counter(), 0), 0),
+    /** For how long it has waited already, which decides its place in the queue. */
+    waitedMs: omittable(since(3, counter(), 0), 0),
   }),
   /**
    * Lists some keys of the shard that owns a slot, in the order of their hashes. Used since
@@ -275,7 +275,7 @@ export const dataRequest = union({
     prefix: bytes,
     /** A glob, as in model/glob; empty = every key. */
     pattern: bytes,
-    /** How many items to look at. */
+    /** How many items to examine. */
     looks: counter(),
     /** How many bytes of each value to return. */
     headBytes: counter(),
@@ -347,7 +347,7 @@ const achieved = counter();
 const ttlMs = optional(counter());
 
 export const dataReply = union({
-  /** The answer to a read. STALE, NEGATIVE, LOADING and leases occur only for loads. */
+  /** The response to a read. STALE, NEGATIVE, LOADING and leases occur only for loads. */
   get: struct({
     fence,
     status: word(["HIT", "STALE", "MISS", "NEGATIVE", "LOADING"]),
@@ -360,15 +360,15 @@ export const dataReply = union({
     loadStamp: counter(),
     servedBy,
     /** On a hit, if a near cache asked. */
-    near: lackable(optional(nearTerms), undefined),
+    near: omittable(optional(nearTerms), undefined),
     /** The answering replica's last sequence, for a near cache that asked a replica. */
     position: unsent<Sequence>(),
     /** The lease, if the caller is to load the value. */
-    lease: lackable(optional(loadLease), undefined),
+    lease: omittable(optional(loadLease), undefined),
     /** If the key is hot at the node that answers its client. */
     hot: unsent<HotHint>(),
-    /** With LOADING: nobody loads the value, since the origin's budget is used up. */
-    originBusy: lackable(since(2, optional(flag), undefined), undefined),
+    /** With LOADING: the value is not being loaded, since the origin's budget is used up. */
+    originBusy: omittable(since(2, optional(flag), undefined), undefined),
   }),
   set: struct({
     fence,
@@ -417,7 +417,7 @@ export const dataReply = union({
     slots: slotRange,
   }),
   /**
-   * The write depends on the present item, which has to be loaded first. All other writes are
+   * The write depends on the current item, which has to be loaded first. All other writes are
    * answered like those of any namespace.
    */
   behind: struct({ fence }),
@@ -427,7 +427,7 @@ export const dataReply = union({
     items: list(
       struct({
         key: bytes,
-        /** What the origin said. */
+        /** The origin's response. */
         message: text(),
         /** Milliseconds since the first change that it lacks. */
         ageMs: counter(),
@@ -482,10 +482,10 @@ export const position = struct({
 export type PrimaryPosition = ValueOf<typeof position>;
 
 /** A read that a replica may answer instead of the primary, if its mode allows that. */
-export type CopyRead = GetRequest | ScanRequest | (StepRequest & { readonly isRead: true });
-export type CopyReply = GetReply | ScanReply | StepReply;
+export type ReplicaRead = GetRequest | ScanRequest | (StepRequest & { readonly isRead: true });
+export type ReplicaReply = GetReply | ScanReply | StepReply;
 
-export function isCopyRead(request: DataRequest): request is CopyRead {
+export function isReplicaRead(request: DataRequest): request is ReplicaRead {
   const { kind } = request;
   return kind === "get" || kind === "scan" || (kind === "step" && request.isRead);
 }

@@ -1,4 +1,4 @@
-// What operators are told about disks and journals. `cluster-health.ts` includes it.
+// Health messages about disks and journals. `cluster-health.ts` includes it.
 
 /** A node whose disk needs attention. */
 export type DiskStatus = {
@@ -24,7 +24,7 @@ export function diskProblems(disks: readonly DiskStatus[]): string[] {
   return disks.flatMap(({ node, problem }) => (problem === "" ? [] : `${node} ${problem}`));
 }
 
-export function setAsideRemarks(disks: readonly DiskStatus[]): string[] {
+export function setAsideNotices(disks: readonly DiskStatus[]): string[] {
   return disks
     .filter(({ setAside }) => setAside.length > 0)
     .map(({ node }) => `${node} has set aside a journal that may have lost writes`);
@@ -41,6 +41,6 @@ export function journalProblem(
     return `${text}: the journal does not fit, so restart that node with more --memory`;
   }
   if (failures.length > 0 || damage.length === 0) return undefined;
-  const cure = `\`cachectl namespace recover ${name}\` accepts what is intact and keeps the file`;
-  return `${text}: unless another replica returns, ${cure}`;
+  const fix = `\`cachectl namespace recover ${name}\` accepts what is intact and keeps the file`;
+  return `${text}: unless another replica returns, ${fix}`;
 }

@@ -29,6 +29,6 @@ export type RefusedRow = {
   /** Both counted from 0. */
   readonly part: number;
   readonly row: number;
-  /** What the origin said. */
+  /** The origin's response. */
   readonly message: string;
 };

@@ -2,7 +2,7 @@
 // and `\` escapes the next byte.
 
 const star = 0x2a;
-const question = 0x3f;
+const questionMark = 0x3f;
 const open = 0x5b;
 const close = 0x5d;
 const caret = 0x5e;
@@ -41,7 +41,7 @@ export function matchesGlob(pattern: Uint8Array, key: Uint8Array): boolean {
 /** Where the pattern continues behind an element that matches the byte; -1 = it does not match. */
 function matchOne(pattern: Uint8Array, at: number, byte: number): number {
   const element = pattern[at];
-  if (element === question) return at + 1;
+  if (element === questionMark) return at + 1;
   if (element === open) return matchSet(pattern, at + 1, byte);
   const isEscape = element === backslash && at + 1 < pattern.length;
   const literal = isEscape ? at + 1 : at;
@@ -68,6 +68,6 @@ function matchSet(pattern: Uint8Array, start: number, byte: number): number {
 
 /** The bytes with which every match begins. */
 export function literalPrefix(pattern: Uint8Array): Uint8Array {
-  const end = pattern.findIndex((byte) => [star, question, open, backslash].includes(byte));
+  const end = pattern.findIndex((byte) => [star, questionMark, open, backslash].includes(byte));
   return end < 0 ? pattern : pattern.subarray(0, end);
 }

@@ -71,18 +71,18 @@ export const limits = {
   taggedStepBytesMax: 11 * mib,
   /** Bytes of a step's result that are remembered for a repetition. */
   stepResultBytesMax: 4 * kib,
-  /** Words of one request of the Redis protocol: more would hold up all others for too long. */
+  /** Arguments of one request of the Redis protocol: more would hold up all others for too long. */
   respWordsMax: 128 * 1024,
   /** Commands of one transaction. */
   respQueuedCommandsMax: 128 * 1024,
-  /** Bytes of one word: a value, with a little more for scripts. */
+  /** Bytes of one argument: a value, with a little more for scripts. */
   respBulkBytesMax: 8 * mib + 64 * kib,
   /** Bytes of a Lua script: a longer one would hold its node while it is compiled. */
   respScriptBytesMax: mib,
   /** Bytes of a whole request, and of a line that a person types. */
   respRequestBytesMax: 32 * mib,
   respLineBytesMax: 64 * kib,
-  /** The same for a client that has not signed in: the words of HELLO and AUTH are short. */
+  /** The same for a client that has not signed in: the arguments of HELLO and AUTH are short. */
   respWordsOfStrangersMax: 10,
   respBulkBytesOfStrangersMax: 16 * kib,
   /** Bytes of one reply of a step: it must fit into a message to the node that asked. */
@@ -102,7 +102,7 @@ export const limits = {
   respClientsMax: 50_000,
   /** Keys that a client may ask for in one Scan. */
   scanKeysMax: 10_000,
-  /** Keys that one scan looks at, which takes a fraction of a millisecond. */
+  /** Keys that one scan examines, which takes a fraction of a millisecond. */
   scanLooksMax: 1024,
   /** Items that one write may evict. If it needs more room, they are evicted step by step first. */
   evictionsPerWriteMax: 2048,
@@ -174,7 +174,9 @@ export const limits = {
   askedTransfersPerNodeMax: 4,
   /** Shards that a node hands over at once, unless it is stopping: each pauses its writes. */
   handOversPerNodeMax: 2,
-  /** The same for a node that is stopping: at least so many, and so many groups of what is left. */
+  /**
+   * The same for a node that is stopping: at least this many, and this many groups of what is left.
+   */
   leavingGroupMin: 4,
   leavingGroupsMax: 5,
   /** Moves of one rebalance: they are all in one log entry. */
@@ -236,6 +238,6 @@ export const limits = {
   consolePagesMax: 32,
   /** Bytes of an action that a page of the console sends. */
   consoleActionBytesMax: 128 * kib,
-  /** A node's own proposals that wait for the leader's answer. Its shards repeat any others. */
+  /** A node's own proposals that wait for the leader's response. Its shards repeat any others. */
   offersMax: 256,
 } as const;

@@ -417,7 +417,7 @@ export const namespaceConfig = struct(
 
 /**
  * The config with the defaults of all settings that {@link StoredConfig} lacks. The records of
- * shards are written without these, and all copies must have the same config.
+ * shards are written without these, and all replicas must have the same config.
  */
 export function firstSettingsOf(config: NamespaceConfig): NamespaceConfig {
   const first = settingRows.map(([key, setting]) => {

@@ -163,7 +163,7 @@ function parseFields(
       continue;
     }
     if (key === "maxBytes") {
-      // A size that somebody has chosen stays.
+      // An explicitly set size is preserved.
       const isAuto = typeof value === "string" && value.trim().toLowerCase() === "auto";
       if (isAuto || !fields.has("max_bytes_pct")) changes.maxBytesPct = isAuto ? 100 : 0;
       if (isAuto) continue;

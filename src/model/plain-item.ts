@@ -12,10 +12,10 @@ export const noTags: readonly string[] = [];
 const storedForGood: MutationOutcome = { status: "STORED", value: 0, expiresAt: 0 as ShardTime };
 const always = { kind: "none" } as const;
 
-/** The client of a set that nobody can repeat. */
+/** The client of a set that cannot be retried. */
 export const noClient = "" as ClientId;
 
-/** A door reuses its object, so that one is valid only during the call that it is passed to. */
+/** A listener reuses its object, so that one is valid only during the call that it is passed to. */
 export class PlainItem implements SetRecord, Dedupe {
   view: DataView = emptyView;
   keyAt = 0;
@@ -75,7 +75,7 @@ export class PlainItem implements SetRecord, Dedupe {
     this.ackedUpTo = ackedUpTo;
   }
 
-  /** The same set for those who take any. Key and value are views. */
+  /** The same set as a general request. Key and value are views. */
   request(namespace: string): SetRequest {
     const { key, value, ttl, ttlJitterPct, writeConcern, clientId, requestSeq, ackedUpTo } = this;
     return {

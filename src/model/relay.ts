@@ -16,37 +16,37 @@ import {
 import { errorCode } from "./cache-error.js";
 import { dataReply, dataRequest } from "./data-request.js";
 
-const words = list(bytes);
+const args = list(bytes);
 
-const question = union({
+const requestShape = union({
   /** Commands of a client of Redis. Several run as a transaction, and none of them waits. */
   commands: struct({
     /** The version of the protocol in which the client wants its replies. */
     version: within<2 | 3>(2, 3),
     /** Names the slot. */
     key: bytes,
-    commands: list(words),
+    commands: list(args),
     isRead: flag,
     /** If one of these has another mark now, nothing is done. */
     watched: list(struct({ key: bytes, mark: text() })),
     /** The keys that they may change. */
-    written: words,
+    written: args,
   }),
   /** Asks for texts that change when the keys do. */
-  marks: struct({ keys: words }),
+  marks: struct({ keys: args }),
   /** A request of the SDK, or of gRPC. */
   item: struct({ request: dataRequest }),
   /** Empty texts match every key. */
   scan: struct({ cursor: counter(), count: counter(), pattern: bytes, type: text() }),
   /** Deletes keys; without any, all. */
-  delete: struct({ keys: words }),
+  delete: struct({ keys: args }),
 });
 
-const answer = union({
+const responseShape = union({
   /** Each reply is bytes for the client. */
-  replies: struct({ isAborted: flag, replies: words }),
+  replies: struct({ isAborted: flag, replies: args }),
   item: struct({ reply: dataReply }),
-  keys: struct({ cursor: counter(), keys: words }),
+  keys: struct({ cursor: counter(), keys: args }),
   /** Nothing was done: with this version of the namespace's settings, the cluster decides. */
   switched: struct({ configVersion: counter() }),
   /** Nothing was done, and another importer may soon be there. */
@@ -54,11 +54,11 @@ const answer = union({
   failed: struct({ code: errorCode, message: text() }),
 });
 
-export type RelayQuestion = ValueOf<typeof question>;
-export type RelayAnswer = ValueOf<typeof answer>;
+export type RelayRequest = ValueOf<typeof requestShape>;
+export type RelayResponse = ValueOf<typeof responseShape>;
 
-export const relayQuestion = message(question, { what: "an importer request", format: 1 }, 3);
-export const relayAnswer = message(answer, { what: "an importer response", format: 1 }, 3);
+export const relayRequest = message(requestShape, { what: "an importer request", format: 1 }, 3);
+export const relayResponse = message(responseShape, { what: "an importer response", format: 1 }, 3);
 
 /** The namespace through which importers, operators and nodes coordinate. */
 export const importsNamespace = "imports";

@@ -10,7 +10,7 @@ import { slotCount } from "./slot.js";
 type Seen = {
   readonly lo: number;
   readonly hi: number;
-  /** Ascending: the last of each epoch that is not known to be in the present one's past. */
+  /** Ascending: the last of each epoch that is not known to be in the present one's history. */
   readonly sequences: readonly Sequence[];
 };
 
@@ -18,7 +18,7 @@ const nothing: readonly Sequence[] = [];
 /** Epochs whose last sequences are kept. If there are more, the first and the latest stay. */
 const epochsMax = 4;
 
-/** Accumulates everything that the session is told. */
+/** Accumulates everything that the session receives. */
 export class SessionToken {
   /** Ranges without overlap, in ascending order. */
   #seen: readonly Seen[] = [];
@@ -43,13 +43,13 @@ export class SessionToken {
 
   /**
    * All sequences that must still exist, ascending. A later epoch does not prove that it includes
-   * an earlier one, until a read finds that in the shard's past ⚑.
+   * an earlier one, until a read finds that in the shard's history ⚑.
    */
   all(keySlot: Slot): readonly Sequence[] {
     return this.#seen.find(({ lo, hi }) => lo <= keySlot && keySlot <= hi)?.sequences ?? nothing;
   }
 
-  /** Notes that the session has seen these slots at a sequence of their shard. */
+  /** Records that the session has seen these slots at a sequence of their shard. */
   note(slots: SlotRange, at: Sequence): void {
     if (at !== 0) this.#change(slots, (sequences) => withSequence(sequences, at));
   }
@@ -62,7 +62,7 @@ export class SessionToken {
     this.#change(slots, (sequences) => (sequences.length > 1 ? sequences.slice(-1) : nothing));
   }
 
-  /** A read of the slot found everything up to a sequence in the shard's past. */
+  /** A read of the slot found everything up to a sequence in the shard's history. */
   confirm(keySlot: Slot, upTo: Sequence): void {
     this.#seen = joined(
       this.#seen.map((seen) => {

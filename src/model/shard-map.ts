@@ -4,8 +4,8 @@
 import {
   counter,
   flag,
-  lackable,
   list,
+  omittable,
   optional,
   type Shape,
   sentAs,
@@ -54,7 +54,7 @@ const slotRange: Shape<SlotRange> = slotFields;
 
 /** How a shard's present epoch took over: the predecessor released it, or had to be fenced. */
 export type Takeover = "clean" | "fenced";
-/** Whether the present epoch's primary started with its replica's data or with nothing. */
+/** Whether the current epoch's primary started with its replica's data or with nothing. */
 export type Beginning = "kept" | "cold";
 
 /** undefined instead of an empty list, so that equal records are equal values. */
@@ -206,38 +206,41 @@ export const shard = struct({
    * The last sequence of the last primary, if that sealed its replica and its node returned with
    * it. A successor that has everything up to here loses nothing.
    */
-  sealedAt: lackable(since(2, optional(counter<Sequence>()), undefined), undefined),
+  sealedAt: omittable(since(2, optional(counter<Sequence>()), undefined), undefined),
   /**
    * Read replicas, for regions without a primary or backup. They receive every record, but are in
    * no in-sync set and delay no acknowledgement. undefined = none.
    */
-  followers: lackable(since(2, someMembers, undefined), undefined),
+  followers: omittable(since(2, someMembers, undefined), undefined),
   /**
    * The last epoch that began with a follower's items, since no in-sync replica was left. A later
-   * primary that does not have that epoch in its past must distrust its items, too.
+   * primary that does not have that epoch in its lineage must distrust its items, too.
    */
-  staleEpoch: lackable(since(2, optional(counter<Epoch>()), undefined), undefined),
+  staleEpoch: omittable(since(2, optional(counter<Epoch>()), undefined), undefined),
   /** Set while the shard's primary is one that was chosen explicitly. */
-  chosen: lackable(since(3, optional(choice), undefined), undefined),
+  chosen: omittable(since(3, optional(choice), undefined), undefined),
   /** Nodes to which an operator moved a replica of this very shard; undefined = none. */
-  pinned: lackable(since(3, optional(list(text<NodeId>())), undefined), undefined),
+  pinned: omittable(since(3, optional(list(text<NodeId>())), undefined), undefined),
   /** The last merge of its slots. */
-  merge: lackable(since(3, optional(merge), undefined), undefined),
+  merge: omittable(since(3, optional(merge), undefined), undefined),
   /** Before this epoch, its id may have stood for other slots. Only merges free an id. */
-  idSince: lackable(since(3, optional(counter<Epoch>()), undefined), undefined),
-  /** Set if an automatic split made the boundary below it. Only such a one goes by itself. */
-  isSplitOff: lackable(since(3, optional(flag), undefined), undefined),
+  idSince: omittable(since(3, optional(counter<Epoch>()), undefined), undefined),
+  /**
+   * Set if an automatic split made the boundary below it. Only such a boundary is removed
+   * automatically.
+   */
+  isSplitOff: omittable(since(3, optional(flag), undefined), undefined),
   /** Set while it grants no locks in some namespaces (PROTOCOL §17). */
-  lockWait: lackable(since(4, optional(lockWait), undefined), undefined),
+  lockWait: omittable(since(4, optional(lockWait), undefined), undefined),
   /** Includes the in-sync set unless it is closed; undefined = it has no durable namespace. */
-  recoverySet: lackable(since(4, optional(list(recoveryMember)), undefined), undefined),
+  recoverySet: omittable(since(4, optional(list(recoveryMember)), undefined), undefined),
   /** Set while its durable namespaces are closed (PROTOCOL §21). */
-  recovery: lackable(since(4, optional(recovery), undefined), undefined),
+  recovery: omittable(since(4, optional(recovery), undefined), undefined),
   /** The last cold start that began with recovered data. */
-  restored: lackable(since(4, optional(restoration), undefined), undefined),
-  recoveryNotes: lackable(since(5, optional(recoveryNotes), undefined), undefined),
+  restored: omittable(since(4, optional(restoration), undefined), undefined),
+  recoveryNotes: omittable(since(5, optional(recoveryNotes), undefined), undefined),
   /** Oldest first; undefined = none. */
-  gaps: lackable(since(5, optional(list(recoveryGap)), undefined), undefined),
+  gaps: omittable(since(5, optional(list(recoveryGap)), undefined), undefined),
 });
 export interface Shard extends ValueOf<typeof shard> {}
 
@@ -289,7 +292,7 @@ export function withoutMember(members: readonly Member[], member: Member): reado
 }
 
 /** All members that have a replica or are about to get one: primary, backups, joining. */
-export function copiesOf(shard: Shard): readonly Member[] {
+export function replicasOf(shard: Shard): readonly Member[] {
   const primary = shard.primary === undefined ? [] : [shard.primary];
   return [...primary, ...shard.backups, ...shard.joining];
 }
@@ -307,7 +310,9 @@ export function followersOf(shard: Shard): readonly Member[] {
 
 /** All members that receive the shard's records: primary, backups, joining and read replicas. */
 export function holdersOf(shard: Shard): readonly Member[] {
-  return shard.followers === undefined ? copiesOf(shard) : [...copiesOf(shard), ...shard.followers];
+  return shard.followers === undefined
+    ? replicasOf(shard)
+    : [...replicasOf(shard), ...shard.followers];
 }
 
 /** The shard with these followers. */

@@ -79,7 +79,7 @@ export type MutationRequest =
 /** An item that leaves, and the shard that has to log it: any that the node leads. */
 export type Eviction = EvictRecord & { readonly shard: ShardId };
 
-/** The effect that a mutation would have in the present state. Evaluating changes nothing. */
+/** The effect that a mutation would have in the current state. Evaluating changes nothing. */
 export type Evaluation =
   | {
       readonly kind: "apply";
@@ -90,7 +90,7 @@ export type Evaluation =
       readonly records: readonly DataRecord[];
       /** Evictions that other shards log first. */
       readonly elsewhere?: readonly Eviction[];
-      /** Whether the reply waits for every in-sync copy, by the effective write concern. */
+      /** Whether the reply waits for every in-sync replica, by the effective write concern. */
       readonly insync: boolean;
       /** Whether `min_in_sync` and `survive=region` do not apply, although the reply waits. */
       readonly acceptsFewReplicas?: boolean;
@@ -110,14 +110,14 @@ export type Evaluation =
   | {
       /**
        * Nothing to log: a condition failed, a touch missed, a step has only read (MISS = not every
-       * key was there), or a retry found its outcome. UNREAD = the present item has to be loaded
+       * key was there), or a retry found its outcome. UNREAD = the current item has to be loaded
        * first.
        */
       readonly kind: "answer";
       readonly status: "CONDITION_NOT_MET" | "MISS" | "REPEATED" | "UNCHANGED" | "UNREAD";
       readonly outcome: MutationOutcome;
       /**
-       * The present item's version, or that of the repeated mutation; 0 = no item. Of a step: the
+       * The current item's version, or that of the repeated mutation; 0 = no item. Of a step: the
        * greatest sequence that it has read, acknowledged or not.
        */
       readonly version: Sequence;
@@ -136,7 +136,7 @@ export type Evaluation =
       readonly kind: "refuse";
       readonly code: ErrorCode;
       readonly message: string;
-      /** To be logged all the same: the lease of a fill ends if its value can never be stored. */
+      /** To be logged anyway: the lease of a fill ends if its value can never be stored. */
       readonly records?: readonly DataRecord[];
       /** Whether the write will fit once other items have left; see {@link ShardStore.overflow}. */
       readonly isEarly?: boolean;
@@ -162,9 +162,9 @@ export type EvaluationContext = {
 export type ItemCopy = ValueOf<typeof itemCopy>;
 export type KeyName = ValueOf<typeof keyName>;
 
-/** Whether another copy has the item with this hash, version and expiry. */
+/** Whether another replica has the item with this hash, version and expiry. */
 export type IsHeld = (hash: number, version: Sequence, expiresAt: ShardTime) => boolean;
-/** Another copy's statement on the hashes below `to`. */
+/** Another replica's statement on the hashes below `to`. */
 export type HeldRange = { readonly to: number; readonly isHeld: IsHeld };
 
 /** Which keys a scan returns. */
@@ -172,7 +172,7 @@ export type KeyQuery = {
   readonly prefix: Uint8Array;
   /** See model/glob; empty = every key. */
   readonly pattern: Uint8Array;
-  /** About how many items to look at. */
+  /** About how many items to examine. */
   readonly looks: number;
   /** How many bytes of each value to return. */
   readonly headBytes: number;
@@ -187,9 +187,9 @@ export type KeyPage = {
 };
 
 /** Which items a sample of a shard has. */
-export type SampleWish = {
+export type SampleOptions = {
   readonly quotas: ReadonlyMap<NamespaceId, SampleQuota>;
-  /** The most items to look at. A namespace with few of them gets less than its quota. */
+  /** The most items to examine. A namespace with few of them gets less than its quota. */
   readonly looksMax: number;
   readonly now: ShardTime;
 };
@@ -206,7 +206,7 @@ export type DirtyItem = {
 };
 
 /** An item that was set aside. Its version and expiry tell whether it is still the same. */
-export type KeptItem = {
+export type RetainedItem = {
   readonly hash: number;
   readonly version: Sequence;
   readonly expiresAt: ShardTime;
@@ -218,7 +218,7 @@ export type PickedItems = { readonly items: ItemRun; readonly taken: number };
 /** A part of a walk over all items, in the order of their hashes. */
 export type WalkChunk = {
   readonly items: ItemRun;
-  /** Hashes of the items that another copy has. */
+  /** Hashes of the items that another replica has. */
   readonly skipped: readonly number[];
   /** The chunk has every item with a hash below this one, from where it began. */
   readonly to: number;
@@ -295,17 +295,17 @@ export type ShardStore = {
   writtenAt(item: PlainItem, version: Sequence): ShardTime;
 
   /** Tells the eviction policy that another replica has answered reads of these hashes. */
-  noteReads(hashes: readonly number[]): void;
+  recordReads(hashes: readonly number[]): void;
 
   /** Call it after a {@link read} that is to be repeated: it does not count then. */
   uncount(namespace: NamespaceId, isHit: boolean): void;
   /** Counts another lookup of a key that an atomic operation has already used. */
   countAgain(id: NamespaceId, isHit: boolean): void;
 
-  /** The tags of the present item; empty without one. */
+  /** The tags of the current item; empty without one. */
   tagsOf(name: KeyName): readonly string[];
   /**
-   * Call it after a {@link read} that missed. Tells whether there is an expired value within its
+   * Call it after a {@link read} that missed. Returns whether there is an expired value within its
    * grace, or the knowledge that the origin has no value. Fills `out` if so.
    */
   readStale(
@@ -323,8 +323,8 @@ export type ShardStore = {
   /** Whether a caller may load a key during the next `leaseMs`. Changes nothing. */
   loadRight(name: KeyName, now: ShardTime, leaseMs: number): LoadRight;
   /**
-   * Call it after a {@link read} that hit. Tells whether to load a new value already. The answer is
-   * random: the sooner the expiry and the longer the loads, the likelier it is (XFetch).
+   * Call it after a {@link read} that hit. Returns whether to refresh the value early. The response
+   * is random: the sooner the expiry and the longer the loads, the likelier it is (XFetch).
    */
   refreshDue(name: KeyName, now: ShardTime, expiresAt: ShardTime): boolean;
   /** Whether {@link refreshDue} could hold at this time, for any key. */
@@ -340,8 +340,8 @@ export type ShardStore = {
   decidePlain(item: PlainItem): readonly Eviction[] | undefined;
 
   /**
-   * Applies a record, with the same result on every copy. This includes a copy that is being filled
-   * by a walk and so far holds only a part of the items. `now` is the shard time, only for
+   * Applies a record, with the same result on every replica. This includes a replica that is being
+   * filled by a walk and so far holds only a part of the items. `now` is the shard time, only for
    * `writtenAt` of a set.
    * @throws {Error} when memory runs out; then nothing has changed
    */
@@ -355,7 +355,7 @@ export type ShardStore = {
    */
   overflow(max: number): readonly Eviction[];
   /**
-   * Frees items killed by invalidations and TIME records at or below `acked`. Looks at about `max`
+   * Frees items killed by invalidations and TIME records at or below `acked`. Examines about `max`
    * items, and returns how many it freed.
    */
   sweep(acked: Sequence, max: number): number;
@@ -374,14 +374,14 @@ export type ShardStore = {
   hashOf(name: KeyName): number;
   /**
    * The hashes of about `max` items that would be evicted last, hottest first, since another
-   * copy needs these most. Some may be gone.
+   * replica needs these most. Some may be gone.
    */
   hottest(max: number): readonly number[];
   /** The items at these hashes, until about `maxBytes` are reached. `room` as in {@link walk}. */
   pick(hashes: readonly number[], maxBytes: number, room?: Uint8Array): PickedItems;
   /**
-   * The items from hash `from` on, whole hashes, until about `maxBytes` are reached. Items
-   * that another copy has are only named.
+   * The items from hash `from` on, whole hashes, until about `maxBytes` are reached. Items that
+   * another replica has are only named.
    * @param room memory for the items, as long as it suffices; default: their own
    */
   walk(from: number, maxBytes: number, other?: HeldRange, room?: Uint8Array): WalkChunk;
@@ -403,10 +403,10 @@ export type ShardStore = {
   keys(namespace: NamespaceId, from: number, query: KeyQuery, now: ShardTime): KeyPage;
   /**
    * A sample of each namespace's items, which stands for all of them. It counts as no use. Empty
-   * unless this copy leads the same shard from the first step to the last.
+   * unless this replica leads the same shard from the first step to the last.
    */
-  sample(wish: SampleWish): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>>;
-  /** The present item under each name, or undefined. */
+  sample(request: SampleOptions): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>>;
+  /** The current item under each name, or undefined. */
   copyOf(name: KeyName): ItemCopy | undefined;
   /**
    * Writes the items of a walk and keeps their versions, stamps and expiries. If there is no room,
@@ -415,7 +415,7 @@ export type ShardStore = {
   seed(items: ItemRun): void;
   /** The same for an item that was fetched by its name, because it changed recently. */
   install(item: ItemCopy): void;
-  /** Removes an item without a record. Only for items that are missing in another copy. */
+  /** Removes an item without a record. Only for items that are missing in another replica. */
   remove(name: KeyName): void;
 
   /**
@@ -425,7 +425,7 @@ export type ShardStore = {
   exportTables(only?: NamespaceChoice): Uint8Array;
   /**
    * Undoes the effect of the records after `sequence` on state that belongs to no single key,
-   * except what another copy's tables replace. Then apply the common records and import those
+   * except what another replica's tables replace. Then apply the common records and import those
    * tables.
    */
   giveUpAfter(sequence: Sequence): void;
@@ -434,19 +434,22 @@ export type ShardStore = {
 
   clear(): void;
   /**
-   * Begins empty, but keeps the present items aside for {@link takeBack}. False = the cluster has
+   * Begins empty, but keeps the current items aside for {@link takeBack}. False = the cluster has
    * nodes that do not compare items; then nothing has changed.
    */
   setAside(): boolean;
   /** Up to `max` items that are aside, from a hash on, and the hash after them. */
-  aside(from: number, max: number): { readonly items: readonly KeptItem[]; readonly to: number };
+  aside(
+    from: number,
+    max: number,
+  ): { readonly items: readonly RetainedItem[]; readonly to: number };
   /** Takes an item back as it is. False = it is not aside. */
   takeBack(hash: number): boolean;
   /** All items of its last record are here now. Frees those that are still aside. */
   complete(last: Sequence): void;
   /** Whether all nodes compare items in a full catch-up. */
   readonly comparesItems: boolean;
-  /** A hash of live items and tables, equal on equal copies (I21). Takes O(items) time. */
+  /** A hash of live items and tables, equal on equal replicas (I21). Takes O(items) time. */
   digest(now: ShardTime): number;
 
   /** See {@link CacheEngine.hasDeferred}. A walk would store all of them without yielding. */
@@ -455,9 +458,10 @@ export type ShardStore = {
   /** @param isExact whether deferred items count, which stores them first */
   stats(isExact?: boolean): readonly NamespaceStats[];
   /**
-   * Whether this copy leads the shard. Only the primary counts evictions, expirations and
-   * invalidations, for all copies. Every copy counts the reads that it answers. The shards that a
-   * node leads have their budgets together; before the first call, a shard has only its shares.
+   * Whether this replica leads the shard. Only the primary counts evictions, expirations and
+   * invalidations, for all replicas. Every replica counts the reads that it answers. The shards
+   * that a node leads have their budgets together; before the first call, a shard has only its
+   * shares.
    * @param isReleased whether a hand-over has begun, so that no other shard may evict its items
    */
   countFor(leads: boolean, isReleased?: boolean): void;
@@ -466,7 +470,7 @@ export type ShardStore = {
   usage(): ShardUsage;
   /**
    * Before cluster version 4: limits {@link evaluate} and {@link overflow} to this part of the
-   * shares, above 0 and at most 1, because the node of some copy is short of memory.
+   * shares, above 0 and at most 1, because the node of some replica is short of memory.
    */
   allow(part: number): void;
   /** Checks every internal invariant. @throws {AssertionError} naming the broken one */
@@ -478,7 +482,7 @@ export type StorePart = { readonly shard: ShardId; readonly slots: SlotRange };
 
 /** Finds out what the namespaces of the shards that a node leads would miss at other sizes. */
 export type CurveObserver = {
-  /** So many milliseconds have passed. Call it once a second; the first call starts it. */
+  /** This many milliseconds have passed. Call it once a second; the first call starts it. */
   pass(ms: number): void;
   counts(): ReadonlyMap<NamespaceId, CurveCounts>;
   /** About how much memory that takes. */
@@ -486,7 +490,7 @@ export type CurveObserver = {
 };
 
 /** What a merged store must know of one of its parts, beside its contents. */
-export type StorePast = Pick<MergedPart, "slots" | "behindMs"> & {
+export type StoreHistory = Pick<MergedPart, "slots" | "behindMs"> & {
   /** Failovers may have lost the sequences between each two of these. */
   readonly lost: readonly { readonly after: Sequence; readonly before: Sequence }[];
 };
@@ -498,11 +502,11 @@ export type CacheEngine = {
   /** Drops a shard's store and returns its memory. */
   drop(shard: ShardId): void;
   /**
-   * Splits a shard's store, which keeps the slots in `kept`, and returns the new parts' stores.
+   * Splits a shard's store, which keeps the slots in `retained`, and returns the new parts' stores.
    * Each part starts with equal tables and the items of its slots. The call takes as long as the
    * tables are large. Items move when they are used, and gradually in {@link CacheEngine.tidy}.
    */
-  fork(shard: ShardId, kept: SlotRange, parts: readonly StorePart[]): readonly ShardStore[];
+  fork(shard: ShardId, retained: SlotRange, parts: readonly StorePart[]): readonly ShardStore[];
   /**
    * Opens a store with the live items of others, which are dropped. Versions, expiries and outcomes
    * of requests stay; loads that began before come too late. Items move as after a fork.
@@ -510,7 +514,7 @@ export type CacheEngine = {
    */
   merge(
     shard: ShardId,
-    parts: readonly (StorePast & { readonly shard: ShardId })[],
+    parts: readonly (StoreHistory & { readonly shard: ShardId })[],
     at: Pick<Merge, "last" | "time">,
   ): ShardStore;
   /** Follows the rules of this cluster version from now on; before the first call, the newest. */
@@ -520,12 +524,15 @@ export type CacheEngine = {
   readonly reads: { readonly isEmpty: boolean; take(): ReadonlyMap<ShardId, readonly number[]> };
   /** Evaluates a step that only reads as if its namespace existed and were empty. */
   readNothing(request: StepRequest): Evaluation;
-  /** Tells the listener of the items that leave the shards that this node leads. */
+  /** Notifies the listener of the items that leave the shards that this node leads. */
   listen(listener: RemovalListener): void;
   /** Sets the source of the lag that limits TTL renewals. */
   boundRenewals(linkLagMs: LinkLag): void;
-  /** The counters of copies that were dropped or emptied. */
-  past(): readonly { readonly shard: ShardId; readonly stats: readonly NamespaceStats[] }[];
+  /** The counters of replicas that were dropped or emptied. */
+  retiredCounters(): readonly {
+    readonly shard: ShardId;
+    readonly stats: readonly NamespaceStats[];
+  }[];
   /** Σ memory of all items here, in bytes. */
   bytesUsed(): number;
   /** Bytes that the process holds for items, free room included. */
@@ -539,7 +546,8 @@ export type CacheEngine = {
   /**
    * Runs a change of the shards that the node leads. If common budgets are exceeded by that, no
    * item has to leave until {@link endOverdrafts}. Returns whether that call is needed.
-   * @param areCopiesAwaited whether more copies, and their room, are about to be read from the disk
+   * @param areCopiesAwaited whether more replicas, and their room, are about to be read from the
+   * disk
    */
   reassign(change: () => void, areCopiesAwaited: boolean): boolean;
   endOverdrafts(): void;
@@ -558,7 +566,7 @@ export type CacheEngine = {
   /**
    * Before cluster version 4: the part of their shares that the shards here may fill so that all
    * fit into memory: 1 unless memory is short. Call it a few times a second.
-   * @param isRoomAwaited whether a copy did not fit and will be tried again
+   * @param isRoomAwaited whether a replica did not fit and will be tried again
    */
   allowance(isRoomAwaited: boolean): number;
   /**
@@ -566,7 +574,7 @@ export type CacheEngine = {
    * dropped ones, and compacts memory. Returns false when there was nothing to do.
    */
   tidy(): boolean;
-  /** Whether items of a large record have yet to be stored. Readers cannot tell. */
+  /** Whether items of a large record have yet to be stored. This is invisible to readers. */
   hasDeferred(): boolean;
   /** Stores a slice of them. */
   writeDeferred(): void;
@@ -575,7 +583,10 @@ export type CacheEngine = {
 /** `deleted` = by a request that is no step: the program of a step knows better what it did. */
 export type RemovalCause = "deleted" | "expired" | "evicted";
 
-/** Hears of single items that leave. Those that invalidations kill by the many are left out. */
+/**
+ * Called for each item that is removed individually. Those that invalidations kill by the many are
+ * left out.
+ */
 export type RemovalListener = {
   /** Asked for each of them, so it must be cheap. */
   wants(namespace: string): boolean;

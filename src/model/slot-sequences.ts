@@ -38,7 +38,7 @@ export class SlotSequences {
   }
 
   /** Records an invalidation, which has a sequence in each shard. */
-  noteAll(parts: readonly { readonly slots: SlotRange; readonly sequence: number }[]): void {
+  recordAll(parts: readonly { readonly slots: SlotRange; readonly sequence: number }[]): void {
     const bits = this.#groupBits;
     for (const { slots, sequence } of parts) {
       for (let group = slots.lo >> bits; group <= slots.hi >> bits; group++) {

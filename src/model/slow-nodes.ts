@@ -15,7 +15,7 @@ export type NodeDelays = {
 
 type Finding = { readonly text: string; readonly isGrave: boolean };
 
-/** A node is slow from this event loop delay on, if that is so many times its peers' median. */
+/** A node is slow from this event loop delay on, if that is this many times its peers' median. */
 const slow = { fromMs: 25, times: 5, graveFromMs: 200 };
 const queuedFromMs = 1000;
 
@@ -24,9 +24,9 @@ export function slowNodeProblems(delays: readonly NodeDelays[]): Finding[] {
   return all.flatMap(({ node: id, eventLoopMs, queueMs, replicationMs, isShedding }) => {
     const findings: Finding[] = [];
     const peers = all.filter(({ node }) => node !== id);
-    const usualMs = peers[(peers.length - 1) >> 1]?.eventLoopMs;
-    if (usualMs !== undefined && eventLoopMs >= Math.max(slow.fromMs, usualMs * slow.times)) {
-      const text = `${id} is slow: its event loop lags ${eventLoopMs} ms, its peers' ${usualMs} ms`;
+    const peersMs = peers[(peers.length - 1) >> 1]?.eventLoopMs;
+    if (peersMs !== undefined && eventLoopMs >= Math.max(slow.fromMs, peersMs * slow.times)) {
+      const text = `${id} is slow: its event loop lags ${eventLoopMs} ms, its peers' ${peersMs} ms`;
       findings.push({ text, isGrave: eventLoopMs >= slow.graveFromMs });
     }
     if (isShedding || queueMs >= queuedFromMs) {

@@ -41,11 +41,11 @@ type TtlChoice = number | "none" | "default";
 
 /** How to write an item in a step. */
 export type StepWrite = {
-  /** `keep` = the value belongs to the present item, which keeps its expiry and tags. */
+  /** `keep` = the value belongs to the current item, which keeps its expiry and tags. */
   readonly ttl: TtlChoice | "keep";
   /** Ignored with `keep`. */
   readonly tags: readonly string[];
-  /** The pages that belong to the value. Those that the present item has besides are removed. */
+  /** The pages that belong to the value. Those that the current item has besides are removed. */
   readonly pages?: StepPages | undefined;
 };
 
@@ -66,8 +66,8 @@ export type StepWait = {
 
 /**
  * The pages of an item, by number: the rest of a value that is too large to be written with every
- * change (PROTOCOL §18). They live, move, expire and are evicted with their item. Whoever changes
- * them also writes the item, with `pages`.
+ * change (PROTOCOL §18). They live, move, expire and are evicted with their item. A step that
+ * changes them also writes the item, with `pages`.
  */
 export type StepPages = {
   /** To be neither changed nor kept; undefined = there is none. */
@@ -76,7 +76,7 @@ export type StepPages = {
   length(page: number): number;
   /** Writes a whole page, which may be new. Its bytes are not to be changed any more. */
   write(page: number, bytes: Uint8Array): void;
-  /** Replaces so many bytes of a page from a place on by others. Copies are sent only these. */
+  /** Replaces a byte range of a page. Replicas are sent only these. */
   edit(page: number, at: number, removed: number, added: Uint8Array): void;
   /** Applies several edits in order. */
   patch(page: number, edits: readonly PageEdit[]): void;
@@ -120,21 +120,21 @@ export type StepItems = PlainItems & {
   readonly hasLargeRecords: boolean;
   /** Whether all nodes know pages. */
   readonly hasPages: boolean;
-  /** The pages of the present item; undefined = it has none. */
+  /** The pages of the current item; undefined = it has none. */
   pages(key: Uint8Array): StepPages | undefined;
   /** Pages for an item that has none yet. They are kept if it is written with them. */
   newPages(): StepPages;
   /**
-   * Says that the step has nothing to do yet. If its caller waits, and nothing was changed, it runs
-   * again later; otherwise its result is the answer.
+   * Signals that the step has nothing to do yet. If its caller waits, and nothing was changed, it
+   * runs again later; otherwise its result is the response.
    */
   wait(wait: StepWait): void;
   /**
-   * Lists keys of the namespace in this shard, including the step's own changes. It looks at about
-   * `looks` items of any namespace. Only a single-slot namespace has all its keys here.
+   * Lists keys of the namespace in this shard, including the step's own changes. It examines about
+   * `visits` items of any namespace. Only a single-slot namespace has all its keys here.
    * @param pattern see glob.ts; not empty
    */
-  keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys;
+  keys(cursor: number, visits: number, pattern: Uint8Array): StepKeys;
   /** A hint that these keys may be read soon, in this order. Absent = reads are cheap anyway. */
   readonly expect?: ((keys: readonly Uint8Array[]) => void) | undefined;
   /** Undoes everything that the step has done, so that it can begin again. */
@@ -147,7 +147,7 @@ export type StepItems = PlainItems & {
    * Delays the response until the current in-sync replicas, however few, have the step and all
    * before it.
    */
-  awaitCopies(): void;
+  awaitReplicas(): void;
   /** While it is on, the first `get` of each key counts as a hit or miss. */
   countLookups(isOn: boolean): void;
   /** Takes back the counts since it was last turned on, for a read that will run again. */

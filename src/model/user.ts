@@ -23,7 +23,7 @@ export function isRole(text: string): text is Role {
 /** A role on some namespaces. */
 export const grant = struct({
   role: word(roles),
-  /** A name, a beginning followed by `*`, or `*` alone: all namespaces and the cluster itself. */
+  /** A name, a prefix followed by `*`, or `*` alone: all namespaces and the cluster itself. */
   namespaces: text(),
 });
 export type Grant = ValueOf<typeof grant>;

@@ -16,7 +16,7 @@ export type NearConnection = {
 /** Opens a connection. `ended` is called once, and never before this returns. */
 export type NearConnect = (
   address: string,
-  hear: {
+  receive: {
     readonly message: (response: StreamResponse) => void;
     readonly ended: () => void;
   },
@@ -60,7 +60,7 @@ export class InvalidationFollower<View extends FollowedShard> {
     if (this.#closed) return;
     const { router, follows } = this.#parts;
     const { clusterId } = router.map;
-    if (clusterId !== this.#clusterId) this.#beginAnew(clusterId);
+    if (clusterId !== this.#clusterId) this.#restart(clusterId);
     const moved = new Map<string, NearShard[]>();
     for (const view of router.map.shards) {
       if (follows?.(view) === false) {
@@ -125,7 +125,7 @@ export class InvalidationFollower<View extends FollowedShard> {
   }
 
   /** Switches to another cluster, or to the first one. */
-  #beginAnew(clusterId: string): void {
+  #restart(clusterId: string): void {
     if (this.#clusterId !== "") {
       for (const { connection } of this.#streams.values()) connection.close();
       this.#streams.clear();

@@ -44,7 +44,7 @@ export class NearItem {
   isUsed = false;
   older: NearItem | undefined;
   newer: NearItem | undefined;
-  #answer: Promise<unknown> | undefined;
+  #response: Promise<unknown> | undefined;
 
   constructor(
     name: { readonly namespace: Home; readonly key: string; readonly slot: Slot },
@@ -65,7 +65,7 @@ export class NearItem {
 
   /** The value as a resolved promise, made once. */
   get answer(): Promise<unknown> {
-    this.#answer ??= Promise.resolve(this.fields.value);
-    return this.#answer;
+    this.#response ??= Promise.resolve(this.fields.value);
+    return this.#response;
   }
 }

@@ -41,7 +41,7 @@ export class NearShard {
     return this.#lost.some(({ after, before }) => version > after && version < before);
   }
 
-  /** A copy with another id, for slots that leave this shard. */
+  /** A replica with another id, for slots that leave this shard. */
   fork(id: ShardId): NearShard {
     const fork = new NearShard(id);
     fork.epoch = this.epoch;

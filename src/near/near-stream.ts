@@ -4,7 +4,7 @@
 import type { cache } from "../gen/messages.js";
 import { epoch, type ShardId, sequence } from "../model/ids.js";
 import type { NearShard } from "./near-shard.js";
-import type { NearEvent, NearNews, NearTable } from "./near-table.js";
+import type { NearEvent, NearTable, NearUpdate } from "./near-table.js";
 import { slotRangeOf } from "./slot-range.js";
 
 type InvalidationConsumer = Pick<NearTable, "shard" | "apply" | "forgetAll"> & {
@@ -17,7 +17,7 @@ type StreamEvent = Pick<
   "namespace" | "key" | "tag" | "lostAfter" | "sequence" | "soft"
 > & { readonly gap?: boolean };
 
-export type StreamNews = Pick<
+export type StreamUpdate = Pick<
   cache.v1.ShardNews,
   "shard" | "epoch" | "sequence" | "gap" | "ended"
 > & {
@@ -27,7 +27,7 @@ export type StreamNews = Pick<
 
 /** The fields of a SubscribeResponse. */
 export type StreamResponse = Pick<cache.v1.SubscribeResponse, "following" | "answers" | "mark"> & {
-  readonly shards: readonly StreamNews[];
+  readonly shards: readonly StreamUpdate[];
 };
 
 export type NearStreamParts = {
@@ -35,7 +35,7 @@ export type NearStreamParts = {
   readonly send: (request: cache.v1.SubscribeRequest.$Properties) => void;
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** For how long after a probe was sent its answer proves freshness. */
+  /** For how long after a probe was sent its response proves freshness. */
   readonly stalenessMs: number;
   /** Sent with the first message. */
   readonly greeting: cache.v1.SubscribeRequest.$Properties;
@@ -82,7 +82,7 @@ export class NearStream {
     return this.#followed.size === 0;
   }
 
-  /** Follows shards from their present positions, and asks at once for a proof of freshness. */
+  /** Follows shards from their current positions, and asks at once for a proof of freshness. */
   follow(shards: readonly NearShard[]): void {
     if (shards.length === 0) return;
     const request = ++this.#requests;
@@ -123,18 +123,18 @@ export class NearStream {
   receive(response: StreamResponse): NearShard[] {
     const ended: NearShard[] = [];
     if (response.following !== 0) this.#arrived = response.following;
-    for (const news of response.shards) {
-      const followed = this.#followed.get(news.shard as ShardId);
-      // News from an earlier follow request do not prove that the present one has begun ⚑.
+    for (const update of response.shards) {
+      const followed = this.#followed.get(update.shard as ShardId);
+      // Updates from an earlier follow request do not prove that the present one has begun ⚑.
       // ⚑ proof-of-this-following
       if (followed === undefined || followed.request > this.#arrived) continue;
       const { shard } = followed;
-      if (news.ended) {
+      if (update.ended) {
         this.leave(shard);
         ended.push(shard);
         continue;
       }
-      this.#parts.consumer.apply(shard, newsOf(news));
+      this.#parts.consumer.apply(shard, updateOf(update));
       this.#begun.add(shard);
       this.#interrupted.delete(shard);
     }
@@ -148,8 +148,9 @@ export class NearStream {
   }
 
   /**
-   * Says that no value from before the mark is used any more. That includes shards whose news
-   * stopped before it, so their last proof ends here ⚑. A later proof covers what was missed.
+   * Confirms that no value from before the mark is used any more. That includes shards whose
+   * updates stopped before it, so their last proof ends here ⚑. A later proof covers what was
+   * missed.
    */
   #confirm(mark: number): void {
     for (const [shard, freshUntil] of this.#interrupted) {
@@ -175,7 +176,7 @@ export class NearStream {
     this.#pendingMark = 0;
   }
 
-  /** The answer proves that all changes up to the sending of the probe are known ⚑. */
+  /** The response proves that all changes up to the sending of the probe are known ⚑. */
   #freshen(probe: number): void {
     const sentAt = this.#sentAt.get(probe);
     if (sentAt === undefined) return;
@@ -191,13 +192,13 @@ export class NearStream {
   }
 }
 
-function newsOf(news: StreamNews): NearNews {
+function updateOf(update: StreamUpdate): NearUpdate {
   return {
-    epoch: epoch(news.epoch),
-    sequence: sequence(news.sequence),
-    slots: news.slots ? slotRangeOf(news.slots) : undefined,
-    gap: news.gap,
-    events: news.events.map((event) => {
+    epoch: epoch(update.epoch),
+    sequence: sequence(update.sequence),
+    slots: update.slots ? slotRangeOf(update.slots) : undefined,
+    gap: update.gap,
+    events: update.events.map((event) => {
       return {
         sequence: event.sequence,
         soft: event.soft,

@@ -16,7 +16,7 @@ export type NearEvent =
   | { readonly kind: "lost"; readonly after: number };
 
 /** The invalidation events of one shard. */
-export type NearNews = {
+export type NearUpdate = {
   readonly epoch: NearShard["epoch"];
   readonly sequence: Sequence;
   readonly slots: SlotRange | undefined;
@@ -138,15 +138,15 @@ export class NearTable {
   }
 
   /** Applies the events of a shard's stream. */
-  apply(shard: NearShard, news: NearNews): void {
+  apply(shard: NearShard, update: NearUpdate): void {
     const moment = ++this.#moment;
-    if (news.slots !== undefined) this.#assign(shard, news.slots);
+    if (update.slots !== undefined) this.#assign(shard, update.slots);
     // ⚑ gap-outdates-near-cache
-    if (news.gap) {
+    if (update.gap) {
       shard.staleBefore = moment;
       this.#wide = moment;
     }
-    for (const event of news.events) {
+    for (const event of update.events) {
       if (event.kind === "key") {
         const namespace = this.#namespaces.get(event.namespace);
         if (namespace !== undefined) this.forget(namespace, event.key, event.sequence);
@@ -159,11 +159,11 @@ export class NearTable {
         this.#namespaces.get(event.namespace)?.invalidateTag(event.tag, moment);
       } else this.#namespaces.get(event.namespace)?.invalidateAll(moment);
     }
-    shard.epoch = news.epoch;
-    shard.sequence = news.sequence;
+    shard.epoch = update.epoch;
+    shard.sequence = update.sequence;
   }
 
-  /** A key changed at a sequence: drops older values of it, also those still on their way. */
+  /** A key changed at a sequence: drops older values of it, also those still in flight. */
   forget(namespace: NearNamespace, key: string | Uint8Array, sequence: number): void {
     const slot = typeof key === "string" ? slotOfText(key) : slotOf(key);
     this.#changed[slot] = Math.max(this.#changed[slot] ?? 0, sequence);

@@ -4,7 +4,7 @@ import { epoch, type ShardId, sequence, shardId } from "../model/ids.js";
 import type { SlotRange } from "../model/shard-map.js";
 import type { FollowedShard } from "./invalidation-follower.js";
 import type { NearShard } from "./near-shard.js";
-import { type NearNews, NearTable } from "./near-table.js";
+import { NearTable, type NearUpdate } from "./near-table.js";
 
 type CurrentMap = () => { readonly shards: readonly FollowedShard[] };
 
@@ -46,7 +46,7 @@ export class ShardPositions {
     return this.#map().shards.map(({ id, slots }) => this.shard(id, slots));
   }
 
-  advance(shard: NearShard, to: Pick<NearNews, "epoch" | "sequence" | "slots">): void {
+  advance(shard: NearShard, to: Pick<NearUpdate, "epoch" | "sequence" | "slots">): void {
     this.#table.apply(shard, { ...to, gap: false, events: [] });
   }
 

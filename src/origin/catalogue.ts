@@ -6,10 +6,10 @@ import type { Database } from "../postgres/database.js";
 import { keyKindSql } from "../sdk/query-board.js";
 import type { MappedTable, OriginSettings } from "./origin-options.js";
 
-export type CatalogueQuestion = {
+export type CatalogueQuery = {
   readonly publication: string;
   readonly tables: readonly Pick<MappedTable, "schema" | "table">[];
-  /** With `all`, the catalogue also tells of all other tables, after these. */
+  /** With `all`, the catalogue also lists all other tables, after these. */
   readonly queries?: OriginSettings["queries"];
 };
 
@@ -39,7 +39,7 @@ const members = perTable("jsonb_agg(oid)", "member");
  * and of its row-level security, which decides what a loader sees. Nothing here may wait for a lock
  * on a table: the view pg_publication_tables would, on any that is published.
  */
-const pictures = `
+const snapshots = `
   WITH RECURSIVE mapped AS (
     SELECT w.place, w.schema, w.name AS "table", c.oid,
       -- Its owner sees all rows, unless it is forced not to.
@@ -153,7 +153,7 @@ const pictures = `
 const fingerprint =
   "COALESCE(md5(string_agg(p::text, ' ' ORDER BY place)), '') AS text FROM picture p";
 
-const valuesOf = ({ tables, publication, queries }: CatalogueQuestion) => [
+const valuesOf = ({ tables, publication, queries }: CatalogueQuery) => [
   tables.map(({ schema }) => schema),
   tables.map(({ table }) => table),
   publication,
@@ -161,8 +161,8 @@ const valuesOf = ({ tables, publication, queries }: CatalogueQuestion) => [
 ];
 
 /** What the catalogue says now, also if there is no such publication. */
-export async function pictureOf(database: Database, about: CatalogueQuestion): Promise<Catalogue> {
-  const text = `${pictures} 
+export async function snapshotOf(database: Database, about: CatalogueQuery): Promise<Catalogue> {
+  const text = `${snapshots} 
     SELECT COALESCE(jsonb_agg(to_jsonb(p) ORDER BY place), '[]') AS tables, ${fingerprint}`;
   const [row] = await database.rows<Catalogue>(text, valuesOf(about));
   if (row === undefined) throw new Error("the catalog query returned no rows");
@@ -173,16 +173,16 @@ export async function pictureOf(database: Database, about: CatalogueQuestion): P
  * What the catalogue says now.
  * @throws {Error} when there is no such publication
  */
-export async function lookAt(database: Database, about: CatalogueQuestion): Promise<Catalogue> {
-  const picture = await pictureOf(database, about);
+export async function inspect(database: Database, about: CatalogueQuery): Promise<Catalogue> {
+  const snapshot = await snapshotOf(database, about);
   // PostgreSQL would notice its absence at the next change.
-  if (!picture.tables[0]?.publication) await database.publication(about.publication);
-  return picture;
+  if (!snapshot.tables[0]?.publication) await database.publication(about.publication);
+  return snapshot;
 }
 
-/** The text of {@link lookAt} alone, for a moment when it is probably the same as before. */
-export async function glanceAt(database: Database, about: CatalogueQuestion): Promise<string> {
-  const text = `${pictures} SELECT ${fingerprint}`;
+/** The text of {@link inspect} alone, for a moment when it is probably the same as before. */
+export async function fingerprintOf(database: Database, about: CatalogueQuery): Promise<string> {
+  const text = `${snapshots} SELECT ${fingerprint}`;
   const [row] = await database.rows<Pick<Catalogue, "text">>(text, valuesOf(about));
   return row?.text ?? "";
 }

@@ -24,7 +24,7 @@ export type OriginInspection = {
 const boundMs = 5000;
 /** Milliseconds for the origin to give an item. */
 const loadMsMax = 5000;
-const lookMs = 100;
+const pollMs = 100;
 const readsAtOnce = 8;
 const keysShown = 20;
 
@@ -37,7 +37,7 @@ export async function inspect(
 ): Promise<OriginInspection> {
   const { cache, signal } = parts;
   const keys = await cache.admin.sampleKeys(namespace, sample, { signal });
-  // While somebody locks the table, one connection waits for it. Loads need the others.
+  // While the table is locked, one connection waits for it. Loads need the others.
   if (keys[0] !== undefined) await loaded(parts, keys[0]);
   const waiting = keys.values();
   const wrongKeys: Uint8Array[] = [];
@@ -68,7 +68,7 @@ async function loaded({ source, signal }: Parts, key: Uint8Array): Promise<Sourc
   }
 }
 
-/** `unlike` = the item is gone, or no picture of the row. */
+/** `unlike` = the item is gone, or does not represent the row. */
 async function compare(
   parts: Parts,
   namespace: string,
@@ -81,8 +81,8 @@ async function compare(
   const likeness = isLike(lookup.value, await loaded(parts, key));
   if (likeness === undefined) return "unlike";
   if (likeness) return "right";
-  for (let waitedMs = 0; waitedMs < boundMs; waitedMs += lookMs) {
-    await delay(lookMs, undefined, { signal });
+  for (let waitedMs = 0; waitedMs < boundMs; waitedMs += pollMs) {
+    await delay(pollMs, undefined, { signal });
     const now = await items.lookup(key, { signal });
     if (now.status === "MISS" || now.version !== lookup.version) return "right";
   }
@@ -108,11 +108,11 @@ export function isLike(cached: Uint8Array, item: SourceItem | undefined): boolea
   return shared.every((field) => isSame(value[field], row[field]));
 }
 
-/** Time zones differ by whole quarters of an hour, and by so many milliseconds at most. */
+/** Time zones differ by whole quarters of an hour, and by this many milliseconds at most. */
 const quarterMs = 15 * 60_000;
 const zonesMs = 14 * 3600_000;
 const time = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d:\d\d(?:\.\d+)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
-/** All numbers of so many digits differ in JavaScript, too. */
+/** All numbers of this many digits differ in JavaScript, too. */
 const exactDigits = 15;
 /** Values that JavaScript's JSON writes as null. */
 const noJson = /^(?:-?infinity|nan)$/i;

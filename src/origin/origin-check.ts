@@ -1,7 +1,7 @@
 // `holdfast origin check`: finds what prevents a worker from using a database, and the SQL that
 // fixes it.
 
-import { Database, databaseTrouble } from "../postgres/database.js";
+import { Database, databaseProblem } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
 import { type OriginFinding, tableInSql } from "./check/finding.js";
@@ -19,7 +19,7 @@ import {
 export type CheckOptions = {
   /** Writes nothing to the tables, not even what is undone at once. Default: false */
   readonly isReadOnly?: boolean;
-  /** Hears what was not tried, and why: it says nothing of the database. */
+  /** Called with each skipped check and its reason, which is not a finding about the database. */
   readonly onRemark?: (text: string) => void;
 };
 
@@ -61,19 +61,19 @@ export async function checkOrigin(
   const written = isReadOnly ? undefined : await writtenNamespaces(settings);
   findings.push(...(await rowFindings(parts, settings, written?.all)));
   if (written?.isBehind) findings.push(...(await fenceFindings(parts)));
-  const remark = written?.trouble && untried(settings, written.trouble);
-  if (remark) onRemark?.(remark);
+  const notice = written?.trouble && untried(settings, written.trouble);
+  if (notice) onRemark?.(notice);
   return findings;
 }
 
 /** Tables to which the cache may write, although it did not say so. */
-function untried({ tables }: OriginSettings, trouble: string): string | undefined {
+function untried({ tables }: OriginSettings, failure: string): string | undefined {
   const ones = tables.filter(({ mappings }) => {
     return mappings.some(({ key, follows }) => key !== undefined && follows);
   });
   if (ones.length === 0) return undefined;
   const problem = `cannot tell whether the cache writes to ${ones.map(tableInSql).join(", ")}`;
-  return `${problem}, so writes were not tested: ${trouble}`;
+  return `${problem}, so writes were not tested: ${failure}`;
 }
 
 type Written = {
@@ -99,7 +99,7 @@ async function writtenNamespaces(settings: OriginSettings): Promise<Written> {
     );
     return { all: new Set(written.map(({ name }) => name)), isBehind };
   } catch (error) {
-    const trouble = databaseTrouble(error).replaceAll(/\s+/g, " ");
+    const trouble = databaseProblem(error).replaceAll(/\s+/g, " ");
     return { all: new Set(unfollowed), isBehind: unfollowed.length > 0, trouble };
   } finally {
     await cache?.close();

@@ -89,8 +89,8 @@ export class OriginTasks {
       this.counts.writes++;
       const key = textIn(write.key);
       const item = await source.write(key, write.value ?? undefined, signal);
-      const isKept = item === undefined || item.value.length <= limits.valueBytesMax;
-      return resultOf(isKept ? item : { value: emptyBytes, tags: [], ttlMs: 0 });
+      const isRetained = item === undefined || item.value.length <= limits.valueBytesMax;
+      return resultOf(isRetained ? item : { value: emptyBytes, tags: [], ttlMs: 0 });
     }
     if (flush && source?.flush !== undefined) {
       const parts = flush.parts.map(flushPartOf);

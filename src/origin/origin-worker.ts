@@ -9,7 +9,7 @@ import type { ChangeFeed } from "../changes/change-feed.js";
 import type { Targets } from "../changes/targets.js";
 import { clusterOf, Importer, type ImportStatus } from "../importer/index.js";
 import type { Logger } from "../ports/logger.js";
-import { cure, Database, databaseTrouble } from "../postgres/database.js";
+import { Database, databaseProblem, fix } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
 import { NodeLinks, type NodeLinksParts } from "../sdk/node-links.js";
@@ -79,7 +79,7 @@ export type OriginReports = {
 
 type Databases = { readonly primary: Database; readonly replicas: readonly Database[] };
 
-/** Connections for questions about the log, so that loads never delay an invalidation. */
+/** Connections for queries about the log, so that loads never delay an invalidation. */
 const followerConnections = 3;
 /** Pauses before the next attempt: short while another worker may end at any moment. */
 const waitingMs = 500;
@@ -108,17 +108,17 @@ export class OriginWorker implements AsyncDisposable {
   readonly #close: () => Promise<unknown>;
   readonly #counts = { changes: 0, invalidated: 0, failures: 0 };
   #state: OriginState = "starting";
-  #trouble: string | undefined;
+  #problem: string | undefined;
   /** Why something waits, by what it is about. */
   readonly #waits = new Map<string, string>();
   #feed: ChangeFeed | undefined;
-  /** Whether there is a slot for it, so that the database will tell of all that is committed. */
+  /** Whether there is a slot for it, so that the database will report all that is committed. */
   #hasSlot = false;
   #keepsPosition = false;
   #hasWarnedOfStandbys = false;
   /** What the log lacks, while it is followed. */
   #gap: Gap | undefined;
-  /** How far the last stream has heard of the log. */
+  /** The last log position that the previous stream received. */
   #followed = 0n;
   readonly #working: Promise<unknown>;
   #importer: Importer | undefined;
@@ -150,7 +150,7 @@ export class OriginWorker implements AsyncDisposable {
     // Everything that the worker waits for listens to its end.
     setMaxListeners(0, this.#end.signal);
     const importing = this.#import(parts.dial);
-    this.#working = Promise.all([this.#work(), this.#inspectNowAndThen(), importing]);
+    this.#working = Promise.all([this.#work(), this.#inspectPeriodically(), importing]);
   }
 
   /**
@@ -166,9 +166,9 @@ export class OriginWorker implements AsyncDisposable {
     const pg = postgres === undefined ? undefined : await loadPg();
     const cache = await connect(settings.client);
     const open: Database[] = [];
-    const opened = (url: string, most: number): Database => {
+    const opened = (url: string, max: number): Database => {
       if (pg === undefined) throw new Error("unreachable: only databases are opened");
-      const database = new Database(pg, url, most);
+      const database = new Database(pg, url, max);
       open.push(database);
       return database;
     };
@@ -193,7 +193,7 @@ export class OriginWorker implements AsyncDisposable {
     return {
       name: this.#settings.name,
       state: this.#state,
-      trouble: this.#trouble ?? [...this.#waits.values()][0],
+      trouble: this.#problem ?? [...this.#waits.values()][0],
       lagBytes: Number(this.#feed?.lag ?? 0n),
       ...this.#counts,
       ...done,
@@ -234,7 +234,7 @@ export class OriginWorker implements AsyncDisposable {
   #described() {
     const { trouble, imports: _imports, ...status } = this.status();
     // Without a worker that follows the log, or is about to, a write's outcome could be lost to the
-    // cache. Whoever begins invalidates what was committed before.
+    // cache. A starting worker invalidates what was committed before.
     const isFollowed = this.#feed !== undefined || this.#hasSlot || this.#state === "waiting";
     const { writesFor } = this.#tasks;
     const followed = writesFor.filter((name) => !this.#gap?.namespaces.includes(name));
@@ -283,7 +283,7 @@ export class OriginWorker implements AsyncDisposable {
         this.#importer = await Importer.start(options, parts);
         this.#waitsFor("import", undefined);
       } catch (error) {
-        this.#waitsFor("import", databaseTrouble(error));
+        this.#waitsFor("import", databaseProblem(error));
         await delay(importAgainMs, undefined, { signal }).catch(() => undefined);
       }
     }
@@ -305,7 +305,7 @@ export class OriginWorker implements AsyncDisposable {
         signal: this.#end.signal,
         invalidate: (targets, signal) => this.#invalidate(targets, signal),
         countItems: (namespace) => this.#countItems(namespace),
-        clear: (doubtful, signal) => this.#clear(doubtful, signal),
+        clear: (suspect, signal) => this.#clear(suspect, signal),
         onInvalidated: (tags) => {
           this.#counts.invalidated += tags;
         },
@@ -320,7 +320,7 @@ export class OriginWorker implements AsyncDisposable {
         onSlot: () => {
           this.#hasSlot = true;
           void this.#warnOfStandbys(primary);
-          this.#links.tell();
+          this.#links.report();
         },
         keepsPosition: () => this.#keepsPosition,
         onWaiting: (about, reason) => this.#waitsFor(about, reason),
@@ -335,7 +335,7 @@ export class OriginWorker implements AsyncDisposable {
   }
 
   async #warnOfStandbys(database: Database): Promise<void> {
-    // Whatever keeps it from asking also keeps it from following, and is told there.
+    // Any failure of this query also stops replication, and is reported there.
     const server = await serverOf(database).catch(() => undefined);
     if (this.#hasWarnedOfStandbys || server?.has_any_standby !== true) return;
     this.#hasWarnedOfStandbys = true;
@@ -343,9 +343,9 @@ export class OriginWorker implements AsyncDisposable {
   }
 
   async #invalidate(targets: Targets, signal: AbortSignal): Promise<void> {
-    await this.#invalidations.send(targets, { signal, onFailure: (error) => this.#note(error) });
+    await this.#invalidations.send(targets, { signal, onFailure: (error) => this.#record(error) });
     this.#counts.invalidated += targets.size;
-    if (this.#state === "following") this.#trouble = undefined;
+    if (this.#state === "following") this.#problem = undefined;
   }
 
   async #countItems(namespace: string): Promise<number> {
@@ -354,16 +354,16 @@ export class OriginWorker implements AsyncDisposable {
     return stats[0]?.items ?? 0;
   }
 
-  /** Nobody knows what changed there. */
-  async #clear(doubtful: Targets, signal: AbortSignal): Promise<void> {
+  /** The changes there are unknown. */
+  async #clear(suspect: Targets, signal: AbortSignal): Promise<void> {
     const reason = "earlier changes may have been missed";
-    const names = [...doubtful.entries()].map(([namespace]) => namespace).join(" ");
+    const names = [...suspect.entries()].map(([namespace]) => namespace).join(" ");
     this.#reports.logger?.info("invalidating namespaces", { reason, names });
-    await this.#invalidate(doubtful, signal);
+    await this.#invalidate(suspect, signal);
   }
 
   /** The worker that follows the log also watches that nothing wrong stays in the cache. */
-  async #inspectNowAndThen(): Promise<void> {
+  async #inspectPeriodically(): Promise<void> {
     const { signal } = this.#end;
     if (!this.#settings.inspects) return;
     while (!signal.aborted) {
@@ -386,8 +386,8 @@ export class OriginWorker implements AsyncDisposable {
       if (this.#state !== "following") this.#enter("following");
       return;
     }
-    const reason = `${gap.reason}; ${cure}`;
-    if (this.#state !== "failing" || this.#trouble !== reason) this.#failed(new Error(reason));
+    const reason = `${gap.reason}; ${fix}`;
+    if (this.#state !== "failing" || this.#problem !== reason) this.#failed(new Error(reason));
   }
 
   #waitsFor(about: string, reason: string | undefined): void {
@@ -402,22 +402,22 @@ export class OriginWorker implements AsyncDisposable {
 
   #failed(error: unknown): void {
     this.#enter("failing");
-    this.#note(error);
+    this.#record(error);
   }
 
-  #note(error: unknown): void {
-    const reason = databaseTrouble(error);
+  #record(error: unknown): void {
+    const reason = databaseProblem(error);
     this.#counts.failures++;
-    if (reason !== this.#trouble) {
+    if (reason !== this.#problem) {
       this.#reports.logger?.warn("origin worker failed", { reason });
     }
-    this.#trouble = reason;
+    this.#problem = reason;
   }
 
   #enter(state: OriginState): void {
     const isNew = state !== this.#state;
     this.#state = state;
-    this.#trouble = undefined;
+    this.#problem = undefined;
     if (isNew)
       this.#reports.logger?.info(`origin worker is ${state}`, { name: this.#settings.name });
   }

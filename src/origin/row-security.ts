@@ -23,6 +23,6 @@ export async function hidesRows(
   return row?.hides ?? false;
 }
 
-/** What to tell an operator. */
+/** The message for an operator. */
 export const hiddenRows =
   "row-level security may hide rows from the worker's role, so they would appear to be missing";

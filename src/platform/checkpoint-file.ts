@@ -36,7 +36,7 @@ export async function openCheckpoints(directory: string): Promise<Checkpoints> {
     summary: summary?.summary,
     damage: summary?.damage,
     read(take, done) {
-      readParts(path, summary?.at ?? 0, take).then(() => done(undefined), tell(done));
+      readParts(path, summary?.at ?? 0, take).then(() => done(undefined), notify(done));
     },
     discard() {
       // The next `write` tries again.
@@ -45,12 +45,12 @@ export async function openCheckpoints(directory: string): Promise<Checkpoints> {
         .catch(() => undefined);
     },
     write(parts, done) {
-      discarded.then(() => writeParts(path, parts)).then(() => done(undefined), tell(done));
+      discarded.then(() => writeParts(path, parts)).then(() => done(undefined), notify(done));
     },
   };
 }
 
-function tell(done: (error: StoreError) => void): (error: unknown) => void {
+function notify(done: (error: StoreError) => void): (error: unknown) => void {
   return (error) => done({ message: error instanceof Error ? error.message : String(error) });
 }
 

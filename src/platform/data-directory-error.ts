@@ -4,15 +4,15 @@
  * `locked`: another process uses it. `unusable`: it cannot be read or written. `newer`: a later
  * release wrote it.
  */
-export type DataDirectoryTrouble = "locked" | "unusable" | "newer";
+export type DataDirectoryProblem = "locked" | "unusable" | "newer";
 
 /** A data directory that cannot be opened, although no damage is known. */
 export class DataDirectoryError extends Error {
   override readonly name = "DataDirectoryError";
-  readonly trouble: DataDirectoryTrouble;
+  readonly trouble: DataDirectoryProblem;
 
-  constructor(trouble: DataDirectoryTrouble, message: string, cause?: unknown) {
+  constructor(problem: DataDirectoryProblem, message: string, cause?: unknown) {
     super(message, { cause });
-    this.trouble = trouble;
+    this.trouble = problem;
   }
 }

@@ -1,5 +1,5 @@
 // Detects when the process has run out of file descriptors. The system then closes new connections
-// without telling the server, so clients fail although the node looks healthy.
+// without notifying the server, so clients fail although the node looks healthy.
 
 import { closeSync, openSync, readFileSync } from "node:fs";
 import type { Logger } from "../ports/logger.js";

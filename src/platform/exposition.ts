@@ -41,7 +41,7 @@ export async function exposition(
         pieces.push(Buffer.from(text));
         text = "";
       }
-      if (slices.isOver) await slices.rest();
+      if (slices.isOver) await slices.pause();
     }
   }
   return Buffer.concat([...pieces, Buffer.from(text)]);

@@ -7,22 +7,22 @@ import { reuseLargeBuffers } from "../base/large-buffers.js";
 
 const mib = 1024 * 1024;
 /** What a process usually has besides its items. Below this, a pause is not worth it. */
-const usualBytes = 224 * mib;
+const defaultBytes = 224 * mib;
 /** Bytes of new buffers from one collection to the next, at least. */
 const garbageBytes = 40 * mib;
 
 /** @param memoryBytes the node's memory for items */
 export function guardAgainstGarbage(memoryBytes: number): void {
-  let least = Number.POSITIVE_INFINITY;
+  let min = Number.POSITIVE_INFINITY;
   let collect: (() => void) | undefined;
   const onTake = (): void => {
     const external = getHeapStatistics().external_memory;
-    least = Math.min(least, external);
-    if (external - least < garbageBytes) return;
-    if (process.memoryUsage.rss() < memoryBytes + usualBytes) return;
+    min = Math.min(min, external);
+    if (external - min < garbageBytes) return;
+    if (process.memoryUsage.rss() < memoryBytes + defaultBytes) return;
     collect ??= collector();
     collect();
-    least = getHeapStatistics().external_memory;
+    min = getHeapStatistics().external_memory;
   };
   reuseLargeBuffers({ keep: (buffer) => new WeakRef(buffer), onTake });
 }

@@ -25,7 +25,7 @@ import { syncPath } from "./sync-path.js";
 
 /** The journal leaves this much of the disk to the Raft log, without which the node would stop. */
 const defaultReserveBytes = 8 * 1024 * 1024;
-/** The free space is measured again after so many appended bytes, or milliseconds. */
+/** The free space is measured again after this many appended bytes, or milliseconds. */
 const checkedBytes = 1024 * 1024;
 const checkedMs = 200;
 const namePattern = /^(\d{12})\.journal$/;
@@ -74,7 +74,7 @@ export class JournalDirectory implements JournalFiles {
 
   create(): number {
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
-    this.#demandSpace(0);
+    this.#requireSpace(0);
     const file = ++this.#newest;
     const mark = new DurableMark(this.markPathOf(file));
     try {
@@ -93,7 +93,7 @@ export class JournalDirectory implements JournalFiles {
   append(file: number, bytes: Uint8Array): void {
     const opened = this.#open.get(file);
     if (opened === undefined) throw new Error(`${this.pathOf(file)} is closed`);
-    this.#demandSpace(bytes.length);
+    this.#requireSpace(bytes.length);
     this.#uncheckedBytes += bytes.length;
     for (let at = 0; at < bytes.length; ) at += writeSync(opened.descriptor, bytes, at);
     opened.bytes += bytes.length;
@@ -177,7 +177,7 @@ export class JournalDirectory implements JournalFiles {
     await Promise.all([this.pathOf(file), this.#directory, this.#data].map(syncPath));
   }
 
-  #demandSpace(bytes: number): void {
+  #requireSpace(bytes: number): void {
     if (this.freeBytes() < bytes) {
       const reserve = `${Math.ceil(this.#reserveBytes / 2 ** 20)} MiB must stay free for Raft`;
       throw new Error(`the disk of ${this.#directory} is nearly full; ${reserve}`);
@@ -209,7 +209,7 @@ function attempt(changeMark: () => void): void {
   }
 }
 
-/** If the file system does not tell, the writes will. */
+/** If the file system does not report it, failing writes will. */
 function availableIn(directory: string): number {
   try {
     const { bavail, bsize } = statfsSync(existsSync(directory) ? directory : dirname(directory));

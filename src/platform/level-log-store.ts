@@ -94,7 +94,7 @@ async function makeStore(directory: string): Promise<StoreId> {
  * Checks that no other process uses the store. Changes nothing.
  * @throws {DataDirectoryError} when one does
  */
-export async function demandUnlocked(directory: string): Promise<void> {
+export async function requireUnlocked(directory: string): Promise<void> {
   if (hasLevelFiles(levelPath(directory))) await refuseWhenLocked(directory);
 }
 

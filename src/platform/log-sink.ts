@@ -1,6 +1,6 @@
 // Writes log lines to a file or standard output without blocking the event loop. If the log cannot
 // be written, lines are lost but the node continues. (The destination of the logging library would
-// repeat a failed write for ever while the process ends.)
+// repeat a failed write forever while the process ends.)
 
 import { type BigIntStats, close, fstat, open, stat, write, writeSync } from "node:fs";
 import { performance } from "node:perf_hooks";
@@ -22,11 +22,11 @@ export type LogSinkOptions = {
 /** Characters written at once. */
 const writeMax = 64 * 1024;
 /** Milliseconds until a full pipe is tried again. */
-const fullPipeRestMs = 50;
+const fullPipePauseMs = 50;
 /**
- * Milliseconds between looks at whether the file is still there, while there is something to write.
+ * Milliseconds between checks that the file still exists, while there is something to write.
  */
-const lookMs = 1000;
+const pollMs = 1000;
 /** Milliseconds for the last lines of a process. */
 const flushMsMax = 500;
 
@@ -34,7 +34,7 @@ const flushMsMax = 500;
 export class LogSink {
   readonly #options: LogSinkOptions;
   #fd: number;
-  #lookAt = 0;
+  #checkAt = 0;
   /** What is written once it is clear where to. */
   #next: Buffer | undefined;
   #lines: string[] = [];
@@ -50,9 +50,9 @@ export class LogSink {
     this.#fd = options.fd;
   }
 
-  /** Looks for the file before the next line is written: somebody has just moved it away. */
-  lookAgain(): void {
-    this.#lookAt = 0;
+  /** Looks for the file before the next line is written: it has just been rotated. */
+  recheck(): void {
+    this.#checkAt = 0;
   }
 
   /** Queues a line, which must end with a line feed. */
@@ -88,11 +88,11 @@ export class LogSink {
     if (chunk === undefined) return;
     const { file } = this.#options;
     const now = performance.now();
-    if (file === undefined || now < this.#lookAt) {
+    if (file === undefined || now < this.#checkAt) {
       this.#write(chunk, 0);
       return;
     }
-    this.#lookAt = now + lookMs;
+    this.#checkAt = now + pollMs;
     this.#next = chunk;
     this.#follow(file, () => {
       const next = this.#next;
@@ -127,7 +127,7 @@ export class LogSink {
   #write(chunk: Buffer, from: number): void {
     write(this.#fd, chunk, from, (error, bytes) => {
       if (isFullPipe(error)) {
-        setTimeout(() => this.#write(chunk, from), fullPipeRestMs).unref();
+        setTimeout(() => this.#write(chunk, from), fullPipePauseMs).unref();
         return;
       }
       const at = from + (error === null ? bytes : 0);

@@ -54,7 +54,7 @@ export function openPinoLogger(options: PinoLoggerOptions = {}): PinoLogger {
     setLevel: (level) => {
       logger.level = level;
     },
-    reopen: () => sink.lookAgain(),
+    reopen: () => sink.recheck(),
     flush: () => sink.flush(),
   };
 }

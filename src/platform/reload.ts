@@ -40,7 +40,7 @@ export class Reload {
       this.#logger.setLevel(level);
       this.#present = new Map(this.#present).set("logLevel", level);
     }
-    // Whoever rotates logs asks for this. The next line goes to the new file.
+    // Log rotation relies on this. The next line goes to the new file.
     this.#logger.reopen();
     const lists = { inEffect: inEffect.join(), needRestart: needRestart.join() };
     this.#logger.info("configuration reloaded", lists);

@@ -12,7 +12,7 @@ export class Slices {
   }
 
   /** Resolves once everything that was waiting has had its turn. */
-  rest(): Promise<void> {
+  pause(): Promise<void> {
     return new Promise((resolve) => {
       setImmediate(() => {
         this.#endsAt = performance.now() + sliceMs;

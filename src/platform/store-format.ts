@@ -10,7 +10,7 @@ import { renameDurably } from "./sync-path.js";
 
 const notice = "Only a release that speaks this version, or a later one, reads this directory.";
 
-/** The present path of the durable mark. */
+/** The current path of the durable mark. */
 export function markPath(directory: string): string {
   const path = join(directory, "durable-mark");
   return isFolder(path) ? join(path, "batch") : path;

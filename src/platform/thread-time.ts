@@ -3,7 +3,10 @@
 
 import { readFileSync } from "node:fs";
 
-/** Milliseconds since an arbitrary moment. Where the system does not tell, those of the process. */
+/**
+ * Milliseconds since an arbitrary moment. Where the system does not report them, those of the
+ * process.
+ */
 export function threadMs(): number {
   try {
     const nanoseconds = Number.parseInt(readFileSync("/proc/thread-self/schedstat", "latin1"), 10);

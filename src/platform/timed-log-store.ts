@@ -7,9 +7,9 @@ import type { LogStore } from "../ports/log-store.js";
 export function timedLogStore(store: LogStore, clock: Clock, latencies: Latencies): LogStore {
   return {
     write: (batch, done) => {
-      const begun = clock.now();
+      const startedAt = clock.now();
       store.write(batch, (error) => {
-        latencies.add(clock.now() - begun);
+        latencies.add(clock.now() - startedAt);
         done(error);
       });
     },

@@ -63,7 +63,7 @@ export class TlsListener {
     const server = createServer({
       ...material.options,
       ...(protocols.length === 0 ? {} : { ALPNProtocols: [...protocols] }),
-      // A certificate is one way to say who one is. The guard decides whether that is enough.
+      // A certificate is one way to authenticate. The guard decides whether that is enough.
       requestCert: true,
       rejectUnauthorized: false,
       // A resumed session would keep a certificate that may no longer be accepted.
@@ -85,5 +85,5 @@ export class TlsListener {
   }
 }
 
-/** The reader of the socket hears that it has closed. */
+/** The socket's reader receives the close event. */
 function ignored(): void {}

@@ -16,8 +16,8 @@ export class TlsFileError extends Error {
   override readonly name = "TlsFileError";
 }
 
-/** Milliseconds between looks at the files. */
-const lookMs = 1000;
+/** Milliseconds between checks of the files. */
+const pollMs = 1000;
 /** The log warns when the certificate expires within this many days. */
 const soonDays = 14;
 const dayMs = 24 * 3_600_000;
@@ -36,7 +36,7 @@ type Loaded = {
   /** Whether the certificate can't outlast its authority, which needs to be renewed first. */
   readonly isAuthorityFirst: boolean;
   /** Why no other node could connect with it, although clients may; undefined = they can. */
-  readonly flaw: string | undefined;
+  readonly defect: string | undefined;
 };
 
 export class TlsMaterial implements Disposable {
@@ -45,7 +45,7 @@ export class TlsMaterial implements Disposable {
   #loaded: Loaded;
   #watch: NodeJS.Timeout | undefined;
   /** The last reported reason why changed files are not used. */
-  #trouble = "";
+  #problem = "";
   /** The days that were left at the last warning. */
   #daysAtWarning: number | undefined;
 
@@ -67,14 +67,14 @@ export class TlsMaterial implements Disposable {
     return this.#loaded.context;
   }
 
-  /** Whom the certificate names. */
+  /** The certificate's subject. */
   get name(): CertifiedName | undefined {
     return this.#loaded.name;
   }
 
   /** Why no other node could connect to this one; undefined = they can. */
-  get flaw(): string | undefined {
-    return this.#loaded.flaw;
+  get defect(): string | undefined {
+    return this.#loaded.defect;
   }
 
   onChange(listener: (options: SecureContextOptions) => void): void {
@@ -83,7 +83,7 @@ export class TlsMaterial implements Disposable {
 
   /** Follows the files until this object is disposed of. */
   watch({ logger, metrics }: { readonly logger: Logger; readonly metrics: Metrics }): void {
-    // Told again every day: a node may run for years after its start.
+    // Repeated every day: a node may run for years after its start.
     const report = (): void => {
       const { beginsAt, expiresAt, isAuthorityFirst } = this.#loaded;
       metrics.gauge("holdfast_certificate_expires_seconds", expiresAt / 1000);
@@ -99,25 +99,25 @@ export class TlsMaterial implements Disposable {
         logger.warn(`${whose} certificate ${state}`, { days, ...times });
       }
     };
-    const look = async (): Promise<void> => {
+    const check = async (): Promise<void> => {
       try {
         if (await this.#renew()) {
           logger.info("certificates reloaded");
           this.#daysAtWarning = undefined;
         }
-        this.#trouble = "";
+        this.#problem = "";
       } catch (error) {
         // The files may have been replaced only in part so far.
         const why = String(error);
-        if (why !== this.#trouble) logger.warn("certificate reload failed", { why });
-        this.#trouble = why;
+        if (why !== this.#problem) logger.warn("certificate reload failed", { why });
+        this.#problem = why;
       }
       report();
       if (this.#watch === undefined) return;
-      this.#watch = setTimeout(() => void look(), lookMs).unref();
+      this.#watch = setTimeout(() => void check(), pollMs).unref();
     };
     report();
-    this.#watch = setTimeout(() => void look(), lookMs).unref();
+    this.#watch = setTimeout(() => void check(), pollMs).unref();
   }
 
   [Symbol.dispose](): void {
@@ -137,7 +137,8 @@ export class TlsMaterial implements Disposable {
     ) {
       throw new TlsFileError(`cannot reload ${this.#paths.cert}: it names another node`);
     }
-    if (loaded.flaw !== undefined && this.flaw === undefined) throw new TlsFileError(loaded.flaw);
+    if (loaded.defect !== undefined && this.defect === undefined)
+      throw new TlsFileError(loaded.defect);
     if (!isUsable(loaded) && isUsable(this.#loaded)) {
       const { beginsAt, expiresAt } = loaded;
       const times = `valid only from ${isoOf(beginsAt)} until ${isoOf(expiresAt)}`;
@@ -200,14 +201,14 @@ function materialIn(
     beginsAt: Math.max(...path.map(({ validFrom }) => Date.parse(validFrom))),
     expiresAt,
     isAuthorityFirst: ends.lastIndexOf(expiresAt) > 0,
-    flaw: flawOf(path, paths),
+    defect: defectOf(path, paths),
   };
 }
 
 /** The extended key usages of a certificate that accepts connections, and that makes them. */
 const usages = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5.7.3.2" };
 
-function flawOf(path: Chain, { cert, ca }: TlsPaths): string | undefined {
+function defectOf(path: Chain, { cert, ca }: TlsPaths): string | undefined {
   const [leaf] = path;
   const last = path.at(-1) ?? leaf;
   if (last.issuer !== last.subject) {

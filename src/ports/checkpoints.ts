@@ -3,11 +3,11 @@
 
 import type { StoreError } from "./log-store.js";
 
-/** The copies that the process before this one left, and room for those of this one. */
+/** The replicas that the process before this one left, and room for those of this one. */
 export type Checkpoints = {
   /** The last part of what was left; undefined when nothing was, or not all of it. */
   readonly summary: Uint8Array | undefined;
-  /** Why what is there cannot be used. */
+  /** Why the existing checkpoint cannot be used. */
   readonly damage?: string | undefined;
   /**
    * Gives every part but the last, in order, each as it was written; its bytes are valid during

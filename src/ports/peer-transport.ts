@@ -16,7 +16,7 @@ export type PeerMessage = {
   readonly payload: Uint8Array;
 };
 
-/** The facts that a node tells its peers when a connection begins. */
+/** The information that a node sends to its peers when a connection begins. */
 export type PeerFacts = {
   readonly versions: SpokenVersions;
   /** Whether its operator asked not to raise the cluster version automatically. */
@@ -28,7 +28,7 @@ export type PeerFacts = {
 };
 
 /** A process that connects here, as it describes itself. */
-export type Guest = {
+export type PeerProcess = {
   readonly node: NodeId;
   /** Empty = an earlier release. */
   readonly process: string;
@@ -40,7 +40,7 @@ export type Guest = {
  * How a process is received. `welcome`: other processes of its name are disconnected. `beside`:
  * they are not. `later`: it must ask again. A refusal is final: another process is that node.
  */
-export type Reception = "welcome" | "beside" | "later" | { readonly refusal: string };
+export type Admission = "welcome" | "beside" | "later" | { readonly refusal: string };
 
 /**
  * Sends and receives messages. Those on one lane to one peer arrive in order, except that calls and
@@ -55,8 +55,9 @@ export type PeerTransport = {
   /** Sets the handler of all received messages. Call it once, before anything is sent. */
   onMessage(handler: (from: NodeId, message: PeerMessage, process: string) => void): void;
   /**
-   * Sets the listener for losses: calls or answers that were accepted for a peer may not arrive, or
-   * a connection to it has ended. The sender of a lost one is always notified, never within `send`.
+   * Sets the listener for losses: calls or responses that were accepted for a peer may not arrive,
+   * or a connection to it has ended. The sender of a lost one is always notified, never within
+   * `send`.
    */
   onLoss(listener: (peer: NodeId) => void): void;
   /**
@@ -71,12 +72,12 @@ export type PeerTransport = {
   /** Bytes sent to a node so far, as they crossed the network. */
   sentBytesTo?(node: NodeId): number;
   /**
-   * Sets the host, who receives every process that is to be heard here. `others` are the connected
-   * processes of the same name. Call it once; without a host, all are welcome.
+   * Sets the callback that decides whether to admit each connecting process. `others` are the
+   * connected processes of the same name. Call it once; without a host, all are welcome.
    */
-  onMeeting(receive: (guest: Guest, others: readonly Guest[]) => Reception): void;
+  onMeeting(receive: (guest: PeerProcess, others: readonly PeerProcess[]) => Admission): void;
   /** Sets the listener for how other nodes receive this process. Call it once. */
-  onReception?(hear: (by: NodeId, reception: Reception) => void): void;
+  onAdmission?(receive: (by: NodeId, admission: Admission) => void): void;
   /**
    * The facts that the connected process reported; undefined without a connection. For this node:
    * its own.

@@ -16,14 +16,14 @@ import { isUsableAfter } from "./server-errors.js";
 export const textSettings =
   "SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'postgres'; " +
   "SET extra_float_digits = 1; SET bytea_output = 'hex'; " +
-  // For short questions, compiling takes a hundred times as long as answering.
+  // For short queries, compilation takes a hundred times as long as execution.
   "SET jit = off; " +
   // Otherwise a write would fail that waits for another one of its row.
   "SET default_transaction_isolation = 'read committed'";
 
 const applicationName = "holdfast-origin";
 /** What to do about a log that lacks changes. */
-export const cure = 'run "holdfast origin check" for the SQL that fixes this';
+export const fix = 'run "holdfast origin check" for the SQL that fixes this';
 
 const connectMsMax = 5000;
 /**
@@ -43,8 +43,8 @@ export function connectionTo(url: string): PoolConfig {
   };
 }
 
-/** What to tell of an error. Those of sockets do not say whom the connection was for. */
-export function databaseTrouble(error: unknown): string {
+/** The text to report for an error. Socket errors do not name the connection's target. */
+export function databaseProblem(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const { syscall = "" } = error as NodeJS.ErrnoException;
   const isUnreachable = ["connect", "getaddrinfo"].includes(syscall);
@@ -60,11 +60,11 @@ export type ListedSlot = SlotState & {
   readonly from: LogPosition;
 };
 
-/** A connection while somebody uses it. */
+/** A connection in use. */
 type Lease = {
   /** Nothing is cancelled any more once it resolves. */
   readonly calm: () => Promise<void>;
-  /** Whether others may use it next; undefined = its error tells. */
+  /** Whether others may use it next; undefined = depends on its error. */
   isSound: boolean | undefined;
 };
 
@@ -80,7 +80,7 @@ export class Database implements AsyncDisposable {
       query_timeout: queryMsMax,
       max: connections,
       onConnect: (client) => {
-        // The pool does not listen while somebody uses the connection, and its query fails anyway.
+        // The pool does not listen while the connection is checked out, and its query fails anyway.
         client.on("error", () => undefined);
         const limited = `${textSettings}; SET statement_timeout = ${statementMsMax}`;
         void client.query(limited).catch(() => undefined);
@@ -171,7 +171,7 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * What tells a publication from all others, also from earlier ones with its name.
+   * What distinguishes a publication from all others, also from earlier ones with its name.
    * @throws {Error} when there is none
    */
   async publication(name: string): Promise<string> {
@@ -181,7 +181,7 @@ export class Database implements AsyncDisposable {
       [name],
     );
     if (row !== undefined) return row.id;
-    throw new Error(`publication ${name} does not exist; ${cure}`);
+    throw new Error(`publication ${name} does not exist; ${fix}`);
   }
 
   /** Whether the database limits the log that it holds for a slot. */
@@ -217,7 +217,7 @@ export class Database implements AsyncDisposable {
     if (processID) await this.rows("SELECT pg_terminate_backend($1)", [processID]);
   }
 
-  /** Who has the transaction open that began to write first; undefined = nobody. */
+  /** The session with the oldest open writing transaction; undefined = none. */
   async oldestWriter(): Promise<string | undefined> {
     const [row] = await this.rows<{ pid: number | null; source: string; state: string | null }>(
       `SELECT pid, concat_ws(' ', a.application_name, 'in database', a.datname) AS source, a.state
@@ -231,7 +231,7 @@ export class Database implements AsyncDisposable {
     return `process ${pid}, ${source.trim()}${state === null ? "" : `, ${state}`}`;
   }
 
-  /** Slots of other histories that nobody uses. */
+  /** Unused slots of other histories. */
   async unusedSlots(family: string, present: string): Promise<readonly string[]> {
     const rows = await this.rows<{ name: string }>(
       `SELECT slot_name AS name FROM pg_replication_slots
@@ -245,7 +245,7 @@ export class Database implements AsyncDisposable {
   /**
    * Runs `work` in a transaction, which it undoes when `work` fails.
    * @param commitError makes the error for a commit that failed
-   * @param signal ends the work's statements, but no commit: nobody would know what became of it
+   * @param signal ends the work's statements, but no commit: its outcome would be unknown
    */
   transaction<Result>(
     work: (client: PoolClient) => Promise<Result>,
@@ -279,8 +279,8 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * Lends a connection. What still runs there when the signal is aborted is cancelled at the
-   * server: otherwise a table that somebody locks would take one connection after the other.
+   * Borrows a connection from the pool. What still runs there when the signal is aborted is
+   * cancelled at the server: otherwise a locked table would take one connection after the other.
    */
   async #use<Result>(
     signal: AbortSignal | undefined,
@@ -307,7 +307,7 @@ export class Database implements AsyncDisposable {
       throw error;
     } finally {
       await calm();
-      // The server would go on with what it does for a connection that is only closed here.
+      // The server would continue with what it does for a connection that is only closed here.
       const isOpen = !client.connection.stream.destroyed;
       if (!lease.isSound && isOpen) void this.#stop(client, "pg_terminate_backend");
       client.release(!lease.isSound);

@@ -1,4 +1,4 @@
-// Classifies PostgreSQL errors by SQLSTATE: whether a row is at fault, whether a commit surely
+// Classifies PostgreSQL errors by SQLSTATE: whether a row is at fault, whether a commit definitely
 // failed, and whether the connection is still usable.
 
 /**
@@ -7,7 +7,7 @@
  * a replica, and a table that is gone.
  */
 const besidesRows = /^(?:08|28|40|53|55|57|58|25006|42P01)/;
-/** Errors that may also come after a commit: the connection is ended, or the server in trouble. */
+/** Errors that may also come after a commit: the connection is ended, or the server is failing. */
 const afterCommit = /^(?:08|57|58|XX)/;
 
 /** PostgreSQL's code of an error; undefined = it did not come from the server. */
@@ -32,12 +32,12 @@ export function isOfValue(error: unknown): boolean {
   return /^2[23]/.test(serverCode(error) ?? "");
 }
 
-/** Whether somebody else's lock was in the way for too long. */
+/** Whether a lock wait timed out. */
 export function isOfLock(error: unknown): boolean {
   return serverCode(error) === "55P03";
 }
 
-/** Whether PostgreSQL has surely refused a commit that failed so. */
+/** Whether this error means that PostgreSQL definitely rejected the commit. */
 export function isRefusedCommit(error: unknown): boolean {
   const code = serverCode(error);
   return code !== undefined && !afterCommit.test(code);

@@ -51,7 +51,7 @@ export class NginxFiles implements PurgeTarget {
     }
   }
 
-  /** Looks at all pages. Only folders that have changed are read, and in them only new files. */
+  /** Examines all pages. Only folders that have changed are read, and in them only new files. */
   async #visit(
     path: string,
     depth: number,

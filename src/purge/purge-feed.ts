@@ -2,7 +2,7 @@
 // but acknowledges an invalidation only after the CDNs and proxies have purged it.
 
 import type { NearShard } from "../near/near-shard.js";
-import type { NearNews } from "../near/near-table.js";
+import type { NearUpdate } from "../near/near-table.js";
 import type { SavedPositions } from "../near/shard-positions.js";
 import { type FeedSource, InvalidationFeed } from "../sdk/near/invalidation-feed.js";
 import { queriesName } from "../sdk/query-board.js";
@@ -26,10 +26,10 @@ export function purgeFeed(parts: PurgeFeedParts): InvalidationFeed {
   // Every database change invalidates cached queries. No page has their tags, and a slow target
   // must not delay them.
   const ignored = namespaces.includes(queriesName) ? [] : [queriesName];
-  const apply = (shard: NearShard, news: NearNews): void => {
-    if (news.gap && shard.epoch !== 0) purgeAll(`invalidations of shard ${shard.id} were missed`);
+  const apply = (shard: NearShard, update: NearUpdate): void => {
+    if (update.gap && shard.epoch !== 0) purgeAll(`invalidations of shard ${shard.id} were missed`);
     const tags: string[] = [];
-    for (const event of news.events) {
+    for (const event of update.events) {
       if (event.kind === "lost") {
         // An outage makes every value suspect. The few writes that a failover loses do not.
         if (event.after === 0) purgeAll("the database may have changed while the cluster was down");

@@ -78,7 +78,7 @@ function quotaResetMsOf(headers: Headers): number {
   );
 }
 
-/** Headers of a request have room for so many characters of keys in Varnish. */
+/** Headers of a request have room for this many characters of keys in Varnish. */
 const headerLengthMax = 6000;
 
 /**

@@ -6,21 +6,21 @@ import { list, struct, text, union, type ValueOf } from "../base/shape.js";
 import { type NodeId, nodeName } from "../model/ids.js";
 import { type GroupMember, groupMember } from "./membership.js";
 
-/** What a founder says with its question. Those of earlier releases say nothing. */
-export const founderQuestion = struct({
+/** The bootstrap request of an initial voter. Those of earlier releases say nothing. */
+export const bootstrapRequest = struct({
   self: groupMember,
-  /** The other founders that have answered it, with their stores. */
+  /** The other initial voters that have answered it, with their stores. */
   met: list(groupMember),
 });
-export type FounderQuestion = ValueOf<typeof founderQuestion>;
+export type BootstrapRequest = ValueOf<typeof bootstrapRequest>;
 
-/** A node's answer to another that wants to found the group. */
-export const founderWord = union({
+/** A node's response to another that wants to found the group. */
+export const bootstrapStatus = union({
   /** It knows of no group yet, and is configured to found one with these names. */
   new: struct({ self: groupMember, names: list(nodeName) }),
   /** It has agreed to begin with these voters. That is durable and never changes. */
   agreed: struct({ voters: list(groupMember) }),
-  /** It belongs to a group with these voters. Only for those whose question says nothing. */
+  /** It belongs to a group with these voters. Only for peers that send an empty request. */
   member: struct({ voters: list(groupMember) }),
   /** It belongs to this cluster, which has the asker at that address; empty = nowhere. */
   cluster: struct({ id: text(), voters: list(groupMember), address: text() }),
@@ -29,12 +29,12 @@ export const founderWord = union({
   /** It has begun with these voters, and never gives that up. */
   begun: struct({ self: groupMember, voters: list(groupMember) }),
 });
-export type FounderWord = ValueOf<typeof founderWord>;
+export type BootstrapStatus = ValueOf<typeof bootstrapStatus>;
 
-/** The answer for an asker of an earlier release, which knows fewer kinds. */
-export function forEarlierRelease(word: FounderWord): FounderWord {
-  if (word.kind === "begun") return { kind: "agreed", voters: word.voters };
-  return word.kind === "anew" ? { kind: "new", self: word.self, names: word.names } : word;
+/** The response for an asker of an earlier release, which knows fewer kinds. */
+export function forEarlierRelease(status: BootstrapStatus): BootstrapStatus {
+  if (status.kind === "begun") return { kind: "agreed", voters: status.voters };
+  return status.kind === "anew" ? { kind: "new", self: status.self, names: status.names } : status;
 }
 
 /** The next step. */
@@ -50,30 +50,32 @@ export type BootstrapStep =
   | { readonly kind: "begin"; readonly voters: readonly GroupMember[] }
   /** The group exists without this store: remember its voters, and follow. */
   | { readonly kind: "follow"; readonly voters: readonly GroupMember[] }
-  /** This node must not take part with its present data. */
+  /** This node must not take part with its current data. */
   | { readonly kind: "refuse"; readonly reason: string };
 
 /** The most lost disks that are remembered, the latest ones. */
 const goneMax = 32;
 
-/** What a founder remembers after a restart. */
+/** What an initial voter remembers after a restart. */
 export type GivenUp = {
   /** The voters that it agreed to. */
   readonly agreed: readonly GroupMember[] | undefined;
-  /** Founders whose disks are gone: it never begins with them. */
+  /** Initial voters whose disks are gone: it never begins with them. */
   readonly gone: readonly GroupMember[];
 };
 
-/** The founding as one node sees it. */
+/** One node's view of cluster bootstrap. */
 export class ClusterBootstrap {
   readonly #self: GroupMember;
-  /** All founders, this node included, sorted by name. */
+  /** All initial voters, this node included, sorted by name. */
   readonly #names: readonly NodeId[];
-  /** The last answer of each other founder. */
-  readonly #words = new Map<NodeId, FounderWord>();
+  /** The last response of each other initial voter. */
+  readonly #statuses = new Map<NodeId, BootstrapStatus>();
   /** What this node knew when it asked for that answer; see `known`. */
   readonly #knew = new Map<NodeId, readonly GroupMember[]>();
-  /** Whom each other founder has met; undefined = its release does not say. */
+  /**
+   * The nodes that each other initial voter has met; undefined = its release does not report them.
+   */
   readonly #meetings = new Map<NodeId, readonly GroupMember[] | undefined>();
   /** The addresses by which this node is known. */
   readonly #addresses: readonly string[];
@@ -96,59 +98,59 @@ export class ClusterBootstrap {
     this.#addresses = addresses;
   }
 
-  /** The founders to ask, again and again. */
+  /** The initial voters to poll. */
   get others(): readonly NodeId[] {
     return this.#names.filter((name) => name !== this.#self.id);
   }
 
-  /** This node's answer to others. */
-  get word(): FounderWord {
+  /** This node's response to others. */
+  get status(): BootstrapStatus {
     if (this.#agreed !== undefined) return { kind: "agreed", voters: this.#agreed };
-    const word = { self: this.#self, names: this.#names };
+    const status = { self: this.#self, names: this.#names };
     return this.#gone.length === 0
-      ? { kind: "new", ...word }
-      : { kind: "anew", ...word, gone: this.#gone };
+      ? { kind: "new", ...status }
+      : { kind: "anew", ...status, gone: this.#gone };
   }
 
-  /** Founders whose disks are gone. */
+  /** Initial voters whose disks are gone. */
   get gone(): readonly GroupMember[] {
     return this.#gone;
   }
 
   /** What this node says when it asks others. */
-  get question(): FounderQuestion {
+  get request(): BootstrapRequest {
     const met = this.others.flatMap((name) => {
-      const word = freshOf(this.#words.get(name));
-      return word === undefined ? [] : [word.self];
+      const status = freshOf(this.#statuses.get(name));
+      return status === undefined ? [] : [status.self];
     });
     return { self: this.#self, met };
   }
 
-  /** The members of all lists that anybody agreed to, as far as this node has heard. */
+  /** The members of all lists that any node agreed to, as far as this node knows. */
   get members(): readonly GroupMember[] {
-    const lists = [...this.#words.values()].map((word) =>
-      word.kind === "agreed" ? word.voters : [],
+    const lists = [...this.#statuses.values()].map((status) =>
+      status.kind === "agreed" ? status.voters : [],
     );
     return [this.#agreed ?? [], ...lists].flat();
   }
 
-  /** Records another founder's question; undefined = it said nothing. */
-  asked(from: NodeId, question: FounderQuestion | undefined): void {
-    this.#meetings.set(from, question?.met);
+  /** Records another initial voter's request; undefined = it was empty. */
+  onRequest(from: NodeId, request: BootstrapRequest | undefined): void {
+    this.#meetings.set(from, request?.met);
   }
 
   /**
-   * Records another node's answer, replacing its earlier one.
-   * @param knew what was `known` when it was asked: an answer may come late
+   * Records another node's response, replacing its earlier one.
+   * @param knew what was `known` when it was asked: a response may come late
    */
-  hear(from: NodeId, word: FounderWord, knew: readonly GroupMember[] = []): void {
-    this.#words.set(from, word);
+  receive(from: NodeId, status: BootstrapStatus, knew: readonly GroupMember[] = []): void {
+    this.#statuses.set(from, status);
     this.#knew.set(from, knew);
   }
 
   /** A node does not answer. Its store may have changed since, but an agreement stays valid. */
   silent(from: NodeId): void {
-    if (freshOf(this.#words.get(from)) !== undefined) this.#words.delete(from);
+    if (freshOf(this.#statuses.get(from)) !== undefined) this.#statuses.delete(from);
   }
 
   /** The voters are durably stored. */
@@ -169,14 +171,14 @@ export class ClusterBootstrap {
 
   /** The next step, or undefined to wait. */
   next(): BootstrapStep | undefined {
-    const words = this.others.map((name) => this.#words.get(name));
-    const existing = this.#existing(words);
+    const statuses = this.others.map((name) => this.#statuses.get(name));
+    const existing = this.#existing(statuses);
     if (existing !== undefined) return existing;
-    const begun = this.#begun(words);
+    const begun = this.#begun(statuses);
     if (begun !== undefined) {
       return { kind: isSame(begun, this.#agreed ?? []) ? "begin" : "agree", voters: begun };
     }
-    const lost = this.#newlyGone(words);
+    const lost = this.#newlyGone(statuses);
     if (lost.length > 0) {
       const gone = [...this.#gone, ...lost].slice(-goneMax);
       // ⚑ lost-founder-is-given-up
@@ -184,47 +186,48 @@ export class ClusterBootstrap {
       return { kind: "give-up", agreed: isDead ? undefined : this.#agreed, gone };
     }
     if (this.#agreed === undefined) {
-      const voters = this.#proposal(words);
+      const voters = this.#proposal(statuses);
       return voters && { kind: "agree", voters };
     }
     const voters = this.#agreed;
     // ⚑ begins-when-all-agreed
-    const haveAgreed = words.every(
-      (word) => word?.kind === "agreed" && isSame(word.voters, voters),
+    const haveAgreed = statuses.every(
+      (status) => status?.kind === "agreed" && isSame(status.voters, voters),
     );
     return haveAgreed ? { kind: "begin", voters } : undefined;
   }
 
   /** The reason why it waits, as text for operators. */
   waitsFor(): string {
-    const missing = this.others.flatMap((name) => this.#obstacle(name) ?? []);
+    const missing = this.others.flatMap((name) => this.#blocker(name) ?? []);
     return missing.length === 0 ? "the others to agree" : missing.join("; ");
   }
 
   /** The voters with which another has begun, and that are to include this node. */
-  #begun(words: readonly (FounderWord | undefined)[]): readonly GroupMember[] | undefined {
-    for (const word of words) {
-      if (word?.kind !== "begun" || !has(word.voters, this.#self)) continue;
+  #begun(statuses: readonly (BootstrapStatus | undefined)[]): readonly GroupMember[] | undefined {
+    for (const status of statuses) {
+      if (status?.kind !== "begun" || !has(status.voters, this.#self)) continue;
       // What a lost disk had begun may be given up already.
       // ⚑ lost-beginning-counts-not
-      if (!has(this.#gone, word.self)) return word.voters;
+      if (!has(this.#gone, status.self)) return status.voters;
     }
     return undefined;
   }
 
   /**
-   * Disks that were lost before their group began: their nodes answer with others. Whoever hears of
-   * them promises never to begin with them; all must have done so before another list is made.
+   * Disks that were lost before their group began: their nodes answer with others. A node that
+   * learns of them promises never to bootstrap with them; all must have done so before another list
+   * is made.
    */
-  #newlyGone(words: readonly (FounderWord | undefined)[]): readonly GroupMember[] {
+  #newlyGone(statuses: readonly (BootstrapStatus | undefined)[]): readonly GroupMember[] {
     const isLost = (member: GroupMember): boolean => {
-      const word = freshOf(this.#words.get(member.id));
-      if (word === undefined || word.self.storeId === member.storeId) return false;
+      const status = freshOf(this.#statuses.get(member.id));
+      if (status === undefined || status.self.storeId === member.storeId) return false;
       // ⚑ late-answer-shows-no-loss
       return has(this.#knew.get(member.id) ?? [], member);
     };
     const lost = this.members.filter(isLost);
-    const reportedGone = words.flatMap((word) => freshOf(word)?.gone ?? []);
+    const reportedGone = statuses.flatMap((status) => freshOf(status)?.gone ?? []);
     const gathered: GroupMember[] = [];
     for (const one of [...lost, ...reportedGone]) {
       if (!has(this.#gone, one) && !has(gathered, one) && !has([this.#self], one))
@@ -233,14 +236,16 @@ export class ClusterBootstrap {
     return gathered;
   }
 
-  /** A group exists. Either this node agreed to it, or it was founded without this store. */
-  #existing(words: readonly (FounderWord | undefined)[]): BootstrapStep | undefined {
-    const members = words.filter((word) => word?.kind === "cluster" || word?.kind === "member");
+  /** A group exists. Either this node agreed to it, or it was bootstrapped without this store. */
+  #existing(statuses: readonly (BootstrapStatus | undefined)[]): BootstrapStep | undefined {
+    const members = statuses.filter(
+      (status) => status?.kind === "cluster" || status?.kind === "member",
+    );
     const own = members.find(({ voters }) => has(voters, this.#self));
     if (own !== undefined) return this.#return(own.voters);
-    for (const { voters, id } of members.map((word) => ({ id: "", ...word }))) {
-      const isOfIt = (word: (typeof members)[number]): boolean =>
-        word.kind === "member" || (word.id === id && this.#isExpectedAt(word.address));
+    for (const { voters, id } of members.map((status) => ({ id: "", ...status }))) {
+      const isOfIt = (status: (typeof members)[number]): boolean =>
+        status.kind === "member" || (status.id === id && this.#isExpectedAt(status.address));
       const count = members.filter(isOfIt).length;
       // One machine with an old data directory must not draw the others into its cluster.
       // ⚑ follows-a-majority
@@ -269,8 +274,10 @@ export class ClusterBootstrap {
   /**
    * The voters that another node agreed to, if this one is among them. The first by name proposes.
    */
-  #proposal(words: readonly (FounderWord | undefined)[]): readonly GroupMember[] | undefined {
-    const agreed = words.find((word) => word?.kind === "agreed");
+  #proposal(
+    statuses: readonly (BootstrapStatus | undefined)[],
+  ): readonly GroupMember[] | undefined {
+    const agreed = statuses.find((status) => status?.kind === "agreed");
     if (agreed !== undefined) {
       const isDead = agreed.voters.some((one) => has(this.#gone, one));
       // ⚑ agrees-for-its-own-store
@@ -278,19 +285,22 @@ export class ClusterBootstrap {
     }
     if (this.#names[0] !== this.#self.id) return undefined;
     const voters = [this.#self];
-    for (const word of words.map(freshOf)) {
+    for (const status of statuses.map(freshOf)) {
       // ⚑ founds-when-all-are-there
-      if (word === undefined || !this.#isConfiguredWith(word.names)) return undefined;
+      if (status === undefined || !this.#isConfiguredWith(status.names)) return undefined;
       // ⚑ given-up-by-all
-      if (!this.#gone.every((one) => has(word.gone, one))) return undefined;
-      if (has(word.gone, this.#self)) return undefined;
-      voters.push(word.self);
+      if (!this.#gone.every((one) => has(status.gone, one))) return undefined;
+      if (has(status.gone, this.#self)) return undefined;
+      voters.push(status.self);
     }
     // ⚑ founders-have-met
     return this.others.every((name) => this.#hasMet(name, voters)) ? voters : undefined;
   }
 
-  /** Whether another founder has met all voters itself: it may have been told other addresses. */
+  /**
+   * Whether another initial voter has met all voters itself: it may have been given other
+   * addresses.
+   */
   #hasMet(name: NodeId, voters: readonly GroupMember[]): boolean {
     if (!this.#meetings.has(name)) return false;
     const met = this.#meetings.get(name);
@@ -301,39 +311,40 @@ export class ClusterBootstrap {
     return names.join() === this.#names.join();
   }
 
-  #obstacle(name: NodeId): string | undefined {
-    const word = this.#words.get(name);
-    if (word === undefined) return name;
-    if (word.kind === "cluster" && !has(word.voters, this.#self)) {
+  #blocker(name: NodeId): string | undefined {
+    const status = this.#statuses.get(name);
+    if (status === undefined) return name;
+    if (status.kind === "cluster" && !has(status.voters, this.#self)) {
       const { id } = this.#self;
-      const elsewhere = word.address === "" ? "" : `, where ${id} is the node at ${word.address}`;
-      const isHere = this.#isExpectedAt(word.address);
+      const elsewhere =
+        status.address === "" ? "" : `, where ${id} is the node at ${status.address}`;
+      const isHere = this.#isExpectedAt(status.address);
       return isHere
         ? `${name}, which belongs to a cluster: empty its data directory, too, or use --join`
         : `${name}, which belongs to a cluster${elsewhere}: to add this node there, use --join`;
     }
-    const fresh = freshOf(word);
+    const fresh = freshOf(status);
     if (fresh !== undefined && !this.#isConfiguredWith(fresh.names)) {
       return `${name}, which is configured with other voters (${fresh.names.join(", ")})`;
     }
     if (fresh !== undefined && has(fresh.gone, this.#self)) {
       return `${name}, which considers this node's data directory lost: start with an empty one`;
     }
-    if (word.kind === "begun" && !has(word.voters, this.#self)) {
+    if (status.kind === "begun" && !has(status.voters, this.#self)) {
       return `${name}, which bootstrapped without this data directory: empty that of ${name}, too`;
     }
     const freshMembers = this.others.flatMap(
-      (other) => freshOf(this.#words.get(other))?.self ?? [],
+      (other) => freshOf(this.#statuses.get(other))?.self ?? [],
     );
     const isAlone = fresh !== undefined && !this.#hasMet(name, freshMembers);
     return isAlone ? `${name}, which cannot reach all other voters yet` : undefined;
   }
 }
 
-/** The word of a founder that has agreed to nothing. */
-function freshOf(word: FounderWord | undefined) {
-  if (word?.kind === "anew") return word;
-  return word?.kind === "new" ? { ...word, gone: [] as readonly GroupMember[] } : undefined;
+/** The status of an initial voter that has agreed to nothing. */
+function freshOf(status: BootstrapStatus | undefined) {
+  if (status?.kind === "anew") return status;
+  return status?.kind === "new" ? { ...status, gone: [] as readonly GroupMember[] } : undefined;
 }
 
 function has(voters: readonly GroupMember[], member: GroupMember): boolean {

@@ -14,8 +14,8 @@ export type RaftConfig = {
   readonly restMs?: Duration | undefined;
   /**
    * Range of the election timeout; each term draws a new one. Default: [300, 600]. For the minimum
-   * after hearing a leader, a node denies votes (R5). A leader that has not heard a majority for
-   * the maximum steps down.
+   * after contact with a leader, a node denies votes (R5). A leader that has not heard from a
+   * majority for the maximum steps down.
    */
   readonly electionTimeoutMs: readonly [min: Duration, max: Duration];
   /** Unacknowledged appends with entries, per follower. Default: 64. */
@@ -63,18 +63,18 @@ const electionShare = { min: 0.3, max: 0.6 };
 const wideHeartbeats = 6;
 
 /**
- * For a group that rests: one heartbeat for each of a default lease's. The shortest timeout still
+ * For an idle group: one heartbeat for each of a default lease's. The shortest timeout still
  * outlasts one that is lost, or a leader that stands still for 250 ms.
  */
-const restingTiming: RaftTiming = { heartbeatMs: 75, restMs: 200, electionTimeoutMs: [450, 600] };
+const idleTiming: RaftTiming = { heartbeatMs: 75, restMs: 200, electionTimeoutMs: [450, 600] };
 
 /**
  * The timing of a cluster whose nodes all know it. Earlier releases would miss their leader after
  * 300 ms. Short leases and far voters leave no room for it.
  */
-export function timingAtRest(leaseMs: Duration, isWide: boolean): RaftTiming {
-  const fits = !isWide && leaseMs * electionShare.max >= restingTiming.electionTimeoutMs[1];
-  return fits ? restingTiming : timingForLease(leaseMs, isWide);
+export function idleTimingFor(leaseMs: Duration, isWide: boolean): RaftTiming {
+  const fits = !isWide && leaseMs * electionShare.max >= idleTiming.electionTimeoutMs[1];
+  return fits ? idleTiming : timingForLease(leaseMs, isWide);
 }
 
 /**

@@ -15,7 +15,7 @@ import { allMembers } from "./membership.js";
 import { isFromLeader, type LeaderMessage, type MessageOf, type RaftMessage } from "./message.js";
 import type { RaftState } from "./raft-state.js";
 
-type Answer = MessageOf<"appendAccepted" | "appendRejected" | "heartbeatReply" | "snapshotReply">;
+type Reply = MessageOf<"appendAccepted" | "appendRejected" | "heartbeatReply" | "snapshotReply">;
 
 /** Handles a peer's message. An invalid one is dropped and counted. */
 export function dispatch(state: RaftState, message: RaftMessage): void {
@@ -69,19 +69,19 @@ function fromLeader(state: RaftState, message: LeaderMessage): void {
   }
 }
 
-function fromFollower(state: RaftState, message: Answer | MessageOf<"voteReply">): void {
+function fromFollower(state: RaftState, message: Reply | MessageOf<"voteReply">): void {
   if (message.term > state.term) {
-    // R9: a node that is not a member, or has another store, deposes nobody.
+    // R9: a node that is not a member, or has another store, cannot depose a leader.
     if (isMember(state, message)) state.becomeFollower(message.term, undefined);
     else state.droppedMessages++;
     return;
   }
   if (message.term < state.term) return;
   if (message.kind === "voteReply") onVoteReply(state, message);
-  else answer(state, message);
+  else respond(state, message);
 }
 
-function answer(state: RaftState, message: Answer): void {
+function respond(state: RaftState, message: Reply): void {
   const { leadership } = state;
   if (leadership === undefined) return;
   const from = { id: message.from, storeId: message.fromStoreId };

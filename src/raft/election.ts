@@ -5,39 +5,39 @@ import { after } from "../base/time.js";
 import type { NodeId, Term } from "../model/ids.js";
 import { term as termOf } from "../model/ids.js";
 import { becomeLeader } from "./leader.js";
-import { isImpostor, isRightfulVoter } from "./membership.js";
+import { isImpostor, isLegitimateVoter } from "./membership.js";
 import type { MessageOf } from "./message.js";
 import { voteOutcome } from "./quorum.js";
 import type { Candidacy, RaftState } from "./raft-state.js";
 
 /**
  * How many election timeouts a candidate waits for votes, in its first campaign and in later ones.
- * A voter with a slow disk answers late, and a new campaign would make it begin anew.
+ * A voter with a slow disk answers late, and a new campaign would make it restart.
  */
-const patience = [1, 2, 8, 16] as const;
+const timeoutFactors = [1, 2, 8, 16] as const;
 
 /** The election timeout has passed: asks whether this node could win an election. */
 export function startPreVote(state: RaftState): void {
   // A learner cannot campaign either, but it must stop naming a silent leader.
   state.leader = undefined;
-  if (!state.isRightful) return;
+  if (!state.isLegitimate) return;
   begin(state, { preVote: true, transfer: false, votes: new Map([[state.self.id, true]]) });
   state.role = "preCandidate";
-  askForVotes(state, termOf(state.term + 1));
+  requestVotes(state, termOf(state.term + 1));
   decide(state);
 }
 
 /** Campaigns in a new term. Its own vote counts once it is durable (`countOwnVote`). */
 export function startCampaign(state: RaftState, transfer: boolean): void {
-  if (!state.isRightful) return;
+  if (!state.isLegitimate) return;
   state.term = termOf(state.term + 1);
   state.votedFor = state.self.id;
   begin(state, { preVote: false, transfer, votes: new Map() });
   state.role = "candidate";
   // ⚑ slow-votes-are-awaited
-  const timeouts = patience[Math.min(state.campaigns++, patience.length - 1)] ?? 1;
+  const timeouts = timeoutFactors[Math.min(state.campaigns++, timeoutFactors.length - 1)] ?? 1;
   state.electionDeadline = after(state.now, timeouts * state.electionTimeout);
-  askForVotes(state, state.term);
+  requestVotes(state, state.term);
 }
 
 /** Called after each batch: counts the candidate's own vote once it is durable. */
@@ -62,11 +62,11 @@ export function onVote(state: RaftState, message: MessageOf<"vote">): void {
   // ⚑ no-vote-without-lost-entries
   if (state.hasLostEntries) return;
   // ⚑ no-vote-under-a-leader
-  if (!message.transfer && hearsLeader(state)) return;
+  if (!message.transfer && hasLeaderContact(state)) return;
   if (!preVote && term > state.term) state.becomeFollower(term, undefined);
   // ⚑ vote-needs-full-log
   const upToDate = state.log.isUpToDate({ index: message.lastIndex, term: message.lastTerm });
-  if (upToDate) state.askedAt = state.now;
+  if (upToDate) state.requestedAt = state.now;
   if (preVote) {
     const granted = term > state.term && upToDate;
     reply(state, from, { preVote, granted, term: granted ? term : state.term });
@@ -82,14 +82,14 @@ export function onVote(state: RaftState, message: MessageOf<"vote">): void {
   reply(state, from, { preVote, granted, term: state.term });
 }
 
-/** Handles an answer to this node's candidacy. Only votes of rightful voters count (R9). */
+/** Handles a response to this node's candidacy. Only votes of rightful voters count (R9). */
 export function onVoteReply(state: RaftState, message: MessageOf<"voteReply">): void {
   const { candidacy } = state;
   if (candidacy === undefined || candidacy.preVote !== message.preVote) return;
-  const asked = candidacy.preVote && message.granted ? state.term + 1 : state.term;
-  if (message.term !== asked) return;
+  const requested = candidacy.preVote && message.granted ? state.term + 1 : state.term;
+  if (message.term !== requested) return;
   const voter = { id: message.from, storeId: message.fromStoreId };
-  if (!isRightfulVoter(state.memberships.current, voter)) return;
+  if (!isLegitimateVoter(state.memberships.current, voter)) return;
   if (!candidacy.votes.has(voter.id)) candidacy.votes.set(voter.id, message.granted);
   decide(state);
 }
@@ -101,14 +101,17 @@ function begin(state: RaftState, candidacy: Candidacy): void {
   state.postponeElection();
 }
 
-/** Whether a leader was heard within the shortest election timeout. A leader hears itself (R5). */
-function hearsLeader(state: RaftState): boolean {
+/**
+ * Whether there was contact with a leader within the shortest election timeout. A leader counts as
+ * in contact with itself (R5).
+ */
+function hasLeaderContact(state: RaftState): boolean {
   if (state.leadership !== undefined) return true;
   if (state.leader === undefined) return false;
-  return state.now - state.leaderHeardAt < state.config.electionTimeoutMs[0];
+  return state.now - state.leaderContactAt < state.config.electionTimeoutMs[0];
 }
 
-function askForVotes(state: RaftState, term: Term): void {
+function requestVotes(state: RaftState, term: Term): void {
   const { candidacy, log } = state;
   if (candidacy === undefined) return;
   const { preVote, transfer } = candidacy;
@@ -140,9 +143,9 @@ function decide(state: RaftState): void {
 function reply(
   state: RaftState,
   to: NodeId,
-  answer: { preVote: boolean; granted: boolean; term: Term },
+  response: { preVote: boolean; granted: boolean; term: Term },
 ): void {
-  const { term, ...rest } = answer;
+  const { term, ...rest } = response;
   // ⚑ vote-after-sync
   state.sendAfterPersist(to, { kind: "voteReply", ...rest }, term);
 }

@@ -12,7 +12,7 @@ import type { Snapshot } from "./snapshot.js";
 
 /** AppendEntries, receiver implementation (Figure 2). */
 export function onAppend(state: RaftState, message: MessageOf<"append">): void {
-  state.heardLeader(message.from);
+  state.recordLeaderContact(message.from);
   const { prevIndex, prevTerm, entries } = message;
   const settled = settledIndex(state);
   // All logs agree below the settled index, and the term there may be purged.
@@ -32,7 +32,7 @@ export function onAppend(state: RaftState, message: MessageOf<"append">): void {
 
 /** Commits only if index and term prove that the logs agree. */
 export function onCommit(state: RaftState, message: MessageOf<"commit" | "heartbeat">): void {
-  state.heardLeader(message.from);
+  state.recordLeaderContact(message.from);
   const commit = { index: message.commitIndex, term: message.commitTerm };
   if (state.log.matches(commit)) state.learnCommit(commit.index);
 }
@@ -60,7 +60,7 @@ function missEntries(state: RaftState, message: MessageOf<"heartbeat">): void {
 
 /** InstallSnapshot, one chunk (Figure 13). */
 export function onSnapshotChunk(state: RaftState, message: MessageOf<"snapshotChunk">): void {
-  state.heardLeader(message.from);
+  state.recordLeaderContact(message.from);
   const { meta } = message;
   const settled = settledIndex(state);
   // ⚑ snapshot-goes-forward

@@ -8,7 +8,7 @@ import type { NodeId } from "../model/ids.js";
 import { logIndex } from "../model/ids.js";
 import { entryBytes, type LogEntry } from "./log-entry.js";
 import { feedFollowers, sendHeartbeats } from "./log-sender.js";
-import { allMembers, type GroupMember, isRightfulVoter } from "./membership.js";
+import { allMembers, type GroupMember, isLegitimateVoter } from "./membership.js";
 import type { MessageOf } from "./message.js";
 import { PeerProgress } from "./progress.js";
 import { hasQuorum, quorumIndex } from "./quorum.js";
@@ -18,7 +18,7 @@ import { SnapshotSender } from "./snapshot-transfer.js";
 
 /** Takes office: appends this term's no-op. Nothing is accepted or read before it. */
 export function becomeLeader(state: RaftState): void {
-  assert(state.isRightful, "R9: only a rightful voter leads");
+  assert(state.isLegitimate, "R9: only a rightful voter leads");
   const { log, commitIndex } = state;
   let uncommittedBytes = 0;
   for (const entry of log.slice(logIndex(commitIndex + 1), log.lastIndex)) {
@@ -45,7 +45,7 @@ export function becomeLeader(state: RaftState): void {
   leadership.uncommittedBytes += entryBytes(noop);
 }
 
-/** Adjusts the list of followers to the present membership. */
+/** Adjusts the list of followers to the current membership. */
 export function syncProgress(state: RaftState, leadership: RaftLeadership): void {
   const members = allMembers(state.memberships.current);
   for (const id of leadership.progress.keys()) {
@@ -67,7 +67,7 @@ export function flushLeader(state: RaftState, leadership: RaftLeadership): void 
 
 /** Handles the leader's deadlines. */
 export function tickLeader(state: RaftState, leadership: RaftLeadership): void {
-  if (!heardQuorum(state, leadership)) {
+  if (!hasQuorumContact(state, leadership)) {
     state.becomeFollower(state.term, undefined);
     return;
   }
@@ -88,29 +88,29 @@ export function tickLeader(state: RaftState, leadership: RaftLeadership): void {
 }
 
 /**
- * When the next heartbeats are due. Those of a ReadIndex round count, since followers hear their
- * leader by them as well. They are further apart while all followers answer and have the whole log:
- * then a lost one costs nothing but a later one.
+ * When the next heartbeats are due. Those of a ReadIndex round count, since they also reset
+ * followers' election timers. They are further apart while all followers answer and have the whole
+ * log: then a lost one costs nothing but a later one.
  */
 export function heartbeatDueAt(state: RaftState, leadership: RaftLeadership): Instant {
   const { heartbeatMs, restMs = (4 / 3) * heartbeatMs } = state.config;
-  // The answers to the last heartbeats may be on their way, but not those to the ones before.
-  const isResting = isLevel(state, leadership, after(leadership.heartbeatsSentAt, -1.5 * restMs));
-  return after(leadership.heartbeatsSentAt, isResting ? restMs : heartbeatMs);
+  // The responses to the last heartbeats may be in flight, but not those to the ones before.
+  const isIdle = isCaughtUp(state, leadership, after(leadership.heartbeatsSentAt, -1.5 * restMs));
+  return after(leadership.heartbeatsSentAt, isIdle ? restMs : heartbeatMs);
 }
 
-/** Whether every follower has the whole log, knows that it is committed, and was heard lately. */
-function isLevel(state: RaftState, leadership: RaftLeadership, heardSince: Instant): boolean {
+/** Whether every follower has the whole log, knows that it is committed, and responded recently. */
+function isCaughtUp(state: RaftState, leadership: RaftLeadership, activeSince: Instant): boolean {
   const { log, commitIndex } = state;
   if (commitIndex !== log.lastIndex || leadership.transfer !== undefined) return false;
-  for (const { flow, match, sentCommit, heardAt } of leadership.progress.values()) {
+  for (const { flow, match, sentCommit, lastContactAt } of leadership.progress.values()) {
     if (flow !== "replicate" || match !== commitIndex || sentCommit !== commitIndex) return false;
-    if (heardAt < heardSince) return false;
+    if (lastContactAt < activeSince) return false;
   }
   return true;
 }
 
-/** Notes an answer. Returns undefined if the sender is not a follower of this leader. */
+/** Records a response. Returns undefined if the sender is not a follower of this leader. */
 export function answeredBy(
   state: RaftState,
   leadership: RaftLeadership,
@@ -119,7 +119,7 @@ export function answeredBy(
   const progress = leadership.progress.get(from.id);
   if (progress === undefined) return undefined;
   progress.answeredBy(from.storeId, state.log.lastIndex);
-  if (progress.storeMatches) progress.heardAt = state.now;
+  if (progress.storeMatches) progress.lastContactAt = state.now;
   return progress;
 }
 
@@ -168,7 +168,7 @@ export function onAppendRejected(
   progress.becomeProbe(logIndex(Math.max(1, Math.min(prevIndex, common + 1))));
 }
 
-/** A follower is alive. Its answer may confirm a read round, or show that appends were lost. */
+/** A follower is alive. Its response may confirm a read round, or show that appends were lost. */
 export function onHeartbeatReply(
   state: RaftState,
   leadership: RaftLeadership,
@@ -214,7 +214,7 @@ export function startTransfer(state: RaftState, leadership: RaftLeadership, to: 
   const progress = leadership.progress.get(to);
   if (progress === undefined || leadership.transfer !== undefined) return false;
   if (!progress.storeMatches) return false;
-  if (!isRightfulVoter(state.memberships.current, progress.member)) return false;
+  if (!isLegitimateVoter(state.memberships.current, progress.member)) return false;
   const deadline = after(state.now, state.config.electionTimeoutMs[1]);
   leadership.transfer = { to, deadline, isAnnounced: false };
   continueTransfer(state, leadership);
@@ -240,7 +240,7 @@ function continueTransfer(state: RaftState, leadership: RaftLeadership): void {
 /** Sends the heartbeats of a new read round; false when no reads wait. */
 function beginReadRound(state: RaftState, leadership: RaftLeadership): boolean {
   let began = false;
-  // Loops because a single voter confirms each round at once, without any answer.
+  // Loops because a single voter confirms each round at once, without any response.
   // ⚑ read-after-first-entry
   while (state.commitIndex >= leadership.noopIndex) {
     if (leadership.reads.begin(state.commitIndex) === undefined) break;
@@ -259,10 +259,12 @@ function confirmReads(state: RaftState, leadership: RaftLeadership): void {
   state.readStates.push(...confirmed);
 }
 
-function heardQuorum(state: RaftState, leadership: RaftLeadership): boolean {
+function hasQuorumContact(state: RaftState, leadership: RaftLeadership): boolean {
   const limit = state.now - state.config.electionTimeoutMs[1];
   if (leadership.silenceFrom >= limit) return true;
   return hasQuorum(state.memberships.current, ({ id }) => {
-    return id === state.self.id || (leadership.progress.get(id)?.heardAt ?? limit - 1) >= limit;
+    return (
+      id === state.self.id || (leadership.progress.get(id)?.lastContactAt ?? limit - 1) >= limit
+    );
   });
 }

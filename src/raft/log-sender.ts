@@ -45,7 +45,7 @@ function feed(state: RaftState, progress: PeerProgress): void {
   }
   if (sent || progress.flow !== "replicate") return;
   if (progress.nudged) askAfter(state, progress);
-  else tellCommit(state, progress);
+  else sendCommit(state, progress);
 }
 
 /** Sends an append with as many entries as fit. False when it must wait, or a snapshot is due. */
@@ -68,12 +68,12 @@ function sendAppend(state: RaftState, progress: PeerProgress): boolean {
   const to = progress.member.id;
   state.send(to, { kind: "append", prevIndex, prevTerm, entries, commitIndex });
   progress.sent(entries);
-  noteCommitSent(progress, commitIndex);
+  recordCommitSent(progress, commitIndex);
   return true;
 }
 
 /** Sends a new commit index at once. */
-function tellCommit(state: RaftState, progress: PeerProgress): void {
+function sendCommit(state: RaftState, progress: PeerProgress): void {
   const { commitIndex } = state;
   const commitTerm = state.log.termAt(commitIndex);
   if (progress.sentCommit >= commitIndex || commitTerm === undefined) return;
@@ -81,7 +81,7 @@ function tellCommit(state: RaftState, progress: PeerProgress): void {
   progress.sentCommit = commitIndex;
 }
 
-/** Sends an empty append, whose answer shows whether earlier ones were lost. */
+/** Sends an empty append, whose response shows whether earlier ones were lost. */
 function askAfter(state: RaftState, progress: PeerProgress): void {
   const prevIndex = logIndex(progress.next - 1);
   const prevTerm = state.log.termAt(prevIndex);
@@ -93,10 +93,10 @@ function askAfter(state: RaftState, progress: PeerProgress): void {
   const { commitIndex } = state;
   const to = progress.member.id;
   state.send(to, { kind: "append", prevIndex, prevTerm, entries: [], commitIndex });
-  noteCommitSent(progress, commitIndex);
+  recordCommitSent(progress, commitIndex);
 }
 
-function noteCommitSent(progress: PeerProgress, commitIndex: LogIndex): void {
+function recordCommitSent(progress: PeerProgress, commitIndex: LogIndex): void {
   progress.sentCommit = commitIndex;
   progress.nudged = false;
 }

@@ -3,7 +3,7 @@
 // committed.
 
 import { assert, unreachable } from "../base/assert.js";
-import { lackable, list, message, optional, struct, text, type ValueOf } from "../base/shape.js";
+import { list, message, omittable, optional, struct, text, type ValueOf } from "../base/shape.js";
 import { type LogIndex, type NodeId, nodeName, type StoreId } from "../model/ids.js";
 
 /** A node, identified together with its data directory. */
@@ -14,7 +14,7 @@ export type GroupMember = ValueOf<typeof groupMember>;
 export const membership = struct({
   voters: list(groupMember),
   /** The voters being replaced. While present, both halves must agree. */
-  votersOutgoing: lackable(optional(list(groupMember)), undefined),
+  votersOutgoing: omittable(optional(list(groupMember)), undefined),
   /** Learners receive the log, but never count. */
   learners: list(groupMember),
 });
@@ -37,13 +37,13 @@ export type MembershipChange =
   | { readonly kind: "leaveJoint" };
 
 /** Whether {id, storeId} is a voter of either half. Only such nodes vote, acknowledge and count. */
-export function isRightfulVoter(membership: Membership, member: GroupMember): boolean {
+export function isLegitimateVoter(membership: Membership, member: GroupMember): boolean {
   return named(membership.voters, member) || named(membership.votersOutgoing ?? [], member);
 }
 
 /** Whether the id belongs to a voter with another storeId: an impostor (R9). */
 export function isImpostor(membership: Membership, member: GroupMember): boolean {
-  if (isRightfulVoter(membership, member)) return false;
+  if (isLegitimateVoter(membership, member)) return false;
   const sameId = (other: GroupMember): boolean => other.id === member.id;
   return membership.voters.some(sameId) || (membership.votersOutgoing ?? []).some(sameId);
 }
@@ -118,7 +118,7 @@ export class MembershipHistory {
     return this.#last().membership;
   }
 
-  /** The index of the entry with the present membership. */
+  /** The index of the entry with the current membership. */
   get currentIndex(): LogIndex {
     return this.#last().index;
   }

@@ -64,7 +64,7 @@ export const raftMessage = union({
   snapshotReply: struct({ ...envelope, lastIndex: index, checksum: bits32, nextOffset: counter() }),
   /** Transfers leadership: the receiver campaigns at once. */
   timeoutNow: struct(envelope),
-  /** Like a heartbeat, but sent at once and without an answer. A heartbeat repeats it. */
+  /** Like a heartbeat, but sent at once and without a response. A heartbeat repeats it. */
   commit: struct({ ...envelope, commitIndex: index, commitTerm: term }),
 });
 

@@ -25,8 +25,8 @@ export class PeerProgress {
   next: LogIndex;
   /** Acknowledged by the member's own store. Only this index counts for commits (R9). */
   countedMatch: LogIndex = logIndex(0);
-  /** When the member's own store was last heard. */
-  heardAt: Instant = longAgo;
+  /** When the member's own store last responded. */
+  lastContactAt: Instant = longAgo;
   /** The commit index in the last append. */
   sentCommit: LogIndex = logIndex(0);
   /** Send an append even without new entries, since earlier ones may be lost. */
@@ -90,7 +90,7 @@ export class PeerProgress {
     this.next = logIndex(last.index + 1);
   }
 
-  /** Records which store answers. With another store than before, everything starts anew. */
+  /** Records which store answers. With another store than before, everything starts again. */
   answeredBy(storeId: StoreId, lastIndex: LogIndex): void {
     const changed = this.#storeId !== undefined && this.#storeId !== storeId;
     this.#storeId = storeId;

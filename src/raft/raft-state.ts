@@ -11,7 +11,7 @@ import { entryBytes, type LogEntry } from "./log-entry.js";
 import {
   decodeMembership,
   type GroupMember,
-  isRightfulVoter,
+  isLegitimateVoter,
   MembershipHistory,
 } from "./membership.js";
 import type { MessageBody, RaftMessage } from "./message.js";
@@ -57,7 +57,7 @@ export type RaftLeadership = {
 const yieldMs: Duration = 10_000;
 /**
  * The longest election timeouts that the others have for each request for votes. Without one, all
- * who are left may have slow disks, and wait for each other.
+ * remaining voters may have slow disks, and wait for each other.
  */
 const yieldTimeouts = 3;
 
@@ -100,13 +100,13 @@ export class RaftState {
   lastTickAt: Instant;
   /** This disk was slow a short while ago: others that could lead go first. */
   yieldsUntil: Instant = longAgo;
-  /** Campaigns in a row that nobody won. */
+  /** Consecutive elections without a winner. */
   campaigns = 0;
   electionTimeout = 0;
   electionDeadline: Instant;
-  leaderHeardAt: Instant = longAgo;
+  leaderContactAt: Instant = longAgo;
   /** When a node that this one could elect last asked for its vote. */
-  askedAt: Instant = longAgo;
+  requestedAt: Instant = longAgo;
 
   messages: RaftMessage[] = [];
   messagesAfterPersist: RaftMessage[] = [];
@@ -143,9 +143,9 @@ export class RaftState {
   }
 
   /** Whether this node may vote and campaign (R7, R9). */
-  get isRightful(): boolean {
+  get isLegitimate(): boolean {
     // ⚑ no-candidate-without-lost-entries
-    return !this.hasLostEntries && isRightfulVoter(this.memberships.current, this.self);
+    return !this.hasLostEntries && isLegitimateVoter(this.memberships.current, this.self);
   }
 
   /**
@@ -156,9 +156,9 @@ export class RaftState {
     return this.log.durableIndex < this.owedIndex;
   }
 
-  /** The role that others are told. */
+  /** The externally reported role. */
   get shownRole(): Role {
-    return this.role === "follower" && !this.isRightful ? "learner" : this.role;
+    return this.role === "follower" && !this.isLegitimate ? "learner" : this.role;
   }
 
   /** Advances the time, which never runs backwards. */
@@ -177,7 +177,7 @@ export class RaftState {
     this.electionDeadline = after(this.now, this.electionTimeout);
   }
 
-  /** Whether the term, or the vote in it, is still on its way to the disk. */
+  /** Whether the term, or the vote in it, is still in flight to the disk. */
   get isVoteUnwritten(): boolean {
     return this.term !== this.durable.term || this.votedFor !== this.durable.votedFor;
   }
@@ -189,17 +189,17 @@ export class RaftState {
 
   /** Whether others go first: this disk is slow, and one of them leads, or tries to. */
   get yields(): boolean {
-    const heardAt = later(this.leaderHeardAt, this.askedAt);
-    const patienceMs = yieldTimeouts * this.config.electionTimeoutMs[1];
-    return this.now < this.yieldsUntil && this.now < after(heardAt, patienceMs);
+    const lastContactAt = later(this.leaderContactAt, this.requestedAt);
+    const timeoutMs = yieldTimeouts * this.config.electionTimeoutMs[1];
+    return this.now < this.yieldsUntil && this.now < after(lastContactAt, timeoutMs);
   }
 
-  /** Notes a sign of life of this term's leader. R5 counts from here. */
-  heardLeader(leader: NodeId): void {
+  /** Records a sign of life of this term's leader. R5 counts from here. */
+  recordLeaderContact(leader: NodeId): void {
     this.campaigns = 0;
     if (this.role !== "follower") this.becomeFollower(this.term, leader);
     this.leader = leader;
-    this.leaderHeardAt = this.now;
+    this.leaderContactAt = this.now;
     this.postponeElection();
   }
 

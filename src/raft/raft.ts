@@ -138,8 +138,8 @@ export class Raft {
   }
 
   /**
-   * Asks for an index at which a linearizable read is safe. The answer comes in `readStates`, with
-   * the caller's token. False when this node does not lead, or too many requests wait.
+   * Asks for an index at which a linearizable read is safe. The response comes in `readStates`,
+   * with the caller's token. False when this node does not lead, or too many requests wait.
    */
   readIndex(token: number): boolean {
     const { leadership, config } = this.#state;
@@ -151,15 +151,15 @@ export class Raft {
 
   /**
    * The same for a member that was in this leader's term when it asked. Until then it had not
-   * helped to elect another leader. If it and this node are a majority, nobody else had been
+   * helped to elect another leader. If it and this node are a majority, no other node had been
    * elected, and no others need to answer: returns the index. undefined = use `readIndex`.
    */
-  readIndexFor(asker: GroupMember, inTerm: Term): LogIndex | undefined {
+  readIndexFor(requester: GroupMember, inTerm: Term): LogIndex | undefined {
     const { leadership, term, commitIndex, memberships, self } = this.#state;
     if (leadership === undefined || inTerm !== term) return undefined;
     if (commitIndex < leadership.noopIndex) return undefined;
     const agrees = ({ id, storeId }: GroupMember) =>
-      id === self.id || (id === asker.id && storeId === asker.storeId);
+      id === self.id || (id === requester.id && storeId === requester.storeId);
     // ⚑ asker-makes-a-majority
     return hasQuorum(memberships.current, agrees) ? commitIndex : undefined;
   }

@@ -48,7 +48,7 @@ export class ReadRounds {
     return token;
   }
 
-  /** Counts an answer. Only answers to the current round count. */
+  /** Counts a response. Only responses to the current round count. */
   acknowledge(from: NodeId, token: ReadToken): void {
     const round = this.#round;
     // ⚑ read-token-once

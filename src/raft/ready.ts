@@ -49,7 +49,7 @@ export type RoleState = {
   readonly leader: NodeId | undefined;
 };
 
-/** The answer to a `readIndex` request, with the caller's token. */
+/** The response to a `readIndex` request, with the caller's token. */
 export type ReadState =
   /** Serve the read once everything up to `index` is applied. */
   | { readonly token: number; readonly outcome: "confirmed"; readonly index: LogIndex }

@@ -91,7 +91,7 @@ function readLog(records: StoredRecords, covered: number, lastDurable: number): 
     if (typeof entry === "string") {
       broken ??= { index: record.index, detail: entry };
       if (record.index > covered) continue;
-      // The damaged entry is covered by the snapshot, so the log starts anew after it.
+      // The damaged entry is covered by the snapshot, so the log starts again after it.
       broken = undefined;
       entries = [];
       continue;

@@ -45,9 +45,9 @@ export class SnapshotSender {
     this.#movedAt = now;
   }
 
-  /** Sends again from the last acknowledged byte if nothing has moved for `patience`. */
-  retry(now: Instant, patience: Duration): void {
-    if (now - this.#movedAt < patience) return;
+  /** Sends again from the last acknowledged byte if nothing has moved for `timeout`. */
+  retry(now: Instant, timeout: Duration): void {
+    if (now - this.#movedAt < timeout) return;
     this.#movedAt = now;
     this.#rewind();
   }
@@ -71,7 +71,7 @@ export class SnapshotAssembly {
     return this.#length;
   }
 
-  /** Adds a chunk. Returns the snapshot once it is complete. A damaged one is started anew. */
+  /** Adds a chunk. Returns the snapshot once it is complete. A damaged one is started again. */
   take(chunk: MessageOf<"snapshotChunk">): Snapshot | undefined {
     if (this.#meta === undefined || !sameSnapshot(this.#meta, chunk.meta)) this.#begin(chunk.meta);
     if (chunk.offset !== this.#length) return undefined;

@@ -3,7 +3,7 @@
 import type { Instant } from "../base/time.js";
 import type { LogIndex, NodeId, Term } from "../model/ids.js";
 import { logIndex } from "../model/ids.js";
-import { isRightfulVoter, type Membership } from "./membership.js";
+import { isLegitimateVoter, type Membership } from "./membership.js";
 import type { FlowState, PeerProgress } from "./progress.js";
 import type { RaftLeadership, RaftState } from "./raft-state.js";
 import type { Role } from "./ready.js";
@@ -19,7 +19,7 @@ export type PeerStatus = {
   readonly nextIndex: LogIndex;
   readonly inflightMessages: number;
   readonly inflightBytes: number;
-  readonly heardAt: Instant;
+  readonly lastContactAt: Instant;
 };
 
 export type RaftStatus = {
@@ -63,7 +63,7 @@ export function raftStatusOf(state: RaftState): RaftStatus {
     purgedIndex: log.purgedIndex,
     snapshotIndex: state.snapshot?.meta.lastIndex ?? logIndex(0),
     membership: memberships.current,
-    rightfulVoter: state.isRightful,
+    rightfulVoter: state.isLegitimate,
     uncommittedBytes: leadership?.uncommittedBytes ?? 0,
     transferee: leadership?.transfer?.to,
     peers: leadership === undefined ? [] : peersOf(state, leadership),
@@ -80,13 +80,13 @@ function peersOf(state: RaftState, { progress }: RaftLeadership): PeerStatus[] {
 function peerStatus(state: RaftState, progress: PeerProgress): PeerStatus {
   return {
     id: progress.member.id,
-    voter: isRightfulVoter(state.memberships.current, progress.member),
+    voter: isLegitimateVoter(state.memberships.current, progress.member),
     storeMatches: progress.storeMatches,
     flow: progress.flow,
     matchIndex: progress.match,
     nextIndex: progress.next,
     inflightMessages: progress.inflightMessages,
     inflightBytes: progress.inflightBytes,
-    heardAt: progress.heardAt,
+    lastContactAt: progress.lastContactAt,
   };
 }

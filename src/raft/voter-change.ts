@@ -8,13 +8,13 @@ import { majority } from "./quorum.js";
 import type { RaftStatus } from "./status.js";
 
 /** The requested voters to add and to remove. */
-export const voterWish = struct({
+export const voterRequest = struct({
   add: list(nodeName),
   remove: list(nodeName),
   /** Change the voters even if those that answer would not be a quorum. */
   force: flag,
 });
-export type VoterWish = ValueOf<typeof voterWish>;
+export type VoterRequest = ValueOf<typeof voterRequest>;
 
 /** The new voters, or the reason for a refusal. */
 export type VoterPlan =
@@ -26,35 +26,35 @@ const lagMax = 1000;
 
 /**
  * Plans a change of voters at the leader.
- * @param heardSince members that were not heard since then count as silent
+ * @param activeSince members without contact since then count as silent
  */
 export function planVoters(
   status: RaftStatus,
   self: NodeId,
-  wish: VoterWish,
-  heardSince: Instant,
+  request: VoterRequest,
+  activeSince: Instant,
 ): VoterPlan {
   const { membership, peers, lastIndex } = status;
   const present = membership.voters.map(({ id }) => id);
-  const stranger = wish.remove.find((id) => !present.includes(id));
-  if (stranger !== undefined)
-    return no(`${stranger} is not a voter; voters are ${present.join(", ")}`);
-  const answers = (id: NodeId): boolean => {
+  const unknownMember = request.remove.find((id) => !present.includes(id));
+  if (unknownMember !== undefined)
+    return no(`${unknownMember} is not a voter; voters are ${present.join(", ")}`);
+  const isResponsive = (id: NodeId): boolean => {
     const peer = peers.find((one) => one.id === id);
-    return id === self || (peer?.storeMatches === true && peer.heardAt >= heardSince);
+    return id === self || (peer?.storeMatches === true && peer.lastContactAt >= activeSince);
   };
-  for (const id of wish.add) {
+  for (const id of request.add) {
     if (present.includes(id)) return no(`${id} is already a voter`);
     const peer = peers.find((one) => one.id === id);
     if (peer === undefined) return no(`${id} is not a learner; start it and let it register`);
-    if (!answers(id)) return no(`${id} is not responding`);
+    if (!isResponsive(id)) return no(`${id} is not responding`);
     const lag = lastIndex - peer.matchIndex;
     if (lag > lagMax) return no(`${id} is ${lag} entries behind; wait until it catches up`);
   }
-  const voters = [...present.filter((id) => !wish.remove.includes(id)), ...wish.add];
+  const voters = [...present.filter((id) => !request.remove.includes(id)), ...request.add];
   if (voters.length === 0) return no("cannot remove the last voter");
-  const alive = voters.filter(answers);
-  if (alive.length < majority(voters.length) && !wish.force) {
+  const alive = voters.filter(isResponsive);
+  if (alive.length < majority(voters.length) && !request.force) {
     const who = alive.join(", ") || "nobody";
     return no(
       "the change would lose the quorum: " +

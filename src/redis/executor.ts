@@ -164,23 +164,23 @@ class Step implements ScriptHost {
   }
 
   /** Runs one command. If its reply is an error, it has changed nothing. */
-  run(words: Args): Reply {
-    const command = itemCommand(words[0]);
+  run(args: Args): Reply {
+    const command = itemCommand(args[0]);
     if (command === undefined) return errorReply(unknownInScript);
-    const wrong = malformed(command, words);
+    const wrong = malformed(command, args);
     if (wrong !== undefined) return errorReply(wrong);
     const { items } = this;
-    if (items.takesHints) this.#expect(keysOf(command, words));
+    if (items.takesHints) this.#expect(keysOf(command, args));
     if (command.writes === true && this.#script !== "written") {
       this.#needsRoom ||= !runsWhenFull.has(command.name);
       if (this.#script === "unwritten") this.#script = "written";
     }
-    const reply = invoke(items, command, words);
+    const reply = invoke(items, command, args);
     this.#guesses?.note(reply);
     const isTracked = this.#call.isKept && command.writes !== true;
-    const changed = items.ran(isTracked ? keysOf(command, words) : undefined);
+    const changed = items.ran(isTracked ? keysOf(command, args) : undefined);
     if (changed !== undefined) {
-      for (const event of eventsOf(items, command, words, changed)) this.#events.push(event);
+      for (const event of eventsOf(items, command, args, changed)) this.#events.push(event);
     }
     return reply;
   }
@@ -259,7 +259,7 @@ function repliesOf(step: Step, work: StepCall["work"]): Reply[] {
       ]);
     case "move-end": {
       // ⚑ moved-value-is-in-sync
-      items.awaitCopies();
+      items.awaitReplicas();
       const replies = work.commands.map((one) => step.run(one));
       step.announceAs(work.event);
       return replies;
@@ -280,7 +280,7 @@ function repliesOf(step: Step, work: StepCall["work"]): Reply[] {
     case "mixed":
       return runMixed(step, work);
     case "copies":
-      items.awaitCopies();
+      items.awaitReplicas();
       return [];
     case "pipeline":
       return runPipeline(step, work.commands, (one) => step.run(one));
@@ -308,9 +308,9 @@ function runMixed(
 function namedKeys(work: StepCall["work"]): readonly Uint8Array[] {
   if ("keys" in work) return work.keys;
   if (!("commands" in work)) return [];
-  return work.commands.flatMap((words) => {
-    const command = itemCommand(words[0]);
-    return command === undefined ? [] : keysOf(command, words);
+  return work.commands.flatMap((args) => {
+    const command = itemCommand(args[0]);
+    return command === undefined ? [] : keysOf(command, args);
   });
 }
 

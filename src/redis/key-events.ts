@@ -17,13 +17,13 @@ export type KeyEvent = {
 /** The classes that `A` stands for, in the order in which Redis shows them. */
 const allClasses = "g$lshzxetd";
 
-/** Whether these letters let anybody hear events of a class. */
+/** Whether these letters enable events of a class. */
 export function announces(letters: string, letter: string): boolean {
   if (!letters.includes("K") && !letters.includes("E")) return false;
   return letters.includes(letter) || (letters.includes("A") && allClasses.includes(letter));
 }
 
-/** Whether they choose events that only the step of a command can tell. */
+/** Whether they choose events that only the step of a command can produce. */
 export function announcesCommands(letters: string): boolean {
   return letters !== "none" && [..."g$lshztn"].some((letter) => announces(letters, letter));
 }
@@ -85,21 +85,21 @@ const otherNames = new Map(
 /** Events whose class is the same, whichever command causes them. */
 const classOfEvent = new Map(Object.entries({ expire: "g", persist: "g", del: "g", new: "n" }));
 
-function optionsOf(name: string, words: Args): Args {
-  return words.slice(name === "msetex" ? 2 + 2 * integerOf(words[1]) : 3);
+function optionsOf(name: string, args: Args): Args {
+  return args.slice(name === "msetex" ? 2 + 2 * integerOf(args[1]) : 3);
 }
 
 /** The events of a command on one of its keys, but for `del` and `new`. */
-function namesOf(name: string, words: Args, key: Uint8Array, hasTtl: boolean): string[] {
-  const isAt = (at: number): boolean => bytesEqual(words[at] ?? new Uint8Array(0), key);
-  const end = (word: Uint8Array | undefined): string => (upper(word) === "LEFT" ? "l" : "r");
-  const lastEnd = (): string => upper(words.at(upper(words.at(-2)) === "COUNT" ? -3 : -1));
+function namesOf(name: string, args: Args, key: Uint8Array, hasTtl: boolean): string[] {
+  const isAt = (at: number): boolean => bytesEqual(args[at] ?? new Uint8Array(0), key);
+  const end = (arg: Uint8Array | undefined): string => (upper(arg) === "LEFT" ? "l" : "r");
+  const lastEnd = (): string => upper(args.at(upper(args.at(-2)) === "COUNT" ? -3 : -1));
   const moved = (source: string, target: string) => [isAt(2) ? target : "", isAt(1) ? source : ""];
   switch (name) {
     case "set":
     case "holdfast.set":
     case "msetex":
-      return optionsOf(name, words).some((word) => /^[EP]X(AT)?$/.test(upper(word)))
+      return optionsOf(name, args).some((arg) => /^[EP]X(AT)?$/.test(upper(arg)))
         ? ["set", "expire"]
         : ["set"];
     case "setex":
@@ -117,7 +117,7 @@ function namesOf(name: string, words: Args, key: Uint8Array, hasTtl: boolean): s
       return moved("rpop", "lpush");
     case "lmove":
     case "blmove":
-      return moved(`${end(words[3])}pop`, `${end(words[4])}push`);
+      return moved(`${end(args[3])}pop`, `${end(args[4])}push`);
     case "lmpop":
     case "blmpop":
       return [lastEnd() === "LEFT" ? "lpop" : "rpop"];
@@ -126,9 +126,7 @@ function namesOf(name: string, words: Args, key: Uint8Array, hasTtl: boolean): s
       return [`zpop${lastEnd().toLowerCase()}`];
     case "xgroup":
       // A new consumer is announced whichever command adds it.
-      return upper(words[1]) === "CREATECONSUMER"
-        ? []
-        : [`xgroup-${upper(words[1]).toLowerCase()}`];
+      return upper(args[1]) === "CREATECONSUMER" ? [] : [`xgroup-${upper(args[1]).toLowerCase()}`];
     default:
       return [otherNames.get(name) ?? name];
   }
@@ -138,7 +136,7 @@ function namesOf(name: string, words: Args, key: Uint8Array, hasTtl: boolean): s
 export function eventsOf(
   items: Items,
   { name: command, group }: ItemCommand,
-  words: Args,
+  args: Args,
   changed: readonly ChangedKey[],
 ): KeyEvent[] {
   const own = command === "sort" ? "l" : (classOfGroup[group] ?? "g");
@@ -147,7 +145,7 @@ export function eventsOf(
   const events = inOrder.flatMap(({ key, existed, events: further }) => {
     const ttl = items.ttlOf(key);
     if (ttl === undefined && !existed) return [];
-    let names = [...further, ...namesOf(command, words, key, Number.isFinite(ttl))];
+    let names = [...further, ...namesOf(command, args, key, Number.isFinite(ttl))];
     if (ttl === undefined && !command.startsWith("rename")) {
       // Only a command that takes the last element has an event of its own before the key goes.
       const takes = "lshz".includes(own) && !names.some((name) => name.endsWith("store"));

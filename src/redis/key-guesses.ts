@@ -1,7 +1,7 @@
 // Predicts and prefetches the keys of a Lua script that runs in the background thread, where each
 // unexpected key costs a round trip between threads. Long scripts typically read a list of ids, and
-// then use `prefix .. id .. suffix` for each. A wrong guess only reads and locks a few keys in
-// vain.
+// then use `prefix .. id .. suffix` for each. A wrong guess only reads and locks a few keys
+// needlessly.
 
 import type { Reply } from "../resp/reply.js";
 import { bytesOf, textOf } from "./types/args.js";
@@ -18,7 +18,7 @@ export class KeyGuesses {
   #firstIds: readonly string[] = [];
   #patterns: (readonly [prefix: string, suffix: string])[] = [];
 
-  /** Notes the arguments of the script, or a reply that it gets. */
+  /** Records the arguments of the script, or a reply that it gets. */
   note(reply: Reply): void {
     const ids = idsIn(reply);
     if (ids.length < idsMin) return;

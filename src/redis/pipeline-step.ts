@@ -38,11 +38,11 @@ const readElementsMax = 1000;
 type PipelineStep = { readonly items: Items; readonly version: RespVersion };
 
 /** Whether a command may be one of several in a step that writes. */
-export function mayShareStep(command: ItemCommand, words: Args): boolean {
+export function mayShareStep(command: ItemCommand, args: Args): boolean {
   if (command.writes !== true) return command.isLong !== true && command.waitMs === undefined;
   if (!shortWrites.has(command.name)) return false;
   const isSet = command.name === "set" || command.name === "holdfast.set";
-  return !isSet || !words.slice(3).some((word) => upper(word) === "GET");
+  return !isSet || !args.slice(3).some((arg) => upper(arg) === "GET");
 }
 
 /** Returns the replies of the commands that have run. None = the first must run alone. */
@@ -83,24 +83,25 @@ function runReads(
 function runWrites(
   { items, version }: PipelineStep,
   commands: readonly Args[],
-  run: (words: Args) => Reply,
+  run: (args: Args) => Reply,
 ): Reply[] {
   const replies: Reply[] = [];
-  // A record has only the last change of a key, and waits for copies as that one demands. So a
+  // A record has only the last change of a key, and waits for replicas as that one demands. So a
   // delete must stay the last, and an overwrite must not pass for the first write.
   const closed = new Set<string>();
-  // Who waits for a list or sorted set is served before the next command sees its first element.
+  // A client blocked on a list or sorted set is served before the next command sees its first
+  // element.
   const awaited = new Set<string>();
   let bytes = 0;
-  for (const words of commands) {
-    const command = itemCommand(words[0]);
-    const keys = command === undefined ? [] : keysOf(command, words);
+  for (const args of commands) {
+    const command = itemCommand(args[0]);
+    const keys = command === undefined ? [] : keysOf(command, args);
     const isWrite = command?.writes === true;
     const replaces = isWrite && !expiries.has(command.name);
     const names = keys.map(textOf);
     if (names.some((name) => awaited.has(name) || (replaces && closed.has(name)))) break;
     const before = isWrite ? keys.map((key) => items.kind(key)) : [];
-    const reply = encodeReplies([run(words)], version)[0] ?? emptyBytes;
+    const reply = encodeReplies([run(args)], version)[0] ?? emptyBytes;
     bytes += reply.length + lengthBytes;
     // A read has changed nothing, so it can run again.
     if (bytes > replyBytesMax && !isWrite && replies.length > 0) {

@@ -73,8 +73,8 @@ export class PrefixedItems implements StepItems {
     this.#items.wait({ ...wait, keys: wait.keys.map((key) => this.#stored(key)) });
   }
 
-  keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys {
-    const page = this.#items.keys(cursor, looks, this.#stored(pattern));
+  keys(cursor: number, visits: number, pattern: Uint8Array): StepKeys {
+    const page = this.#items.keys(cursor, visits, this.#stored(pattern));
     return { keys: page.keys.map((key) => key.subarray(this.#tag.length)), cursor: page.cursor };
   }
 
@@ -90,8 +90,8 @@ export class PrefixedItems implements StepItems {
     this.#items.allowManyKeys();
   }
 
-  awaitCopies(): void {
-    this.#items.awaitCopies();
+  awaitReplicas(): void {
+    this.#items.awaitReplicas();
   }
 
   countLookups(isOn: boolean): void {

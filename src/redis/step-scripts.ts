@@ -43,14 +43,14 @@ export type ScriptHost = {
   readonly items: Items;
   /** What they publish. It is sent once the step has succeeded. */
   readonly messages: ScriptMessage[];
-  /** Whether the client's node can be told of a SPUBLISH. */
+  /** Whether the client's node can be notified of a SPUBLISH. */
   readonly hasShardedMessages: boolean;
   subscribers(channel: Uint8Array, isSharded: boolean): number;
   readonly refusal: Refusal;
   /** undefined = the step cannot move to the background thread. */
   readonly slice: number | undefined;
   /** Runs a command on items. */
-  readonly run: (words: Args) => Reply;
+  readonly run: (args: Args) => Reply;
   /** The limits of its scripts, which survive a restart; see {@link ScriptFailure}. */
   readonly budget: ScriptBudget;
   /** The errors of the scripts that have failed, by their position in the step. */
@@ -84,7 +84,7 @@ export class ElsewhereError extends Error {
  */
 export class ScriptFailure extends Error {}
 
-/** Each failure repeats the commands before it, while the node serves nobody else. */
+/** Each failure repeats the commands before it, while the node serves no other client. */
 const scriptFailuresMax = 4;
 
 /**
@@ -137,28 +137,28 @@ class ScriptCalls {
     this.#slot = new ScriptSlot(work, step.items.isTogether);
   }
 
-  call(words: Args): Reply {
+  call(args: Args): Reply {
     const step = this.#step;
     const work = this.#work;
     this.isUnsupported = false;
-    const command = itemCommand(words[0]);
+    const command = itemCommand(args[0]);
     if (command === undefined) {
-      const other = textOf(words[0] ?? emptyBytes).toLowerCase();
-      if (isListing(other)) return this.#list(other, words);
-      const reply = isKeyless(other) ? ownReply(other, words, step, this.#at) : undefined;
+      const other = textOf(args[0] ?? emptyBytes).toLowerCase();
+      if (isListing(other)) return this.#list(other, args);
+      const reply = isKeyless(other) ? ownReply(other, args, step, this.#at) : undefined;
       return reply ?? this.#unsupported(step.refusal(other));
     }
     this.#isRead ??= work.isRead || headOf(work.source).isRead;
     if (this.#isRead && command.writes === true) {
       return errorReply("ERR Write commands are not allowed from read-only scripts.");
     }
-    const wrong = malformed(command, words);
+    const wrong = malformed(command, args);
     if (wrong?.startsWith("ERR wrong number of arguments") === true) {
       return errorReply(wrongArityInScript);
     }
     if (wrong !== undefined) return errorReply(unknownInScript);
-    const foreign = this.#slot.foreignKey(keysOf(command, words));
-    if (foreign === undefined) return step.run(words);
+    const foreign = this.#slot.foreignKey(keysOf(command, args));
+    if (foreign === undefined) return step.run(args);
     const borrowed = this.#slot.borrowedFor(command, foreign);
     if (borrowed !== undefined) return borrowed.value ?? null;
     if (this.#slot.isPlaced) return this.#unsupported(crossSlot);
@@ -166,26 +166,26 @@ class ScriptCalls {
   }
 
   /** Permissions cover whole namespaces, and were checked for EVAL or EVAL_RO. */
-  permits(words: Args): Reply {
-    const command = itemCommand(words[0]);
+  permits(args: Args): Reply {
+    const command = itemCommand(args[0]);
     if (command !== undefined) return Number(command.writes !== true || !this.#work.isRead);
-    const name = textOf(words[0] ?? emptyBytes).toLowerCase();
+    const name = textOf(args[0] ?? emptyBytes).toLowerCase();
     if (isListing(name) || isKeyless(name))
       return Number(!name.endsWith("publish") || !this.#work.isRead);
     if (this.#step.refusal(name) !== unknownInScript) return 0;
     return errorReply("ERR Invalid command passed to redis.acl_check_cmd()");
   }
 
-  #list(name: "scan" | "keys", words: Args): Reply {
+  #list(name: "scan" | "keys", args: Args): Reply {
     const { items } = this.#step;
     if (!items.isTogether) {
       const text = `${name.toUpperCase()} in a script needs all keys in one slot`;
       return this.#unsupported(`ERR ${text}: use a namespace with one_slot=true`);
     }
-    const isWrong = name === "keys" ? words.length !== 2 : words.length < 2;
+    const isWrong = name === "keys" ? args.length !== 2 : args.length < 2;
     if (isWrong) return errorReply(wrongArityInScript);
     try {
-      return name === "scan" ? scanKeys(items, words) : allKeys(items, words);
+      return name === "scan" ? scanKeys(items, args) : allKeys(items, args);
     } catch (error) {
       if (error instanceof CommandError) return errorReply(error.message);
       throw error;
@@ -201,17 +201,17 @@ class ScriptCalls {
 }
 
 /** A script's reply to a command that concerns no items; undefined = it is another command. */
-function ownReply(name: string, words: Args, step: ScriptHost, at: number): Reply | undefined {
-  const [, first, second] = words;
-  if (name === "time" && words.length === 1) {
+function ownReply(name: string, args: Args, step: ScriptHost, at: number): Reply | undefined {
+  const [, first, second] = args;
+  if (name === "time" && args.length === 1) {
     const { wall } = step.items;
     return [String(Math.floor(wall / 1000)), String((wall % 1000) * 1000)];
   }
-  if (name === "ping" && words.length < 3) return first ?? { kind: "status", text: "PONG" };
-  if (name === "echo" && words.length === 2) return first ?? null;
+  if (name === "ping" && args.length < 3) return first ?? { kind: "status", text: "PONG" };
+  if (name === "echo" && args.length === 2) return first ?? null;
   const isSharded = name === "spublish" && step.hasShardedMessages;
   if (name !== "publish" && !isSharded) return undefined;
-  if (first === undefined || second === undefined || words.length > 3) {
+  if (first === undefined || second === undefined || args.length > 3) {
     return errorReply(wrongArityInScript);
   }
   step.messages.push({ channel: first, message: second, isSharded, at });

@@ -6,9 +6,9 @@ import {
   bytes,
   counter,
   flag,
-  lackable,
   list,
   message,
+  omittable,
   optional,
   type Shape,
   signed,
@@ -26,13 +26,13 @@ import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
 import type { Args } from "./types/args.js";
 import type { SeenKey } from "./types/items.js";
 
-const words = list(bytes);
+const args = list(bytes);
 /** A key, and how it was when the client began to watch it. */
 const watched = struct({ key: bytes, mark: text() });
 export type Watched = ValueOf<typeof watched>;
 
 /** Texts that earlier cluster versions do not know are empty there. */
-const laterBytes = lackable(since(3, bytes, emptyBytes), emptyBytes);
+const laterBytes = omittable(since(3, bytes, emptyBytes), emptyBytes);
 
 const stepCall = struct({
   /** The version of the protocol in which the replies are written. */
@@ -42,46 +42,46 @@ const stepCall = struct({
   /** Whether the client keeps what it reads, or what it writes, and so must know the keys. */
   isKept: flag,
   work: union({
-    commands: struct({ commands: list(words) }),
+    commands: struct({ commands: list(args) }),
     script: struct({
       source: bytes,
       sha: text(),
-      keys: words,
-      args: words,
+      keys: args,
+      args,
       isRead: flag,
       /** The key that was to name the step's slot; empty = the script names none. */
       home: bytes,
       /** Strings of other slots as they were just before, which the script may GET. */
-      borrowed: lackable(since(3, list(struct({ key: bytes, value: optional(bytes) })), []), []),
+      borrowed: omittable(since(3, list(struct({ key: bytes, value: optional(bytes) })), []), []),
     }),
-    /** Tells how keys are now, for clients that watch them. */
-    marks: struct({ keys: words }),
+    /** Returns the current state of keys, for clients that watch them. */
+    marks: struct({ keys: args }),
     /** A read of many elements, from one of them on; −1 = all at once. Since cluster version 3. */
-    part: struct({ from: signed, most: counter(), command: words }),
+    part: struct({ from: signed, most: counter(), command: args }),
     /**
      * Commands among which some are EVALSHA or EVALSHA_RO, and the scripts that these name. One
      * that fails has no effect, and its error is its reply. Since cluster version 3.
      */
-    mixed: struct({ commands: list(words), scripts: list(struct({ source: bytes, sha: text() })) }),
-    /** Does nothing, once the copies have all earlier writes. Since cluster version 3. */
+    mixed: struct({ commands: list(args), scripts: list(struct({ source: bytes, sha: text() })) }),
+    /** Does nothing, once the replicas have all earlier writes. Since cluster version 3. */
     copies: struct({}),
     /** Commands of which only the first ones may run and get replies. Since cluster version 3. */
-    pipeline: struct({ commands: list(words) }),
+    pipeline: struct({ commands: list(args) }),
     /**
      * Reads a key's mark, number of tags, PTTL and DUMP. Since cluster version 5, like the next.
      */
-    "move-source": struct({ keys: words }),
+    "move-source": struct({ keys: args }),
     /** Writes one end of a move between slots in sync, and announces that as one event. */
-    "move-end": struct({ commands: list(words), event: text() }),
+    "move-end": struct({ commands: list(args), event: text() }),
   }),
   /** What stands before the keys of stored items, where all are in one slot; empty = nothing. */
   tag: laterBytes,
   /** The namespace's `max_step_elements`. Before there is such a setting, nobody could raise it. */
-  elementsMax: lackable(since(3, counter(), 100_000), 100_000),
+  elementsMax: omittable(since(3, counter(), 100_000), 100_000),
   /** Whether the result names the events of keyspace notifications. */
-  isAnnounced: lackable(since(3, flag, false), false),
+  isAnnounced: omittable(since(3, flag, false), false),
   /** Milliseconds that its scripts have, if they may run long; see lua/budget.ts. */
-  longMs: lackable(since(3, counter(), 0), 0),
+  longMs: omittable(since(3, counter(), 0), 0),
 });
 export type StepCall = ValueOf<typeof stepCall>;
 const call = message(stepCall);
@@ -124,9 +124,9 @@ export class PreparedCall {
 
   /** Encodes the result in the format that the sender of the call expects. */
   encodeResult(value: StepResult): Uint8Array {
-    const usual = this.step.isAnnounced === true ? announcedResult : result;
-    const format = this.isOrdered ? orderedResult : usual;
-    return format.encodePooled(value, wordsBytes(value.replies) + fixedBytes);
+    const normal = this.step.isAnnounced === true ? announcedResult : result;
+    const format = this.isOrdered ? orderedResult : normal;
+    return format.encodePooled(value, argsBytes(value.replies) + fixedBytes);
   }
 
   /** Whether the result can describe every message of a script: its position, and its kind. */
@@ -161,9 +161,9 @@ function sizeOf({ length }: Uint8Array | string): number {
   return length + (length < 2 ** 7 ? 1 : length < 2 ** 14 ? 2 : 4);
 }
 
-function wordsBytes(all: Args): number {
+function argsBytes(all: Args): number {
   let length = 1;
-  for (const word of all) length += sizeOf(word);
+  for (const arg of all) length += sizeOf(arg);
   return length;
 }
 
@@ -174,24 +174,20 @@ function workBytes(work: StepCall["work"]): number {
       return 0;
     case "marks":
     case "move-source":
-      return wordsBytes(work.keys);
+      return argsBytes(work.keys);
     case "part":
-      return wordsBytes(work.command);
+      return argsBytes(work.command);
     case "script":
       for (const { key, value } of work.borrowed ?? []) length += key.length + (value?.length ?? 0);
       return (
-        length +
-        work.source.length +
-        work.home.length +
-        wordsBytes(work.keys) +
-        wordsBytes(work.args)
+        length + work.source.length + work.home.length + argsBytes(work.keys) + argsBytes(work.args)
       );
     case "mixed":
       for (const { source, sha } of work.scripts) length += sizeOf(source) + sizeOf(sha);
       break;
     default:
   }
-  for (const command of work.commands) length += wordsBytes(command);
+  for (const command of work.commands) length += argsBytes(command);
   return length;
 }
 
@@ -207,7 +203,7 @@ const stepResult = struct({
   /** A watched key has changed. */
   isAborted: flag,
   /** One for each command, as bytes for the client. */
-  replies: words,
+  replies: args,
   isChanged: flag,
   /** Only for clients that keep values. */
   seen: list(seenKey),

@@ -5,23 +5,23 @@ import { counter, double, list, message, struct, type ValueOf } from "../base/sh
 import { position } from "../model/data-request.js";
 import type { Incarnation, ShardId } from "../model/ids.js";
 
-/** The last answer that the asker has, and the process that gave it; 0 = none. */
-const question = struct({ from: counter<Incarnation>(), heard: counter() });
-export type AgeQuestion = ValueOf<typeof question>;
-export const ageQuestion = message(question);
+/** The last response that the requester has, and the process that gave it; 0 = none. */
+const requestShape = struct({ from: counter<Incarnation>(), heard: counter() });
+export type AgeRequest = ValueOf<typeof requestShape>;
+export const ageRequest = message(requestShape);
 
 /** The position of a shard's primary. Epoch 0 = the node does not serve the shard. */
 const shardPosition = struct({ shard: counter<ShardId>(), ...position.fields });
 export type ShardPosition = ValueOf<typeof shardPosition>;
 
-const answer = struct({
+const responseShape = struct({
   from: counter<Incarnation>(),
-  /** Counts the answers of this process from 1. */
+  /** Counts the responses of this process from 1. */
   number: counter(),
   /** Milliseconds of the node's monotonic clock, at which the times of its shards run. */
   at: double(),
   /** The positions that the asker may not know yet. All others are still the same. */
   positions: list(shardPosition),
 });
-export type AgeAnswer = ValueOf<typeof answer>;
-export const ageAnswer = message(answer);
+export type AgeResponse = ValueOf<typeof responseShape>;
+export const ageResponse = message(responseShape);

@@ -3,27 +3,27 @@
 
 import type { Instant } from "../base/time.js";
 import type { Epoch, Incarnation, NodeId, Sequence, ShardId } from "../model/ids.js";
-import type { AgeAnswer, AgeQuestion, ShardPosition } from "./age-message.js";
+import type { AgeRequest, AgeResponse, ShardPosition } from "./age-message.js";
 
-/** When a question was sent, by both clocks of the asker. */
-export type AskedAt = { readonly now: Instant; readonly wall: number };
+/** When a request was sent, by both clocks of the requester. */
+export type RequestTime = { readonly now: Instant; readonly wall: number };
 
 /** A replica that has reached the primary's position is current as of the time of the request. */
 export type AgeProof = {
   readonly epoch: Epoch;
-  readonly askedAt: AskedAt;
-  /** The shard's time when the answer arrived was at least this. */
+  readonly requestedAt: RequestTime;
+  /** The shard's time when the response arrived was at least this. */
   readonly time: number;
-  readonly heardAt: Instant;
+  readonly lastContactAt: Instant;
 };
 
-/** The last answer of a process, which confirms all positions that it did not change. */
+/** The last response of a process, which confirms all positions that it did not change. */
 type Source = {
   readonly from: Incarnation;
   number: number;
-  askedAt: AskedAt;
-  heardAt: Instant;
-  /** The source's own clock at the answer. */
+  requestedAt: RequestTime;
+  lastContactAt: Instant;
+  /** The source's own clock at the response. */
   at: number;
 };
 
@@ -47,27 +47,27 @@ export class AgeProofs {
   readonly #sources = new Map<NodeId, Source>();
   readonly #rows = new Map<ShardId, Row>();
 
-  /** The next question to a node. */
-  question(to: NodeId): AgeQuestion {
+  /** The next request to a node. */
+  nextRequest(to: NodeId): AgeRequest {
     const source = this.#sources.get(to);
     if (source === undefined) return { from: 0 as Incarnation, heard: 0 };
     return { from: source.from, heard: source.number };
   }
 
-  /** Takes a node's answer to the question that was sent at `askedAt`. */
-  take(node: NodeId, askedAt: AskedAt, answer: AgeAnswer, now: Instant): void {
-    const { from, number, at, positions } = answer;
+  /** Takes a node's response to the request that was sent at `requestedAt`. */
+  take(node: NodeId, requestedAt: RequestTime, response: AgeResponse, now: Instant): void {
+    const { from, number, at, positions } = response;
     const previous = this.#sources.get(node);
     if (previous !== undefined && previous.from > from) return;
-    // An answer that was overtaken is older than what is known.
+    // A response that was overtaken is older than what is known.
     if (previous?.from === from && previous.number >= number) return;
     const isSame = previous?.from === from;
-    const source = isSame ? previous : { from, number, askedAt, heardAt: now, at };
+    const source = isSame ? previous : { from, number, requestedAt, lastContactAt: now, at };
     this.#sources.set(node, source);
-    for (const position of positions) this.#note(source, { ...position, at });
+    for (const position of positions) this.#record(source, { ...position, at });
     source.number = number;
-    source.askedAt = askedAt;
-    source.heardAt = now;
+    source.requestedAt = requestedAt;
+    source.lastContactAt = now;
     source.at = at;
   }
 
@@ -90,10 +90,10 @@ export class AgeProofs {
     for (const shard of this.#rows.keys()) if (!isHere(shard)) this.#rows.delete(shard);
   }
 
-  #note(source: Source, position: TimedPosition): void {
+  #record(source: Source, position: TimedPosition): void {
     const { shard, epoch, last } = position;
     const previous = this.#rows.get(shard);
-    // Another node's late words about a shard that it has lost.
+    // Another node's late messages about a shard that it has lost.
     if (previous !== undefined && previous.source !== source && previous.position.epoch > epoch)
       return;
     const isSame = previous?.position.epoch === epoch && previous.position.last === last;
@@ -107,9 +107,9 @@ export class AgeProofs {
 }
 
 function proofOf(position: TimedPosition, source: Source): AgeProof {
-  const { askedAt, heardAt, at } = source;
+  const { requestedAt, lastContactAt, at } = source;
   const time = position.time + Math.floor(at - position.at);
-  return { epoch: position.epoch, askedAt, time, heardAt };
+  return { epoch: position.epoch, requestedAt, time, lastContactAt };
 }
 
 /** The row's proofs, once its source has another position. */
@@ -124,7 +124,7 @@ function closed({ position, source, older }: Row): readonly Closed[] {
  * its wall clock advances ⚑.
  * @param slackMs by how much the two clocks may differ without a suspension
  */
-export function ageOf({ askedAt }: AgeProof, present: AskedAt, slackMs: number): number {
+export function ageOf({ requestedAt }: AgeProof, present: RequestTime, slackMs: number): number {
   // ⚑ age-by-both-clocks
-  return Math.max(present.now - askedAt.now, present.wall - askedAt.wall - slackMs);
+  return Math.max(present.now - requestedAt.now, present.wall - requestedAt.wall - slackMs);
 }

@@ -26,32 +26,32 @@ import {
 import type { Outbox } from "./outbox.js";
 import type { FullReason, ReplicaStatus } from "./ready.js";
 import { IncomingRecord } from "./record-parts.js";
+import type { ReplicaData } from "./replica-data.js";
 import { Rewind, type RewindStep } from "./rewind.js";
 import type { ResolvedSettings } from "./settings.js";
-import type { ShardCopy } from "./shard-copy.js";
 import { retainable, roomFor } from "./stream-record.js";
 
 /**
- * How long a copy that had no room waits before it asks for the data again: at first, and at most,
- * doubled each time. Meanwhile its primary evicts, and sends nothing in vain.
+ * How long a replica that had no room waits before it asks for the data again: at first, and at
+ * most, doubled each time. Meanwhile its primary evicts, and avoids a wasted transfer.
  */
-const restMs = { first: 500, most: 60_000 };
+const backoffMs = { first: 500, most: 60_000 };
 
 /** Items that are named in one message, and the ranges that are named ahead of the walk. */
 const namesMax = 4096;
 const rangesAhead = 2;
 
 /**
- * So many bytes of records are acknowledged at once, even if nobody waits for that: the primary
- * sends only so much ahead.
+ * This many bytes of records are acknowledged at once, even if no caller waits for that: the
+ * primary sends only so much ahead.
  */
 const unackedBytesMax = 64 * 1024;
 
-/** Counts a process's resumes for a shard, over all epochs and all its copies of that shard. */
+/** Counts a process's resumes for a shard, over all epochs and all its replicas of that shard. */
 export type RoundCounter = { round: number };
 
 export type BackupOptions = {
-  readonly copy: ShardCopy;
+  readonly data: ReplicaData;
   readonly outbox: Outbox;
   readonly shard: Shard;
   readonly rounds: RoundCounter;
@@ -61,23 +61,23 @@ export type BackupOptions = {
 
 /** A follower of one epoch's primary. */
 export class Backup {
-  readonly #copy: ShardCopy;
+  readonly #data: ReplicaData;
   readonly #outbox: Outbox;
   readonly #rounds: RoundCounter;
   readonly #settings: () => ResolvedSettings;
   readonly #rewind: Rewind;
   #shard: Shard;
-  /** When the unanswered resume was sent, or will be after a rest; undefined = none. */
+  /** When the unanswered resume was sent, or will be after a backoff; undefined = none. */
   #resumedAt: Instant | undefined;
   #assembly: TablesAssembly | undefined;
   #incoming: IncomingRecord | undefined;
-  /** Why the copy cannot continue from its position. */
+  /** Why the replica cannot continue from its position. */
   #needsFull: FullReason | undefined;
   #itemsWalked = 0;
-  /** Where the ranges end whose items the primary was told, from the walk's cursor on. */
+  /** Where the ranges end whose items were listed for the primary, from the walk's cursor on. */
   #namedTo: number[] = [walkEnd];
-  /** How long the copy rests after its next failure to apply something. */
-  #restMs = restMs.first;
+  /** How long the replica backs off after its next failure to apply a record. */
+  #backoffMs = backoffMs.first;
   #ackDue = false;
   /** Whether the acknowledgement can wait for the next tick, and the bytes that it stands for. */
   #ackWaits = false;
@@ -85,9 +85,9 @@ export class Backup {
   /** Whether the resume waits for the journal, since the primary counts it as an ack. */
   #isResumeHeld = false;
 
-  /** Starts to follow: reports the copy's position. */
+  /** Starts to follow: reports the replica's position. */
   constructor(options: BackupOptions) {
-    this.#copy = options.copy;
+    this.#data = options.data;
     this.#outbox = options.outbox;
     this.#shard = options.shard;
     this.#rounds = options.rounds;
@@ -97,7 +97,7 @@ export class Backup {
       ask: (fetch) => this.#send({ kind: "rewind-fetch", ...this.#head(), ...fetch }),
     });
     // ⚑ partial-backup-resynchronizes
-    if (options.copy.isPartial) this.#needsFull = "partial-checkpoint";
+    if (options.data.isPartial) this.#needsFull = "partial-checkpoint";
     this.#resume(options.now);
   }
 
@@ -106,19 +106,19 @@ export class Backup {
   }
 
   /**
-   * Whether the store had no room and others should make some. Not for ever: they give up much of
-   * what they have, and a copy may be too large for its node all the same.
+   * Whether the store had no room and others should make some. Not forever: they give up much of
+   * what they have, and a replica may be too large for its node anyway.
    */
   get lacksRoom(): boolean {
-    return this.#needsFull === "cannot-apply" && this.#restMs < restMs.most;
+    return this.#needsFull === "cannot-apply" && this.#backoffMs < backoffMs.most;
   }
 
   get owesAck(): boolean {
     return this.#ackDue;
   }
 
-  /** Whether it has everything that it was sent, and has said so. */
-  get isAtRest(): boolean {
+  /** Whether it has everything that it was sent, and has acknowledged it. */
+  get isIdle(): boolean {
     return !this.#ackDue && this.activity === "following";
   }
 
@@ -130,7 +130,7 @@ export class Backup {
   get activity(): ReplicaStatus["activity"] {
     if (this.staged) return "rewinding";
     if (this.#resumedAt !== undefined) return "resuming";
-    return this.#copy.complete ? "following" : "walking";
+    return this.#data.complete ? "following" : "walking";
   }
 
   /**
@@ -172,11 +172,11 @@ export class Backup {
         this.#conduct(this.#rewind.takeAnswer(owned(message), now), message, now);
         return;
       case "relay":
-        this.#passOn(message);
+        this.#forward(message);
         return;
       case "name-lost": {
         const { common } = message;
-        const records = lostChanges(this.#copy, common);
+        const records = lostChanges(this.#data, common);
         this.#send({ kind: "lost", ...this.#head(), common, records });
         this.#sendResume(now);
         return;
@@ -196,13 +196,15 @@ export class Backup {
     if (!this.#rewind.tick(now)) this.#resume(now);
   }
 
-  /** Withdraws the acknowledgement that is due, if it says just that the copy has this append. */
+  /**
+   * Withdraws the acknowledgement that is due, if it says just that the replica has this append.
+   */
   yieldAck(append: Append): boolean {
-    const copy = this.#copy;
-    if (!this.#ackDue || this.staged || !copy.complete) return false;
-    if (append.round !== this.#rounds.round || lastOf(append) !== copy.last) return false;
+    const data = this.#data;
+    if (!this.#ackDue || this.staged || !data.complete) return false;
+    if (append.round !== this.#rounds.round || lastOf(append) !== data.last) return false;
     // ⚑ answer-awaits-the-journal
-    if (!copy.isJournaled()) return false;
+    if (!data.isJournaled()) return false;
     if (!this.#ackWaits) this.#unackedBytes = 0;
     this.#ackDue = false;
     return true;
@@ -219,15 +221,15 @@ export class Backup {
     if (!this.isAckAwaited) return;
     this.#ackDue = false;
     this.#unackedBytes = 0;
-    const copy = this.#copy;
+    const data = this.#data;
     const { staging } = this.#rewind;
-    // A rewinding copy acks only what both lineages share, nothing of the new epoch.
+    // A rewinding replica acks only what both lineages share, nothing of the new epoch.
     // ⚑ rewind-acks-common
-    const applied = staging === undefined ? copy.last : staging.common;
+    const applied = staging === undefined ? data.last : staging.common;
     // ⚑ ack-awaits-the-base
-    const isReady = copy.journal.isReady;
+    const isReady = data.journal.isReady;
     // ⚑ ack-awaits-the-journal
-    const sequence = isReady ? copy.journal.safeThrough(applied) : noSequence;
+    const sequence = isReady ? data.journal.safeThrough(applied) : noSequence;
     this.#send({
       kind: "ack",
       shard: this.#shard.id,
@@ -235,13 +237,13 @@ export class Backup {
       round: this.#rounds.round,
       sequence,
       staged: staging?.last ?? applied,
-      cursor: isReady ? copy.cursor : walkEnd - 1,
+      cursor: isReady ? data.cursor : walkEnd - 1,
     });
   }
 
   /** Rejects messages of an earlier resume, and sends a new one if the primary knows none. */
   #isOfThisRound(message: ReplicationMessage, now: Instant): boolean {
-    if (message.kind === "append") this.#copy.clock.receive(message.time, now);
+    if (message.kind === "append") this.#data.clock.receive(message.time, now);
     if (message.round === this.#rounds.round) return true;
     if (message.round === 0 && this.#resumedAt === undefined) this.#resume(now);
     else if (message.round !== 0) this.#drop(message, "stale-round");
@@ -260,33 +262,33 @@ export class Backup {
     for (const entry of message.records) {
       isAwaited ||= mayBeAwaited(entry);
       this.#unackedBytes += roomFor(entry);
-      if (entry.sequence > this.#copy.last) {
-        if (previous !== this.#copy.last) {
+      if (entry.sequence > this.#data.last) {
+        if (previous !== this.#data.last) {
           this.#gap(now);
           return;
         }
         if (!this.#follow(this.#retainable(entry, true), now)) return;
       } else {
-        const ours = this.#copy.log.find(entry.sequence);
+        const ours = this.#data.log.find(entry.sequence);
         if (ours !== undefined) assertSameRecord(ours, entry);
       }
       previous = entry.sequence;
     }
-    if (previous > this.#copy.last || message.walked > this.#copy.cursor) {
+    if (previous > this.#data.last || message.walked > this.#data.cursor) {
       this.#gap(now);
       return;
     }
-    const canWait = !isAwaited && this.#copy.complete && this.#unackedBytes < unackedBytesMax;
+    const canWait = !isAwaited && this.#data.complete && this.#unackedBytes < unackedBytesMax;
     this.#served(canWait);
-    // A copy that must rewind but does not know it yet has records that nobody acked.
+    // A replica that must rewind but does not know it yet has unacknowledged records.
     // ⚑ acked-of-this-lineage
-    if (previous === this.#copy.last) this.#copy.learnAcked(message.acked);
+    if (previous === this.#data.last) this.#data.learnAcked(message.acked);
   }
 
   #receivePart(part: RecordPart, now: Instant): void {
     if (this.#needsFull !== undefined || this.#assembly?.begun) return;
     const { sequence, previous, time } = part;
-    const last = this.#rewind.staging?.last ?? this.#copy.last;
+    const last = this.#rewind.staging?.last ?? this.#data.last;
     if (sequence <= last) return;
     if (this.#incoming?.sequence !== sequence) this.#incoming = new IncomingRecord(part);
     const incoming = this.#incoming;
@@ -307,16 +309,18 @@ export class Backup {
 
   /** Only a complete replica defers the items of a large record. */
   #retainable(entry: StreamRecord, isBorrowed: boolean): StreamRecord {
-    return this.#copy.complete ? retainable(entry, isBorrowed) : entry;
+    return this.#data.complete ? retainable(entry, isBorrowed) : entry;
   }
 
-  /** Sends records to another copy of this region, so that they need not cross the ocean again. */
-  #passOn(message: Relay): void {
+  /**
+   * Sends records to another replica of this region, so that they need not cross the ocean again.
+   */
+  #forward(message: Relay): void {
     const { to, toRound, previous, last, acked, time } = message;
-    const { log } = this.#copy;
+    const { log } = this.#data;
     const first = log.indexAfter(previous);
-    // Without them here, the other copy will ask the primary.
-    if (first === undefined || this.staged || this.#copy.last < last) {
+    // Without them here, the other replica will ask the primary.
+    if (first === undefined || this.staged || this.#data.last < last) {
       this.#drop(message, "not-here");
       return;
     }
@@ -333,12 +337,12 @@ export class Backup {
 
   /** Applies the next record. A deposed primary that can do so reports that it lost nothing. */
   #follow(entry: StreamRecord, now: Instant): boolean {
-    const copy = this.#copy;
+    const data = this.#data;
     const { record } = entry;
-    const ledLast = record.kind === "epoch" ? copy.ledLast : undefined;
+    const ledLast = record.kind === "epoch" ? data.ledLast : undefined;
     try {
       // ⚑ only-primary-evicts
-      copy.apply(entry);
+      data.apply(entry);
     } catch (error) {
       return this.#cannotApply(error, now);
     }
@@ -349,24 +353,24 @@ export class Backup {
   }
 
   #receiveChunk(message: Chunk | Changes, now: Instant): void {
-    const copy = this.#copy;
-    if (this.#needsFull !== undefined || this.staged || copy.complete) {
+    const data = this.#data;
+    if (this.#needsFull !== undefined || this.staged || data.complete) {
       this.#drop(message, "no-walk");
       return;
     }
-    copy.clock.receive(message.time, now);
-    if (message.from < copy.cursor) {
+    data.clock.receive(message.time, now);
+    if (message.from < data.cursor) {
       this.#served();
       return;
     }
-    if (message.from > copy.cursor || message.at !== copy.last) {
+    if (message.from > data.cursor || message.at !== data.last) {
       this.#gap(now);
       return;
     }
-    const kept = message.kind === "changes" ? message.kept : [];
+    const retained = message.kind === "changes" ? message.kept : [];
     const install = () => {
-      copy.store.seed(message.items);
-      return kept.every((hash) => copy.store.takeBack(hash));
+      data.store.seed(message.items);
+      return retained.every((hash) => data.store.takeBack(hash));
     };
     let isWhole = false;
     const isInstalled = this.#attempt(() => {
@@ -379,17 +383,17 @@ export class Backup {
       return;
     }
     this.#itemsWalked += message.items.length;
-    copy.walkedTo(message.to);
-    this.#nameKept();
+    data.walkedTo(message.to);
+    this.#listRetained();
     if (message.to === walkEnd) {
-      this.#restMs = restMs.first;
-      this.#outbox.note({ kind: "caught-up", at: copy.last, items: this.#itemsWalked });
+      this.#backoffMs = backoffMs.first;
+      this.#outbox.note({ kind: "caught-up", at: data.last, items: this.#itemsWalked });
     }
     this.#served();
   }
 
   #receiveTables(message: Tables, now: Instant): void {
-    this.#copy.clock.receive(message.time, now);
+    this.#data.clock.receive(message.time, now);
     if (!message.full) {
       this.#conduct(this.#rewind.takeTables(message, now), message, now);
       return;
@@ -398,8 +402,8 @@ export class Backup {
       this.#drop(message, "not-asked-for");
       return;
     }
-    // Its view of the set may be old, so a copy that may be promoted never discards its data.
-    if (hasMember(this.#shard.inSync, this.#copy.self)) {
+    // Its view of the set may be old, so a replica that may be promoted never discards its data.
+    if (hasMember(this.#shard.inSync, this.#data.self)) {
       this.#drop(message, "in-sync");
       return;
     }
@@ -409,40 +413,40 @@ export class Backup {
     if (tables !== undefined) this.#beginWalk(tables, now);
   }
 
-  /** Empties the copy and begins the walk at the tables' sequence. */
+  /** Empties the replica and begins the walk at the tables' sequence. */
   #beginWalk(tables: Tables, now: Instant): void {
-    const copy = this.#copy;
-    const isShed = this.#needsFull === "no-room" && copy.complete;
+    const data = this.#data;
+    const isShed = this.#needsFull === "no-room" && data.complete;
     this.#rewind.reportAbandoned({ lineage: tables.lineage, last: tables.at });
-    this.#namedTo = copy.beginAnew() ? [0] : [walkEnd];
+    this.#namedTo = data.restart() ? [0] : [walkEnd];
     this.#itemsWalked = 0;
     this.#needsFull = undefined;
     this.#assembly = undefined;
     this.#rewind.abandon();
     try {
-      copy.store.importTables(tables.bytes);
+      data.store.importTables(tables.bytes);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#drop(tables, "malformed-tables");
       this.#resume(now);
       return;
     }
-    copy.startAt(tables.lineage, tables.at, 0);
+    data.startAt(tables.lineage, tables.at, 0);
     this.#outbox.note({ kind: "snapshot-begun", at: tables.at });
     if (isShed) {
       this.#giveUp("no-room", now);
       return;
     }
-    this.#nameKept();
+    this.#listRetained();
     this.#served();
   }
 
   /** Names items from before the catch-up, a few ranges ahead of the walk. */
-  #nameKept(): void {
+  #listRetained(): void {
     const named = this.#namedTo;
-    while (named.length > 1 && (named[1] ?? walkEnd) <= this.#copy.cursor) named.shift();
+    while (named.length > 1 && (named[1] ?? walkEnd) <= this.#data.cursor) named.shift();
     for (let from = named.at(-1) ?? walkEnd; named.length <= rangesAhead && from < walkEnd; ) {
-      const { items, to } = this.#copy.store.aside(from, namesMax);
+      const { items, to } = this.#data.store.aside(from, namesMax);
       this.#send({ kind: "kept", ...this.#head(), from, to, items });
       named.push(to);
       from = to;
@@ -471,18 +475,18 @@ export class Backup {
 
   #switch(now: Instant): void {
     if (this.#attempt(() => this.#rewind.switch(), now)) this.#served();
-    // A half-switched copy is useless: it must be neither promoted nor walked over.
-    else this.#copy.clear();
+    // A half-switched replica is useless: it must be neither promoted nor walked over.
+    else this.#data.clear();
   }
 
-  /** Something is missing: asks for what follows the copy's position. */
+  /** Something is missing: asks for what follows the replica's position. */
   #gap(now: Instant): void {
     if (this.#resumedAt === undefined) this.#resume(now);
   }
 
   /**
-   * The primary's stream continues at the copy's position.
-   * @param canWait whether nobody waits for the acknowledgement
+   * The primary's stream continues at the replica's position.
+   * @param canWait whether no caller waits for the acknowledgement
    */
   #served(canWait = false): void {
     this.#resumedAt = undefined;
@@ -491,24 +495,24 @@ export class Backup {
     this.#ackDue = true;
   }
 
-  /** The copy cannot continue: it asks for everything, and gets it once it is out of the set. */
+  /** The replica cannot continue: it asks for everything, and gets it once it is out of the set. */
   #giveUp(reason: FullReason, now: Instant, detail = ""): void {
     this.#needsFull = reason;
     this.#rewind.abandon();
     this.#outbox.note({ kind: "needs-full", reason, detail });
-    // The primary must learn at once of a copy that it may wait for.
-    if ((reason !== "cannot-apply" && reason !== "no-room") || this.#copy.complete) {
+    // The primary must learn at once of a replica that it may wait for.
+    if ((reason !== "cannot-apply" && reason !== "no-room") || this.#data.complete) {
       this.#resume(now);
       return;
     }
-    // Half a copy helps nobody and takes room from others.
-    this.#copy.clear();
+    // A partial replica is useless and takes room from others.
+    this.#data.clear();
     this.#beginRound();
-    this.#resumedAt = after(now, this.#restMs);
-    this.#restMs = Math.min(2 * this.#restMs, restMs.most);
+    this.#resumedAt = after(now, this.#backoffMs);
+    this.#backoffMs = Math.min(2 * this.#backoffMs, backoffMs.most);
   }
 
-  /** Runs a change of the store. If it fails, the copy stops acking and raises an alarm. */
+  /** Runs a change of the store. If it fails, the replica stops acking and raises an alarm. */
   #attempt(change: () => void, now: Instant): boolean {
     try {
       change();
@@ -523,7 +527,7 @@ export class Backup {
     return false;
   }
 
-  /** Begins a new round and reports the copy's position. */
+  /** Begins a new round and reports the replica's position. */
   #resume(now: Instant): void {
     this.#beginRound();
     this.#sendResume(now);
@@ -539,17 +543,17 @@ export class Backup {
   }
 
   #sendResume(now: Instant): void {
-    const copy = this.#copy;
+    const data = this.#data;
     this.#resumedAt = now;
     // ⚑ resume-awaits-the-journal
-    this.#isResumeHeld = !copy.isJournaled();
+    this.#isResumeHeld = !data.isJournaled();
     if (this.#isResumeHeld) return;
     this.#send({
       kind: "resume",
       ...this.#head(),
-      lineage: copy.lineage,
-      last: copy.last,
-      cursor: copy.cursor,
+      lineage: data.lineage,
+      last: data.last,
+      cursor: data.cursor,
       staged: this.#rewind.staging?.last ?? noSequence,
       full: this.#needsFull !== undefined,
     });
@@ -565,12 +569,12 @@ export class Backup {
   }
 
   #drop(message: ReplicationMessage, reason: string): void {
-    const from: Member = this.#shard.primary ?? this.#copy.self;
+    const from: Member = this.#shard.primary ?? this.#data.self;
     this.#outbox.drop(from, message, reason);
   }
 }
 
-/** Whether a reply may wait until all copies have the record. Most sets are answered at once. */
+/** Whether a reply may wait until all replicas have the record. Most sets are answered at once. */
 function mayBeAwaited({ record }: StreamRecord): boolean {
   if (record.kind === "set") return record.insync;
   return record.kind !== "evict";

@@ -16,7 +16,7 @@ export type CatchUpPace = {
 const kib = 1024;
 
 /** 40 MiB a second at first, and up to 160, which keeps the sender's processor busy. */
-const usualPace: CatchUpPace = { first: 1024 * kib, most: 4096 * kib, least: 128 * kib };
+const defaultPace: CatchUpPace = { first: 1024 * kib, most: 4096 * kib, least: 128 * kib };
 
 /** The difference from one refill to the next, as a fraction of the first allowance. */
 const step = 1 / 16;
@@ -28,7 +28,7 @@ const growth = 1.25;
 export class CatchUpPacer {
   readonly #pace: CatchUpPace;
   #allowance: number;
-  /** The present refill. */
+  /** The current refill. */
   #bytes: number;
   /** Up to here refills grow fast: what was left after the last strain. */
   #harmless: number;
@@ -36,7 +36,7 @@ export class CatchUpPacer {
   /** Whether a node has no room yet for its replica of a shard. */
   isPaused: (node: NodeId, shard: ShardId) => boolean = () => false;
 
-  constructor(pace = usualPace) {
+  constructor(pace = defaultPace) {
     this.#pace = pace;
     this.#bytes = pace.first;
     this.#allowance = pace.first;
@@ -59,10 +59,10 @@ export class CatchUpPacer {
    * bursts. While nothing is sent, they return to the first one as slowly: the next shard of a move
    * follows after a moment.
    */
-  refill(strained = false): void {
+  refill(overloaded = false): void {
     const { first, most, least } = this.#pace;
     const change = step * first;
-    if (strained) {
+    if (overloaded) {
       this.#bytes = Math.max(least, this.#bytes / 2);
       this.#harmless = this.#bytes;
     } else if (this.#isUsed || this.#bytes < first) {

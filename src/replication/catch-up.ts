@@ -9,8 +9,8 @@ import { type HeldRange, type WalkChunk, walkEnd } from "../model/shard-store.js
 import type { CatchUpPacer } from "./catch-up-pacer.js";
 import type { MessageHead, Tables } from "./message.js";
 import type { Outbox } from "./outbox.js";
-import type { CopyProgress } from "./progress.js";
-import type { ShardCopy } from "./shard-copy.js";
+import type { ReplicaProgress } from "./progress.js";
+import type { ReplicaData } from "./replica-data.js";
 
 /** Walk chunks in flight to one replica: two keep it busy while it installs one. */
 const chunksInFlightMax = 2;
@@ -22,7 +22,7 @@ const room = new Uint8Array(2 * limits.catchUpChunkBytes);
 const tablesBytesMax = 1024 * 1024 * 1024;
 
 export type CatchUpContext = {
-  readonly copy: ShardCopy;
+  readonly data: ReplicaData;
   readonly outbox: Outbox;
   readonly head: MessageHead;
   readonly time: ShardTime;
@@ -34,11 +34,15 @@ export type CatchUpContext = {
 
 /**
  * Sends all tables as they are now, in parts.
- * @param full true at the start of a full catch-up, false at the end of a rewind's answers
+ * @param full true at the start of a full catch-up, false at the end of a rewind's responses
  */
-export function sendTables(progress: CopyProgress, context: CatchUpContext, full: boolean): void {
-  const { copy, outbox, head, time, chunkBytes } = context;
-  const tables = copy.store.exportTables();
+export function sendTables(
+  progress: ReplicaProgress,
+  context: CatchUpContext,
+  full: boolean,
+): void {
+  const { data, outbox, head, time, chunkBytes } = context;
+  const tables = data.store.exportTables();
   context.pacer.spend(tables.length);
   let offset = 0;
   do {
@@ -47,9 +51,9 @@ export function sendTables(progress: CopyProgress, context: CatchUpContext, full
       kind: "tables",
       ...head,
       full,
-      at: copy.last,
+      at: data.last,
       time,
-      lineage: copy.lineage,
+      lineage: data.lineage,
       offset,
       total: tables.length,
       bytes,
@@ -60,24 +64,24 @@ export function sendTables(progress: CopyProgress, context: CatchUpContext, full
 
 /**
  * Sends chunks of the walk while few are in flight and the pacer allows. Call it only after the
- * replica was sent every record: a chunk belongs at the present end of the stream.
+ * replica was sent every record: a chunk belongs at the current end of the stream.
  */
-export function sendChunks(progress: CopyProgress, context: CatchUpContext): void {
-  const { copy, outbox, head, time, now, chunkBytes, pacer } = context;
+export function sendChunks(progress: ReplicaProgress, context: CatchUpContext): void {
+  const { data, outbox, head, time, now, chunkBytes, pacer } = context;
   while (progress.walkSent < walkEnd && progress.chunksInFlight < chunksInFlightMax) {
     if (!pacer.open || pacer.isPaused(progress.member.node, head.shard)) return;
     const from = progress.walkSent;
-    const other = progress.kept?.at(from, now);
+    const other = progress.retained?.at(from, now);
     if (other === "awaited") return;
     const chunk =
       progress.hottest.length > 0
-        ? takeHottest(progress, copy, chunkBytes)
-        : copy.store.walk(from, chunkBytes, other ?? sentAhead(progress), room);
+        ? takeHottest(progress, data, chunkBytes)
+        : data.store.walk(from, chunkBytes, other ?? sentAhead(progress), room);
     const { items, skipped: kept, to } = chunk;
-    const part = { ...head, at: copy.last, from, to, time, items };
+    const part = { ...head, at: data.last, from, to, time, items };
     if (other === undefined) outbox.send(progress.member, { kind: "chunk", ...part });
     else outbox.send(progress.member, { kind: "changes", ...part, kept });
-    progress.noteChunkSent(to);
+    progress.recordChunkSent(to);
     pacer.spend(items.weight);
     progress.itemsWalked += items.length + (other === undefined ? 0 : kept.length);
     progress.bytesWalked += items.weight;
@@ -85,7 +89,7 @@ export function sendChunks(progress: CopyProgress, context: CatchUpContext): voi
 }
 
 /** What the walk need not send again: since then, records have kept these items up to date. */
-function sentAhead({ sentAhead: hashes }: CopyProgress): HeldRange | undefined {
+function sentAhead({ sentAhead: hashes }: ReplicaProgress): HeldRange | undefined {
   if (hashes.size === 0) return undefined;
   return { to: walkEnd, isHeld: (hash) => hashes.has(hash | 0) };
 }
@@ -95,13 +99,13 @@ function sentAhead({ sentAhead: hashes }: CopyProgress): HeldRange | undefined {
  * also walks over one hash, so that its loss is detected.
  */
 function takeHottest(
-  progress: CopyProgress,
-  copy: ShardCopy,
+  progress: ReplicaProgress,
+  data: ReplicaData,
   chunkBytes: number,
 ): Pick<WalkChunk, "items" | "skipped" | "to"> {
   const { walkSent: from, sentAhead, hottest } = progress;
   const hashes = [from].concat(hottest);
-  const { items, taken } = copy.store.pick(hashes, chunkBytes, room);
+  const { items, taken } = data.store.pick(hashes, chunkBytes, room);
   for (const hash of hashes.slice(0, taken)) sentAhead.add(hash | 0);
   progress.hottest = hashes.slice(taken);
   // ⚑ ahead-of-one-position

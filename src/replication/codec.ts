@@ -18,8 +18,8 @@ import { limits } from "../model/limits.js";
 import type { PlainItem } from "../model/plain-item.js";
 import { streamSequence } from "../model/sequence.js";
 import {
-  type Answer,
   type ReplicationMessage,
+  type Result,
   rareMessage,
   type StreamRecord,
   walkCursor,
@@ -38,7 +38,7 @@ export type ReplicationFrame = {
   /** Its place in the sender's stream to that process; 0 = each replica answers for itself. */
   readonly number?: number | undefined;
   /** To frames that went the other way. */
-  readonly answer?: Answer | undefined;
+  readonly answer?: Result | undefined;
   readonly messages: readonly ReplicationMessage[];
 };
 
@@ -98,7 +98,7 @@ export class FrameEncoder {
     const writer = this.#writer;
     if (this.#messages === 0) this.#begin();
     const isNumbered = number !== 0 || answer !== undefined;
-    if (isNumbered) encodeAnswer(writer.varint(number), answer);
+    if (isNumbered) encodeResponse(writer.varint(number), answer);
     const hasGrown = !writer.isIn(this.#room);
     const frame = writer.finish();
     if (hasGrown && frame.buffer.byteLength <= roomBytes.most) {
@@ -118,7 +118,7 @@ export class FrameEncoder {
   }
 }
 
-/** The same message in memory of its own, for those who keep it beyond the call that brought it. */
+/** A replica of the message, for callers that retain it after the delivering call. */
 export function owned<Message extends ReplicationMessage>(message: Message): Message {
   const writer = new Writer();
   encodeMessage(writer, message);
@@ -153,18 +153,18 @@ export function decodeFrame(
     throw new DecodeError(`invalid memory allowance of ${parts} thousandths`);
   const messages = reader.list(() => decodeMessage(reader, plain, onDropped));
   const number = isNumbered ? reader.varint() : 0;
-  const answer = isNumbered ? decodeAnswer(reader) : undefined;
+  const answer = isNumbered ? decodeResponse(reader) : undefined;
   reader.end();
   return { from, to, allowance: parts / allowanceParts, number, answer, messages };
 }
 
-function encodeAnswer(writer: Writer, answer: Answer | undefined): void {
-  writer.varint(answer?.first ?? 0);
-  if (answer === undefined) return;
-  writer.varint(answer.last - answer.first).list(answer.exceptions, writePlace);
+function encodeResponse(writer: Writer, response: Result | undefined): void {
+  writer.varint(response?.first ?? 0);
+  if (response === undefined) return;
+  writer.varint(response.last - response.first).list(response.exceptions, writePlace);
 }
 
-function decodeAnswer(reader: Reader): Answer | undefined {
+function decodeResponse(reader: Reader): Result | undefined {
   const first = reader.varint();
   if (first === 0) return undefined;
   return { first, last: first + reader.varint(), exceptions: reader.list(readPlace) };

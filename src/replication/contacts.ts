@@ -5,15 +5,15 @@ import { type Duration, type Instant, isSameBeat } from "../base/time.js";
 import type { Incarnation, NodeId } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 
-/** A process with idle replicas gets one heartbeat for all of them in so many milliseconds. */
+/** A process with idle replicas gets one heartbeat for all of them in this many milliseconds. */
 export const contactMs: Duration = 1000;
-/** Every idle replica gets a heartbeat of its own after so many milliseconds, for its clock. */
+/** Every idle replica gets a heartbeat of its own after this many milliseconds, for its clock. */
 const ownMs: Duration = 5000;
 
 type Contact = {
   readonly incarnation: Incarnation;
-  askedAt: Instant;
-  /** Since when it has owed any answer; undefined = it owes none. */
+  requestedAt: Instant;
+  /** Since when it has owed any response; undefined = it owes none. */
   silentSince: Instant | undefined;
 };
 
@@ -21,18 +21,18 @@ export class Contacts {
   readonly #contacts = new Map<NodeId, Contact>();
 
   /** A message left that the process answers. */
-  asked({ node, incarnation }: Member, now: Instant): void {
+  recordRequest({ node, incarnation }: Member, now: Instant): void {
     const contact = this.#of(node, incarnation);
     if (contact === undefined) {
-      this.#contacts.set(node, { incarnation, askedAt: now, silentSince: now });
+      this.#contacts.set(node, { incarnation, requestedAt: now, silentSince: now });
       return;
     }
-    contact.askedAt = now;
+    contact.requestedAt = now;
     contact.silentSince ??= now;
   }
 
   /** The process has answered for any of its replicas. */
-  heard({ node, incarnation }: Member): void {
+  recordContact({ node, incarnation }: Member): void {
     const contact = this.#of(node, incarnation);
     if (contact !== undefined) contact.silentSince = undefined;
   }
@@ -44,9 +44,9 @@ export class Contacts {
 
   /**
    * Whether a replica to which nothing was sent since `sentAt` may skip its heartbeat: others on
-   * its node were asked lately, and answered.
+   * its node were asked recently, and answered.
    */
-  mayRest(
+  mayIdle(
     { node, incarnation }: Member,
     sentAt: Instant,
     now: Instant,
@@ -54,16 +54,16 @@ export class Contacts {
   ): boolean {
     const contact = this.#of(node, incarnation);
     if (contact === undefined) return false;
-    const { askedAt, silentSince } = contact;
+    const { requestedAt, silentSince } = contact;
     // If the node is unresponsive, each replica needs its own heartbeat.
     if (silentSince !== undefined && now - silentSince > everyMs) return false;
     // Replicas whose own turn has come join the heartbeat that leaves just now.
-    if (askedAt === now) return now - sentAt < ownMs;
+    if (requestedAt === now) return now - sentAt < ownMs;
     // Beside a busy shard, there may be no heartbeat to join.
-    return isSameBeat(askedAt, now, contactMs) && now - sentAt < ownMs + contactMs;
+    return isSameBeat(requestedAt, now, contactMs) && now - sentAt < ownMs + contactMs;
   }
 
-  /** Whether a process has owed an answer for longer than `everyMs`. */
+  /** Whether a process has owed a response for longer than `everyMs`. */
   isAnswerOwed(now: Instant, everyMs: Duration): boolean {
     for (const { silentSince } of this.#contacts.values()) {
       if (silentSince !== undefined && now - silentSince > everyMs) return true;
@@ -71,7 +71,7 @@ export class Contacts {
     return false;
   }
 
-  /** Since when the process has owed any answer; undefined = it owes none. */
+  /** Since when the process has owed any response; undefined = it owes none. */
   silentSince({ node, incarnation }: Member): Instant | undefined {
     return this.#of(node, incarnation)?.silentSince;
   }

@@ -16,18 +16,18 @@ export class EarlyResumes {
   #waiting: readonly Early[] = [];
 
   /** Keeps a report for so long; the replica repeats it then. False = there is no room. */
-  keep(from: Member, resume: Resume, now: Instant, keptMs: Duration): boolean {
+  keep(from: Member, resume: Resume, now: Instant, retainedMs: Duration): boolean {
     const others = this.#waiting.filter((one) => now < one.until && !sameMember(one.from, from));
     if (others.length >= waitingMax) return false;
-    this.#waiting = [...others, { from, resume, until: after(now, keptMs) }];
+    this.#waiting = [...others, { from, resume, until: after(now, retainedMs) }];
     return true;
   }
 
   /** The reports of those that are replicas now. The others wait on. */
-  take(isCopy: (member: Member) => boolean, now: Instant): readonly Early[] {
+  take(isReplica: (member: Member) => boolean, now: Instant): readonly Early[] {
     if (this.#waiting.length === 0) return this.#waiting;
     const present = this.#waiting.filter(({ until }) => now < until);
-    this.#waiting = present.filter(({ from }) => !isCopy(from));
-    return present.filter(({ from }) => isCopy(from));
+    this.#waiting = present.filter(({ from }) => !isReplica(from));
+    return present.filter(({ from }) => isReplica(from));
   }
 }

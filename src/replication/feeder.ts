@@ -17,15 +17,15 @@ import { walkEnd } from "../model/shard-store.js";
 import { type CatchUpContext, sendChunks, sendTables } from "./catch-up.js";
 import type { CatchUpPacer } from "./catch-up-pacer.js";
 import type { Contacts } from "./contacts.js";
-import { KeptItems } from "./kept-items.js";
 import { lastCommon } from "./lineage.js";
 import type { MessageHead, Resume, StreamRecords } from "./message.js";
 import type { Outbox } from "./outbox.js";
-import { CopyProgress } from "./progress.js";
+import { ReplicaProgress } from "./progress.js";
 import { OutgoingRecord } from "./record-parts.js";
+import type { ReplicaData } from "./replica-data.js";
 import type { RecordRun } from "./replication-log.js";
+import { RetainedItems } from "./retained-items.js";
 import type { ResolvedSettings } from "./settings.js";
-import type { ShardCopy } from "./shard-copy.js";
 
 /** Records per append message: limits the time a replica spends on one. */
 const recordsPerAppendMax = 1024;
@@ -40,7 +40,7 @@ const directMs = 10_000;
 const hottestMax = 4096;
 
 export type FeederOptions = {
-  readonly copy: ShardCopy;
+  readonly data: ReplicaData;
   readonly outbox: Outbox;
   readonly settings: () => ResolvedSettings;
   readonly pacer: CatchUpPacer;
@@ -53,7 +53,7 @@ export type FeederOptions = {
 
 /** Feeds the replicas of one epoch. */
 export class Feeder {
-  readonly #copy: ShardCopy;
+  readonly #data: ReplicaData;
   readonly #outbox: Outbox;
   readonly #settings: () => ResolvedSettings;
   readonly #pacer: CatchUpPacer;
@@ -62,14 +62,14 @@ export class Feeder {
   readonly #regionOf: FeederOptions["regionOf"];
   /** The least position of replicas that have not reported yet but may be promoted. */
   readonly #inherited: Sequence;
-  #copies: readonly CopyProgress[] = [];
+  #replicas: readonly ReplicaProgress[] = [];
   #shard: Shard;
   #isAckAwaited = false;
 
   constructor(shard: Shard, options: FeederOptions) {
     this.#shard = shard;
-    this.#copy = options.copy;
-    this.#inherited = options.copy.sweepable;
+    this.#data = options.data;
+    this.#inherited = options.data.sweepable;
     this.#outbox = options.outbox;
     this.#settings = options.settings;
     this.#pacer = options.pacer;
@@ -79,8 +79,8 @@ export class Feeder {
   }
 
   /** All replicas except the primary's. */
-  all(): readonly CopyProgress[] {
-    return this.#copies;
+  all(): readonly ReplicaProgress[] {
+    return this.#replicas;
   }
 
   /**
@@ -88,9 +88,9 @@ export class Feeder {
    * has left behind does not count: it gets all items again.
    */
   settled(): Sequence {
-    const { log, sweepable } = this.#copy;
+    const { log, sweepable } = this.#data;
     let settled = sweepable;
-    for (const { resumesFrom } of this.#copies) {
+    for (const { resumesFrom } of this.#replicas) {
       if (resumesFrom >= log.floor && resumesFrom < settled) settled = resumesFrom;
     }
     return settled;
@@ -98,61 +98,63 @@ export class Feeder {
 
   /** Whether a replica lacks something that it may be sent. */
   get isFeeding(): boolean {
-    const { end } = this.#copy.log;
-    for (const { fed, next, state } of this.#copies) {
+    const { end } = this.#data.log;
+    for (const { fed, next, state } of this.#replicas) {
       if (fed && (next < end || state === "walking")) return true;
     }
     return false;
   }
 
-  /** Whether every replica has everything, and has said so. */
+  /** Whether every replica has everything, and has acknowledged it. */
   get isLevel(): boolean {
-    for (const progress of this.#copies) if (!this.#isLevel(progress)) return false;
+    for (const progress of this.#replicas) if (!this.#isCaughtUp(progress)) return false;
     return true;
   }
 
   /** This process's progress; undefined if the shard's record names no such replica (I15). */
-  progressOf(member: Member): CopyProgress | undefined {
-    for (const progress of this.#copies) if (sameMember(progress.member, member)) return progress;
+  progressOf(member: Member): ReplicaProgress | undefined {
+    for (const progress of this.#replicas) if (sameMember(progress.member, member)) return progress;
     return undefined;
   }
 
   /** Follows the record's lists. Returns the members that are no longer replicas. */
   configure(shard: Shard, now: Instant): readonly Member[] {
     this.#shard = shard;
-    const before = this.#copies;
-    this.#copies = holdersOf(shard)
-      .filter((member) => !sameMember(member, this.#copy.self))
-      .map((member) => this.progressOf(member) ?? new CopyProgress(member, this.#inherited, now));
+    const before = this.#replicas;
+    this.#replicas = holdersOf(shard)
+      .filter((member) => !sameMember(member, this.#data.self))
+      .map(
+        (member) => this.progressOf(member) ?? new ReplicaProgress(member, this.#inherited, now),
+      );
     const followers = followersOf(shard);
-    for (const copy of this.#copies) {
-      copy.isFollower = hasMember(followers, copy.member);
-      copy.isInPlace = copy.isFollower || hasMember(shard.inSync, copy.member);
+    for (const replica of this.#replicas) {
+      replica.isFollower = hasMember(followers, replica.member);
+      replica.isInPlace = replica.isFollower || hasMember(shard.inSync, replica.member);
     }
     return before
-      .filter((copy) => copy.isFollower || !this.#copies.includes(copy))
+      .filter((replica) => replica.isFollower || !this.#replicas.includes(replica))
       .map(({ member }) => member);
   }
 
-  /** Whether a repeated resume needs no answer: the last one arrived, or was sent just now. */
-  hasAnswered(progress: CopyProgress, resume: Resume, now: Instant): boolean {
+  /** Whether a repeated resume needs no response: the last one arrived, or was sent just now. */
+  hasAnswered(progress: ReplicaProgress, resume: Resume, now: Instant): boolean {
     if (resume.round !== progress.round || progress.state === "waiting-for-removal") return false;
-    const lately = now - (progress.answeredAt ?? now) < this.#settings().retryMs / 2;
-    return progress.confirmed || lately;
+    const recently = now - (progress.answeredAt ?? now) < this.#settings().retryMs / 2;
+    return progress.confirmed || recently;
   }
 
   /** Continues from the replica's position, by stream or by rewind. False = it needs everything. */
-  goOn(progress: CopyProgress, resume: Resume): boolean {
-    const copy = this.#copy;
+  goOn(progress: ReplicaProgress, resume: Resume): boolean {
+    const data = this.#data;
     if (resume.full) return false;
-    const common = lastCommon(copy, resume);
+    const common = lastCommon(data, resume);
     // ⚑ split-is-no-common-past
-    if (common === undefined || common < copy.splitAt) return false;
+    if (common === undefined || common < data.splitAt) return false;
     const complete = resume.cursor === walkEnd;
     const diverged = common < resume.last;
     if (diverged && !complete) return false;
     const from = diverged && resume.staged > common ? resume.staged : common;
-    const next = copy.log.indexAfter(from);
+    const next = data.log.indexAfter(from);
     if (next === undefined) return false;
     progress.streamFrom(from, next);
     progress.resumesFrom = common;
@@ -172,21 +174,21 @@ export class Feeder {
    * Sends everything: tables now, then the walk. The replica must be in no in-sync set.
    * @param hasItems the replica was complete once, and will name what it has
    */
-  beginFull(progress: CopyProgress, hasItems: boolean, now: Instant): void {
+  beginFull(progress: ReplicaProgress, hasItems: boolean, now: Instant): void {
     progress.state = "walking";
     progress.acked = noSequence;
     progress.walkFrom(0);
-    progress.streamFrom(this.#copy.last, this.#copy.log.end);
-    progress.resumesFrom = this.#copy.last;
-    progress.noteAsked(now);
-    const isCompared = hasItems && this.#copy.store.comparesItems;
-    progress.kept = isCompared ? new KeptItems(now) : undefined;
-    progress.hottest = isCompared ? [] : this.#copy.store.hottest(hottestMax);
+    progress.streamFrom(this.#data.last, this.#data.log.end);
+    progress.resumesFrom = this.#data.last;
+    progress.recordRequested(now);
+    const isCompared = hasItems && this.#data.store.comparesItems;
+    progress.retained = isCompared ? new RetainedItems(now) : undefined;
+    progress.hottest = isCompared ? [] : this.#data.store.hottest(hottestMax);
     sendTables(progress, this.contextOf(progress, now), true);
   }
 
   /** Makes replicas acknowledge at once what they would acknowledge at their next tick. */
-  askForAcks(): void {
+  requestAcks(): void {
     this.#isAckAwaited = true;
   }
 
@@ -194,12 +196,12 @@ export class Feeder {
   pump(now: Instant): void {
     const isAckAwaited = this.#isAckAwaited;
     this.#isAckAwaited = false;
-    for (const progress of this.#copies) {
+    for (const progress of this.#replicas) {
       if (!progress.fed) continue;
       this.#sendRecords(progress, now);
-      const asks = isAckAwaited && progress.acked < this.#copy.last;
+      const asks = isAckAwaited && progress.acked < this.#data.last;
       if (asks) this.#sendAppend(progress, now);
-      if (progress.state === "walking" && progress.next === this.#copy.log.end) {
+      if (progress.state === "walking" && progress.next === this.#data.log.end) {
         sendChunks(progress, this.contextOf(progress, now));
       }
     }
@@ -211,46 +213,46 @@ export class Feeder {
    */
   beat(now: Instant): void {
     const { heartbeatMs } = this.#settings();
-    for (const progress of this.#copies) {
+    for (const progress of this.#replicas) {
       this.#replaceRelay(progress, now);
       const { member, sentAt } = progress;
       if (now - sentAt < heartbeatMs) continue;
       if (progress.fed && progress.outgoing !== undefined && !progress.awaitsRelay) {
         this.#sendPart(progress, progress.outgoing.take(0), now);
       }
-      if (this.#isLevel(progress) && progress.ackedSent === this.#acked()) {
-        if (this.#contacts.mayRest(member, sentAt, now, heartbeatMs)) continue;
+      if (this.#isCaughtUp(progress) && progress.ackedSent === this.#acked()) {
+        if (this.#contacts.mayIdle(member, sentAt, now, heartbeatMs)) continue;
         // What its process has owed to others, it has owed to this shard, too.
         const silentSince = this.#contacts.silentSince(member);
-        if (silentSince !== undefined) progress.noteAsked(silentSince);
+        if (silentSince !== undefined) progress.recordRequested(silentSince);
       }
       this.#sendAppend(progress, now);
     }
   }
 
-  contextOf(progress: CopyProgress, now: Instant): CatchUpContext {
+  contextOf(progress: ReplicaProgress, now: Instant): CatchUpContext {
     return {
-      copy: this.#copy,
+      data: this.#data,
       outbox: this.#outbox,
       head: this.#head(progress),
-      time: this.#copy.clock.now(now),
+      time: this.#data.clock.now(now),
       now,
       chunkBytes: this.#settings().chunkBytes,
       pacer: this.#pacer,
     };
   }
 
-  #isLevel({ isInPlace, state, acked, next, awaitsRelay }: CopyProgress): boolean {
-    const { last, log } = this.#copy;
+  #isCaughtUp({ isInPlace, state, acked, next, awaitsRelay }: ReplicaProgress): boolean {
+    const { last, log } = this.#data;
     const hasAll = state === "streaming" && acked === last && next === log.end;
     return isInPlace && hasAll && !awaitsRelay;
   }
 
-  #sendRecords(progress: CopyProgress, now: Instant): void {
-    const { log } = this.#copy;
+  #sendRecords(progress: ReplicaProgress, now: Instant): void {
+    const { log } = this.#data;
     if (progress.next === log.end) return;
     const relay = this.#relayOf(progress, now);
-    // What is sent directly would overtake what is on its way through another replica.
+    // What is sent directly would overtake what is in flight through another replica.
     if (relay === undefined && progress.awaitsRelay) return;
     while (progress.next < log.end) {
       if (this.#hasLargeRecord(progress)) {
@@ -271,8 +273,8 @@ export class Feeder {
     }
   }
 
-  #hasLargeRecord(progress: CopyProgress): boolean {
-    const { log } = this.#copy;
+  #hasLargeRecord(progress: ReplicaProgress): boolean {
+    const { log } = this.#data;
     if (progress.outgoing !== undefined) return true;
     if (log.lengthAt(progress.next) <= this.#settings().wholeRecordBytesMax) return false;
     const entry = log.at(progress.next);
@@ -281,7 +283,7 @@ export class Feeder {
   }
 
   /** Sends as many parts as the window allows. Returns whether the last one has left. */
-  #sendParts(progress: CopyProgress, now: Instant): boolean {
+  #sendParts(progress: ReplicaProgress, now: Instant): boolean {
     const { outgoing } = progress;
     if (outgoing === undefined || progress.awaitsRelay) return false;
     const { inFlightBytesMax, chunkBytes } = this.#settings();
@@ -292,13 +294,17 @@ export class Feeder {
     }
     if (!outgoing.isSent) return false;
     progress.outgoing = undefined;
-    progress.noteSent({ last: outgoing.sequence, bytes: outgoing.inFlightBytes, length: 1 });
+    progress.recordSent({ last: outgoing.sequence, bytes: outgoing.inFlightBytes, length: 1 });
     return true;
   }
 
-  #sendPart(progress: CopyProgress, part: ReturnType<OutgoingRecord["take"]>, now: Instant): void {
-    progress.noteAsked(now);
-    const position = { previous: progress.sent, time: this.#copy.clock.now(now) };
+  #sendPart(
+    progress: ReplicaProgress,
+    part: ReturnType<OutgoingRecord["take"]>,
+    now: Instant,
+  ): void {
+    progress.recordRequested(now);
+    const position = { previous: progress.sent, time: this.#data.clock.now(now) };
     const head = { kind: "record-part", ...this.#head(progress) } as const;
     this.#outbox.send(progress.member, { ...head, ...position, ...part });
   }
@@ -307,21 +313,26 @@ export class Feeder {
    * Another replica in a follower's region that was sent everything just now. It passes the records
    * on, so that they cross regions only once.
    */
-  #relayOf(progress: CopyProgress, now: Instant): CopyProgress | undefined {
+  #relayOf(progress: ReplicaProgress, now: Instant): ReplicaProgress | undefined {
     if (!progress.isFollower || progress.state !== "streaming") return undefined;
     if (now < progress.directUntil) return undefined;
     const region = this.#regionOf(progress.member);
-    if (region === undefined || region === this.#regionOf(this.#copy.self)) return undefined;
+    if (region === undefined || region === this.#regionOf(this.#data.self)) return undefined;
     // ⚑ once-across-the-ocean
-    return this.#copies.find((other) => {
+    return this.#replicas.find((other) => {
       if (other === progress || other.state !== "streaming" || other.awaitsRelay) return false;
-      return other.next === this.#copy.log.end && this.#regionOf(other.member) === region;
+      return other.next === this.#data.log.end && this.#regionOf(other.member) === region;
     });
   }
 
   /** Lets `relay` pass the records on that were taken for a replica. */
-  #sendBy(relay: CopyProgress, progress: CopyProgress, previous: Sequence, now: Instant): void {
-    progress.noteAsked(now);
+  #sendBy(
+    relay: ReplicaProgress,
+    progress: ReplicaProgress,
+    previous: Sequence,
+    now: Instant,
+  ): void {
+    progress.recordRequested(now);
     progress.relayed = progress.sent;
     this.#outbox.send(relay.member, {
       kind: "relay",
@@ -331,13 +342,13 @@ export class Feeder {
       previous,
       last: progress.sent,
       acked: this.#acked(),
-      time: this.#copy.clock.now(now),
+      time: this.#data.clock.now(now),
     });
   }
 
-  /** If a relay fails to deliver, the replica is told what it lacks, and requests it. */
-  #replaceRelay(progress: CopyProgress, now: Instant): void {
-    if (!progress.awaitsRelay || !progress.overdue(this.#copy.last, relayMsMax, now)) return;
+  /** If a relay fails to deliver, the replica learns what it lacks, and requests it. */
+  #replaceRelay(progress: ReplicaProgress, now: Instant): void {
+    if (!progress.awaitsRelay || !progress.overdue(this.#data.last, relayMsMax, now)) return;
     progress.directUntil = after(now, directMs);
     // ⚑ lost-relay-is-replaced
     progress.relayed = noSequence;
@@ -345,23 +356,23 @@ export class Feeder {
   }
 
   /** The next records for one message, as many as the replica's window allows. */
-  #takeRecords(progress: CopyProgress): RecordRun | undefined {
+  #takeRecords(progress: ReplicaProgress): RecordRun | undefined {
     const room = this.#settings().inFlightBytesMax - progress.inFlightBytes;
     if (room <= 0 && progress.inFlightBytes > 0) return undefined;
-    const run = this.#copy.log.runFrom(progress.next, recordsPerAppendMax, room);
-    if (run !== undefined) progress.noteSent(run);
+    const run = this.#data.log.runFrom(progress.next, recordsPerAppendMax, room);
+    if (run !== undefined) progress.recordSent(run);
     return run;
   }
 
   /** Without records, it is a heartbeat. */
   #sendAppend(
-    progress: CopyProgress,
+    progress: ReplicaProgress,
     now: Instant,
     records: StreamRecords = noRecords,
     previous?: Sequence,
   ): void {
-    progress.noteAsked(now);
-    this.#contacts.asked(progress.member, now);
+    progress.recordRequested(now);
+    this.#contacts.recordRequest(progress.member, now);
     progress.ackedSent = this.#acked();
     // A replica that waits for its relay lacks nothing yet.
     const sent = progress.awaitsRelay ? progress.received : progress.sent;
@@ -370,15 +381,15 @@ export class Feeder {
       shard: this.#shard.id,
       epoch: this.#shard.epoch,
       round: progress.fed ? progress.round : 0,
-      previous: previous ?? (progress.fed ? sent : this.#copy.last),
+      previous: previous ?? (progress.fed ? sent : this.#data.last),
       records,
       walked: progress.walkSent,
       acked: this.#acked(),
-      time: this.#copy.clock.now(now),
+      time: this.#data.clock.now(now),
     });
   }
 
-  #head(progress: CopyProgress): MessageHead {
+  #head(progress: ReplicaProgress): MessageHead {
     return { shard: this.#shard.id, epoch: this.#shard.epoch, round: progress.round };
   }
 }

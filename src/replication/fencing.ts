@@ -23,7 +23,7 @@ export class Fence {
     return this.#epoch;
   }
 
-  judge(epoch: Epoch): Verdict {
+  evaluate(epoch: Epoch): Verdict {
     if (epoch < this.#epoch) return "lower";
     return epoch > this.#epoch ? "higher" : "current";
   }
@@ -41,7 +41,7 @@ export class Fence {
     return true;
   }
 
-  /** Returns the messages that waited for the present epoch; those of higher ones wait on. */
+  /** Returns the messages that waited for the current epoch; those of higher ones wait on. */
   release(): readonly Held[] {
     const due = this.#held.filter(({ message }) => message.epoch === this.#epoch);
     this.#held = this.#held.filter(({ message }) => message.epoch > this.#epoch);

@@ -5,11 +5,11 @@
 import { after, type Duration, type Instant } from "../base/time.js";
 import type { Sequence } from "../model/ids.js";
 import {
-  copiesOf,
   departedOf,
   expectationOf,
   hasMember,
   type Member,
+  replicasOf,
   type Shard,
   type ShardExpectation,
   sameMember,
@@ -75,10 +75,10 @@ export class InSyncSet {
 
   /** The size of the smallest of them. */
   get leastCount(): number {
-    let least = this.committed.length;
-    if (this.#unresolved === undefined) return least;
-    for (const { length } of this.#unresolved.sets) least = Math.min(least, length);
-    return least;
+    let min = this.committed.length;
+    if (this.#unresolved === undefined) return min;
+    for (const { length } of this.#unresolved.sets) min = Math.min(min, length);
+    return min;
   }
 
   /** Whether a proposal's outcome is unknown. */
@@ -101,8 +101,8 @@ export class InSyncSet {
     }
     this.#candidates = this.#candidates.filter(({ member }) => !hasMember(shard.inSync, member));
     // A replica dropped since may join again, and must count then.
-    const copies = copiesOf(shard);
-    this.#excluded = this.#excluded.filter(({ member }) => hasMember(copies, member));
+    const replicas = replicasOf(shard);
+    this.#excluded = this.#excluded.filter(({ member }) => hasMember(replicas, member));
   }
 
   /** Whether an acknowledgement needs no other member. */
@@ -151,13 +151,13 @@ export class InSyncSet {
 
   /** The sequence that every needed member has; `last` is this primary's own. */
   ackedByAll(last: Sequence, ackedBy: (member: Member) => Sequence): Sequence {
-    let least = last;
+    let min = last;
     for (const member of this.#needed ?? this.#recount()) {
       // ⚑ in-sync-candidate-counts
       const acked = ackedBy(member);
-      if (acked < least) least = acked;
+      if (acked < min) min = acked;
     }
-    return least;
+    return min;
   }
 
   /** The proposal to send now, if any: a change, or an unresolved one again. */

@@ -6,7 +6,7 @@ import { counter, list, struct, type ValueOf } from "../base/shape.js";
 import type { Epoch, Sequence } from "../model/ids.js";
 import { streamSequence } from "../model/sequence.js";
 import type { Merge } from "../model/shard-map.js";
-import type { StorePast } from "../model/shard-store.js";
+import type { StoreHistory } from "../model/shard-store.js";
 
 /** One epoch of a shard's history, as this replica has it. */
 const lineageEntry = struct({
@@ -27,7 +27,7 @@ export type LineagePoint = { readonly lineage: Lineage; readonly last: Sequence 
 
 /**
  * The greatest sequence up to which both replicas hold the same records; undefined if they share no
- * epoch. An epoch has one primary and one beginning, so an equal epoch means an equal past.
+ * epoch. An epoch has one primary and one beginning, so an equal epoch means an equal history.
  */
 export function lastCommon(a: LineagePoint, b: LineagePoint): Sequence | undefined {
   let shared = 0;
@@ -44,15 +44,15 @@ export function lastCommon(a: LineagePoint, b: LineagePoint): Sequence | undefin
 
 /**
  * Up to which sequence this replica has the reader's records, if the reader got everything up to
- * `sequence` from the primary of `epoch`; undefined if this replica's past lacks that epoch.
+ * `sequence` from the primary of `epoch`; undefined if this replica's history lacks that epoch.
  */
 export function sharedWithReader(
-  copy: LineagePoint,
+  replica: LineagePoint,
   epoch: Epoch,
   sequence: Sequence,
 ): Sequence | undefined {
-  const index = copy.lineage.findIndex((entry) => entry.epoch === epoch);
-  return index < 0 ? undefined : (Math.min(sequence, endOf(copy, index)) as Sequence);
+  const index = replica.lineage.findIndex((entry) => entry.epoch === epoch);
+  return index < 0 ? undefined : (Math.min(sequence, endOf(replica, index)) as Sequence);
 }
 
 /** The lineage without the epochs that began after a sequence. */
@@ -88,7 +88,7 @@ export function isLost(lineage: Lineage, sequence: Sequence): boolean {
 export function lostRanges(
   lineage: Lineage,
   { lossEpochs, lossesKnownAfter }: Pick<Merge, "lossEpochs" | "lossesKnownAfter">,
-): StorePast["lost"] {
+): StoreHistory["lost"] {
   return lineage.flatMap(({ epoch, start, inherited }, index) => {
     const before = lineage[index - 1]?.epoch ?? 0;
     const isLoss = lossEpochs.some((one) => before < one && one <= epoch);

@@ -4,9 +4,9 @@
 import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../base/large-buffers.js";
 import { limits } from "../model/limits.js";
 
-/** The limit while copies lack records, as a fraction of the node's memory for items. */
+/** The limit while replicas lack records, as a fraction of the node's memory for items. */
 const neededPart = 1 / 4;
-/** The part of it for records that every copy has. */
+/** The part of it for records that every replica has. */
 const sparePart = 1 / 16;
 
 /** Bytes of the pieces in which logs keep their records, except small logs and large records. */
@@ -44,7 +44,7 @@ export class LogMemory {
     return this.#neededMax / Math.max(1, this.#logs);
   }
 
-  /** Each log's equal share of the limit for records that every copy has. */
+  /** Each log's equal share of the limit for records that every replica has. */
   get spareShare(): number {
     return this.#spareMax / Math.max(1, this.#logs);
   }
@@ -54,7 +54,7 @@ export class LogMemory {
     this.#logs += change;
   }
 
-  /** At least so many bytes for records, with any contents. */
+  /** At least this many bytes for records, with any contents. */
   piece(bytes: number): DataView {
     if (bytes > largeBufferBytes) return new DataView(this.#largeBuffer(bytes));
     if (bytes > pieceMax) return this.#largePiece(bytes);
@@ -104,9 +104,9 @@ export class LogMemory {
   }
 
   /** Sizes are rounded up by at most a sixteenth, so that similar records use the same pieces. */
-  #largePiece(least: number): DataView {
-    const step = 2 ** (27 - Math.clz32(least));
-    const bytes = Math.ceil(least / step) * step;
+  #largePiece(min: number): DataView {
+    const step = 2 ** (27 - Math.clz32(min));
+    const bytes = Math.ceil(min / step) * step;
     const at = this.#freeLarge.findIndex(({ byteLength }) => byteLength === bytes);
     const [free] = at < 0 ? [] : this.#freeLarge.splice(at, 1);
     if (free === undefined) return new DataView(new ArrayBuffer(bytes));
@@ -121,7 +121,7 @@ export class LogMemory {
   /**
    * Whether a log that holds `held` bytes must drop some. A log within its share never has to:
    * another one holds more.
-   * @param isSpare whether every copy has the records it would drop
+   * @param isSpare whether every replica has the records it would drop
    */
   isShort(held: number, isSpare: boolean): boolean {
     if (isSpare) return this.#bytes > this.#spareMax && held > this.spareShare;

@@ -5,16 +5,16 @@
 import { toHex } from "../base/bytes.js";
 import { type DataRecord, recordsIn } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
-import type { ShardCopy } from "./shard-copy.js";
+import type { ReplicaData } from "./replica-data.js";
 
 /** Beyond this many, whole namespaces are invalidated instead. */
 const changesMax = 10_000;
 
 /** The changes of this replica after `common`, as the invalidations that they amount to. */
-export function lostChanges(copy: ShardCopy, common: Sequence): readonly DataRecord[] {
+export function lostChanges(data: ReplicaData, common: Sequence): readonly DataRecord[] {
   const byKey = new Map<string, DataRecord>();
-  const isWhole = copy.log.indexAfter(common) !== undefined;
-  for (const entry of isWhole ? copy.log.after(common) : []) {
+  const isWhole = data.log.indexAfter(common) !== undefined;
+  for (const entry of isWhole ? data.log.after(common) : []) {
     const isPartial = entry.record.kind === "invalidate-expiring";
     for (const record of isPartial ? [entry.record] : recordsIn(entry.record)) {
       const lost = invalidationOf(record);
@@ -23,7 +23,7 @@ export function lostChanges(copy: ShardCopy, common: Sequence): readonly DataRec
   }
   if (isWhole && byKey.size <= changesMax) return [...byKey.values()];
   // The log does not name everything any more, or far too much.
-  return copy.store.namespaces().map(({ id }) => ({ kind: "invalidate-namespace", namespace: id }));
+  return data.store.namespaces().map(({ id }) => ({ kind: "invalidate-namespace", namespace: id }));
 }
 
 /** The invalidation that replaces a change whose value is lost: the older value is stale. */
@@ -51,7 +51,7 @@ function invalidationOf(record: DataRecord): DataRecord | undefined {
 export function isStillMissing(
   record: DataRecord,
   { common }: { readonly common: Sequence },
-  { store }: ShardCopy,
+  { store }: ReplicaData,
 ): boolean {
   if (!("namespace" in record) || store.configOf(record.namespace) === undefined) return false;
   if (record.kind !== "delete" && record.kind !== "soften-key") return true;

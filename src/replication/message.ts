@@ -44,7 +44,7 @@ export const messageHead = struct({
   epoch: counter<Epoch>(),
   /**
    * Counts the resumes of the replica that the message concerns; 0 from a primary that knows none
-   * yet. Messages of an earlier round are stale: a late answer must neither empty a replica that
+   * yet. Messages of an earlier round are stale: a late response must neither empty a replica that
    * has since become in-sync nor count as an acknowledgement.
    */
   round: counter(),
@@ -71,7 +71,7 @@ export function lastOf({ records, previous }: Append): Sequence {
 }
 
 /** Process → process: the acks of all appends in these frames, both included. */
-export type Answer = {
+export type Result = {
   readonly first: number;
   readonly last: number;
   /** The appends of the last frame that it does not acknowledge, by their place among those. */
@@ -79,7 +79,7 @@ export type Answer = {
 };
 
 /**
- * Replica → primary: what the replica has, cumulative; for all that no {@link Answer} stands for.
+ * Replica → primary: what the replica has, cumulative; for all that no {@link Result} stands for.
  */
 export type Ack = MessageHead & {
   readonly kind: "ack";
@@ -145,7 +145,7 @@ export const rareMessage = union(
     /** Primary → replica: a part of the tables; begins a full catch-up, or ends a rewind. */
     tables: struct({
       ...head,
-      /** True: discard everything and start a new walk. False: they end a rewind's answers. */
+      /** True: discard everything and start a new walk. False: they end a rewind's responses. */
       full: flag,
       /** The last sequence of the primary when it exported them. */
       at: streamSequence,
@@ -221,7 +221,7 @@ export const rareMessage = union(
       bytes,
       time,
     }),
-    /** Replica → primary: it has so many bytes of that record. Only for flow control. */
+    /** Replica → primary: it has this many bytes of that record. Only for flow control. */
     "part-ack": struct({ ...head, sequence: streamSequence, received: counter() }),
   },
   2,
@@ -231,10 +231,10 @@ type Of<Kind extends RareMessage["kind"]> = Extract<RareMessage, { kind: Kind }>
 export type Resume = Of<"resume">;
 export type Diverged = Of<"diverged">;
 export type RewindFetch = Of<"rewind-fetch">;
-export type RewindAnswer = Of<"rewind-answer">;
+export type RewindResponse = Of<"rewind-answer">;
 export type Tables = Of<"tables">;
 export type Chunk = Of<"chunk">;
-export type Kept = Of<"kept">;
+export type Retained = Of<"kept">;
 export type Changes = Of<"changes">;
 export type Lost = Of<"lost">;
 export type Relay = Of<"relay">;

@@ -5,7 +5,7 @@
 import { NumberQueue } from "../base/number-queue.js";
 import type { Epoch, Sequence, ShardId } from "../model/ids.js";
 import { walkEnd } from "../model/shard-store.js";
-import { type Ack, type Answer, type Append, lastOf } from "./message.js";
+import { type Ack, type Append, lastOf, type Result } from "./message.js";
 
 /** The numbers of an entry: frame, shard, epoch, round and sequence. */
 const entryLength = 5;
@@ -41,8 +41,8 @@ export class Ledger {
     return this.#frame++;
   }
 
-  /** Hands out the acks that an answer stands for, oldest first. */
-  redeem({ first, last, exceptions }: Answer, take: (ack: Ack) => void): void {
+  /** Hands out the acks that a response stands for, oldest first. */
+  redeem({ first, last, exceptions }: Result, take: (ack: Ack) => void): void {
     if (last >= this.#frame) return;
     // ⚑ unanswered-frames-count-for-nothing
     this.#forgetBefore(first);
@@ -76,7 +76,7 @@ export class Ledger {
 }
 
 /** The receiver's side: the consecutive frames that it has not answered yet. */
-export class OwedAnswer {
+export class PendingAck {
   /** 0 = it owes none. */
   #first = 0;
   #last = 0;
@@ -86,7 +86,7 @@ export class OwedAnswer {
     return this.#first !== 0;
   }
 
-  /** Whether one answer can stand for this frame, too. If not, the owed one must leave first. */
+  /** Whether one response can stand for this frame, too. If not, the owed one must leave first. */
   extendsTo(frame: number): boolean {
     if (!this.isOwed) return true;
     // ⚑ answer-spans-no-gap
@@ -101,10 +101,10 @@ export class OwedAnswer {
   }
 
   /** undefined = none is owed. */
-  take(): Answer | undefined {
+  take(): Result | undefined {
     if (!this.isOwed) return undefined;
-    const answer = { first: this.#first, last: this.#last, exceptions: this.#exceptions };
+    const response = { first: this.#first, last: this.#last, exceptions: this.#exceptions };
     this.#first = 0;
-    return answer;
+    return response;
   }
 }

@@ -25,13 +25,13 @@ import { assertNotReleased, assertSameProcess } from "./invariants.js";
 import { LagWatch, slowFromMs } from "./lag-watch.js";
 import { lastCommon } from "./lineage.js";
 import { isStillMissing } from "./lost-changes.js";
-import type { Ack, Kept, Lost, PartAck, Resume, RewindFetch } from "./message.js";
+import type { Ack, Lost, PartAck, Resume, Retained, RewindFetch } from "./message.js";
 import type { Outbox } from "./outbox.js";
-import type { CopyProgress } from "./progress.js";
-import type { CopyStatus, Release } from "./ready.js";
-import { answerFetch } from "./rewind-answer.js";
+import type { ReplicaProgress } from "./progress.js";
+import type { Release, ReplicaProgressStatus } from "./ready.js";
+import type { ReplicaData } from "./replica-data.js";
+import { serveFetch } from "./rewind-response.js";
 import type { ResolvedSettings } from "./settings.js";
-import type { ShardCopy } from "./shard-copy.js";
 
 /** A replica that lacks at most this many records begins to count towards the in-sync set. */
 const candidateLagMax = 256;
@@ -43,10 +43,10 @@ const pauseMsMin = 150;
 /** The least time between two TIME records that the tick logs. */
 const timeRecordMs = 100;
 /** Time between two checks of the in-sync set; acks cause further ones. */
-const tendMs = 100;
+const maintenanceMs = 100;
 
 export type PrimaryOptions = {
-  readonly copy: ShardCopy;
+  readonly data: ReplicaData;
   readonly outbox: Outbox;
   readonly shard: Shard;
   readonly settings: () => ResolvedSettings;
@@ -59,7 +59,7 @@ export type PrimaryOptions = {
 /** The primary of one epoch. */
 export class Primary {
   readonly lag = new LagWatch();
-  readonly #copy: ShardCopy;
+  readonly #data: ReplicaData;
   readonly #outbox: Outbox;
   readonly #settings: () => ResolvedSettings;
   readonly #inSync: InSyncSet;
@@ -68,20 +68,20 @@ export class Primary {
   readonly #start: Sequence;
   readonly #early = new EarlyResumes();
   /** Replicas that were dropped as too slow, with the last sequence at some time since. */
-  readonly #outrun = new WeakMap<CopyProgress, { last: Sequence; at: Instant }>();
+  readonly #outrun = new WeakMap<ReplicaProgress, { last: Sequence; at: Instant }>();
   #shard: Shard;
   #acked: Sequence = noSequence;
   #releasing: number | undefined;
   #released: Release | undefined;
   #tickedAt: Instant;
   #timeLoggedAt: Instant;
-  #tendedAt: Instant = longAgo;
+  #maintainedAt: Instant = longAgo;
   #warnedFull = false;
 
   /** Begins the epoch of the shard's record with its EPOCH record. */
   constructor(options: PrimaryOptions) {
-    const { copy, outbox, shard, settings, pacer, contacts, regionOf, now } = options;
-    this.#copy = copy;
+    const { data, outbox, shard, settings, pacer, contacts, regionOf, now } = options;
+    this.#data = data;
     this.#outbox = outbox;
     this.#settings = settings;
     this.#shard = shard;
@@ -90,22 +90,22 @@ export class Primary {
     this.#timeLoggedAt = now;
     // ⚑ epoch-begins-higher
     this.#start = firstSequence(shard.ordinal);
-    assertSameProcess(shard.primary ?? copy.self, copy.self);
+    assertSameProcess(shard.primary ?? data.self, data.self);
     assert(
-      this.#start > copy.last,
-      () => `ordinal ${shard.ordinal} does not rise above ${copy.last}`,
+      this.#start > data.last,
+      () => `ordinal ${shard.ordinal} does not rise above ${data.last}`,
     );
-    copy.beginUnder(shard);
-    assert(copy.complete, () => `I10: an incomplete replica of shard ${shard.id} was promoted`);
-    copy.led.add(shard.epoch);
-    this.#inSync = new InSyncSet(copy.self, shard, settings().retryMs);
+    data.beginUnder(shard);
+    assert(data.complete, () => `I10: an incomplete replica of shard ${shard.id} was promoted`);
+    data.led.add(shard.epoch);
+    this.#inSync = new InSyncSet(data.self, shard, settings().retryMs);
     const acked = () => this.#acked;
-    const feeding = { copy, outbox, settings, pacer, contacts, regionOf, acked };
+    const feeding = { data, outbox, settings, pacer, contacts, regionOf, acked };
     this.#feeder = new Feeder(shard, feeding);
     this.#feeder.configure(shard, now);
     this.#log({ kind: "epoch", epoch: shard.epoch }, this.#start, now);
     // ⚑ partial-primary-supersedes
-    if (copy.isPartial) copy.supersedeOthers();
+    if (data.isPartial) data.supersedeOthers();
     this.#count();
   }
 
@@ -116,7 +116,7 @@ export class Primary {
 
   /** Like {@link acked}, but without waiting for this replica's journal. */
   get replicated(): Sequence {
-    return this.#inSync.ackedByAll(this.#copy.last, this.#ackedBy);
+    return this.#inSync.ackedByAll(this.#data.last, this.#ackedBy);
   }
 
   /** No replica will ask again for a record up to here. */
@@ -134,8 +134,8 @@ export class Primary {
   }
 
   get acksAtOnce(): boolean {
-    const { store, journal } = this.#copy;
-    const isJournaled = store.durable.length > 0 || !journal.isReady || !this.#copy.isJournaled();
+    const { store, journal } = this.#data;
+    const isJournaled = store.durable.length > 0 || !journal.isReady || !this.#data.isJournaled();
     return this.#inSync.isAlone && !isJournaled;
   }
 
@@ -155,7 +155,7 @@ export class Primary {
   }
 
   /** Whether nothing is in progress: every replica has everything, and the set stays as it is. */
-  get isAtRest(): boolean {
+  get isIdle(): boolean {
     return this.#releasing === undefined && this.#inSync.isSettled && this.#feeder.isLevel;
   }
 
@@ -167,10 +167,11 @@ export class Primary {
     for (const member of this.#feeder.configure(shard, now)) this.#inSync.dropCandidate(member);
     this.#count();
     // Writes wait for this proposal.
-    if (departedOf(shard).length > 0) this.#tendInSync(now);
-    const isCopy = (member: Member) => this.#feeder.progressOf(member) !== undefined;
+    if (departedOf(shard).length > 0) this.#maintainInSync(now);
+    const isReplica = (member: Member) => this.#feeder.progressOf(member) !== undefined;
     // ⚑ early-resume-is-answered
-    for (const one of this.#early.take(isCopy, now)) this.receiveResume(one.from, one.resume, now);
+    for (const one of this.#early.take(isReplica, now))
+      this.receiveResume(one.from, one.resume, now);
   }
 
   /** Assigns sequences to the records, applies and queues them. */
@@ -182,20 +183,20 @@ export class Primary {
   /** The same for a plain set, which was decided to be the next record. */
   appendPlain(item: PlainItem, now: Instant): void {
     assert(this.#releasing === undefined, "I13: append after the release began");
-    const before = this.#copy.last;
+    const before = this.#data.last;
     assert(item.sequence === nextSequence(before), "I9: a plain set follows the last record");
-    this.#copy.apply(item);
+    this.#data.apply(item);
     this.#logged(before, now);
   }
 
   /** Lets deadlines pass. */
   tick(now: Instant): void {
     // ⚑ source-waits-for-leader
-    this.#excuseOwnPause(now);
+    this.#discountOwnPause(now);
     if (this.#releasing === undefined) this.#logTime(now);
     this.#feeder.beat(now);
-    this.lag.tick(this.#copy.last, this.replicated, now);
-    if (now - this.#tendedAt >= tendMs) this.#tendInSync(now);
+    this.lag.tick(this.#data.last, this.replicated, now);
+    if (now - this.#maintainedAt >= maintenanceMs) this.#maintainInSync(now);
   }
 
   /** Records that this process ran at `now`, so that idle time is not mistaken for a pause. */
@@ -207,34 +208,34 @@ export class Primary {
   beginRelease(operation: number): void {
     if (this.#releasing !== undefined) return;
     this.#releasing = operation;
-    this.#feeder.askForAcks();
+    this.#feeder.requestAcks();
     this.#count();
   }
 
   /** Removes this replica from the in-sync set and does not add it again for a while. */
   shrink(member: Member, now: Instant): void {
-    if (sameMember(member, this.#copy.self)) return;
+    if (sameMember(member, this.#data.self)) return;
     this.#inSync.exclude(member, after(now, this.#settings().inSyncTimeoutMs));
-    this.#tendInSync(now);
+    this.#maintainInSync(now);
   }
 
   /** Removes the backups that cause the {@link lag} from the in-sync set, until they keep up. */
   dropSlowest(now: Instant): void {
     for (const progress of this.#feeder.all()) {
       if (!this.#inSync.needs(progress.member) || progress.acked >= this.lag.awaited) continue;
-      this.#outrun.set(progress, { last: this.#copy.last, at: now });
+      this.#outrun.set(progress, { last: this.#data.last, at: now });
       this.shrink(progress.member, now);
     }
   }
 
-  /** See {@link Feeder.askForAcks}. */
-  askForAcks(): void {
-    this.#feeder.askForAcks();
+  /** See {@link Feeder.requestAcks}. */
+  requestAcks(): void {
+    this.#feeder.requestAcks();
   }
 
   /** Replicas that have this sequence, this one included. */
   achieved(sequence: Sequence): number {
-    let count = this.#copy.last >= sequence ? 1 : 0;
+    let count = this.#data.last >= sequence ? 1 : 0;
     for (const { isFollower, complete, acked } of this.#feeder.all()) {
       if (!isFollower && complete && acked >= sequence) count++;
     }
@@ -248,9 +249,9 @@ export class Primary {
       this.#outbox.drop(from, ack, wrong ?? "not-a-copy");
       return;
     }
-    this.#contacts.heard(from);
+    this.#contacts.recordContact(from);
     progress.confirmed = true;
-    progress.noteAck(ack, now);
+    progress.recordAck(ack, now);
     const arrived =
       progress.state === "rewinding"
         ? ack.sequence >= this.#start
@@ -258,22 +259,22 @@ export class Primary {
     if (arrived) progress.state = "streaming";
     this.#considerCandidate(progress);
     this.#count();
-    if (this.#inSync.isCandidate(from)) this.#tendInSync(now);
+    if (this.#inSync.isCandidate(from)) this.#maintainInSync(now);
   }
 
   /** Answers a replica that reports its position. */
   receiveResume(from: Member, resume: Resume, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress === undefined) {
-      const isKept = this.#early.keep(from, resume, now, this.#settings().retryMs);
-      if (!isKept) this.#outbox.drop(from, resume, "not-a-copy");
+      const isRetained = this.#early.keep(from, resume, now, this.#settings().retryMs);
+      if (!isRetained) this.#outbox.drop(from, resume, "not-a-copy");
       return;
     }
     if (resume.round < progress.round || this.#feeder.hasAnswered(progress, resume, now)) {
       this.#outbox.drop(from, resume, "stale-round");
       return;
     }
-    progress.noteHeard(now, false);
+    progress.recordContact(now, false);
     progress.round = resume.round;
     progress.confirmed = false;
     progress.answeredAt = now;
@@ -282,7 +283,7 @@ export class Primary {
     if (this.#feeder.goOn(progress, resume)) {
       this.#considerCandidate(progress);
       // Its first report may have gone to an earlier primary.
-      if (resume.round === 1 || this.#copy.last === this.#start) this.#endOutage(now);
+      if (resume.round === 1 || this.#data.last === this.#start) this.#endOutage(now);
     } else this.#catchUpInFull(progress, resume, now);
     this.#count();
   }
@@ -293,19 +294,19 @@ export class Primary {
    * to log that.
    */
   #endOutage(now: Instant): void {
-    if (this.#releasing !== undefined || this.#copy.outageMs !== undefined) return;
-    this.append([{ kind: "time", now: this.#copy.clock.now(now) }], now);
+    if (this.#releasing !== undefined || this.#data.outageMs !== undefined) return;
+    this.append([{ kind: "time", now: this.#data.clock.now(now) }], now);
   }
 
   /**
    * Asks a replica that was ahead of this promoted read replica for the changes that only it has.
    * They may have been acknowledged, so they must not be discarded with its data.
    */
-  #mustNameLost(progress: CopyProgress, { lineage, last }: Resume): boolean {
+  #mustNameLost(progress: ReplicaProgress, { lineage, last }: Resume): boolean {
     const { staleEpoch } = this.#shard;
     if (staleEpoch === undefined || progress.hasNamedLost) return false;
     if (lineage.some(({ epoch }) => epoch >= staleEpoch)) return false;
-    const common = lastCommon(this.#copy, { lineage, last }) ?? noSequence;
+    const common = lastCommon(this.#data, { lineage, last }) ?? noSequence;
     if (common >= last) return false;
     const head = { shard: this.#shard.id, epoch: this.#shard.epoch, round: progress.round };
     this.#outbox.send(progress.member, { kind: "name-lost", ...head, common });
@@ -321,23 +322,23 @@ export class Primary {
     }
     // After the release nothing may be logged; the next primary asks again.
     if (this.#released !== undefined) return;
-    progress.noteHeard(now, true);
+    progress.recordContact(now, true);
     progress.hasNamedLost = true;
     progress.answeredAt = longAgo;
-    const records = message.records.filter((one) => isStillMissing(one, message, this.#copy));
+    const records = message.records.filter((one) => isStillMissing(one, message, this.#data));
     if (records.length > 0) this.#logAll(records, now);
     this.#outbox.note({ kind: "lost-keys-invalidated", by: from, count: records.length });
   }
 
   /** Receives the list of items that a replica already has, during a full resynchronization. */
-  receiveKept(from: Member, message: Kept, now: Instant): void {
+  receiveKept(from: Member, message: Retained, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
-    if (progress?.kept === undefined || message.round !== progress.round) {
+    if (progress?.retained === undefined || message.round !== progress.round) {
       this.#outbox.drop(from, message, progress === undefined ? "not-a-copy" : "stale-round");
       return;
     }
-    progress.noteHeard(now, true);
-    progress.kept.add(message, now);
+    progress.recordContact(now, true);
+    progress.retained.add(message, now);
   }
 
   receivePartAck(from: Member, { round, sequence, received }: PartAck, now: Instant): void {
@@ -347,9 +348,9 @@ export class Primary {
     // The last acknowledgements arrive when all parts have been sent.
     const isProgress =
       outgoing?.sequence === sequence
-        ? outgoing.noteReceived(received)
+        ? outgoing.recordReceived(received)
         : sequence > progress.received;
-    progress.noteHeard(now, isProgress);
+    progress.recordContact(now, isProgress);
   }
 
   /** Answers a rewinding replica. */
@@ -363,18 +364,18 @@ export class Primary {
     const context = this.#feeder.contextOf(progress, now);
     if (fetch.names.length === 0) {
       sendTables(progress, context, false);
-      progress.noteHeard(now, true);
+      progress.recordContact(now, true);
       return;
     }
     // During a handover this replica may need new invalidations: log them until the release.
     const invalidate = (records: readonly DataRecord[]) => this.#logAll(records, now);
-    const answered = answerFetch(fetch, {
+    const answered = serveFetch(fetch, {
       ...context,
       member: from,
       abandoned: progress.abandoned,
       invalidate: this.#released === undefined ? invalidate : undefined,
     });
-    progress.noteHeard(now, answered);
+    progress.recordContact(now, answered);
     if (!answered) this.#outbox.drop(from, fetch, "released");
   }
 
@@ -386,12 +387,12 @@ export class Primary {
   /** Sends everything that the replicas may be sent now. */
   pump(now: Instant): void {
     // Plain sets leave this for the end of their turn, and so does the journal.
-    const isOwnTurn = this.#inSync.isAlone || this.#copy.store.durable.length > 0;
-    if (this.#acked < this.#copy.last && isOwnTurn) this.#count();
+    const isOwnTurn = this.#inSync.isAlone || this.#data.store.durable.length > 0;
+    if (this.#acked < this.#data.last && isOwnTurn) this.#count();
     this.#feeder.pump(now);
   }
 
-  copies(): readonly CopyStatus[] {
+  copies(): readonly ReplicaProgressStatus[] {
     return this.#feeder.all().map((progress) => {
       const { member, acked, state, inFlightBytes, itemsWalked, bytesWalked } = progress;
       const inSync = hasMember(this.#inSync.committed, member);
@@ -400,70 +401,70 @@ export class Primary {
   }
 
   /** Why an ack does not count; undefined = it does. */
-  #faultOf(ack: Ack, progress: CopyProgress | undefined): string | undefined {
+  #faultOf(ack: Ack, progress: ReplicaProgress | undefined): string | undefined {
     if (progress === undefined) return "not-a-copy";
     if (ack.round !== progress.round || !progress.fed) return "stale-round";
-    const beyond = ack.sequence > this.#copy.last || ack.staged > this.#copy.last;
+    const beyond = ack.sequence > this.#data.last || ack.staged > this.#data.last;
     return beyond ? "ack-beyond-last" : undefined;
   }
 
   #logAll(records: readonly DataRecord[], now: Instant): Sequence {
     assertNotReleased(this.#released, "a record");
-    const before = this.#copy.last;
-    for (const record of records) this.#log(record, nextSequence(this.#copy.last), now);
+    const before = this.#data.last;
+    for (const record of records) this.#log(record, nextSequence(this.#data.last), now);
     this.#logged(before, now);
     // Otherwise an ack has to come first.
     if (this.#inSync.isAlone) this.#count();
-    return this.#copy.last;
+    return this.#data.last;
   }
 
   #logged(before: Sequence, now: Instant): void {
     for (const progress of this.#feeder.all()) {
-      if (progress.acked >= before) progress.noteBehind(now);
+      if (progress.acked >= before) progress.recordBehind(now);
     }
     this.#warnWhenFull();
   }
 
   #log(record: DataRecord, sequence: Sequence, now: Instant): void {
-    this.#copy.apply({ sequence, time: this.#copy.clock.now(now), record });
+    this.#data.apply({ sequence, time: this.#data.clock.now(now), record });
   }
 
   /** Sends everything, once the replica is in no set that could promote it (PROTOCOL §6.5). */
-  #catchUpInFull(progress: CopyProgress, { cursor, last }: Resume, now: Instant): void {
+  #catchUpInFull(progress: ReplicaProgress, { cursor, last }: Resume, now: Instant): void {
     this.#inSync.dropCandidate(progress.member);
     if (!this.#inSync.mayBePromoted(progress.member)) {
       this.#feeder.beginFull(progress, cursor === walkEnd && last > noSequence, now);
       return;
     }
     progress.state = "waiting-for-removal";
-    this.#tendInSync(now);
+    this.#maintainInSync(now);
   }
 
-  #considerCandidate(progress: CopyProgress): void {
+  #considerCandidate(progress: ReplicaProgress): void {
     if (this.#releasing !== undefined || progress.state !== "streaming") return;
     // ⚑ follower-only-follows
     if (progress.isFollower) return;
     if (!progress.complete || this.#inSync.needs(progress.member)) return;
     if (!this.#keepsUp(progress)) return;
-    const at = this.#copy.log.indexAfter(progress.acked);
-    if (at === undefined || this.#copy.log.end - at > candidateLagMax) return;
-    this.#inSync.addCandidate(progress.member, this.#copy.last);
+    const at = this.#data.log.indexAfter(progress.acked);
+    if (at === undefined || this.#data.log.end - at > candidateLagMax) return;
+    this.#inSync.addCandidate(progress.member, this.#data.last);
   }
 
   /** On a slow link, even a few records take seconds, so a dropped replica is judged by time. */
-  #keepsUp(progress: CopyProgress): boolean {
+  #keepsUp(progress: ReplicaProgress): boolean {
     const goal = this.#outrun.get(progress);
     if (goal === undefined) return true;
     if (progress.acked < goal.last) return false;
-    const { last } = this.#copy;
+    const { last } = this.#data;
     const keepsUp = progress.acked >= last || this.#tickedAt - goal.at < slowFromMs;
     if (keepsUp) this.#outrun.delete(progress);
     else this.#outrun.set(progress, { last, at: this.#tickedAt });
     return keepsUp;
   }
 
-  #tendInSync(now: Instant): void {
-    this.#tendedAt = now;
+  #maintainInSync(now: Instant): void {
+    this.#maintainedAt = now;
     if (this.#released !== undefined) return;
     const { inSyncTimeoutMs } = this.#settings();
     const proposal = this.#inSync.propose(now, {
@@ -471,7 +472,7 @@ export class Primary {
       lagging: (member) => {
         const progress = this.#feeder.progressOf(member);
         if (progress === undefined || progress.state === "waiting-for-removal") return true;
-        return progress.overdue(this.#copy.last, inSyncTimeoutMs, now);
+        return progress.overdue(this.#data.last, inSyncTimeoutMs, now);
       },
       mayAdd: this.#releasing === undefined,
     });
@@ -494,43 +495,43 @@ export class Primary {
   /** Recomputes `acked`, and completes a release that no longer waits for anything. */
   #count(): void {
     // ⚑ primary-awaits-its-journal
-    const own = this.#copy.journal.safeThrough(this.#copy.last);
+    const own = this.#data.journal.safeThrough(this.#data.last);
     const acked = this.#inSync.ackedByAll(own, this.#ackedBy);
     if (acked > this.#acked) {
       assertNotReleased(this.#released, "an acknowledgement");
       this.#acked = acked;
-      this.#copy.learnAcked(acked);
+      this.#data.learnAcked(acked);
     }
     if (this.#releasing === undefined || this.#released !== undefined) return;
     // ⚑ release-when-all-have-it
-    if (this.#acked < this.#copy.last || this.#inSync.unresolved) return;
+    if (this.#acked < this.#data.last || this.#inSync.unresolved) return;
     this.#released = {
       operation: this.#releasing,
       shard: this.#shard.id,
       epoch: this.#shard.epoch,
-      lastSequence: this.#copy.last,
+      lastSequence: this.#data.last,
     };
     this.#outbox.release(this.#released);
   }
 
   #logTime(now: Instant): void {
     if (now - this.#timeLoggedAt < timeRecordMs) return;
-    const time = this.#copy.clock.now(now);
-    if (!this.#copy.store.expiryDue(time)) return;
+    const time = this.#data.clock.now(now);
+    if (!this.#data.store.expiryDue(time)) return;
     this.#timeLoggedAt = now;
     this.append([{ kind: "time", now: time }], now);
   }
 
   /** Time in which this primary itself did not run does not count as silence of its replicas. */
-  #excuseOwnPause(now: Instant): void {
+  #discountOwnPause(now: Instant): void {
     const gap = now - this.#tickedAt - pauseMsMin;
     this.#tickedAt = now;
     if (gap <= 0) return;
-    for (const progress of this.#feeder.all()) progress.excuse(gap);
+    for (const progress of this.#feeder.all()) progress.discountPause(gap);
   }
 
   #warnWhenFull(): void {
-    if (this.#warnedFull || counterOf(this.#copy.last) < counterCeiling) return;
+    if (this.#warnedFull || counterOf(this.#data.last) < counterCeiling) return;
     this.#warnedFull = true;
     this.#outbox.note({ kind: "epoch-nearly-full" });
   }

@@ -7,14 +7,14 @@ import type { Sequence } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
 import type { Member } from "../model/shard-map.js";
 import { walkEnd } from "../model/shard-store.js";
-import type { KeptItems } from "./kept-items.js";
 import type { Ack } from "./message.js";
-import type { CopyStatus } from "./ready.js";
+import type { ReplicaProgressStatus } from "./ready.js";
 import type { OutgoingRecord } from "./record-parts.js";
 import type { RecordRun } from "./replication-log.js";
+import type { RetainedItems } from "./retained-items.js";
 
 /** The progress of one replica. */
-export class CopyProgress {
+export class ReplicaProgress {
   readonly member: Member;
   /** Whether it only follows: no acknowledgement ever needs it. */
   isFollower = false;
@@ -22,10 +22,10 @@ export class CopyProgress {
   isInPlace = false;
   /** Whether it has named the changes that only it has; see lost-changes.ts. */
   hasNamedLost = false;
-  state: CopyStatus["state"] = "probing";
+  state: ReplicaProgressStatus["state"] = "probing";
   /** The round of the last resume that was answered; 0 = none yet. */
   round = 0;
-  /** A message of this round has shown that the answer arrived. */
+  /** A message of this round has shown that the response arrived. */
   confirmed = false;
   answeredAt: Instant | undefined;
   /** Cumulative, and only what the replica itself reported at this epoch. */
@@ -42,9 +42,9 @@ export class CopyProgress {
   next = 0;
   /** The last record sent, which the next one follows. */
   sent: Sequence = noSequence;
-  /** What it was last told to be acked everywhere. */
+  /** The fully acknowledged sequence that was last sent to it. */
   ackedSent: Sequence = noSequence;
-  /** The last record that another replica of its region was told to pass on to it. */
+  /** The last record that another replica of its region was asked to relay to it. */
   relayed: Sequence = noSequence;
   /** Until when it gets the stream from the primary itself: its relay was lost. */
   directUntil: Instant = longAgo;
@@ -58,8 +58,8 @@ export class CopyProgress {
    */
   readonly sentAhead = new Set<number>();
   /** The items that the replica kept from before the walk; undefined = it began empty. */
-  kept: KeptItems | undefined;
-  /** Items of the present walk that were sent, and their bytes. */
+  retained: RetainedItems | undefined;
+  /** Items of the current walk that were sent, and their bytes. */
   itemsWalked = 0;
   bytesWalked = 0;
   inFlightBytes = 0;
@@ -70,15 +70,15 @@ export class CopyProgress {
   /** The last sequence and the bytes of every message in flight, in turn. */
   readonly #inFlight = new NumberQueue();
   #sentAt: Instant;
-  /** Since when it has owed an answer; undefined = it owes none. */
-  #askedAt: Instant | undefined;
+  /** Since when it has owed a response; undefined = it owes none. */
+  #requestedAt: Instant | undefined;
   #progressAt: Instant;
 
   constructor(member: Member, resumesFrom: Sequence, now: Instant) {
     this.member = member;
     this.resumesFrom = resumesFrom;
     this.#sentAt = now;
-    this.#askedAt = now;
+    this.#requestedAt = now;
     this.#progressAt = now;
   }
 
@@ -97,7 +97,7 @@ export class CopyProgress {
     return this.state !== "probing" && this.state !== "waiting-for-removal";
   }
 
-  /** Whether records are on their way through another replica. */
+  /** Whether records are in flight through another replica. */
   get awaitsRelay(): boolean {
     return this.relayed > this.received;
   }
@@ -106,7 +106,7 @@ export class CopyProgress {
   walkFrom(cursor: number): void {
     this.cursor = cursor;
     this.walkSent = cursor;
-    this.kept = undefined;
+    this.retained = undefined;
     this.#chunks = [];
     // Some of it may have been lost.
     // ⚑ sent-ahead-may-be-lost
@@ -117,7 +117,7 @@ export class CopyProgress {
   }
 
   /** @param to the cursor where the chunk ends */
-  noteChunkSent(to: number): void {
+  recordChunkSent(to: number): void {
     this.walkSent = to;
     this.#chunks.push(to);
   }
@@ -133,7 +133,7 @@ export class CopyProgress {
     this.inFlightBytes = 0;
   }
 
-  noteSent({ last, bytes, length }: Pick<RecordRun, "last" | "bytes" | "length">): void {
+  recordSent({ last, bytes, length }: Pick<RecordRun, "last" | "bytes" | "length">): void {
     this.#inFlight.push(last);
     this.#inFlight.push(bytes);
     this.inFlightBytes += bytes;
@@ -141,10 +141,10 @@ export class CopyProgress {
     this.next += length;
   }
 
-  noteAck(ack: Ack, now: Instant): void {
+  recordAck(ack: Ack, now: Instant): void {
     const received = Math.max(ack.sequence, ack.staged) as Sequence;
     const moved = ack.sequence > this.acked || received > this.received || ack.cursor > this.cursor;
-    this.noteHeard(now, moved);
+    this.recordContact(now, moved);
     if (ack.sequence > this.acked) this.acked = ack.sequence;
     if (ack.sequence > this.resumesFrom) this.resumesFrom = ack.sequence;
     if (received > this.received) this.received = received;
@@ -163,32 +163,32 @@ export class CopyProgress {
     return this.#sentAt;
   }
 
-  /** Notes that a message was sent which the replica should answer. */
-  noteAsked(now: Instant): void {
+  /** Records that a message was sent which the replica should answer. */
+  recordRequested(now: Instant): void {
     this.#sentAt = now;
-    this.#askedAt ??= now;
+    this.#requestedAt ??= now;
   }
 
-  /** Notes a sign of life; `moved` = the replica also made progress. */
-  noteHeard(now: Instant, moved: boolean): void {
-    this.#askedAt = undefined;
+  /** Records a sign of life; `moved` = the replica also made progress. */
+  recordContact(now: Instant, moved: boolean): void {
+    this.#requestedAt = undefined;
     if (moved) this.#progressAt = now;
   }
 
-  /** Notes that a replica that had everything now has something to ack. */
-  noteBehind(now: Instant): void {
+  /** Records that a replica that had everything now has something to ack. */
+  recordBehind(now: Instant): void {
     this.#progressAt = now;
   }
 
   /** Extends all deadlines by the time in which the primary itself did not run. */
-  excuse(gap: Duration): void {
-    if (this.#askedAt !== undefined) this.#askedAt = after(this.#askedAt, gap);
+  discountPause(gap: Duration): void {
+    if (this.#requestedAt !== undefined) this.#requestedAt = after(this.#requestedAt, gap);
     this.#progressAt = after(this.#progressAt, gap);
   }
 
   /** Whether a message stayed unanswered, or its acks made no progress, for `timeout`. */
   overdue(last: Sequence, timeout: Duration, now: Instant): boolean {
-    const silent = this.#askedAt !== undefined && now - this.#askedAt > timeout;
+    const silent = this.#requestedAt !== undefined && now - this.#requestedAt > timeout;
     return silent || (this.acked < last && now - this.#progressAt > timeout);
   }
 }

@@ -98,7 +98,7 @@ export type ReplicaReady = {
   readonly dropped: readonly Dropped[];
 };
 
-/** The answer to a position query (PROTOCOL §11), without the node's incarnation. */
+/** The response to a position query (PROTOCOL §11), without the node's incarnation. */
 export type ReplicaPosition = {
   /** The last epoch of this replica's lineage; 0 for an empty replica. */
   readonly epoch: Epoch;
@@ -110,7 +110,7 @@ export type ReplicaPosition = {
 };
 
 /** One replica as its primary sees it. */
-export type CopyStatus = {
+export type ReplicaProgressStatus = {
   readonly member: Member;
   readonly acked: Sequence;
   readonly inSync: boolean;
@@ -133,5 +133,5 @@ export type ReplicaStatus = {
   /** At a backup: the catch-up or rewind in progress. */
   readonly activity: "following" | "resuming" | "rewinding" | "walking" | "idle";
   /** At the primary: the other replicas. */
-  readonly copies: readonly CopyStatus[];
+  readonly copies: readonly ReplicaProgressStatus[];
 };

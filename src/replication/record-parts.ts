@@ -40,7 +40,7 @@ export class OutgoingRecord {
   }
 
   /** Returns whether that is progress. */
-  noteReceived(bytes: number): boolean {
+  recordReceived(bytes: number): boolean {
     if (bytes <= this.#received || bytes > this.#sent) return false;
     this.#received = bytes;
     return true;

@@ -15,12 +15,11 @@ import {
   type Shard,
   sameMember,
 } from "../model/shard-map.js";
-import type { ShardStore, StorePast } from "../model/shard-store.js";
+import type { ShardStore, StoreHistory } from "../model/shard-store.js";
 import { Backup, type RoundCounter } from "./backup.js";
 import { type CatchUpPace, CatchUpPacer } from "./catch-up-pacer.js";
 import { owned } from "./codec.js";
 import { Contacts } from "./contacts.js";
-import type { CopyJournal } from "./copy-journal.js";
 import { Fence } from "./fencing.js";
 import { isLost, lostRanges, sharedWithReader } from "./lineage.js";
 import { LogMemory } from "./log-memory.js";
@@ -35,14 +34,19 @@ import type {
   ReplicaStatus,
   Send,
 } from "./ready.js";
+import { ReplicaData } from "./replica-data.js";
+import type { ReplicaJournal } from "./replica-journal.js";
 import type { RecordWindow } from "./replication-log.js";
-import { partsOf, type RestoredCopy, restoreInto, type SealedParts } from "./sealed-copy.js";
+import { partsOf, type RestoredReplica, restoreInto, type SealedParts } from "./sealed-replica.js";
 import { type ReplicationSettings, type ResolvedSettings, resolveSettings } from "./settings.js";
-import { ShardCopy } from "./shard-copy.js";
 
 export type { ReplicationSettings } from "./settings.js";
 
-export type MergedCopy = { readonly merge: Merge; readonly time: ShardTime; readonly now: Instant };
+export type MergedReplica = {
+  readonly merge: Merge;
+  readonly time: ShardTime;
+  readonly now: Instant;
+};
 
 export type ReplicaOptions = {
   readonly shard: ShardId;
@@ -54,13 +58,13 @@ export type ReplicaOptions = {
   /** After a split: the replica of the old shard. `store` already has its part. */
   readonly origin?: Replica | undefined;
   /** After a merge: the shard's time now. `store` already has the contents of the parts. */
-  readonly merged?: MergedCopy | undefined;
+  readonly merged?: MergedReplica | undefined;
   /** The replica as restored from the shutdown checkpoint; the store has its items. */
-  readonly restored?: { readonly copy: RestoredCopy; readonly now: Instant } | undefined;
+  readonly restored?: { readonly copy: RestoredReplica; readonly now: Instant } | undefined;
   /** After a recovery: the shard's time now. `store` already has the durable items. */
-  readonly recovered?: Omit<MergedCopy, "merge"> | undefined;
+  readonly recovered?: Omit<MergedReplica, "merge"> | undefined;
   /** Default: nothing is journaled. */
-  readonly journal?: CopyJournal;
+  readonly journal?: ReplicaJournal;
   /** Shared with the process's earlier replicas of the shard, whose messages may still arrive. */
   readonly rounds?: RoundCounter | undefined;
   /** Shared by all replicas of a process; without it, catch-up has no speed limit. */
@@ -82,7 +86,7 @@ const unlimited: CatchUpPace = {
 export class Replica {
   readonly #shardId: ShardId;
   readonly #self: Member;
-  readonly #copy: ShardCopy;
+  readonly #data: ReplicaData;
   readonly #fence = new Fence();
   readonly #outbox: Outbox;
   readonly #rounds: RoundCounter;
@@ -107,13 +111,13 @@ export class Replica {
     this.#regionOf = options.regionOf ?? (() => undefined);
     const memory = options.logMemory ?? new LogMemory();
     const log = { recordsMax: this.#settings.logRecordsMax, memory };
-    this.#copy = new ShardCopy(options.self, options.store, log, options.journal);
-    if (options.origin !== undefined) this.#copy.inherit(options.origin.#copy);
+    this.#data = new ReplicaData(options.self, options.store, log, options.journal);
+    if (options.origin !== undefined) this.#data.inherit(options.origin.#data);
     const { merged, restored, recovered } = options;
-    this.#copy.isRecovered = recovered !== undefined;
-    if (recovered !== undefined) this.#copy.clock.beginAt(recovered.time, recovered.now);
-    if (merged !== undefined) this.#copy.beginMerged(merged.merge, merged);
-    if (restored !== undefined) restoreInto(this.#copy, restored.copy, restored.now);
+    this.#data.isRecovered = recovered !== undefined;
+    if (recovered !== undefined) this.#data.clock.beginAt(recovered.time, recovered.now);
+    if (merged !== undefined) this.#data.beginMerged(merged.merge, merged);
+    if (restored !== undefined) restoreInto(this.#data, restored.copy, restored.now);
   }
 
   /**
@@ -122,12 +126,12 @@ export class Replica {
    * it is not worth keeping.
    */
   seal(now: Instant): SealedParts | undefined {
-    const isWhole = this.#role !== "none" && this.#copy.complete && !this.position().staged;
+    const isWhole = this.#role !== "none" && this.#data.complete && !this.position().staged;
     this.#role = "none";
     this.#primary = undefined;
     this.#backup = undefined;
     this.#outbox.abandon();
-    return isWhole ? partsOf(this.#shardId, this.#copy, now) : undefined;
+    return isWhole ? partsOf(this.#shardId, this.#data, now) : undefined;
   }
 
   /** Call it with the shard's record after every change, in log order. */
@@ -139,7 +143,7 @@ export class Replica {
     this.#shard = shard;
     this.#role = roleOf(shard, this.#self);
     if (shard.epoch !== this.#fence.epoch) this.#beginEpoch(shard, now);
-    else this.#goOn(shard, now);
+    else this.#resume(shard, now);
     for (const { from, message } of this.#fence.release()) this.receive(from, message, now);
   }
 
@@ -175,7 +179,7 @@ export class Replica {
       this.#outbox.drop(from, message, "other-shard");
       return;
     }
-    switch (this.#fence.judge(message.epoch)) {
+    switch (this.#fence.evaluate(message.epoch)) {
       case "lower":
         this.#outbox.drop(from, message, "stale-epoch");
         return;
@@ -195,7 +199,7 @@ export class Replica {
     this.#primary?.tick(now);
     this.#backup?.tick(now);
     // Every later primary has what is sweepable here, so no rewind goes back before it.
-    this.#copy.log.settle(this.#primary?.settled ?? this.#copy.sweepable);
+    this.#data.log.settle(this.#primary?.settled ?? this.#data.sweepable);
   }
 
   /** See {@link Primary.rest}. */
@@ -205,14 +209,14 @@ export class Replica {
 
   /** The replica is dropped: frees the memory of its log. */
   close(): void {
-    this.#copy.log.close();
+    this.#data.log.close();
   }
 
   /** Frees expired and invalidated items, checking about `max`; returns how many it freed. */
   sweep(max: number): number {
     if (this.#role === "none") return 0;
     // ⚑ only-primary-expires
-    return this.#copy.sweep(max);
+    return this.#data.sweep(max);
   }
 
   /** Begins a handover: appends stop, and the release is complete once everything is acked. */
@@ -236,9 +240,9 @@ export class Replica {
   }
 
   /** Whether nothing is in progress here, so that ticks may come less often. */
-  get isAtRest(): boolean {
-    if (this.#primary !== undefined) return this.#primary.isAtRest;
-    return this.#backup === undefined || this.#backup.isAtRest;
+  get isIdle(): boolean {
+    if (this.#primary !== undefined) return this.#primary.isIdle;
+    return this.#backup === undefined || this.#backup.isIdle;
   }
 
   /** At a backup: whether callers may wait for what it will acknowledge next. */
@@ -247,7 +251,7 @@ export class Replica {
   }
 
   /**
-   * At a backup that has just received this append: leaves its ack to the answer for the frame.
+   * At a backup that has just received this append: leaves its ack to the response for the frame.
    * False = that would say something else, or go elsewhere, so it must name the append.
    */
   yieldAck(from: Member, append: Append): boolean {
@@ -257,11 +261,11 @@ export class Replica {
   }
 
   /** Passes on every record that is applied, until the returned function is called. */
-  observe(observer: ShardCopy["observers"][number]): () => void {
-    const copy = this.#copy;
-    copy.observers = [...copy.observers, observer];
+  observe(observer: ReplicaData["observers"][number]): () => void {
+    const data = this.#data;
+    data.observers = [...data.observers, observer];
     return () => {
-      copy.observers = copy.observers.filter((one) => one !== observer);
+      data.observers = data.observers.filter((one) => one !== observer);
     };
   }
 
@@ -273,7 +277,7 @@ export class Replica {
 
   /** Sends what is due, and returns the other work to do now; undefined = none. */
   ready(): ReplicaReady | undefined {
-    this.#copy.journal.flush();
+    this.#data.journal.flush();
     if (this.#now !== undefined) this.#primary?.pump(this.#now);
     this.#backup?.pump();
     return this.#outbox.drain();
@@ -290,7 +294,7 @@ export class Replica {
 
   /** The sequence up to which this replica's store is exact. */
   last(): Sequence {
-    return this.#copy.last;
+    return this.#data.last;
   }
 
   /**
@@ -299,15 +303,15 @@ export class Replica {
    * record.
    */
   acked(): Sequence {
-    return this.#primary?.acked ?? this.#copy.sweepable;
+    return this.#primary?.acked ?? this.#data.sweepable;
   }
 
   /**
    * Call it when a reply waits for records that were sent earlier. Replicas delay the
    * acknowledgement of asynchronous sets until their next tick.
    */
-  askForAcks(): void {
-    this.#primary?.askForAcks();
+  requestAcks(): void {
+    this.#primary?.requestAcks();
   }
 
   /** How far the in-sync backups are; undefined unless this is the primary. */
@@ -317,7 +321,7 @@ export class Replica {
 
   /** Replicas that have this sequence, this one included; call it on the primary. */
   achieved(sequence: Sequence): number {
-    return this.#primary?.achieved(sequence) ?? (this.#copy.last >= sequence ? 1 : 0);
+    return this.#primary?.achieved(sequence) ?? (this.#data.last >= sequence ? 1 : 0);
   }
 
   /** In-sync members, this one included, by every set that may be committed by now. */
@@ -339,22 +343,22 @@ export class Replica {
     this.#settings = resolveSettings(settings);
   }
 
-  /** See {@link ShardCopy.isPartial}. */
+  /** See {@link ReplicaData.isPartial}. */
   get isPartial(): boolean {
-    return this.#copy.isPartial;
+    return this.#data.isPartial;
   }
 
-  /** See {@link ShardCopy.beganStale}. */
+  /** See {@link ReplicaData.beganStale}. */
   get beganStale(): boolean {
-    return this.#copy.beganStale;
+    return this.#data.beganStale;
   }
 
-  /** The completed release of the present epoch: this primary must not serve (I13). */
+  /** The completed release of the current epoch: this primary must not serve (I13). */
   released(): Release | undefined {
     return this.#primary?.released;
   }
 
-  /** Whether a release was begun at the present epoch, complete or not. */
+  /** Whether a release was begun at the current epoch, complete or not. */
   releasing(): boolean {
     return this.#primary?.releasing ?? false;
   }
@@ -372,41 +376,41 @@ export class Replica {
   /** The replica's position, as a candidate for promotion. */
   position(): ReplicaPosition {
     return {
-      epoch: this.#copy.lineage.at(-1)?.epoch ?? (0 as Epoch),
-      last: this.#copy.last,
+      epoch: this.#data.lineage.at(-1)?.epoch ?? (0 as Epoch),
+      last: this.#data.last,
       staged: this.#backup?.staged ?? false,
-      complete: this.#copy.complete,
+      complete: this.#data.complete,
     };
   }
 
-  /** See {@link ShardCopy.outageMs}. */
+  /** See {@link ReplicaData.outageMs}. */
   get outageMs(): number | undefined {
-    return this.#copy.outageMs;
+    return this.#data.outageMs;
   }
 
-  /** Whether this replica's past lacks a record that some primary once acknowledged. */
+  /** Whether this replica's history lacks a record that some primary once acknowledged. */
   lost(sequence: Sequence): boolean {
-    return isLost(this.#copy.lineage, sequence);
+    return isLost(this.#data.lineage, sequence);
   }
 
   /** See {@link lostRanges}. */
-  lostBefore(merge: Merge): StorePast["lost"] {
-    return lostRanges(this.#copy.lineage, merge);
+  lostBefore(merge: Merge): StoreHistory["lost"] {
+    return lostRanges(this.#data.lineage, merge);
   }
 
-  /** The latest records, for those who follow the changes. */
+  /** The latest records, for change subscribers. */
   get records(): RecordWindow {
-    return this.#copy.log;
+    return this.#data.log;
   }
 
   /** See {@link sharedWithReader}. */
   sharedWith(epoch: Epoch, sequence: Sequence): Sequence | undefined {
-    return sharedWithReader(this.#copy, epoch, sequence);
+    return sharedWithReader(this.#data, epoch, sequence);
   }
 
   /** The shard's time now, whole milliseconds. */
   shardTime(now: Instant): ShardTime {
-    return this.#copy.clock.now(now);
+    return this.#data.clock.now(now);
   }
 
   status(): ReplicaStatus {
@@ -414,10 +418,10 @@ export class Replica {
       shard: this.#shardId,
       role: this.#role,
       epoch: this.#fence.epoch,
-      last: this.#copy.last,
+      last: this.#data.last,
       acked: this.acked(),
-      logRecords: this.#copy.log.length,
-      logBytes: this.#copy.log.held,
+      logRecords: this.#data.log.length,
+      logBytes: this.#data.log.held,
       activity: this.#backup?.activity ?? "idle",
       copies: this.#primary?.copies() ?? [],
     };
@@ -429,7 +433,7 @@ export class Replica {
     this.#primary = undefined;
     this.#backup = undefined;
     const parts = {
-      copy: this.#copy,
+      data: this.#data,
       outbox: this.#outbox,
       shard,
       settings: () => this.#settings,
@@ -442,8 +446,8 @@ export class Replica {
     else if (this.#role !== "none") this.#backup = new Backup({ ...parts, rounds: this.#rounds });
   }
 
-  /** Takes a newer record of the present epoch. */
-  #goOn(shard: Shard, now: Instant): void {
+  /** Takes a newer record of the current epoch. */
+  #resume(shard: Shard, now: Instant): void {
     if (this.#role === "primary") {
       assert(this.#primary !== undefined, () => `I6: epoch ${shard.epoch} has a second primary`);
       this.#primary.configure(shard, now);
@@ -454,7 +458,7 @@ export class Replica {
     else if (this.#backup !== undefined) this.#backup.configure(shard);
     else {
       this.#backup = new Backup({
-        copy: this.#copy,
+        data: this.#data,
         outbox: this.#outbox,
         shard,
         rounds: this.#rounds,

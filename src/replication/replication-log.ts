@@ -106,7 +106,7 @@ type Piece = {
   /** The absolute index of the first record in it. */
   readonly first: number;
   /** Whether views of its records may exist, so that it is never reused. */
-  isLent: boolean;
+  isBorrowed: boolean;
 };
 
 function chargeOf(length: number): number {
@@ -121,7 +121,7 @@ function ownedBytesOf({ record, encoded }: StreamRecord): Uint8Array | undefined
 /** The read-only part of the log. */
 export type RecordWindow = Pick<ReplicationLog, "at" | "end" | "floor" | "indexAfter">;
 
-/** The latest records of a copy, oldest first, each also found by its absolute index. */
+/** The latest records of a replica, oldest first, each also found by its absolute index. */
 export class ReplicationLog {
   readonly #pieces = new RingBuffer<Piece>();
   /** The number of the first piece still held, counting all pieces there ever were. */
@@ -149,7 +149,7 @@ export class ReplicationLog {
   /** Bytes of all pieces and places. */
   #held = 0;
   #floor: Sequence;
-  /** Every copy has the records up to here. */
+  /** Every replica has the records up to here. */
   #settled: Sequence;
 
   constructor({ recordsMax, memory }: LogOptions, floor: Sequence) {
@@ -191,7 +191,7 @@ export class ReplicationLog {
     return this.#end === this.#start ? this.#floor : this.#sequenceAt(this.#end - 1);
   }
 
-  /** Every copy has the records up to `sequence`: they may be dropped when memory is short. */
+  /** Every replica has the records up to `sequence`: they may be dropped when memory is short. */
   settle(sequence: Sequence): void {
     this.#settled = sequence;
     this.#makeRoom();
@@ -225,7 +225,7 @@ export class ReplicationLog {
     if (index < this.#start || index >= this.#end) return undefined;
     const piece = this.#pieceOf(index);
     const offset = this.#numberAt(index, offsetIn) & (pieceMax - 1);
-    piece.isLent = true;
+    piece.isBorrowed = true;
     const encoded = piece.bytes.subarray(offset, offset + this.#lengthAt(index));
     const unnamed = (this.#numberAt(index, lengthIn) & 1) === 1;
     return new StreamEntry(this.#sequenceAt(index), encoded, unnamed);
@@ -352,7 +352,7 @@ export class ReplicationLog {
     const room = roomFor(entry);
     const owned = room > pieceMax ? ownedBytesOf(entry) : undefined;
     if (owned !== undefined) {
-      this.#add(new DataView(owned.buffer, owned.byteOffset, room)).isLent = true;
+      this.#add(new DataView(owned.buffer, owned.byteOffset, room)).isBorrowed = true;
       return room;
     }
     const last = this.#used + room <= this.#usable ? this.#lastPiece() : undefined;
@@ -377,13 +377,13 @@ export class ReplicationLog {
 
   /** Begins a new piece of memory, of at least `room` bytes. */
   #begin(room: number): Piece {
-    const usual = Math.min(pieceMax, this.#held, this.#memory.spareShare / piecesPerShare);
-    return this.#add(this.#memory.piece(Math.max(room, pieceMin, Math.floor(usual))));
+    const normal = Math.min(pieceMax, this.#held, this.#memory.spareShare / piecesPerShare);
+    return this.#add(this.#memory.piece(Math.max(room, pieceMin, Math.floor(normal))));
   }
 
   #add(view: DataView): Piece {
     const size = view.byteLength;
-    const piece = { view, bytes: bytesIn(view, 0, size), first: this.#end, isLent: false };
+    const piece = { view, bytes: bytesIn(view, 0, size), first: this.#end, isBorrowed: false };
     this.#origin = (this.#firstPiece + this.#pieces.length) * pieceMax;
     this.#pieces.push(piece);
     this.#view = view;
@@ -400,9 +400,9 @@ export class ReplicationLog {
       if (oldest === undefined) return;
       const end = this.#pieces.at(1)?.first ?? this.#end;
       const isSpare = end === this.#start || this.#sequenceAt(end - 1) <= this.#settled;
-      // Keep the last piece: it is still written to, and copies may not have its records yet.
-      const isKept = this.#pieces.length === 1 && (!isSpare || oldest.bytes.length <= pieceMax);
-      if (isKept || !this.#memory.isShort(this.#held, isSpare)) return;
+      // Keep the last piece: it is still written to, and replicas may not have its records yet.
+      const isRetained = this.#pieces.length === 1 && (!isSpare || oldest.bytes.length <= pieceMax);
+      if (isRetained || !this.#memory.isShort(this.#held, isSpare)) return;
       this.#dropBefore(end);
     }
   }
@@ -426,7 +426,7 @@ export class ReplicationLog {
   #release(piece: Piece | undefined): void {
     if (piece === undefined) return;
     this.#hold(-piece.bytes.length);
-    if (!piece.isLent) this.#memory.giveBack(piece.view);
+    if (!piece.isBorrowed) this.#memory.giveBack(piece.view);
   }
 
   #hold(change: number): void {

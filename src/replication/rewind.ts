@@ -4,11 +4,11 @@
 import type { Instant } from "../base/time.js";
 import { noSequence } from "../model/sequence.js";
 import { type Lineage, type LineagePoint, lastCommon } from "./lineage.js";
-import type { Append, Diverged, RewindAnswer, RewindFetch, Tables } from "./message.js";
+import type { Append, Diverged, RewindFetch, RewindResponse, Tables } from "./message.js";
 import type { Outbox } from "./outbox.js";
 import type { FullReason } from "./ready.js";
+import type { ReplicaData } from "./replica-data.js";
 import type { ResolvedSettings } from "./settings.js";
-import type { ShardCopy } from "./shard-copy.js";
 import { type LostSuffix, lostSuffix, Staging } from "./staging.js";
 
 /** Unanswered fetches before the replica reports its position again. */
@@ -18,7 +18,7 @@ const unansweredFetchesMax = 3;
 export type RewindStep = "goes-on" | "complete" | "gap" | "not-asked-for" | FullReason;
 
 export type RewindOptions = {
-  readonly copy: ShardCopy;
+  readonly data: ReplicaData;
   readonly outbox: Outbox;
   readonly settings: () => ResolvedSettings;
   /** Asks the primary. */
@@ -27,17 +27,17 @@ export type RewindOptions = {
 
 /** The rewinds of one replica under one epoch. */
 export class Rewind {
-  readonly #copy: ShardCopy;
+  readonly #data: ReplicaData;
   readonly #outbox: Outbox;
   readonly #settings: () => ResolvedSettings;
   readonly #ask: RewindOptions["ask"];
   #staging: Staging | undefined;
   /** When the unanswered fetch was sent; undefined = none. */
-  #askedAt: Instant | undefined;
+  #requestedAt: Instant | undefined;
   #unanswered = 0;
 
   constructor(options: RewindOptions) {
-    this.#copy = options.copy;
+    this.#data = options.data;
     this.#outbox = options.outbox;
     this.#settings = options.settings;
     this.#ask = options.ask;
@@ -50,53 +50,54 @@ export class Rewind {
 
   /** Begins a rewind, or continues it in a new round with the data set aside. */
   begin({ common }: Diverged, now: Instant): RewindStep {
-    const copy = this.#copy;
-    if (!copy.complete || common >= copy.last) return "not-asked-for";
+    const data = this.#data;
+    if (!data.complete || common >= data.last) return "not-asked-for";
     this.#unanswered = 0;
     if (this.#staging?.common !== common) {
-      const suffix = lostSuffix(copy, common);
+      const suffix = lostSuffix(data, common);
       if (suffix === undefined) return "log-too-short";
       // ⚑ rewind-is-staged
-      const bytesMax = Math.min(this.#settings().rewindBytesMax, copy.log.share);
+      const bytesMax = Math.min(this.#settings().rewindBytesMax, data.log.share);
       this.#staging = new Staging(common, suffix, bytesMax);
     }
-    return this.#goOn(this.#staging, now);
+    return this.#resume(this.#staging, now);
   }
 
-  takeAnswer(message: RewindAnswer, now: Instant): RewindStep {
+  takeAnswer(message: RewindResponse, now: Instant): RewindStep {
     const staging = this.#staging;
-    if (staging === undefined || !staging.addAnswer(message)) return "not-asked-for";
+    if (staging === undefined || !staging.addResponse(message)) return "not-asked-for";
     this.#unanswered = 0;
-    this.#askedAt = undefined;
-    return this.#goOn(staging, now);
+    this.#requestedAt = undefined;
+    return this.#resume(staging, now);
   }
 
   takeTables(message: Tables, now: Instant): RewindStep {
     const staging = this.#staging;
     if (staging === undefined || !staging.addTables(message)) return "not-asked-for";
     this.#unanswered = 0;
-    this.#askedAt = now;
-    return this.#goOn(staging, now);
+    this.#requestedAt = now;
+    return this.#resume(staging, now);
   }
 
   takeRecords(message: Append, now: Instant): RewindStep {
     const staging = this.#staging;
     if (staging === undefined) return "not-asked-for";
-    return staging.addRecords(message) ? this.#goOn(staging, now) : "gap";
+    return staging.addRecords(message) ? this.#resume(staging, now) : "gap";
   }
 
   /** Repeats an unanswered request. False = it stayed unanswered too often. */
   tick(now: Instant): boolean {
-    if (this.#askedAt === undefined || now - this.#askedAt < this.#settings().retryMs) return true;
+    if (this.#requestedAt === undefined || now - this.#requestedAt < this.#settings().retryMs)
+      return true;
     if (++this.#unanswered > unansweredFetchesMax) return false;
-    this.#askedAt = undefined;
-    if (this.#staging !== undefined) this.#goOn(this.#staging, now);
+    this.#requestedAt = undefined;
+    if (this.#staging !== undefined) this.#resume(this.#staging, now);
     return true;
   }
 
   /** Stops requests until the primary knows the replica's position. */
   pause(): void {
-    this.#askedAt = undefined;
+    this.#requestedAt = undefined;
     this.#unanswered = 0;
   }
 
@@ -113,41 +114,41 @@ export class Rewind {
   switch(): void {
     const staging = this.#staging;
     if (staging === undefined) return;
-    const copy = this.#copy;
-    const abandoned = copy.last;
+    const data = this.#data;
+    const abandoned = data.last;
     this.abandon();
-    staging.switch(copy);
+    staging.switch(data);
     const { common, suffix } = staging;
     const keysFetched = suffix.names.length;
-    this.#outbox.note({ kind: "rewound", common, abandoned, to: copy.last, keysFetched });
-    this.#reportLoss(suffix, copy.lineage);
+    this.#outbox.note({ kind: "rewound", common, abandoned, to: data.last, keysFetched });
+    this.#reportLoss(suffix, data.lineage);
   }
 
   /** Reports the records that a deposed primary loses by being emptied without a rewind. */
   reportAbandoned(surviving: LineagePoint): void {
-    const copy = this.#copy;
-    const common = lastCommon(copy, surviving) ?? noSequence;
-    const led = copy.lineage.findLast(({ epoch }, index) => {
-      const end = copy.lineage[index + 1]?.inherited ?? copy.last;
-      return copy.led.has(epoch) && end > common;
+    const data = this.#data;
+    const common = lastCommon(data, surviving) ?? noSequence;
+    const led = data.lineage.findLast(({ epoch }, index) => {
+      const end = data.lineage[index + 1]?.inherited ?? data.last;
+      return data.led.has(epoch) && end > common;
     });
     if (led === undefined) {
-      const nothing = { names: [], lostCount: 0, ledEpoch: copy.ledLast };
+      const nothing = { names: [], lostCount: 0, ledEpoch: data.ledLast };
       this.#reportLoss(nothing, surviving.lineage);
       return;
     }
-    const suffix = lostSuffix(copy, common);
+    const suffix = lostSuffix(data, common);
     if (suffix !== undefined) this.#reportLoss(suffix, surviving.lineage);
     else this.#outbox.note({ kind: "loss-uncounted", fromEpoch: led.epoch });
   }
 
-  /** Asks for the next keys, or finally for the tables, unless an answer is awaited. */
-  #goOn(staging: Staging, now: Instant): RewindStep {
+  /** Asks for the next keys, or finally for the tables, unless a response is awaited. */
+  #resume(staging: Staging, now: Instant): RewindStep {
     if (staging.tooLarge) return "staging-too-large";
     if (staging.complete) return "complete";
-    if (staging.answered) this.#askedAt = undefined;
-    else if (this.#askedAt === undefined) {
-      this.#askedAt = now;
+    if (staging.answered) this.#requestedAt = undefined;
+    else if (this.#requestedAt === undefined) {
+      this.#requestedAt = now;
       this.#ask(staging.nextFetch(this.#settings().chunkBytes));
     }
     return "goes-on";

@@ -19,7 +19,7 @@ export class ShardClock {
   }
 
   /**
-   * Takes the present primary's time, even if it is behind the estimate. Otherwise a replica with a
+   * Takes the current primary's time, even if it is behind the estimate. Otherwise a replica with a
    * faster clock, or whose primary's machine slept, would stay ahead forever, and items would
    * expire early once it takes over ⚑.
    */

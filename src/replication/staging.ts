@@ -11,19 +11,19 @@ import { TablesAssembly } from "./catch-up.js";
 import { epochOfSequence } from "./lineage.js";
 import type {
   Append,
-  RewindAnswer,
   RewindFetch,
   RewindName,
+  RewindResponse,
   StreamRecord,
   Tables,
 } from "./message.js";
-import type { ShardCopy } from "./shard-copy.js";
+import type { ReplicaData } from "./replica-data.js";
 import { bytesOfRecord } from "./stream-record.js";
 
 /** Keys asked for in one message. */
 const namesPerFetchMax = 1024;
-/** Bytes counted for an answer or a record beside its content. */
-const answerOverheadBytes = 128;
+/** Bytes counted for a response or a record beside its content. */
+const responseOverheadBytes = 128;
 
 /** The records that a replica must discard: the names to ask for, and the clients' loss. */
 export type LostSuffix = {
@@ -38,8 +38,8 @@ export type LostSuffix = {
  * Collects the keys touched by the replica's records after `common`, from its own log. Undefined
  * when the log no longer names everything.
  */
-export function lostSuffix(copy: ShardCopy, common: Sequence): LostSuffix | undefined {
-  if (common < copy.namesFrom || copy.log.indexAfter(common) === undefined) return undefined;
+export function lostSuffix(data: ReplicaData, common: Sequence): LostSuffix | undefined {
+  if (common < data.namesFrom || data.log.indexAfter(common) === undefined) return undefined;
   const names = new Map<string, { name: KeyName; lost: boolean }>();
   const changed = new Set<string>();
   const touch = (name: KeyName, lost: boolean) => {
@@ -50,10 +50,10 @@ export function lostSuffix(copy: ShardCopy, common: Sequence): LostSuffix | unde
     return id;
   };
   let ledEpoch: Epoch | undefined;
-  for (const entry of copy.log.after(common)) {
+  for (const entry of data.log.after(common)) {
     if (entry.unnamed) return undefined;
-    const epoch = epochOfSequence(copy.lineage, entry.sequence);
-    const led = epoch !== undefined && copy.led.has(epoch);
+    const epoch = epochOfSequence(data.lineage, entry.sequence);
+    const led = epoch !== undefined && data.led.has(epoch);
     if (led) ledEpoch = epoch;
     // ⚑ rewind-names-whole-group
     for (const record of recordsIn(entry.record)) {
@@ -97,7 +97,7 @@ function nameOf(record: DataRecord): KeyName | undefined {
   }
 }
 
-type Answer = {
+type Reply = {
   readonly name: KeyName;
   readonly at: Sequence;
   readonly item: ItemCopy | undefined;
@@ -108,7 +108,7 @@ export class Staging {
   readonly common: Sequence;
   readonly suffix: LostSuffix;
   readonly #bytesMax: number;
-  readonly #answers: Answer[] = [];
+  readonly #responses: Reply[] = [];
   readonly #stream: StreamRecord[] = [];
   readonly #assembly = new TablesAssembly();
   #tables: Tables | undefined;
@@ -121,7 +121,7 @@ export class Staging {
     this.suffix = suffix;
     this.#bytesMax = bytesMax;
     this.#last = common;
-    for (const { name } of suffix.names) this.#bytes += answerOverheadBytes + name.key.length;
+    for (const { name } of suffix.names) this.#bytes += responseOverheadBytes + name.key.length;
   }
 
   /** The last record set aside. */
@@ -146,7 +146,7 @@ export class Staging {
 
   /** The next keys to ask for; without names when only the tables are missing. */
   nextFetch(chunkBytes: number): Pick<RewindFetch, "offset" | "names"> {
-    const offset = this.#answers.length;
+    const offset = this.#responses.length;
     const names: RewindName[] = [];
     let bytes = 0;
     for (let i = offset; i < this.suffix.names.length && names.length < namesPerFetchMax; i++) {
@@ -159,13 +159,13 @@ export class Staging {
   }
 
   /** False = they are not the next answers. */
-  addAnswer(message: RewindAnswer): boolean {
-    if (message.offset !== this.#answers.length || this.answered) return false;
+  addResponse(message: RewindResponse): boolean {
+    if (message.offset !== this.#responses.length || this.answered) return false;
     if (message.offset + message.answers.length > this.suffix.names.length) return false;
     for (const item of message.answers) {
-      const name = this.suffix.names[this.#answers.length]?.name;
+      const name = this.suffix.names[this.#responses.length]?.name;
       assert(name !== undefined, "a rewind answer within what was asked");
-      this.#answers.push({ name, at: message.at, item });
+      this.#responses.push({ name, at: message.at, item });
       this.#bytes += item === undefined ? 0 : item.key.length + item.value.length;
     }
     return message.answers.length > 0;
@@ -173,7 +173,7 @@ export class Staging {
 
   /** The tables are requested last, so they are read last. */
   addTables(part: Tables): boolean {
-    if (this.#answers.length < this.suffix.names.length || this.answered) return false;
+    if (this.#responses.length < this.suffix.names.length || this.answered) return false;
     this.#tables = this.#assembly.add(part);
     this.#bytes += part.bytes.length;
     return true;
@@ -187,7 +187,7 @@ export class Staging {
         if (previous !== this.#last) return false;
         this.#stream.push(entry);
         this.#last = entry.sequence;
-        this.#bytes += answerOverheadBytes + bytesOfRecord(entry).length;
+        this.#bytes += responseOverheadBytes + bytesOfRecord(entry).length;
       }
       previous = entry.sequence;
     }
@@ -196,43 +196,43 @@ export class Staging {
 
   /**
    * Switches from the old state to the new in one step: drops the records after `common`, then
-   * applies the stream and installs every answer at the point where it was read.
+   * applies the stream and installs every response at the point where it was read.
    * @throws {DecodeError} when the tables are malformed
    */
-  switch(copy: ShardCopy): void {
+  switch(data: ReplicaData): void {
     const tables = this.#tables;
     assert(tables !== undefined && this.complete, "a switch before the fetch horizon");
-    copy.truncateAfter(this.common);
+    data.truncateAfter(this.common);
     // Until the end of the switch, the journal must not take the store for a whole one.
-    const { cursor } = copy;
-    copy.cursor = 0;
+    const { cursor } = data;
+    data.cursor = 0;
     // ⚑ rewind-takes-back-tags
-    copy.store.giveUpAfter(this.common);
-    for (const { name } of this.#answers) copy.store.remove(name);
+    data.store.giveUpAfter(this.common);
+    for (const { name } of this.#responses) data.store.remove(name);
     let next = 0;
     let imported = false;
     const importTables = () => {
       // ⚑ rewind-takes-tables
-      copy.store.importTables(tables.bytes);
-      copy.namesFrom = tables.at;
+      data.store.importTables(tables.bytes);
+      data.namesFrom = tables.at;
       imported = true;
     };
     for (const entry of this.#stream) {
       if (!imported && entry.sequence > tables.at) importTables();
-      copy.apply(entry);
-      next = this.#installUpTo(entry.sequence, next, copy);
+      data.apply(entry);
+      next = this.#installUpTo(entry.sequence, next, data);
     }
     if (!imported) importTables();
-    copy.cursor = cursor;
+    data.cursor = cursor;
   }
 
   /** Installs answers from `next` on that were read up to `sequence`. Returns the new `next`. */
-  #installUpTo(sequence: Sequence, next: number, copy: ShardCopy): number {
+  #installUpTo(sequence: Sequence, next: number, data: ReplicaData): number {
     let cursor = next;
-    for (; cursor < this.#answers.length; cursor++) {
-      const answer = this.#answers[cursor];
-      if (answer === undefined || answer.at > sequence) break;
-      if (answer.item !== undefined) copy.store.install(answer.item);
+    for (; cursor < this.#responses.length; cursor++) {
+      const response = this.#responses[cursor];
+      if (response === undefined || response.at > sequence) break;
+      if (response.item !== undefined) data.store.install(response.item);
     }
     return cursor;
   }

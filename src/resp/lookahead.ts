@@ -6,13 +6,13 @@ import { emptyBytes } from "../base/bytes.js";
 
 const [cr, lf, star, dollar, zero] = [0x0d, 0x0a, 0x2a, 0x24, 0x30];
 const digitsMax = 4;
-const wordsMax = 512;
+const argsMax = 512;
 
 export class Lookahead {
   bytes: Uint8Array = emptyBytes;
   /** The bounds of the argument that was read last. */
-  wordAt = 0;
-  wordEnd = 0;
+  argAt = 0;
+  argEnd = 0;
   /** The position after it. */
   at = 0;
   #view = emptyView;
@@ -35,25 +35,25 @@ export class Lookahead {
   /** Reads up to the end of the next command's name. */
   name(): boolean {
     this.#count = this.#number(star);
-    return this.#count > 0 && this.#count <= wordsMax && this.#word();
+    return this.#count > 0 && this.#count <= argsMax && this.#arg();
   }
 
   /** Reads the rest of that request. The views are valid as long as the input is. */
-  words(): Uint8Array[] | undefined {
-    const words = new Array<Uint8Array>(this.#count);
-    for (let i = 0; i < words.length; i++) {
-      if (i > 0 && !this.#word()) return undefined;
-      const length = this.wordEnd - this.wordAt;
-      words[i] = new Uint8Array(this.#buffer, this.#offset + this.wordAt, length);
+  args(): Uint8Array[] | undefined {
+    const args = new Array<Uint8Array>(this.#count);
+    for (let i = 0; i < args.length; i++) {
+      if (i > 0 && !this.#arg()) return undefined;
+      const length = this.argEnd - this.argAt;
+      args[i] = new Uint8Array(this.#buffer, this.#offset + this.argAt, length);
     }
-    return words;
+    return args;
   }
 
-  #word(): boolean {
+  #arg(): boolean {
     const length = this.#number(dollar);
-    this.wordAt = this.at;
-    this.wordEnd = this.at + length;
-    return length >= 0 && this.#endsLine(this.wordEnd);
+    this.argAt = this.at;
+    this.argEnd = this.at + length;
+    return length >= 0 && this.#endsLine(this.argEnd);
   }
 
   /** Reads a line with a type byte and a number; −1 = there is none. */

@@ -5,9 +5,9 @@
 import type { PlainItem } from "../model/plain-item.js";
 
 const wordOf = (text: string): number =>
-  [...text].reduceRight((word, letter) => (word << 8) | letter.charCodeAt(0), 0);
+  [...text].reduceRight((arg, letter) => (arg << 8) | letter.charCodeAt(0), 0);
 
-const [twoWords, threeWords, fiveWords] = [wordOf("*2\r\n"), wordOf("*3\r\n"), wordOf("*5\r\n")];
+const [twoArgs, threeArgs, fiveArgs] = [wordOf("*2\r\n"), wordOf("*3\r\n"), wordOf("*5\r\n")];
 const [twoLetters, threeLetters] = [wordOf("$2\r\n"), wordOf("$3\r\n")];
 const [get, set] = [wordOf("get\r"), wordOf("set\r")];
 const [seconds, milliseconds] = [wordOf("ex\r\n"), wordOf("px\r\n")];
@@ -26,13 +26,13 @@ export class PlainCommands {
   /** Where the last string began. */
   #stringAt = 0;
 
-  /** Fills the item with the command at `at`. False = no plain one is there, complete. */
+  /** Fills the item with the command at `at`. False = no complete plain command is buffered. */
   find(view: DataView, at: number, limit: number, item: PlainItem): boolean {
     if (at + nameBytes > limit || view.getInt32(at + 4, true) !== threeLetters) return false;
-    const words = view.getInt32(at, true);
+    const args = view.getInt32(at, true);
     const name = view.getInt32(at + 8, true) | 0x202020;
-    const isSet = name === set && (words === threeWords || words === fiveWords);
-    if (!(isSet || (name === get && words === twoWords)) || view.getUint8(at + 12) !== lf) {
+    const isSet = name === set && (args === threeArgs || args === fiveArgs);
+    if (!(isSet || (name === get && args === twoArgs)) || view.getUint8(at + 12) !== lf) {
       return false;
     }
     let end = this.#string(view, at + nameBytes, limit);
@@ -45,7 +45,7 @@ export class PlainCommands {
       item.valueEnd = end;
       item.ttl = "default";
       item.ttlJitterPct = undefined;
-      if (words === fiveWords) end = this.#ttl(view, end + 2, limit, item);
+      if (args === fiveArgs) end = this.#ttl(view, end + 2, limit, item);
     }
     this.isSet = isSet;
     this.end = end + 2;

@@ -21,7 +21,10 @@ const lines = "+-:_,#(";
 /** A value's first line: where it ends, and how many bytes or values belong to it. */
 type Head = { readonly type: string; readonly end: number; readonly size: number };
 
-/** undefined = the line is not complete. @throws {ProtocolError} when it is no line of a reply */
+/**
+ * undefined = the line is not complete.
+ * @throws {ProtocolError} when it is not a valid reply line
+ */
 function headAt(bytes: Uint8Array, at: number): Head | undefined {
   if (at >= bytes.length) return undefined;
   const type = String.fromCharCode(bytes[at] ?? 0);
@@ -46,11 +49,11 @@ function valuesIn({ type, size }: Head): number {
   return bulks.includes(type) ? 0 : Math.max(0, size);
 }
 
-/** Cuts what arrives into replies. No byte is looked at twice, however small the chunks are. */
+/** Cuts what arrives into replies. No byte is examined twice, however small the chunks are. */
 export class ReplyParser {
   #buffer = emptyBytes;
   #length = 0;
-  /** Where the present reply begins, how far it is checked, and how many values it still lacks. */
+  /** Where the current reply begins, how far it is checked, and how many values it still lacks. */
   #start = 0;
   #at = 0;
   #lacking = 1;
@@ -58,12 +61,12 @@ export class ReplyParser {
   push(chunk: Uint8Array): void {
     if (this.#length + chunk.length > this.#buffer.length) {
       // Earlier replies are views of the buffer, so it is never written again.
-      const kept = this.#buffer.subarray(this.#start, this.#length);
-      this.#buffer = new Uint8Array(Math.max(bufferBytes, 2 * kept.length + chunk.length));
-      this.#buffer.set(kept);
+      const retained = this.#buffer.subarray(this.#start, this.#length);
+      this.#buffer = new Uint8Array(Math.max(bufferBytes, 2 * retained.length + chunk.length));
+      this.#buffer.set(retained);
       this.#at -= this.#start;
       this.#start = 0;
-      this.#length = kept.length;
+      this.#length = retained.length;
     }
     this.#buffer.set(chunk, this.#length);
     this.#length += chunk.length;

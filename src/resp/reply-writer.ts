@@ -69,7 +69,10 @@ export class ReplyWriter {
     this.#end += length;
   }
 
-  /** Gives away as much as somebody takes who keeps nothing. Its memory is then used again. */
+  /**
+   * Passes on as many bytes as the consumer accepts; it must not retain them. Its memory is then
+   * used again.
+   */
   offer(to: { writeNow(bytes: Uint8Array, start: number, length: number): number }): void {
     const taken = to.writeNow(this.#bytes, this.#start, this.length);
     if (taken === this.length && this.#bytes.length === pieceBytes) this.#end = this.#start;

@@ -18,8 +18,8 @@ const dollar = 0x24;
 const space = 0x20;
 const zero = 0x30;
 const noBytes = new Uint8Array(0);
-/** Places of words that are kept for the next request. */
-const usualWords = 64;
+/** Places of arguments that are kept for the next request. */
+const defaultArgs = 64;
 
 const {
   respLineBytesMax: lineBytesMax,
@@ -29,23 +29,23 @@ const {
 /** Below this length, for which Redis has room, a string that is too long is read and dropped. */
 const announcedMax = 512 * 1024 * 1024;
 
-/** The buffer that was lent last: all sockets lend the same one. */
-let lent: { readonly bytes: Uint8Array; readonly view: DataView } = {
+/** The last borrowed buffer, which all sockets share. */
+let borrowed: { readonly bytes: Uint8Array; readonly view: DataView } = {
   bytes: noBytes,
   view: emptyView,
 };
 
 export class RequestParser {
-  /** The words of the request that {@link next} found: `bytes[starts[i], ends[i])`. */
+  /** The arguments of the request that {@link next} found: `bytes[starts[i], ends[i])`. */
   bytes: Uint8Array = noBytes;
   readonly starts: number[] = [];
   readonly ends: number[] = [];
   count = 0;
   /** Why the request that {@link next} found cannot be served: it was too long to be kept. */
   refusal: string | undefined;
-  /** Whether the client has signed in. Strangers may send only short requests. */
+  /** Whether the client has signed in. Unauthenticated clients may send only short requests. */
   isTrusted = true;
-  /** Where the unread bytes are, and where the present request begins. */
+  /** Where the unread bytes are, and where the current request begins. */
   #buffer: Uint8Array = noBytes;
   #view: DataView | undefined;
   #from = 0;
@@ -55,11 +55,11 @@ export class RequestParser {
   #isOwn = false;
   /** Whether it belongs to a socket. Then no request has begun in it. */
   #isBorrowed = false;
-  /** Words that the present request still lacks; −1 = its first line is still to come. */
+  /** Arguments that the current request still lacks; −1 = its first line is still to come. */
   #missing = -1;
-  /** The length of the word that comes next; −1 = its line is still to come. */
+  /** The length of the argument that comes next; −1 = its line is still to come. */
   #length = -1;
-  /** Bytes to come of a word of a refused request, its end included. */
+  /** Bytes to come of an argument of a refused request, its end included. */
   #unwanted = 0;
 
   /** Bytes of the request that {@link next} found. */
@@ -77,13 +77,13 @@ export class RequestParser {
     return this.#from === this.#end && this.#missing < 0;
   }
 
-  /** Whether the unread bytes begin with a request, of which nothing has been looked at. */
+  /** Whether the unread bytes begin with a request, of which nothing has been examined. */
   get isBetween(): boolean {
     return this.#missing < 0 && this.#at < this.#end;
   }
 
   /**
-   * The unread bytes are `view[unreadAt, unreadEnd)`, for those who know some requests by sight.
+   * The unread bytes are `view[unreadAt, unreadEnd)`, for fast paths that match raw bytes.
    */
   get view(): DataView {
     this.#view ??= this.#buffer === noBytes ? emptyView : viewOf(this.#buffer);
@@ -98,7 +98,7 @@ export class RequestParser {
     return this.#end;
   }
 
-  /** The requests up to this position were read by somebody else. */
+  /** The requests up to this position were read by another parser. */
   skipTo(at: number): void {
     this.#from = at;
     this.#at = at;
@@ -118,16 +118,16 @@ export class RequestParser {
     this.#end = 0;
     this.bytes = noBytes;
     this.count = 0;
-    if (this.starts.length <= usualWords) return;
+    if (this.starts.length <= defaultArgs) return;
     this.starts.length = 0;
     this.ends.length = 0;
   }
 
   /** Takes the first bytes of a buffer that others reuse; see {@link own}. It must be empty. */
   borrow(bytes: Uint8Array, length: number): void {
-    if (lent.bytes !== bytes) lent = { bytes, view: viewOf(bytes) };
+    if (borrowed.bytes !== bytes) borrowed = { bytes, view: viewOf(bytes) };
     this.#buffer = bytes;
-    this.#view = lent.view;
+    this.#view = borrowed.view;
     this.#isBorrowed = true;
     this.#from = 0;
     this.#at = 0;
@@ -175,11 +175,11 @@ export class RequestParser {
    * @throws {ProtocolError} when there can be no further request
    */
   next(): boolean {
-    // Those who run a request may keep its words.
+    // Command handlers may retain the arguments.
     this.own();
     while (this.#at < this.#end || this.#missing === 0) {
       if (this.#missing < 0 && !this.#begin()) return false;
-      while (this.#missing > 0) if (!this.#word()) return false;
+      while (this.#missing > 0) if (!this.#arg()) return false;
       this.#missing = -1;
       this.#from = this.#at;
       if (this.count > 0 || this.refusal !== undefined) return true;
@@ -187,22 +187,22 @@ export class RequestParser {
     return false;
   }
 
-  /** A view of one word. */
-  word(index: number): Uint8Array {
+  /** A view of one argument. */
+  arg(index: number): Uint8Array {
     return this.bytes.subarray(this.starts[index] ?? 0, this.ends[index] ?? 0);
   }
 
-  /** Views of all words. */
-  words(): Uint8Array[] {
+  /** Views of all arguments. */
+  args(): Uint8Array[] {
     // The constructor is twice as fast as `subarray`.
     const { buffer, byteOffset } = this.bytes;
     const { starts, ends, count } = this;
-    const words: Uint8Array[] = [];
+    const args: Uint8Array[] = [];
     for (let i = 0; i < count; i++) {
       const start = starts[i] ?? 0;
-      words.push(new Uint8Array(buffer, byteOffset + start, (ends[i] ?? 0) - start));
+      args.push(new Uint8Array(buffer, byteOffset + start, (ends[i] ?? 0) - start));
     }
-    return words;
+    return args;
   }
 
   /** Reads the first line of a request. False = it is not complete. */
@@ -212,18 +212,18 @@ export class RequestParser {
     this.refusal = undefined;
     this.bytes = this.#buffer;
     if (this.#buffer[this.#at] !== star) return this.#inline();
-    const words = this.#number(star, "invalid multibulk length", "too big mbulk count string");
-    if (words === undefined) return false;
-    if (words > limits.respWordsMax) throw new ProtocolError("invalid multibulk length");
-    if (words > limits.respWordsOfStrangersMax && !this.isTrusted) {
+    const args = this.#number(star, "invalid multibulk length", "too big mbulk count string");
+    if (args === undefined) return false;
+    if (args > limits.respWordsMax) throw new ProtocolError("invalid multibulk length");
+    if (args > limits.respWordsOfStrangersMax && !this.isTrusted) {
       throw new ProtocolError("unauthenticated multibulk length");
     }
-    this.#missing = Math.max(0, words);
+    this.#missing = Math.max(0, args);
     return true;
   }
 
-  /** Reads the next word. False = it is not complete. */
-  #word(): boolean {
+  /** Reads the next argument. False = it is not complete. */
+  #arg(): boolean {
     if (this.#length < 0) {
       const first = this.#buffer[this.#at];
       if (this.#at < this.#end && first !== dollar) {
@@ -258,7 +258,7 @@ export class RequestParser {
     return true;
   }
 
-  /** Lets go of a word of a refused request. False = more of it is to come. */
+  /** Lets go of an argument of a refused request. False = more of it is to come. */
   #skip(): boolean {
     const arrived = Math.min(this.#unwanted, this.#end - this.#at);
     this.#unwanted -= arrived;
@@ -305,18 +305,18 @@ export class RequestParser {
       throw new ProtocolError("too big inline request");
     }
     if (length < 0) return false;
-    const words = wordsOf(
+    const args = argsOf(
       line.subarray(0, length > 0 && line[length - 1] === cr ? length - 1 : length),
     );
     this.#at += length + 1;
     this.#missing = 0;
-    const size = words.reduce((sum, word) => sum + word.length, 0);
+    const size = args.reduce((sum, arg) => sum + arg.length, 0);
     this.bytes = new Uint8Array(size);
     let at = 0;
-    for (const word of words) {
-      this.bytes.set(word, at);
+    for (const arg of args) {
+      this.bytes.set(arg, at);
       this.starts[this.count] = at;
-      at += word.length;
+      at += arg.length;
       this.ends[this.count] = at;
       this.count++;
     }
@@ -346,16 +346,16 @@ const escapes: ReadonlyMap<number, number> = new Map(
 const backslash = 0x5c;
 const letterX = 0x78;
 
-/** The words of a line, separated by spaces; quoted ones may contain spaces and escapes. */
-function wordsOf(line: Uint8Array): Uint8Array[] {
-  const words: Uint8Array[] = [];
+/** The arguments of a line, separated by spaces; quoted ones may contain spaces and escapes. */
+function argsOf(line: Uint8Array): Uint8Array[] {
+  const args: Uint8Array[] = [];
   let at = 0;
   while (at < line.length) {
     if ((line[at] ?? 0) <= space) {
       at++;
       continue;
     }
-    const word: number[] = [];
+    const arg: number[] = [];
     const quote = quotes.has(line[at] ?? 0) ? line[at++] : undefined;
     for (; ; at++) {
       const byte = line[at];
@@ -364,22 +364,22 @@ function wordsOf(line: Uint8Array): Uint8Array[] {
       }
       if (byte === undefined || byte === quote || (quote === undefined && byte <= space)) break;
       if (byte !== backslash || quote === undefined) {
-        word.push(byte);
+        arg.push(byte);
         continue;
       }
       const next = line[++at] ?? 0;
       const hex = String.fromCharCode(line[at + 1] ?? 0, line[at + 2] ?? 0);
       if (quote === 0x22 && next === letterX && /^[0-9a-f]{2}$/i.test(hex)) {
-        word.push(Number.parseInt(hex, 16));
+        arg.push(Number.parseInt(hex, 16));
         at += 2;
-      } else if (quote === 0x22) word.push(escapes.get(next) ?? next);
-      else if (next === quote) word.push(next);
-      else word.push(backslash, next);
+      } else if (quote === 0x22) arg.push(escapes.get(next) ?? next);
+      else if (next === quote) arg.push(next);
+      else arg.push(backslash, next);
     }
     if (quote !== undefined && (line[++at] ?? space) > space) {
       throw new ProtocolError("unbalanced quotes in request");
     }
-    words.push(Uint8Array.from(word));
+    args.push(Uint8Array.from(arg));
   }
-  return words;
+  return args;
 }

@@ -10,13 +10,13 @@ import { SlotSequences } from "../model/slot-sequences.js";
 import { AdminClient } from "./admin/admin-client.js";
 import { ChannelPool, type ChannelPoolParts, channelTo } from "./call/channel-pool.js";
 import { Detours } from "./call/detours.js";
+import { InFlightWrites } from "./call/in-flight-writes.js";
 import { NodeHealth } from "./call/node-health.js";
 import { NodeStreams } from "./call/node-streams.js";
 import { ClusterReachability, unlessDown } from "./call/reachability.js";
 import { dataBackoff, RetryBudget, slowBackoff } from "./call/retry-policy.js";
 import { SecureChannels } from "./call/secure-channel.js";
 import { Turn } from "./call/turn.js";
-import { UnderWay } from "./call/under-way.js";
 import { VerifiedPool } from "./call/verified-pool.js";
 import { bytes, type Codec } from "./codec.js";
 import { type ClientEvents, Events } from "./events.js";
@@ -56,7 +56,7 @@ const turn = new Turn();
 const now = (): number => turn.now();
 
 /** The clock is read again after this many near cache hits in one event loop turn. */
-const nearAnswersPerLook = 64;
+const nearHitsPerCheck = 64;
 
 /** Memory for the hot keys of one namespace, if the application has no near cache. */
 const hotBytes = 4 * 1024 * 1024;
@@ -87,9 +87,9 @@ function nearCacheOf(
   router: Router,
   follows?: (shard: ShardView) => boolean,
 ): NearCache {
-  let asked = 0;
+  let requested = 0;
   // A loop over near cache hits can keep one turn open indefinitely. Its time must still advance.
-  const near = (): number => (++asked % nearAnswersPerLook === 0 ? turn.refreshed() : turn.now());
+  const near = (): number => (++requested % nearHitsPerCheck === 0 ? turn.refreshed() : turn.now());
   return new NearCache({
     settings,
     clientId: name,
@@ -130,7 +130,7 @@ export class CacheClient implements AsyncDisposable {
   readonly #reachability: ClusterReachability;
   readonly #measured: MeasuredRegion;
   readonly #own = new SlotSequences();
-  readonly #underWay = new UnderWay();
+  readonly #inFlight = new InFlightWrites();
   /** The cluster that the sequence numbers of this client's own writes belong to. */
   #clusterId = "";
   readonly #streams: NodeStreams;
@@ -174,7 +174,7 @@ export class CacheClient implements AsyncDisposable {
       tryTimeoutMs: settings.tryTimeoutMs,
       takesHints: settings.hotKeys,
       ackedUpTo: () => identities.ackedUpTo,
-      onMapVersion: (version) => topology.heardOf(version),
+      onMapVersion: (version) => topology.observeVersion(version),
     });
     this.#router = router;
     this.#topology = topology;
@@ -207,7 +207,7 @@ export class CacheClient implements AsyncDisposable {
       own: this.#own,
       backoff: dataBackoff,
       fallback: new Fallback(),
-      underWay: this.#underWay,
+      underWay: this.#inFlight,
       invalidator: new Invalidator({
         ...shared,
         streams: this.#streams,
@@ -316,8 +316,8 @@ export class CacheClient implements AsyncDisposable {
       near: this.#near,
       open: (namespace, follows) => {
         const own = { maxBytes: hotBytes, maxStalenessMs: limits.nearStalenessMs };
-        const kept = { ...own, namespaces: [namespace] };
-        return nearCacheOf(kept, this.#settings.name, pool, router, follows);
+        const retained = { ...own, namespaces: [namespace] };
+        return nearCacheOf(retained, this.#settings.name, pool, router, follows);
       },
       report: (slot, reads) => {
         const address = router.primaryAddress(router.shardOf(slot));
@@ -454,7 +454,7 @@ export class CacheClient implements AsyncDisposable {
    * still running fail with SHUTTING_DOWN.
    */
   close(): Promise<void> {
-    return this.#underWay.end()?.then(() => this.#end()) ?? this.#end();
+    return this.#inFlight.end()?.then(() => this.#end()) ?? this.#end();
   }
 
   async #end(): Promise<void> {

@@ -2,8 +2,8 @@
 // before anything is sent. Many calls may share one signal, and callbacks may throw.
 
 import { CacheError } from "../model/cache-error.js";
-import { tell } from "./events.js";
-import type { Names } from "./unheeded-options.js";
+import { notify } from "./events.js";
+import type { Names } from "./unknown-options.js";
 
 /** Options of a single operation. */
 export type CallOptions = {
@@ -50,8 +50,8 @@ export function checkCallOptions(options: CallOptions): void {
   }
 }
 
-export function tellRetry({ onRetry }: CallOptions, error: CacheError): void {
-  if (onRetry !== undefined) tell("onRetry", () => onRetry(error));
+export function notifyRetry({ onRetry }: CallOptions, error: CacheError): void {
+  if (onRetry !== undefined) notify("onRetry", () => onRetry(error));
 }
 
 /** The callbacks that wait for one signal, and the one listener that serves them. */

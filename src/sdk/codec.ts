@@ -2,7 +2,7 @@
 // client has one codec.
 
 import { fromUtf8, utf8 } from "../base/bytes.js";
-import { demand, textProblem } from "../model/argument-check.js";
+import { assertValid, textProblem } from "../model/argument-check.js";
 import { CacheError } from "../model/cache-error.js";
 
 /** Serializes values of one type to bytes and back. */
@@ -31,7 +31,7 @@ export const bytes: Codec<Uint8Array> = {
 export const text: Codec<string> = {
   encode: (value) => {
     if (typeof value !== "string") throw new TypeError(`expected a string, not ${typeof value}`);
-    demand(textProblem("value", value));
+    assertValid(textProblem("value", value));
     return utf8(value);
   },
   decode: fromUtf8,

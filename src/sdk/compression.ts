@@ -40,7 +40,7 @@ const headBytes = mark.length + 5;
 const verbatim = 0;
 /** The minimum saving, as a fraction. Nodes round allocation sizes up by as much. */
 const savedPartMin = 1 / 8;
-const usual = { minBytes: 1024, maxBytes: 64 * 2 ** 20 };
+const defaults = { minBytes: 1024, maxBytes: 64 * 2 ** 20 };
 
 // Fast levels, because the application waits: brotli's default level takes 100 times as long.
 const methods: Readonly<Record<CompressionAlgorithm, Method>> = {
@@ -73,7 +73,11 @@ export function compressed<Value>(
   codec: Codec<Value>,
   options: CompressionOptions = {},
 ): Codec<Value> {
-  const { algorithm = "brotli", minBytes = usual.minBytes, maxBytes = usual.maxBytes } = options;
+  const {
+    algorithm = "brotli",
+    minBytes = defaults.minBytes,
+    maxBytes = defaults.maxBytes,
+  } = options;
   if (typeof codec?.encode !== "function")
     throw invalid("compressed() needs a codec as its first argument, such as json()");
   if (!Object.hasOwn(methods, algorithm)) {

@@ -63,7 +63,7 @@ export type ClientEvents = {
  * Calls an application's callback. An error in it, thrown or rejected, becomes a process warning
  * and does not affect the client.
  */
-export function tell(what: string, call: () => unknown): void {
+export function notify(what: string, call: () => unknown): void {
   const warn = (failure: unknown): void => {
     const reason = failure instanceof Error ? failure.message : typeof failure;
     process.emitWarning(`${what} failed: ${reason}`);
@@ -101,14 +101,14 @@ export class Events {
   }
 
   /** Whether the event has listeners. */
-  isHeard(name: keyof ClientEvents): boolean {
+  hasListeners(name: keyof ClientEvents): boolean {
     return this.#listeners[name].size > 0;
   }
 
   /** Calls all listeners. Returns false when there are none. */
   emit<Name extends keyof ClientEvents>(name: Name, event: ClientEvents[Name]): boolean {
     const listeners: Set<Listener<Name>> = this.#listeners[name];
-    for (const listener of listeners) tell(`a listener of "${name}"`, () => listener(event));
+    for (const listener of listeners) notify(`a listener of "${name}"`, () => listener(event));
     return listeners.size > 0;
   }
 }

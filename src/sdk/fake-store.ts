@@ -3,15 +3,20 @@
 
 import { fromUtf8, utf8 } from "../base/bytes.js";
 import { cache } from "../gen/messages.js";
-import { demand, namespaceProblem, numberProblem, tagsProblem } from "../model/argument-check.js";
+import {
+  assertValid,
+  namespaceProblem,
+  numberProblem,
+  tagsProblem,
+} from "../model/argument-check.js";
 import { CacheError } from "../model/cache-error.js";
 import {
-  type CoordinationQuestion,
+  type CoordinationRequest,
   coordinate,
-  decodeAnswer,
-  encodeQuestion,
-  limitQuestion,
-  lockQuestion,
+  decodeResponse,
+  encodeRequest,
+  limitQuery,
+  lockQuery,
 } from "../model/coordination/coordinate.js";
 import { matchesGlob } from "../model/glob.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
@@ -82,8 +87,8 @@ export class FakeStore {
     if (touch) return { touch: this.#touch(touch) };
     if (increment) return { increment: this.#increment(increment) };
     if (fill) return { fill: this.#fill(fill) };
-    if (limit) return { limit: this.#coordinate(limit, limitQuestion(limit)) };
-    if (lock) return { lock: this.#coordinate(lock, lockQuestion(lock)) };
+    if (limit) return { limit: this.#coordinate(limit, limitQuery(limit)) };
+    if (lock) return { lock: this.#coordinate(lock, lockQuery(lock)) };
     throw new CacheError("UNIMPLEMENTED", `FakeCache does not support ${operation.operation}`);
   }
 
@@ -92,8 +97,8 @@ export class FakeStore {
    * @throws {CacheError} INVALID_ARGUMENT, UNKNOWN_NAMESPACE
    */
   invalidate(namespace: string, { keys, tags }: InvalidateTargets, soft = false): number {
-    this.#demand(namespace);
-    demand(tagsProblem(tags, Number.POSITIVE_INFINITY));
+    this.#requireNamespace(namespace);
+    assertValid(tagsProblem(tags, Number.POSITIVE_INFINITY));
     const at = ++this.#sequence;
     for (const key of keys) {
       const name = nameOf({ namespace, key });
@@ -114,7 +119,7 @@ export class FakeStore {
 
   /** The live keys that match. @throws {CacheError} UNKNOWN_NAMESPACE */
   keys({ namespace, prefix, pattern }: PageRequest): Uint8Array[] {
-    this.#demand(namespace);
+    this.#requireNamespace(namespace);
     const begin = nameOf({ namespace, key: prefix });
     return [...this.#items.keys()]
       .filter((name) => name.startsWith(begin))
@@ -136,7 +141,7 @@ export class FakeStore {
     if (item !== undefined) {
       return { status: Status.HIT, ...this.#contentsOf(item), ...ttlOf(item, this.now) };
     }
-    const old = this.#past(request);
+    const old = this.#itemInGrace(request);
     const fence = { sequence: this.#sequence };
     const isLoad = request.lease !== LeaseMode.NONE || request.acceptStale;
     if (old?.isNegative && isLoad) return { status: Status.NEGATIVE, fence };
@@ -174,11 +179,11 @@ export class FakeStore {
     const scopes = scopesOf(namespace, tags);
     if (this.#isLate([nameOf(request), ...scopes], stamp))
       return { status: Status.SUPERSEDED, achieved: 1 };
-    const kept = notFound
+    const retained = notFound
       ? { expiresAt: this.now, graceMs: request.ttlMs || negativeMs, isNegative: true }
       : { expiresAt: this.#expiry(request), graceMs: graceMs ?? 0, isNegative: false };
     const value = request.value ?? new Uint8Array();
-    const version = this.#put(request, { value, scopes, sourceVersion: 0, ...kept });
+    const version = this.#put(request, { value, scopes, sourceVersion: 0, ...retained });
     return { status: Status.STORED, version, achieved: 1 };
   }
 
@@ -226,19 +231,19 @@ export class FakeStore {
     const present = this.#live(request);
     const { namespace, initial, delta } = request;
     const value = sumOf(present === undefined ? initial : integerOf(present.value), delta ?? 1);
-    const kept = present ?? {
+    const retained = present ?? {
       expiresAt: this.#expiry(request),
       scopes: scopesOf(namespace, []),
       graceMs: 0,
       isNegative: false,
       sourceVersion: 0,
     };
-    const version = this.#put(request, { ...kept, value: utf8(`${value}`) });
-    return { value, version, achieved: 1, ...ttlOf(kept, this.now) };
+    const version = this.#put(request, { ...retained, value: utf8(`${value}`) });
+    return { value, version, achieved: 1, ...ttlOf(retained, this.now) };
   }
 
   /** Limits and locks behave as in a cluster, in every namespace. */
-  #coordinate(name: Named, question: CoordinationQuestion): object {
+  #coordinate(name: Named, request: CoordinationRequest): object {
     const { key, namespace } = name;
     const unbounded = { ttlMaxMs: 0, ttlJitterPct: 0 };
     const config = {
@@ -248,8 +253,8 @@ export class FakeStore {
       ...unbounded,
     } as const;
     const scopes = scopesOf(namespace, []);
-    const kept = { scopes, graceMs: 0, isNegative: false, sourceVersion: 0 };
-    const result = coordinate(encodeQuestion(question), {
+    const retained = { scopes, graceMs: 0, isNegative: false, sourceVersion: 0 };
+    const result = coordinate(encodeRequest(request), {
       namespace: { name: namespace, config },
       key,
       now: this.now as ShardTime,
@@ -262,12 +267,12 @@ export class FakeStore {
         return { value, version: version as Sequence, ...rest };
       },
       set: (_key, value, { ttl }) => {
-        this.#put(name, { ...kept, value, expiresAt: this.now + Number(ttl) });
+        this.#put(name, { ...retained, value, expiresAt: this.now + Number(ttl) });
       },
       delete: () => this.#items.delete(nameOf(name)),
       expire: () => false,
     });
-    return decodeAnswer(result);
+    return decodeResponse(result);
   }
 
   #put(name: Named, item: Omit<Item, "version" | "writtenAt" | "softenedAt">): number {
@@ -279,13 +284,13 @@ export class FakeStore {
   }
 
   #live(name: Named): Item | undefined {
-    const item = this.#past(name);
+    const item = this.#itemInGrace(name);
     return item === undefined || staleFrom(item) <= this.now ? undefined : item;
   }
 
   /** An item that is fresh or within its grace. */
-  #past(name: Named): Item | undefined {
-    this.#demand(name.namespace);
+  #itemInGrace(name: Named): Item | undefined {
+    this.#requireNamespace(name.namespace);
     const item = this.#items.get(nameOf(name));
     return item === undefined || staleFrom(item) + item.graceMs <= this.now ? undefined : item;
   }
@@ -299,9 +304,9 @@ export class FakeStore {
     return ttlMs ? this.now + ttlMs : never;
   }
 
-  #demand(namespace: string): void {
+  #requireNamespace(namespace: string): void {
     if (this.#namespaces.has(namespace)) return;
-    demand(namespaceProblem(namespace));
+    assertValid(namespaceProblem(namespace));
     if (!this.#takesAll)
       throw new CacheError("UNKNOWN_NAMESPACE", `namespace "${namespace}" does not exist`);
     this.#namespaces.add(namespace);
@@ -310,7 +315,7 @@ export class FakeStore {
 
 /** @throws {CacheError} INVALID_ARGUMENT for the same values that a node refuses */
 function checkKeeping({ tags, ttlJitterPct, graceMs }: Keeping): void {
-  demand(
+  assertValid(
     numberProblem("ttl_jitter_pct", ttlJitterPct ?? 0, 0, 100) ??
       tagsProblem(tags) ??
       numberProblem("grace_ms", graceMs ?? 0, 0, limits.ttlMsMax),

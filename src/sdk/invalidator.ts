@@ -13,7 +13,7 @@ import { type GuardParts, unlessDown } from "./call/reachability.js";
 import { type BackoffOptions, nextDelay } from "./call/retry-policy.js";
 import { type InvalidationStreams, invalidateOnStream } from "./call/stream-invalidation.js";
 import { type CallPool, type CallTarget, callUnary } from "./call/unary-call.js";
-import { type CallOptions, checkCallOptions, tellRetry, timeoutOf } from "./call-options.js";
+import { type CallOptions, checkCallOptions, notifyRetry, timeoutOf } from "./call-options.js";
 import type { Router } from "./map/router.js";
 import { type Receipt, receiptOf, withRegions } from "./receipt.js";
 
@@ -35,7 +35,7 @@ export type InvalidatorParts = GuardParts & {
 const tryTimeoutMs = 2000;
 const lastAttemptMs = 100;
 /** The timeout for `wait: "all"`: the values of an unresponsive near cache expire by then. */
-const everybodyTimeoutMs = 4000;
+const waitForAllTimeoutMs = 4000;
 /** Up to this many keys go to one node, which forwards them. More go directly to each primary. */
 const passedOnMax = 16;
 /** Namespaces invalidated at the same time. Each one fans out to every shard. */
@@ -173,13 +173,13 @@ export class Invalidator {
     const method = cacheServiceDefinition.invalidate;
     // Lists of keys and the batches of links may be large enough to stall a stream.
     if (!message.tags?.length || message.fromLink) return callUnary(method, message, target);
-    const began = now();
+    const startedAt = now();
     try {
-      return await invalidateOnStream(streams, message, target, began);
+      return await invalidateOnStream(streams, message, target, startedAt);
     } catch (error) {
       // Older nodes have only the unary method.
       if (!(error instanceof CacheError) || error.code !== "INVALID_ARGUMENT") throw error;
-      const timeoutMs = target.timeoutMs - (now() - began);
+      const timeoutMs = target.timeoutMs - (now() - startedAt);
       return callUnary(method, message, { ...target, timeoutMs });
     }
   }
@@ -193,7 +193,7 @@ export class Invalidator {
     const { pool, now, settings, backoff, reachability, detours } = this.#parts;
     const wait = waits[options.wait ?? "in-sync"];
     const mode = options.soft ? Mode.SOFT : Mode.HARD;
-    const patience = wait > waits["in-sync"] ? everybodyTimeoutMs : tryTimeoutMs;
+    const timeout = wait > waits["in-sync"] ? waitForAllTimeoutMs : tryTimeoutMs;
     // The receiving node may be in another region.
     const region = options.wait === "region" ? this.#parts.router.region : "";
     const link = (options as LinkInvalidateOptions)[linkFields];
@@ -202,7 +202,7 @@ export class Invalidator {
     let uncertain = false;
     for (let attempt = 1; ; attempt++) {
       const address = this.#addressFor(request, tried);
-      const timeoutMs = Math.min(patience * attempt, deadline - now());
+      const timeoutMs = Math.min(timeout * attempt, deadline - now());
       try {
         const target = { pool, address, timeoutMs, signal: options.signal };
         return receiptOf(await this.#send(message, target));
@@ -212,15 +212,15 @@ export class Invalidator {
         if (error.outcome === "indeterminate") uncertain = true;
         const isCutOff = failureOf(error)?.isCutOff === true;
         if (isCutOff && reachability.refused(address)) throw final(error, uncertain);
-        const question = { attempt, attemptsMax: settings.attemptsMax, now: now(), deadline };
+        const input = { attempt, attemptsMax: settings.attemptsMax, now: now(), deadline };
         const again = error.retryable && failureOf(error) !== undefined;
-        const delay = again && !options.signal?.aborted ? nextDelay(question, backoff) : undefined;
+        const delay = again && !options.signal?.aborted ? nextDelay(input, backoff) : undefined;
         // Another attempt could not finish in time, and its timeout would say less than this error.
         const isLate = now() + (delay ?? 0) > deadline - lastAttemptMs;
         if (delay === undefined || isLate) throw final(error, uncertain);
         tried.clear();
         tried.add(address);
-        tellRetry(options, error);
+        notifyRetry(options, error);
         await sleep(delay, options.signal);
       }
     }

@@ -4,7 +4,7 @@
 import { utf8 } from "../base/bytes.js";
 import { cache } from "../gen/messages.js";
 import {
-  demand,
+  assertValid,
   keyProblem,
   numberProblem,
   tagsProblem,
@@ -64,9 +64,9 @@ export function checkedKey(key: Key): Uint8Array {
     const given = ArrayBuffer.isView(key) ? (key as object).constructor.name : String(key);
     throw new CacheError("INVALID_ARGUMENT", `a key must be a string or Uint8Array, not ${given}`);
   }
-  if (typeof key === "string") demand(textProblem("key", key));
+  if (typeof key === "string") assertValid(textProblem("key", key));
   const encoded = typeof key === "string" ? utf8(key) : key;
-  demand(keyProblem(encoded));
+  assertValid(keyProblem(encoded));
   return encoded;
 }
 
@@ -76,8 +76,8 @@ export function checkedKey(key: Key): Uint8Array {
  * @throws {CacheError} ITEM_TOO_LARGE when no node would accept it
  */
 export function valueBytes<Value>(codec: Codec<Value>, value: Value): Uint8Array {
-  const stored = lentForm(codec, value);
-  demand(valueProblem(stored));
+  const stored = borrowedForm(codec, value);
+  assertValid(valueProblem(stored));
   return stored;
 }
 
@@ -91,11 +91,11 @@ function isByteArray(value: unknown): value is Uint8Array {
  * @throws {CacheError} INVALID_ARGUMENT if the codec cannot encode it
  */
 export function encoded<Value>(codec: Codec<Value>, value: Value): Uint8Array {
-  const stored = lentForm(codec, value);
+  const stored = borrowedForm(codec, value);
   return makesNewBytes(codec) ? stored : Buffer.from(stored);
 }
 
-function lentForm<Value>(codec: Codec<Value>, value: Value): Uint8Array {
+function borrowedForm<Value>(codec: Codec<Value>, value: Value): Uint8Array {
   let cause: unknown;
   try {
     const stored: unknown = codec.encode(value);
@@ -157,15 +157,15 @@ function parsed(text: string): number | undefined {
 
 /**
  * A copy of a list of tags. A plain string would otherwise pass as a list of characters.
- * @param most the largest number of tags. Default: the limit of an item
+ * @param max the largest number of tags. Default: the limit of an item
  * @throws {CacheError} INVALID_ARGUMENT when it is not a list of valid tags
  */
-export function tagList(tags: readonly string[], most?: number): string[] {
+export function tagList(tags: readonly string[], max?: number): string[] {
   if (!Array.isArray(tags) || !tags.every((tag) => typeof tag === "string")) {
     const text = `tags must be an array of strings, not ${JSON.stringify(tags)}`;
     throw new CacheError("INVALID_ARGUMENT", text);
   }
-  demand(tagsProblem(tags, most));
+  assertValid(tagsProblem(tags, max));
   return [...tags];
 }
 
@@ -174,7 +174,7 @@ export function tagList(tags: readonly string[], most?: number): string[] {
  * @throws {CacheError} INVALID_ARGUMENT naming the argument otherwise
  */
 export function wholeNumber(name: string, value: number, min: number, max: number): number {
-  demand(numberProblem(name, value, min, max));
+  assertValid(numberProblem(name, value, min, max));
   return value;
 }
 

@@ -2,7 +2,7 @@
 // retried at another node.
 
 import { cacheServiceDefinition } from "../gen/services.js";
-import { demand, numberProblem } from "../model/argument-check.js";
+import { assertValid, numberProblem } from "../model/argument-check.js";
 import { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
 import { failureOf } from "./call/call-failure.js";
@@ -41,7 +41,7 @@ const pageSizeDefault = 1000;
 /** The first page's request. @throws {CacheError} INVALID_ARGUMENT naming the invalid option */
 export function firstPage(namespace: string, options: KeysOptions): PageRequest {
   const { prefix, pattern, pageSize: count = pageSizeDefault } = options;
-  demand(numberProblem("pageSize", count, 1, limits.scanKeysMax));
+  assertValid(numberProblem("pageSize", count, 1, limits.scanKeysMax));
   const bytesOf = (text: Key | undefined) => {
     return text === undefined || text.length === 0 ? nothing : keyBytes(text);
   };
@@ -78,9 +78,9 @@ export class KeyScanner {
         return await callUnary(cacheServiceDefinition.scan, request, target);
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
-        const question = { attempt, attemptsMax: settings.attemptsMax, now: now(), deadline };
+        const input = { attempt, attemptsMax: settings.attemptsMax, now: now(), deadline };
         const again = error.retryable && failureOf(error) !== undefined;
-        const delay = again && !options.signal?.aborted ? nextDelay(question, backoff) : undefined;
+        const delay = again && !options.signal?.aborted ? nextDelay(input, backoff) : undefined;
         if (delay === undefined) throw error;
         tried.add(address);
         await sleep(delay, options.signal);

@@ -54,9 +54,9 @@ export function foundLookup<Value>(
   return isStale ? { ...hit, isStale } : hit;
 }
 
-export function keptLookup<Value>(kept: NearFields, now: number): Lookup<Value> {
-  const { version, node, expiresAt, writtenAt } = kept;
+export function cachedLookup<Value>(cached: NearFields, now: number): Lookup<Value> {
+  const { version, node, expiresAt, writtenAt } = cached;
   const ttlMs = expiresAt === Number.POSITIVE_INFINITY ? undefined : Math.ceil(expiresAt - now);
   const ageMs = Math.max(0, Math.floor(now - writtenAt));
-  return { status: "HIT", value: kept.value as Value, version, ttlMs, ageMs, node };
+  return { status: "HIT", value: cached.value as Value, version, ttlMs, ageMs, node };
 }

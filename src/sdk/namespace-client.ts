@@ -2,7 +2,7 @@
 // rate limits on the items of one namespace.
 
 import { cache } from "../gen/messages.js";
-import { demand, namespaceProblem, type Problem } from "../model/argument-check.js";
+import { assertValid, namespaceProblem, type Problem } from "../model/argument-check.js";
 import { CacheError } from "../model/cache-error.js";
 import type { IdentitySource } from "../model/identity-source.js";
 import type { Slot } from "../model/ids.js";
@@ -12,20 +12,20 @@ import { slotOf } from "../model/slot.js";
 import type { SlotSequences } from "../model/slot-sequences.js";
 import { readModes } from "../wire/read-modes.js";
 import { type Encoded, noFields } from "../wire/request-frames.js";
+import type { InFlightWrites } from "./call/in-flight-writes.js";
 import { commonFields, itemBytes } from "./call/item-bytes.js";
 import {
-  type CopyRead,
   GetOperation,
   type Operation,
   RareOperation,
   type ReadFields,
   type ReadReply,
+  type ReplicaRead,
   SetOperation,
   type SetResult,
 } from "./call/operation.js";
 import { OperationRun } from "./call/operation-run.js";
 import type { RunParts } from "./call/run-parts.js";
-import type { UnderWay } from "./call/under-way.js";
 import { type CallOptions, callNames, checkCallOptions, noOptions } from "./call-options.js";
 import type { Codec, TextFor } from "./codec.js";
 import type { Ask } from "./coordination/ask.js";
@@ -51,14 +51,14 @@ import type { Fallback } from "./load/fallback.js";
 import { type Claim, nearbyClaim } from "./load/load-operations.js";
 import { type Loader, type LoadOptions, loadNames, type ManyLoader } from "./load/load-options.js";
 import { Loads } from "./load/loads.js";
-import { foundLookup, foundValue, keptLookup, type Lookup } from "./lookup.js";
+import { cachedLookup, foundLookup, foundValue, type Lookup } from "./lookup.js";
 import type { NamespaceRules } from "./map/namespace-rules.js";
 import type { ReadPolicy } from "./map/read-policy.js";
 import type { SeenSlots } from "./map/seen-slots.js";
 import type { ClusterMap } from "./map/shard-view.js";
 import type { HotKeys, HotNamespace } from "./near/hot-keys.js";
 import type { NearCache } from "./near/near-cache.js";
-import { type Freshness, type Kept, NearReader } from "./near/near-reader.js";
+import { type CachedItem, type Freshness, NearReader } from "./near/near-reader.js";
 import { isUnstorable, withoutOld } from "./old-value.js";
 import type { Receipt } from "./receipt.js";
 import {
@@ -70,7 +70,7 @@ import {
   type WriteOptions,
   writeNames,
 } from "./set-fields.js";
-import { type Names, warnOfOptions } from "./unheeded-options.js";
+import { type Names, warnOfOptions } from "./unknown-options.js";
 
 /** The key of an internal read option: the number of GetRequest.Loader. */
 const asLoader = Symbol("loader");
@@ -101,8 +101,8 @@ export type NamespaceParts = RunParts & {
   readonly invalidator: Pick<Invalidator, "run">;
   readonly keys: Pick<KeyScanner, "page">;
   readonly fallback: Fallback;
-  readonly underWay?: UnderWay;
-  /** The writes of this client, for reads from copies. */
+  readonly underWay?: InFlightWrites;
+  /** The writes of this client, for reads from replicas. */
   readonly own?: SlotSequences;
   /** The rules of all namespaces. Default: as the shard map says. */
   readonly rules?: NamespaceRules;
@@ -177,8 +177,8 @@ export class NamespaceClient<Value> {
 
   /** Private, so that instrumented subclasses do not count internal reads as separate calls. */
   #get(key: Key, options: GetOptions): Promise<Value | undefined> {
-    const kept = this.#nearValue(key, options);
-    if (kept !== undefined) return kept.answer as Promise<Value>;
+    const cached = this.#nearValue(key, options);
+    if (cached !== undefined) return cached.answer as Promise<Value>;
     return new Promise((resolve, reject) => {
       this.#read(key, options, foundValue<Value>, resolve, reject);
     });
@@ -187,8 +187,9 @@ export class NamespaceClient<Value> {
   /** Like {@link get}, but also returns the item's version, age and remaining TTL. */
   lookup(key: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
     if (options !== noOptions) warnOfOptions("get", options, getNames);
-    const kept = this.#nearValue(key, options);
-    if (kept !== undefined) return Promise.resolve(keptLookup(kept.fields, this.#parts.now()));
+    const cached = this.#nearValue(key, options);
+    if (cached !== undefined)
+      return Promise.resolve(cachedLookup(cached.fields, this.#parts.now()));
     return new Promise((resolve, reject) => {
       this.#read(key, options, foundLookup<Value>, resolve, reject);
     });
@@ -197,7 +198,7 @@ export class NamespaceClient<Value> {
   /** Returns the values in key order, with undefined for misses. Rejects if any read fails. */
   getMany(keys: readonly Key[], options: GetOptions = noOptions): Promise<(Value | undefined)[]> {
     if (options !== noOptions) warnOfOptions("get", options, getNames);
-    return inPortions(keys, (some) => Promise.all(some.map((key) => this.#get(key, options))));
+    return inBatches(keys, (some) => Promise.all(some.map((key) => this.#get(key, options))));
   }
 
   /**
@@ -217,8 +218,8 @@ export class NamespaceClient<Value> {
     options: LoadOptions<Value> = noOptions,
   ): Promise<Value | undefined> {
     if (options !== noOptions) warnOfOptions("getOrLoad", options, loadNames);
-    const kept = this.#nearValue(key, noOptions);
-    if (kept !== undefined) return kept.answer as Promise<Value>;
+    const cached = this.#nearValue(key, noOptions);
+    if (cached !== undefined) return cached.answer as Promise<Value>;
     return this.#loading().one(key, loader, options);
   }
 
@@ -247,7 +248,7 @@ export class NamespaceClient<Value> {
   }
 
   async #withoutOld(key: Key, error: unknown, options: SetOptions): Promise<never> {
-    // With a condition, the present item may have been meant to stay.
+    // With a condition, the current item may have been meant to stay.
     if (!isUnstorable(error) || hasCondition(options)) throw error;
     const { timeoutMs, signal } = options;
     const mayDrop = this.rules?.droppable ?? false;
@@ -257,7 +258,7 @@ export class NamespaceClient<Value> {
   #set(key: Key, value: Value, options: SetOptions): Promise<SetResult> {
     const parts = this.#parts;
     const written = new Promise<SetResult>((resolve, reject) => {
-      demand(this.#misnamed);
+      assertValid(this.#misnamed);
       checkCallOptions(options);
       const operation = new SetOperation(this.#setFields(key, value, options), parts.own);
       new OperationRun(parts, operation, options, resolve, reject).begin(parts.underWay);
@@ -300,7 +301,7 @@ export class NamespaceClient<Value> {
     if (typeof entries?.[Symbol.iterator] !== "function" || typeof entries === "string") {
       throw new CacheError("INVALID_ARGUMENT", "entries must be [key, value] pairs or a Map");
     }
-    const settled = await inPortions([...entries], (some) =>
+    const settled = await inBatches([...entries], (some) =>
       Promise.allSettled(some.map((entry) => this.#setPair(entry, options))),
     );
     return settled.map((one) => (one.status === "fulfilled" ? one.value : errorOf(one.reason)));
@@ -430,7 +431,7 @@ export class NamespaceClient<Value> {
    * scan is returned once, or more often if a shard is split. Other keys may be missed.
    */
   async *keys(options: KeysOptions = {}): AsyncGenerator<Key, void, undefined> {
-    demand(this.#misnamed);
+    assertValid(this.#misnamed);
     checkCallOptions(options);
     let request = firstPage(this.#name, options);
     do {
@@ -450,13 +451,13 @@ export class NamespaceClient<Value> {
 
   /** Also invalidates the near cache before the call resolves. */
   async #forgetting(targets: InvalidateTargets, options: InvalidateOptions): Promise<Receipt> {
-    demand(this.#misnamed);
+    assertValid(this.#misnamed);
     const { invalidator, underWay } = this.#parts;
     const running = invalidator.run(this.#name, targets, options);
     const receipt = await (underWay?.add(running) ?? running);
     this.#parts.fallback.worked();
-    this.#seen?.noteAll(receipt.shards);
-    this.#parts.own?.noteAll(receipt.shards);
+    this.#seen?.recordAll(receipt.shards);
+    this.#parts.own?.recordAll(receipt.shards);
     if (targets.keys.length > 0) this.#notifiedReader()?.invalidatedKeys(targets.keys, receipt);
     else this.#notifiedReader()?.invalidated(targets.tags);
     return receipt;
@@ -498,7 +499,7 @@ export class NamespaceClient<Value> {
       misnamed: this.#misnamed,
       codec: this.#codec,
       parts: this.#parts,
-      kept: (key) => this.#nearValue(key, noOptions)?.fields,
+      cached: (key) => this.#nearValue(key, noOptions)?.fields,
       nearby: (key, timeoutMs, loader) => this.#readNearby(key, timeoutMs, loader),
       heldMs: () => heldMsOf(this.#followed()),
       mayDrop: () => this.rules?.droppable ?? false,
@@ -519,30 +520,30 @@ export class NamespaceClient<Value> {
     resolve: (result: Result) => void,
     reject: (error: CacheError) => void,
   ): void {
-    demand(this.#misnamed);
+    assertValid(this.#misnamed);
     checkCallOptions(options);
     const item = itemBytes(key);
     const { slot } = item;
-    const asked = askedMode(options);
-    const mode = asked ?? (this.#seen ? "session" : (this.#followed()?.mode ?? "linearizable"));
-    const copyRead = mode === "linearizable" ? undefined : this.#copyRead(mode, asked, options);
+    const explicit = requestedMode(options);
+    const mode = explicit ?? (this.#seen ? "session" : (this.#followed()?.mode ?? "linearizable"));
+    const plan = mode === "linearizable" ? undefined : this.#readPlan(mode, explicit, options);
     // Sessions read from the cluster.
-    const hotKey = copyRead && this.#seen === undefined ? this.#hot?.find(key) : undefined;
+    const hotKey = plan && this.#seen === undefined ? this.#hot?.find(key) : undefined;
     const keeper = this.#plainReader ?? (hotKey?.isKept ? this.#notifiedReader() : undefined);
     const keep = mode === "session" ? undefined : keeper?.begin(key, slot);
     const spreads = hotKey !== undefined && keep === undefined && mode === "bounded";
-    const asides = copyRead || keep ? { copyRead, keep, spreads } : undefined;
+    const extras = plan || keep ? { replicaRead: plan, keep, spreads } : undefined;
     const near = keep !== undefined;
     const plain = { namespace: this.#encodedName, item, key: ownKey(key), readMode: 0, near };
-    const fields = copyRead === undefined ? plain : this.#copyFields(plain, mode, slot, options);
+    const fields = plan === undefined ? plain : this.#readFields(plain, mode, slot, options);
     const readReply = this.#noting(slot, mode, result);
-    const operation = new GetOperation(fields, this.#codec, readReply, asides, this.#hot);
+    const operation = new GetOperation(fields, this.#codec, readReply, extras, this.#hot);
     const onError = this.#seen === undefined ? reject : forgetting(this.#seen, slot, reject);
     new OperationRun(this.#parts, operation, options, resolve, onError).begin();
   }
 
   /** The near value of a key, if the read's options allow it. */
-  #nearValue(key: Key, options: GetOptions): Kept | undefined {
+  #nearValue(key: Key, options: GetOptions): CachedItem | undefined {
     const policy = this.#followed();
     // It may be older than what this client has read from the cluster.
     if (policy?.mode === "session") return undefined;
@@ -567,7 +568,7 @@ export class NamespaceClient<Value> {
   }
 
   /** @throws {CacheError} INVALID_ARGUMENT for a session's mode outside of one */
-  #copyRead(mode: ReadMode, asked: ReadMode | undefined, options: ReadOptions): CopyRead {
+  #readPlan(mode: ReadMode, explicit: ReadMode | undefined, options: ReadOptions): ReplicaRead {
     if (options[asLoader] !== undefined) {
       const { fallback, now } = this.#parts;
       return { rated: (node, rate) => fallback.paceOf(this.#name).learn(node, rate, now()) };
@@ -575,11 +576,11 @@ export class NamespaceClient<Value> {
     if (mode !== "session") return {};
     if (this.#seen !== undefined) return { seen: this.#seen };
     // The namespace's default mode is session, so the whole client acts as one session.
-    if (asked === undefined) return {};
+    if (explicit === undefined) return {};
     throw new CacheError("INVALID_ARGUMENT", "readMode session requires client.session()");
   }
 
-  #copyFields(
+  #readFields(
     plain: ReadFields,
     mode: ReadMode,
     slot: Slot,
@@ -607,7 +608,7 @@ export class NamespaceClient<Value> {
   /** Starts an operation. Invalid arguments reject the promise, too. */
   #run<Result>(options: CallOptions, make: () => Operation<Result>): Promise<Result> {
     return new Promise<Result>((resolve, reject) => {
-      demand(this.#misnamed);
+      assertValid(this.#misnamed);
       checkCallOptions(options);
       new OperationRun(this.#parts, make(), options, resolve, reject).begin(this.#parts.underWay);
     });
@@ -637,7 +638,7 @@ function noting<Value, Result>(
   };
 }
 
-/** Reports a lost write once. After that, the session continues from the present state. */
+/** Reports a lost write once. After that, the session continues from the current state. */
 function forgetting(seen: SeenSlots, slot: Slot, reject: (error: CacheError) => void) {
   return (error: CacheError): void => {
     if (error.code === "WRITE_LOST") seen.forget(slot);
@@ -649,7 +650,7 @@ function forgetting(seen: SeenSlots, slot: Slot, reject: (error: CacheError) => 
  * The mode that the options name, if any.
  * @throws {CacheError} INVALID_ARGUMENT when the mode or the bound is invalid, or they conflict
  */
-function askedMode(options: GetOptions): ReadMode | undefined {
+function requestedMode(options: GetOptions): ReadMode | undefined {
   const { readMode, maxStalenessMs } = options;
   if (readMode !== undefined && !Object.hasOwn(readModes, readMode)) {
     const text = `readMode must be one of ${Object.keys(readModes).join(", ")}, not ${readMode}`;
@@ -681,7 +682,7 @@ function heldMsOf(policy: ReadPolicy | undefined): number {
 const portion = 4096;
 
 /** Processes a long list part by part. Returns the results in order. */
-async function inPortions<One, Result>(
+async function inBatches<One, Result>(
   all: readonly One[],
   work: (some: readonly One[]) => Promise<Result[]>,
 ): Promise<Result[]> {

@@ -34,12 +34,12 @@ export class NodeLinks {
   constructor(parts: NodeLinksParts) {
     this.#parts = parts;
     this.#stopListening = parts.cache.on("topology", () => this.#follow());
-    this.#timer = setInterval(() => this.tell(), reportMs);
+    this.#timer = setInterval(() => this.report(), reportMs);
     this.#follow();
   }
 
   /** Reports to all nodes. */
-  tell(): void {
+  report(): void {
     const worker = this.#parts.describe();
     for (const { stream } of this.#links.values()) stream.write({ worker });
   }

@@ -4,10 +4,10 @@
 import { CacheError } from "../model/cache-error.js";
 
 /** Errors that recur on every attempt with the same value. */
-const lasting: ReadonlySet<string> = new Set(["INVALID_ARGUMENT", "ITEM_TOO_LARGE"]);
+const permanent: ReadonlySet<string> = new Set(["INVALID_ARGUMENT", "ITEM_TOO_LARGE"]);
 
 export function isUnstorable(error: unknown): error is CacheError {
-  return error instanceof CacheError && lasting.has(error.code);
+  return error instanceof CacheError && permanent.has(error.code);
 }
 
 /**
@@ -21,12 +21,12 @@ export async function withoutOld(
   mayDrop: boolean,
   remove: () => Promise<unknown>,
 ): Promise<CacheError> {
-  let fate = "the old value was kept, since the cache may have the only copy";
+  let outcome = "the old value was kept, since the cache may have the only copy";
   if (mayDrop) {
-    fate = await remove().then(
+    outcome = await remove().then(
       () => "the old value was removed",
       (reason: unknown) => `removing the old value failed: ${reason}`,
     );
   }
-  return new CacheError(code, `${message}; ${fate}`, { cause, details });
+  return new CacheError(code, `${message}; ${outcome}`, { cause, details });
 }

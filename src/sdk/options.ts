@@ -2,7 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { redacted } from "../base/redaction.js";
-import { demand, textProblem } from "../model/argument-check.js";
+import { assertValid, textProblem } from "../model/argument-check.js";
 import { CacheError } from "../model/cache-error.js";
 import { type ClientId, clientId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
@@ -13,7 +13,7 @@ import { fallbacksMax } from "./failover/cluster-marks.js";
 import type { NearSettings } from "./near/near-cache.js";
 import { type SecurityOptions, securityOf } from "./security-options.js";
 import type { OpenTelemetry } from "./telemetry/open-telemetry.js";
-import { type Names, warnOfOptions } from "./unheeded-options.js";
+import { type Names, warnOfOptions } from "./unknown-options.js";
 
 /** The default endpoints: the local cluster that `npm start` runs. */
 export const defaultEndpoints: readonly string[] = [
@@ -172,7 +172,7 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
   if (options.clientId === "" || id.length > nameMax) {
     throw invalid(`clientId must have 1 to ${nameMax} characters`);
   }
-  demand(textProblem("clientId", id));
+  assertValid(textProblem("clientId", id));
   // Numbers of writes start at 1 in every process. With the same id, the servers would take new
   // writes for repetitions of old ones.
   const unique = randomBytes(uniqueBytes).toString("hex");
@@ -244,10 +244,10 @@ function nearSettings(options: NearOptions): NearSettings {
       `near.maxBytes must be a size above 0 such as "64mb", not ${JSON.stringify(maxBytes)}`,
     );
   }
-  const { nearStalenessMs: most } = limits;
-  const staleness = maxStalenessMs ?? most;
-  if (!(staleness >= nearStalenessMsMin && staleness <= most)) {
-    const range = `${nearStalenessMsMin} to ${most}`;
+  const { nearStalenessMs: max } = limits;
+  const staleness = maxStalenessMs ?? max;
+  if (!(staleness >= nearStalenessMsMin && staleness <= max)) {
+    const range = `${nearStalenessMsMin} to ${max}`;
     throw invalid(`near.maxStalenessMs must be a number from ${range}, not ${staleness}`);
   }
   if (!Array.isArray(namespaces))

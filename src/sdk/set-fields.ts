@@ -7,7 +7,7 @@ import type { WriteConcern } from "../model/namespace-config.js";
 import { type Encoded, encodedOf, noFields } from "../wire/request-frames.js";
 import { type CallOptions, callNames } from "./call-options.js";
 import { type Ttl, tagList, wholeNumber } from "./item-fields.js";
-import type { Names } from "./unheeded-options.js";
+import type { Names } from "./unknown-options.js";
 
 /** Options of every write. */
 export type WriteOptions = CallOptions & {

@@ -64,10 +64,10 @@ type On = (...given: unknown[]) => () => void;
 /** A proxy of the client whose `close` removes its own listeners and calls `leave` once. */
 function closingWith<Client extends Closable>(client: Client, leave: () => Promise<void>): Client {
   let left: Promise<void> | undefined;
-  const heard = new Set<() => void>();
+  const listeners = new Set<() => void>();
   const close = (): Promise<void> => {
-    for (const stop of heard) stop();
-    heard.clear();
+    for (const stop of listeners) stop();
+    listeners.clear();
     left ??= leave();
     return left;
   };
@@ -76,10 +76,10 @@ function closingWith<Client extends Closable>(client: Client, leave: () => Promi
     (...given) => {
       const end = on.apply(client, given);
       const stop = (): void => {
-        heard.delete(stop);
+        listeners.delete(stop);
         end();
       };
-      heard.add(stop);
+      listeners.add(stop);
       return stop;
     };
   return new Proxy(client, {

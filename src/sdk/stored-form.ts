@@ -1,7 +1,7 @@
 // A loaded value together with its encoded bytes. Callers that share a load each get their own
 // decoded copy, so that one caller's mutation cannot affect another.
 
-import { demand, valueProblem } from "../model/argument-check.js";
+import { assertValid, valueProblem } from "../model/argument-check.js";
 import { type Codec, makesNewBytes } from "./codec.js";
 import { encoded } from "./item-fields.js";
 
@@ -29,7 +29,7 @@ export class StoredForm<Value> {
    */
   get bytes(): Uint8Array {
     if (this.#bytes === undefined) throw this.#problem;
-    demand(valueProblem(this.#bytes));
+    assertValid(valueProblem(this.#bytes));
     return this.#bytes;
   }
 
@@ -54,7 +54,7 @@ export class StoredForm<Value> {
   }
 }
 
-/** Whether somebody who has the value can change it for others. */
+/** Whether a caller that has the value can change it for others. */
 export function isChangeable(value: unknown): boolean {
   return typeof value === "object" && value !== null;
 }

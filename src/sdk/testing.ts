@@ -14,10 +14,10 @@ import { ResultFrame } from "../wire/reply-frames.js";
 import type { Cache } from "./cache-client.js";
 import type { Attempt } from "./call/attempt.js";
 import { unbegunError, unreadableError } from "./call/call-failure.js";
+import { InFlightWrites } from "./call/in-flight-writes.js";
 import { NodeHealth } from "./call/node-health.js";
 import { alwaysReachable } from "./call/reachability.js";
 import { dataBackoff, RetryBudget } from "./call/retry-policy.js";
-import { UnderWay } from "./call/under-way.js";
 import { bytes, type Codec } from "./codec.js";
 import { type ClientEvents, Events } from "./events.js";
 import { FakeStore, negativeMs } from "./fake-store.js";
@@ -56,7 +56,7 @@ export class FakeCache implements Cache {
   readonly #store: FakeStore;
   readonly #events = new Events();
   readonly #parts: WatchedParts;
-  readonly #underWay = new UnderWay();
+  readonly #inFlight = new InFlightWrites();
   readonly #reader = new FrameReader();
   readonly #result = new ResultFrame();
   /** Callers that wait for another caller's load. */
@@ -67,13 +67,13 @@ export class FakeCache implements Cache {
     this.#store = new FakeStore(options.namespaces);
     this.#parts = {
       router: new Router([node], new NodeHealth(), { region: "", zone: "" }),
-      streams: { submit: (attempt) => this.#answer(attempt), cancel: () => undefined },
+      streams: { submit: (attempt) => this.#respond(attempt), cancel: () => undefined },
       identities: new IdentitySource(clientId(node)),
       budget: new RetryBudget(),
       reachability: alwaysReachable,
       backoff: dataBackoff,
       fallback: new Fallback(),
-      underWay: this.#underWay,
+      underWay: this.#inFlight,
       rules: { droppable: true, negativeMs },
       // Errors that a test asks for are not retried.
       settings: { timeoutMs: limits.defaultDeadlineMs, tryTimeoutMs: 600, attemptsMax: 1 },
@@ -83,7 +83,7 @@ export class FakeCache implements Cache {
       invalidator: { run: (name, targets, options) => this.#invalidate(name, targets, options) },
       keys: {
         page: async (request) => {
-          this.#demandWorking();
+          this.#requireWorking();
           return { keys: this.#store.keys(request), cursor: 0 };
         },
       },
@@ -147,7 +147,7 @@ export class FakeCache implements Cache {
 
   /** Waits for in-flight writes. Later operations fail with SHUTTING_DOWN. */
   async close(): Promise<void> {
-    await this.#underWay.end();
+    await this.#inFlight.end();
     this.#refusal = "SHUTTING_DOWN";
   }
 
@@ -157,7 +157,7 @@ export class FakeCache implements Cache {
   }
 
   /** Carries out an operation, using the same frames as a node. */
-  #answer(attempt: Attempt): void {
+  #respond(attempt: Attempt): void {
     let operation: cache.v1.SessionOperation;
     try {
       operation = sentBy(attempt);
@@ -175,25 +175,25 @@ export class FakeCache implements Cache {
           const text = "this client is closed";
           throw new CacheError("SHUTTING_DOWN", text, { outcome: "indeterminate" });
         }
-        this.#demandWorking();
-        const answer = this.#store.answer(operation);
-        if (answer.get?.status === LOADING && operation.get?.waitMs) {
+        this.#requireWorking();
+        const response = this.#store.answer(operation);
+        if (response.get?.status === LOADING && operation.get?.waitMs) {
           this.#waiting.push(attempt);
           return;
         }
         if (!operation.get) this.#wake();
-        this.#hand(answer, attempt);
+        this.#hand(response, attempt);
       } catch (error) {
         attempt.owner.failed(attempt, asCacheError(error, "INTERNAL"));
       }
     });
   }
 
-  /** Passes the answer to the operation as a frame, like a node's answer. */
-  #hand(answer: cache.v1.SessionResult.$Properties, attempt: Attempt): void {
+  /** Passes the response to the operation as a frame, like a node's response. */
+  #hand(response: cache.v1.SessionResult.$Properties, attempt: Attempt): void {
     let read: unknown;
     try {
-      const result = cache.v1.SessionResult.encode(answer).finish();
+      const result = cache.v1.SessionResult.encode(response).finish();
       this.#reader.open(Buffer.from(result));
       this.#result.read(this.#reader, result.length);
       read = attempt.operation.read(this.#reader, this.#result, node);
@@ -208,7 +208,7 @@ export class FakeCache implements Cache {
   #wake(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
-    for (const attempt of waiting) this.#answer(attempt);
+    for (const attempt of waiting) this.#respond(attempt);
   }
 
   async #invalidate(
@@ -218,7 +218,7 @@ export class FakeCache implements Cache {
   ): Promise<Receipt> {
     checkInvalidateOptions(options);
     if (options.signal?.aborted) throw unbegunError(options.signal);
-    this.#demandWorking();
+    this.#requireWorking();
     const sequence = this.#store.invalidate(namespace, targets, options.soft);
     this.#wake();
     const { keys } = targets;
@@ -230,7 +230,7 @@ export class FakeCache implements Cache {
     return { id: `${node}.${sequence}`, shards, appliedMs: { [node]: 0 }, mapVersion: 1 };
   }
 
-  #demandWorking(): void {
+  #requireWorking(): void {
     if (this.#refusal === undefined) return;
     throw new CacheError(this.#refusal, "simulated failure, set by FakeCache.refuse()");
   }

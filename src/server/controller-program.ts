@@ -54,14 +54,14 @@ async function run(flags: Flags): Promise<void> {
       name,
       onReplace: (pod) => logger.info("replacing outdated pod", { pod }),
     }),
-    onTrouble: (task, reason) => {
+    onProblem: (task, reason) => {
       if (reason === undefined) logger.info(`recovered: can ${task} again`);
       else logger.warn(`cannot ${task}`, { reason });
     },
   }).run();
 }
 
-/** @throws {UsageError} unless the flag is there and names something in Kubernetes */
+/** @throws {UsageError} unless the flag is set and names something in Kubernetes */
 function labelIn(flags: Flags, flag: string): string {
   const text = flags.get(flag);
   if (text === undefined) throw new UsageError(`--${flag} NAME is required; see --help`);

@@ -8,7 +8,7 @@ const flags = [
   // for failovers and moves would then be compiled in the middle of one.
   "--no-lazy",
   "--no-flush-bytecode",
-  // Young garbage: collect seldom, and without waiting for other threads to get a processor.
+  // Young garbage: collect rarely, and without waiting for other threads to get a processor.
   "--semi-space-growth-factor=16",
   "--no-parallel-scavenge",
   // Plain requests leave little of it, but buffers that only a collection frees. With 64 MB of

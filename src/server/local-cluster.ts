@@ -21,15 +21,15 @@ import {
   UsageError,
   wholeNumberFlag,
 } from "./config/flags.js";
-import { demandAddressable, memoryOf } from "./config/node-config.js";
+import { memoryOf, requireAddressable } from "./config/node-config.js";
 import { banner, deathNotice, defaultBasePort } from "./local/banner.js";
 import { untilWhole } from "./local/cluster-health.js";
 import {
-  type ClusterWish,
+  type ClusterSpec,
   type PlannedNode,
   planCluster,
   prepareCluster,
-  withoutDoors,
+  withoutRedis,
 } from "./local/cluster-plan.js";
 import { isSecured } from "./local/credential-paths.js";
 import { runLinkedRegions } from "./local/linked-regions.js";
@@ -57,7 +57,7 @@ const flagSpecs: FlagSpecs = {
 /** The most nodes of a local cluster, since HTTP ports start 100 above the gRPC ports. */
 const nodesMax = 64;
 /** Milliseconds before the starter reports that the cluster is not complete yet. */
-const patienceMs = 15_000;
+const timeoutMs = 15_000;
 /** Milliseconds after their own stop timeout at which the nodes are killed. */
 const stopGraceMs = 3000;
 /** Milliseconds before the starter explains why stopping takes so long. */
@@ -65,8 +65,8 @@ const quietStopMs = 1500;
 
 function main(): void {
   onEndSignal(() => process.exit(0));
-  const words = process.argv.slice(2);
-  run(words[0] === "dev" ? words.slice(1) : words).catch((error: unknown) => {
+  const args = process.argv.slice(2);
+  run(args[0] === "dev" ? args.slice(1) : args).catch((error: unknown) => {
     const isExpected =
       error instanceof UsageError ||
       error instanceof DataDirectoryError ||
@@ -78,8 +78,8 @@ function main(): void {
   });
 }
 
-async function run(words: readonly string[]): Promise<void> {
-  const flags = parseFlags(words, flagSpecs);
+async function run(args: readonly string[]): Promise<void> {
+  const flags = parseFlags(args, flagSpecs);
   if (flags.has("help")) {
     process.stdout.write(
       helpText(
@@ -90,9 +90,9 @@ async function run(words: readonly string[]): Promise<void> {
     );
     return;
   }
-  const wish = wishOf(flags);
-  if (flags.has("linked")) return runLinkedRegions(flags, wish);
-  const plan = planCluster(wish);
+  const options = optionsOf(flags);
+  if (flags.has("linked")) return runLinkedRegions(flags, options);
+  const plan = planCluster(options);
   const busy = await busyAddresses(plan.flatMap((node) => [node.address, node.httpAddress]));
   if (busy.length > 0) {
     throw new AddressInUseError(
@@ -100,27 +100,27 @@ async function run(words: readonly string[]): Promise<void> {
         "stop what listens there, or choose other ports with --base-port",
     );
   }
-  const doors = plan.flatMap((node) => Object.values(node.doors ?? {}));
-  const taken = await busyAddresses(doors.filter((address) => address !== "none"));
-  const planned = withoutDoors(plan, taken);
+  const addresses = plan.flatMap((node) => Object.values(node.redisAddresses ?? {}));
+  const taken = await busyAddresses(addresses.filter((address) => address !== "none"));
+  const planned = withoutRedis(plan, taken);
   if (taken.length > 0) {
     const what = `${taken.join(", ")} ${taken.length === 1 ? "is" : "are"} in use`;
     process.stderr.write(`holdfast: ${what}, so Redis clients cannot connect there\n`);
   }
-  const ignored = await prepareCluster(wish, planned);
-  if (wish.secure) await prepareCredentials(wish.data, planned);
+  const ignored = await prepareCluster(options, planned);
+  if (options.secure) await prepareCredentials(options.data, planned);
   for (const line of ignored) process.stderr.write(`holdfast: ${line}\n`);
-  await new LocalCluster(wish, planned).run();
+  await new LocalCluster(options, planned).run();
 }
 
-function wishOf(flags: Flags): ClusterWish {
+function optionsOf(flags: Flags): ClusterSpec {
   const number = (name: string, fallback: number, low: number, high: number): number => {
     const text = flags.get(name);
     return text === undefined ? fallback : wholeNumberFlag(`--${name}`, text, low, high);
   };
   const lease = flags.get("lease-ms");
   const memory = flags.get("memory");
-  if (memory !== undefined) demandAddressable(memoryOf(memory, "--memory"));
+  if (memory !== undefined) requireAddressable(memoryOf(memory, "--memory"));
   const data = resolve(flags.get("data") ?? ".holdfast");
   const regions = flags.has("regions") ? regionsOf(flags.get("regions") ?? "") : undefined;
   const nodes = number("nodes", regions?.length ?? 3, 1, nodesMax);
@@ -141,21 +141,21 @@ function wishOf(flags: Flags): ClusterWish {
 }
 
 class LocalCluster {
-  readonly #wish: ClusterWish;
+  readonly #options: ClusterSpec;
   readonly #nodes: readonly PlannedNode[];
   readonly #waiting = new AbortController();
   #processes: readonly NodeProcess[] = [];
   #whole = false;
   #stopping = false;
 
-  constructor(wish: ClusterWish, nodes: readonly PlannedNode[]) {
-    this.#wish = wish;
+  constructor(options: ClusterSpec, nodes: readonly PlannedNode[]) {
+    this.#options = options;
     this.#nodes = nodes;
   }
 
   /** Starts all nodes. Returns when the cluster is complete, or cannot be. */
   async run(): Promise<void> {
-    const begunAt = Date.now();
+    const startedAt = Date.now();
     onEndSignal(() => this.#stop());
     // A closed terminal must not end the cluster.
     process.stdout.on("error", () => undefined);
@@ -173,8 +173,8 @@ class LocalCluster {
     }
     // Keeps the starter alive even when every node has died.
     setInterval(() => undefined, 60_000);
-    const patience = setTimeout(() => this.#sayNotWhole(), patienceMs);
-    const secured = this.#wish.secure ? await administrator(this.#wish.data) : undefined;
+    const timeout = setTimeout(() => this.#reportUnhealthy(), timeoutMs);
+    const secured = this.#options.secure ? await administrator(this.#options.data) : undefined;
     const health = {
       addresses: this.#nodes.map((node) => node.address),
       replicated: this.#nodes.length > 1,
@@ -184,9 +184,9 @@ class LocalCluster {
     };
     const begun = await untilWhole(health);
     const status = begun && (await this.#settle(secured)) ? await untilWhole(health) : begun;
-    clearTimeout(patience);
+    clearTimeout(timeout);
     if (status === undefined) return;
-    const { data, basePort, secure = false } = this.#wish;
+    const { data, basePort, secure = false } = this.#options;
     if (secure) {
       await ensureToken(
         data,
@@ -195,22 +195,22 @@ class LocalCluster {
     }
     this.#whole = true;
     const shards = status.shards?.total ?? 0;
-    const seconds = (Date.now() - begunAt) / 1000;
+    const seconds = (Date.now() - startedAt) / 1000;
     const nodes = this.#processes.filter((one) => one.alive).map((one) => one.node);
     const started = this.#nodes.length;
     process.stdout.write(banner({ nodes, started, shards, seconds, data, basePort, secure }));
   }
 
-  /** Tells a cluster of several regions where home is. Returns whether shards may move for it. */
+  /** Sets the home region of a multi-region cluster. Returns whether shards may move for it. */
   async #settle(secured: ChannelCredentials | undefined): Promise<boolean> {
-    const { regions } = this.#wish;
+    const { regions } = this.#options;
     const [first] = this.#nodes;
     if (regions === undefined || first === undefined) return false;
     const { address } = first;
     const { signal } = this.#waiting;
-    const obstacle = await settleAtHome({ address, regions, secured, signal });
-    if (obstacle === undefined) return true;
-    process.stderr.write(`holdfast: cannot make ${regions[0]} the home region: ${obstacle}\n`);
+    const blocker = await settleAtHome({ address, regions, secured, signal });
+    if (blocker === undefined) return true;
+    process.stderr.write(`holdfast: cannot make ${regions[0]} the home region: ${blocker}\n`);
     return false;
   }
 
@@ -222,8 +222,8 @@ class LocalCluster {
     process.exit(1);
   }
 
-  #sayNotWhole(): void {
-    const logs = `${this.#wish.data}/n*/node.log`;
+  #reportUnhealthy(): void {
+    const logs = `${this.#options.data}/n*/node.log`;
     process.stderr.write(`holdfast: some shards are unavailable; still waiting. Logs: ${logs}\n`);
   }
 
@@ -239,8 +239,8 @@ class LocalCluster {
     for (const one of this.#processes) one.stop();
     const stopMsMax = Math.max(0, ...this.#processes.map((one) => one.stopMsMax));
     const force = setTimeout(kill, stopMsMax + stopGraceMs);
-    const word = "Writing the cache to disk; press Ctrl-C again to discard it.\n";
-    setTimeout(() => process.stdout.write(word), quietStopMs).unref();
+    const arg = "Writing the cache to disk; press Ctrl-C again to discard it.\n";
+    setTimeout(() => process.stdout.write(arg), quietStopMs).unref();
     Promise.all(this.#processes.map((one) => one.ended)).then(
       () => {
         clearTimeout(force);

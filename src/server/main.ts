@@ -3,14 +3,14 @@
 
 import "./engine-flags.js";
 
-const [, , word] = process.argv;
+const [, , arg] = process.argv;
 /** A file may say `processes`, too. */
-const maySaySeveral = (flag: string): boolean => /^--(?:processes|config)(?:=|$)/.test(flag);
-if (word === "dev") await import("./local-cluster.js");
-else if (word === "cert") await import("./cert-program.js");
-else if (word === "origin") await import("./origin-program.js");
-else if (word === "purge") await import("./purge-program.js");
-else if (word === "link") await import("./link-program.js");
-else if (word === "controller") await import("./controller-program.js");
-else if (process.argv.some(maySaySeveral)) await import("./processes/program.js");
+const maySetProcessCount = (flag: string): boolean => /^--(?:processes|config)(?:=|$)/.test(flag);
+if (arg === "dev") await import("./local-cluster.js");
+else if (arg === "cert") await import("./cert-program.js");
+else if (arg === "origin") await import("./origin-program.js");
+else if (arg === "purge") await import("./purge-program.js");
+else if (arg === "link") await import("./link-program.js");
+else if (arg === "controller") await import("./controller-program.js");
+else if (process.argv.some(maySetProcessCount)) await import("./processes/program.js");
 else await import("./program.js");

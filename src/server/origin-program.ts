@@ -6,7 +6,7 @@ import { type OriginOptions, originSettings } from "../origin/origin-options.js"
 import { type OriginStatus, OriginWorker } from "../origin/origin-worker.js";
 import type { PrometheusMetrics } from "../platform/prometheus-metrics.js";
 import type { Logger } from "../ports/logger.js";
-import { databaseTrouble } from "../postgres/database.js";
+import { databaseProblem } from "../postgres/database.js";
 import { type FlagSpecs, type Flags, UsageError } from "./config/flags.js";
 import type { WorkerFile } from "./config/worker-file.js";
 import {
@@ -99,5 +99,5 @@ void runProgram({
   flags,
   args: process.argv.slice(isCheck ? 4 : 3),
   run,
-  describeError: databaseTrouble,
+  describeError: databaseProblem,
 });

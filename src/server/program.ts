@@ -13,11 +13,11 @@ import { releaseVersion } from "../platform/release.js";
 import { printFailure } from "./config/failure.js";
 import { exitCodeOfStart, helpText, parseFlags, UsageError } from "./config/flags.js";
 import {
-  demandAddressable,
   type NodeConfig,
   nodeFlags,
   readNodeConfig,
   readNodeFields,
+  requireAddressable,
 } from "./config/node-config.js";
 import { insecurityOf } from "./config/node-security.js";
 import type { NodeNotice, StarterNotice } from "./local/notices.js";
@@ -54,8 +54,8 @@ function main(): void {
   });
 }
 
-async function run(words: readonly string[]): Promise<void> {
-  const flags = parseFlags(words, nodeFlags);
+async function run(args: readonly string[]): Promise<void> {
+  const flags = parseFlags(args, nodeFlags);
   if (flags.has("help")) {
     process.stdout.write(helpText("", "Run one node of a Holdfast cluster.", nodeFlags));
     process.stdout.write(
@@ -84,47 +84,48 @@ async function run(words: readonly string[]): Promise<void> {
     process.stdout.write(`${JSON.stringify(recovered)}\n`);
     return;
   }
-  const say = (line: string): void => {
+  const print = (line: string): void => {
     process.stderr.write(`holdfast: ${line}\n`);
   };
   const insecurity = insecurityOf(configured);
-  if (insecurity !== undefined) say(insecurity);
+  if (insecurity !== undefined) print(insecurity);
   if (configured.rejoins && (await discardIfRemoved(configured.data))) {
-    say(`${configured.id} was removed from its cluster, and joins as a new node`);
+    print(`${configured.id} was removed from its cluster, and joins as a new node`);
   }
-  const config = await joined(configured, say);
+  const config = await joined(configured, print);
   const ended = (reason: string): void => {
     // Like a node with a damaged store, a removed node must start again with an empty one.
     const isRemoved = reason.includes("was removed");
     if (isRemoved && config.rejoins) markRemoved(config.data);
     fail(`${config.id}: ${reason}`, 1, isRemoved);
   };
-  demandAddressable(config.memoryBytes);
+  requireAddressable(config.memoryBytes);
   guardAgainstGarbage(config.memoryBytes);
   const running = await startNode(config, ended, () => readNodeFields(flags, process.cwd()));
   greet(config);
   if (running.node.lostVotes.includes(config.id)) {
     const why = "its store ID in --voters is wrong, or the data directory was replaced";
-    say(`${config.id} has no vote: ${why}; see \`cachectl status\` for the fix`);
+    print(`${config.id} has no vote: ${why}; see \`cachectl status\` for the fix`);
   }
   endOnSignals(running, config.stopMsMax);
-  sayWhatIsAwaited(running, say);
+  reportAwaitedNodes(running, print);
 }
 
 /** Tells the user which nodes a new cluster waits for. */
-function sayWhatIsAwaited({ node }: RunningNode, say: (line: string) => void): void {
-  let said = "";
+function reportAwaitedNodes({ node }: RunningNode, print: (line: string) => void): void {
+  let printed = "";
   const timer = setInterval(() => {
     const { self, waitsFor } = node;
     if (waitsFor === undefined) clearInterval(timer);
-    else if (waitsFor !== said) say(`${self} is waiting to bootstrap a cluster with ${waitsFor}`);
-    said = waitsFor ?? "";
+    else if (waitsFor !== printed)
+      print(`${self} is waiting to bootstrap a cluster with ${waitsFor}`);
+    printed = waitsFor ?? "";
   }, awaitedMs);
 }
 
 function greet(config: NodeConfig): void {
   const http = config.http === "" ? "" : `, http ${config.http}`;
-  if (process.send !== undefined) tellStarter({ kind: "started", stopMsMax: config.stopMsMax });
+  if (process.send !== undefined) notifyParent({ kind: "started", stopMsMax: config.stopMsMax });
   // With the log on standard output, the log itself says this, and readers expect only JSON.
   else if (config.log !== undefined) {
     process.stdout.write(`${config.id}: listening on ${config.listen}${http}, log ${config.log}\n`);
@@ -140,9 +141,9 @@ function endOnSignals(running: RunningNode, stopMsMax: number): void {
     if (leaving) return;
     leaving = true;
     running.logger.info("shutting down", { signal });
-    const begun = performance.now();
+    const startedAt = performance.now();
     const handedOver = running.leave(stopMsMax - closingMs);
-    const left = (): number => stopMsMax - closingMs - (performance.now() - begun);
+    const left = (): number => stopMsMax - closingMs - (performance.now() - startedAt);
     end(handedOver.then(() => running.seal(left())).then(() => running.stop()));
   };
   onEndSignal((signal) => {
@@ -174,10 +175,10 @@ function fail(message: string, code: 1 | 2, storeIsLost = false): void {
   if (process.send === undefined || !process.connected) exit();
   setTimeout(exit, noticeMsMax);
   const firstLine = shown.split("\n", 1)[0] ?? "";
-  tellStarter({ kind: "failed", message: firstLine, storeIsLost }, exit);
+  notifyParent({ kind: "failed", message: firstLine, storeIsLost }, exit);
 }
 
-function tellStarter(notice: NodeNotice, done: () => void = () => undefined): void {
+function notifyParent(notice: NodeNotice, done: () => void = () => undefined): void {
   if (process.connected) process.send?.(notice, done);
 }
 

@@ -10,7 +10,7 @@ import { type Query, StepThreads } from "../platform/step-thread.js";
 import { systemClock } from "../platform/system-clock.js";
 import { threadMs } from "../platform/thread-time.js";
 import { createStepProgram, type StepWorld } from "../redis/executor.js";
-import { usualSlice } from "../redis/types/work.js";
+import { defaultSlice } from "../redis/types/work.js";
 
 type Subscribers = NonNullable<StepWorld["subscribers"]>;
 
@@ -27,11 +27,11 @@ const stepThreadProgram: URL = new URL(
 export class StepEngine {
   /** Set by the Redis listener, which is created later. */
   subscribers: Subscribers = () => 0;
-  readonly program: StepProgram = programFor({ slice: usualSlice }, (to) => this.subscribers(to));
+  readonly program: StepProgram = programFor({ slice: defaultSlice }, (to) => this.subscribers(to));
   readonly runner: StepThreads;
 
   constructor(memoryBytes: number) {
-    const query: Query = (question) => count.encode(this.subscribers(audience.decode(question)));
+    const query: Query = (request) => count.encode(this.subscribers(audience.decode(request)));
     this.runner = new StepThreads({ program: stepThreadProgram, memoryBytes, query });
   }
 }

@@ -5,8 +5,8 @@ import { after, type Duration, type Instant } from "../base/time.js";
 import type { NearTerms } from "../model/data-request.js";
 import type { DelayMeter } from "./admin/delay-meter.js";
 import type { CacheService } from "./cache-service.js";
-import type { HeldLease } from "./give-back.js";
 import type { OneSlots } from "./one-slots.js";
+import type { HeldLease } from "./release-lease.js";
 
 /** A client that has only hits gets its load rate at this interval. */
 const rateMs: Duration = 5000;
@@ -34,8 +34,8 @@ export class ClientConnection {
   }
 
   /** Counts reads that the client's near cache answered. */
-  noteNearReads(namespace: string, key: Uint8Array, reads: number): void {
-    this.#cache.noteNearReads(namespace, this.#slots.stored(namespace, key), reads);
+  recordNearReads(namespace: string, key: Uint8Array, reads: number): void {
+    this.#cache.recordNearReads(namespace, this.#slots.stored(namespace, key), reads);
   }
 
   /** Returns a load lease that the client will not redeem. */

@@ -21,7 +21,7 @@ export type DataNode = {
   readonly timers: Timers;
   readonly metrics: Metrics;
   /** Names the traces of requests in the log. */
-  readonly traced: Pick<TracedRequests, "tell">;
+  readonly traced: Pick<TracedRequests, "log">;
   readonly calls: PeerCalls;
   /** 32 random hexadecimal digits, new in every process. */
   readonly bootId: string;
@@ -31,21 +31,21 @@ export type DataNode = {
   >;
   map(): ShardMap;
   shard(id: ShardId): ShardDriver | undefined;
-  /** The copies here, if this process has a lease for so many milliseconds from `now` on. */
+  /** The replicas here, if this process has a lease for this many milliseconds from `now` on. */
   leased(now: Instant, forMs: number): ShardTable | undefined;
-  /** Proofs of how old the copies here are at most; undefined while there are no copies. */
+  /** Proofs of how old the replicas here are at most; undefined while there are no replicas. */
   readonly ages: AgeDriver | undefined;
-  /** Reads that a copy here has answered instead of the primary. */
+  /** Reads that a replica here has answered instead of the primary. */
   copyReads: number;
-  /** Whether this node hears nothing of the cluster's majority. */
+  /** Whether this node is partitioned from the cluster's majority. */
   isCutOff(): boolean;
-  /** Whether it is cut off from this node. */
+  /** Whether it is partitioned from this node. */
   isCutOffFrom(node: NodeId): boolean;
   /** The name of the connected process of a node; undefined = there is none. */
   processOf(node: NodeId): string | undefined;
   /** The origin of a namespace, by its name; undefined if it has no budget. */
   origin(namespace: string): Pick<Origin, "perSecond"> | undefined;
-  /** Sets the listener for changes of who serves which shards. */
+  /** Sets the listener for changes of shard ownership. */
   onProgress(listener: () => void): void;
   /** Sets a listener for ticks; they come more often while it is waiting or returns "again". */
   onTick(listener: (now: Instant) => unknown, isWaiting?: () => boolean): void;

@@ -22,8 +22,8 @@ import { DirectCall } from "./direct-call.js";
 import type { ListenerMeter, MeteredRequests } from "./traffic/request-meter.js";
 
 /**
- * A batch begins only with so many milliseconds of lease left. Its callers get errors if the lease
- * ends meanwhile, where they would otherwise wait for the next one.
+ * A batch begins only with this many milliseconds of lease left. Its callers get errors if the
+ * lease ends meanwhile, where they would otherwise wait for the next one.
  */
 const leaseLeftMsMin = 5;
 
@@ -35,7 +35,7 @@ export class FastPathRoute {
   readonly readMode: ReadMode;
   /** Whether its items are in the shards of their keys, and not with the Redis of an import. */
   readonly isRead: boolean;
-  /** Whether, besides, no origin must hear of writes. */
+  /** Whether, in addition, writes need not reach an origin. */
   readonly isWritten: boolean;
   /** Whether every read may begin a load. */
   readonly isLoaded: boolean;
@@ -65,9 +65,9 @@ export class FastPathRoute {
 
 type FastPathNode = Pick<DataNode, "clock" | "leased" | "map" | "self" | "shard" | "state">;
 
-/** The plain requests of one door. */
+/** The plain requests of one listener. */
 export class FastPath {
-  /** The request that `read` or `write` runs. The door fills it. */
+  /** The request that `read` or `write` runs. The listener fills it. */
   readonly item = new PlainItem();
   /** What the last `read` has found. */
   readonly result = new ReadResult();
@@ -87,7 +87,7 @@ export class FastPath {
   #shards: ShardTable | undefined;
   /** Requests of the batch, and the last of them that are of one kind and not counted yet. */
   #answered = 0;
-  #row: MeteredRequests | undefined;
+  #metered: MeteredRequests | undefined;
   #uncounted = 0;
   /** What a request of the last batch took. */
   eachMs = 0;
@@ -138,7 +138,8 @@ export class FastPath {
   }
 
   /**
-   * Reads the item's key into `result`. Returns the copy that has answered; undefined = declined.
+   * Reads the item's key into `result`. Returns the replica that has answered; undefined =
+   * declined.
    * @param epoch at which the caller knows the shard; 0 = any
    * @param mayLoad whether the caller could load the value: only hits that need no load are
    * answered
@@ -154,9 +155,9 @@ export class FastPath {
   }
 
   /**
-   * Sets the item, which then has its record's sequence. Returns the copy that has logged it;
+   * Sets the item, which then has its record's sequence. Returns the replica that has logged it;
    * undefined = declined, and nothing has changed.
-   * @param mayWait whether the caller uses {@link ShardFastPath.awaitCopies} for an `insync` item
+   * @param mayWait whether the caller uses {@link ShardFastPath.awaitReplicas} for an `insync` item
    */
   write(route: FastPathRoute, epoch: number, mayWait: boolean): ShardFastPath | undefined {
     const shard = route.isWritten ? this.primary(route, epoch) : undefined;
@@ -191,7 +192,9 @@ export class FastPath {
     const node = this.#node;
     if (node.state !== this.#state) this.#followState();
     const shard = this.#map.shards[this.#slotTable[slot] ?? -1];
-    return shard?.primary?.node === node.self && node.shard(shard.id)?.row.servesAt(0) === true;
+    return (
+      shard?.primary?.node === node.self && node.shard(shard.id)?.fastPath.servesAt(0) === true
+    );
   }
 
   /** Notes that the batch has a reply that depends on the lease. */
@@ -201,10 +204,10 @@ export class FastPath {
 
   /** Adds a request that the batch has served to the listener's metrics. */
   count(route: FastPathRoute, kind: DataRequest["kind"]): void {
-    const row = this.meterOf(route, kind);
-    if (row !== this.#row) {
-      this.#tellMeter();
-      this.#row = row;
+    const shard = this.meterOf(route, kind);
+    if (shard !== this.#metered) {
+      this.#updateMeter();
+      this.#metered = shard;
     }
     this.#uncounted++;
   }
@@ -226,7 +229,7 @@ export class FastPath {
     return meter;
   }
 
-  /** Ends the batch. False = the lease has ended, so none of its answers may leave. */
+  /** Ends the batch. False = the lease has ended, so none of its responses may leave. */
   end(): boolean {
     const shards = this.#shards;
     this.#shards = undefined;
@@ -234,7 +237,7 @@ export class FastPath {
     const now = this.#node.clock.now();
     this.eachMs = (now - this.now) / this.#answered;
     this.#answered = 0;
-    this.#tellMeter();
+    this.#updateMeter();
     // ⚑ batch-ends-under-its-lease
     return this.#node.leased(now, 0) === shards;
   }
@@ -244,7 +247,7 @@ export class FastPath {
     const { item } = this;
     item.namespace = id;
     this.slot = slotIn(item.view, item.keyAt, item.keyEnd);
-    const shard = this.#shards?.row(this.#slotTable[this.slot] ?? 0);
+    const shard = this.#shards?.fastPath(this.#slotTable[this.slot] ?? 0);
     return shard?.servesAt(epoch) ? shard : undefined;
   }
 
@@ -260,8 +263,8 @@ export class FastPath {
     this.#lastRoute = undefined;
   }
 
-  #tellMeter(): void {
-    if (this.#uncounted > 0) this.#row?.latencies.add(this.eachMs, this.#uncounted);
+  #updateMeter(): void {
+    if (this.#uncounted > 0) this.#metered?.latencies.add(this.eachMs, this.#uncounted);
     this.#uncounted = 0;
   }
 }

@@ -17,7 +17,7 @@ import {
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { DataNode } from "./data-node.js";
-import { type ForwardAnswer, forwardAnswerShape } from "./forward.js";
+import { type ForwardResponse, forwardResponseShape } from "./forward.js";
 import type { RequestContext } from "./request-context.js";
 import { resendTimer } from "./resends.js";
 
@@ -36,14 +36,14 @@ const turnBytes = 2 * 1024 * 1024;
 
 export type ForwardBatchesOptions<Sent> = {
   /** Called once for each request that was added. */
-  readonly conclude: (sent: Sent, outcome: CallOutcome<ForwardAnswer>) => void;
+  readonly conclude: (sent: Sent, outcome: CallOutcome<ForwardResponse>) => void;
   /** The request should be sent again. It is still concluded later. */
   readonly resend: (sent: Sent, reason: ResendReason) => void;
   /** Runs another node's request, and calls `respond` once. */
   readonly serve: (
     request: DataRequest,
     terms: { readonly epoch: number; readonly now: Instant; readonly deadline: Instant },
-    respond: (answer: ForwardAnswer) => void,
+    respond: (response: ForwardResponse) => void,
   ) => void;
 };
 
@@ -56,7 +56,7 @@ type Batch<Sent> = {
 };
 
 type Received = { readonly at: number; readonly epoch: number; readonly request: DataRequest };
-type Part = readonly { readonly at: number; readonly answer: ForwardAnswer }[];
+type Part = readonly { readonly at: number; readonly answer: ForwardResponse }[];
 
 /** Whether a forward needs no deadline, trace or late response of its own. */
 export function mayBatch({ request, options, isLong }: RequestContext, now: Instant): boolean {
@@ -118,7 +118,7 @@ export class ForwardBatches<Sent> {
   #send({ to, deadline, writer, requests }: Batch<Sent>): void {
     let left = requests.length;
     let isResent = false;
-    const conclude = (at: number, outcome: CallOutcome<ForwardAnswer>): void => {
+    const conclude = (at: number, outcome: CallOutcome<ForwardResponse>): void => {
       const sent = requests[at];
       if (sent === undefined) return;
       requests[at] = undefined;
@@ -186,12 +186,12 @@ export class ForwardBatches<Sent> {
         postponed.push(received);
         continue;
       }
-      this.#options.serve(request, { epoch, now, deadline }, (answer) => {
+      this.#options.serve(request, { epoch, now, deadline }, (response) => {
         // Together with others, it might exceed the size of a message.
-        if (answer.ok && bytesIn(answer.reply) >= messageBytes) flush();
+        if (response.ok && bytesIn(response.reply) >= messageBytes) flush();
         if (part === undefined && isLate) this.#node.timers.soon(flush);
         part ??= new Writer().at(forwardBatchesSince);
-        forwardAnswerShape.write(part.varint(at), answer);
+        forwardResponseShape.write(part.varint(at), response);
         if (part.length >= messageBytes) flush();
       });
     }
@@ -217,9 +217,9 @@ function bytesIn(reply: DataReply): number {
 
 function decode(payload: Uint8Array): Part {
   const reader = new Reader(payload).at(forwardBatchesSince);
-  const answers: Part[number][] = [];
+  const responses: Part[number][] = [];
   while (reader.remaining > 0) {
-    answers.push({ at: reader.varint(), answer: forwardAnswerShape.read(reader) });
+    responses.push({ at: reader.varint(), answer: forwardResponseShape.read(reader) });
   }
-  return answers;
+  return responses;
 }

@@ -4,8 +4,8 @@ import {
   bytes,
   counter,
   flag,
-  lackable,
   message,
+  omittable,
   optional,
   outcome,
   sentAs,
@@ -26,14 +26,14 @@ const forward = struct({
   epoch: counter<Epoch>(),
   request: dataRequest,
   /** The trace of the caller, for the owner's log. */
-  trace: lackable(since(2, optional(bytes), undefined), undefined),
+  trace: omittable(since(2, optional(bytes), undefined), undefined),
 });
 
-export type ForwardAnswer =
+export type ForwardResponse =
   | { readonly ok: true; readonly reply: DataReply }
   | { readonly ok: false; readonly error: CacheError; readonly shard: ShardRecordView | undefined };
 
-const sentAnswer = outcome(
+const sentResponse = outcome(
   struct({ reply: dataReply }),
   struct({
     code: errorCode,
@@ -43,34 +43,37 @@ const sentAnswer = outcome(
   }),
 );
 
-export const forwardAnswerShape = sentAs<ForwardAnswer, ValueOf<typeof sentAnswer>>(sentAnswer, {
-  to(answer) {
-    if (answer.ok) return answer;
-    const { code, message: reason, outcome: how } = answer.error;
-    const isIndeterminate = how === "indeterminate";
-    return { ok: false, code, message: reason, isIndeterminate, shard: answer.shard };
+export const forwardResponseShape = sentAs<ForwardResponse, ValueOf<typeof sentResponse>>(
+  sentResponse,
+  {
+    to(response) {
+      if (response.ok) return response;
+      const { code, message: reason, outcome: how } = response.error;
+      const isIndeterminate = how === "indeterminate";
+      return { ok: false, code, message: reason, isIndeterminate, shard: response.shard };
+    },
+    from(response) {
+      if (response.ok) return response;
+      const { code, message: reason, isIndeterminate, shard } = response;
+      const how = isIndeterminate ? "indeterminate" : "refused";
+      const details = shard === undefined ? {} : { details: shard };
+      return {
+        ok: false,
+        error: new CacheError(code, reason, { outcome: how, ...details }),
+        shard,
+      };
+    },
   },
-  from(answer) {
-    if (answer.ok) return answer;
-    const { code, message: reason, isIndeterminate, shard } = answer;
-    const how = isIndeterminate ? "indeterminate" : "refused";
-    const details = shard === undefined ? {} : { details: shard };
-    return {
-      ok: false,
-      error: new CacheError(code, reason, { outcome: how, ...details }),
-      shard,
-    };
-  },
-});
+);
 
-export const forwardQuestion = message(forward);
-export const forwardAnswer = message(forwardAnswerShape);
+export const forwardRequest = message(forward);
+export const forwardResponse = message(forwardResponseShape);
 
 /** A way to forward, with the fields of one cluster version. */
 export type ForwardFormat = {
   readonly method: Extract<CallMethod, `data${string}`>;
-  readonly question: typeof forwardQuestion;
-  readonly answer: typeof forwardAnswer;
+  readonly question: typeof forwardRequest;
+  readonly answer: typeof forwardResponse;
 };
 
 /**
@@ -78,21 +81,21 @@ export type ForwardFormat = {
  * the last that added a field.
  */
 export const forwardFormats = [
-  { method: "data", question: forwardQuestion, answer: forwardAnswer },
+  { method: "data", question: forwardRequest, answer: forwardResponse },
   {
     method: "data-2",
     question: message(forward, undefined, 2),
-    answer: message(forwardAnswerShape, undefined, 2),
+    answer: message(forwardResponseShape, undefined, 2),
   },
   {
     method: "data-3",
     question: message(forward, undefined, 3),
-    answer: message(forwardAnswerShape, undefined, 3),
+    answer: message(forwardResponseShape, undefined, 3),
   },
   {
     method: "data-4",
     question: message(forward, undefined, 4),
-    answer: message(forwardAnswerShape, undefined, 4),
+    answer: message(forwardResponseShape, undefined, 4),
   },
 ] as const satisfies readonly ForwardFormat[];
 

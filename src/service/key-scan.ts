@@ -21,7 +21,7 @@ import type { ExecuteOptions } from "./request-context.js";
 
 export type KeyScanRequest = {
   readonly namespace: string;
-  /** From the last answer; 0 = at the beginning. */
+  /** From the last response; 0 = at the beginning. */
   readonly cursor: number;
   /** About how many keys to return. */
   readonly count: number;
@@ -32,8 +32,8 @@ export type KeyScanRequest = {
   readonly headBytes: number;
   /** Leaves out shards. Default: none. */
   readonly includes?: (shard: ShardId) => boolean;
-  /** Of the caller's connection, if copies may answer; see {@link ExecuteOptions}. */
-  readonly past?: ExecuteOptions["past"];
+  /** Of the caller's connection, if replicas may answer; see {@link ExecuteOptions}. */
+  readonly readYourWrites?: ExecuteOptions["readYourWrites"];
   readonly readMode?: ReadMode | undefined;
   /** For the old Redis of an import: only keys of this type. */
   readonly type?: string | undefined;
@@ -61,16 +61,16 @@ export type KeyScanOptions = {
 /** Milliseconds after which a scan returns what it has. */
 const scanMs = 20;
 /** Fewer looks are not worth a request. */
-const looksMin = 64;
+const visitsMin = 64;
 /** Shards that one scan asks at the same time. */
 const asksAtOnceMax = 16;
 const versionNeeded = 2;
 const positionEnd = slotCount * walkEnd;
-/** A cursor also says how often its shard was merged, as far as so many values can. */
+/** A cursor also says how often its shard was merged, as far as this many values can. */
 const mergeMarks = 64;
 /** The greatest cursor, and one more. */
 export const cursorEnd = positionEnd * mergeMarks;
-/** The mark of a cursor that goes on from no earlier answer. */
+/** The mark of a cursor that does not continue an earlier response. */
 const anyMark = mergeMarks - 1;
 
 /** A cursor that begins at this part of all keys, from 0 to below 1. */
@@ -89,7 +89,7 @@ export class KeyScan {
   scan(
     request: KeyScanRequest,
     deadline: Instant,
-    respond: (answer: ScannedKeys | CacheError) => void,
+    respond: (response: ScannedKeys | CacheError) => void,
   ): void {
     const present = this.#options.clusterVersion();
     if (present < versionNeeded) {
@@ -107,58 +107,62 @@ export class KeyScan {
     const { includes = () => true } = request;
     const isHome = (shard: ShardId): boolean =>
       this.#options.map().slotTable[homeSlot] === shard && includes(shard);
-    const asked = { ...request, prefix, pattern, includes: isHome };
-    const shown = (answer: ScannedKeys | CacheError): void => {
-      if (answer instanceof CacheError) {
-        respond(answer);
+    const requested = { ...request, prefix, pattern, includes: isHome };
+    const shown = (response: ScannedKeys | CacheError): void => {
+      if (response instanceof CacheError) {
+        respond(response);
         return;
       }
-      const entries = answer.entries.map((one) => ({ ...one, key: one.key.subarray(tag.length) }));
-      respond({ ...answer, entries });
+      const entries = response.entries.map((one) => ({
+        ...one,
+        key: one.key.subarray(tag.length),
+      }));
+      respond({ ...response, entries });
     };
-    new Page(this.#options, { request: asked, deadline, respond: shown }).goOn();
+    new Page(this.#options, { request: requested, deadline, respond: shown }).goOn();
   }
 }
 
-/** Tells whether a namespace has any key. */
+/** Returns whether a namespace has any key. */
 export function hasKeys(
   keys: Pick<KeyScan, "scan">,
   namespace: string,
   deadline: Instant,
-  respond: (answer: boolean | CacheError) => void,
+  respond: (response: boolean | CacheError) => void,
 ): void {
   const whole = { namespace, prefix: emptyBytes, pattern: emptyBytes, headBytes: 0 };
-  const lookFrom = (cursor: number): void => {
-    keys.scan({ ...whole, cursor, count: 1 }, deadline, (answer) => {
-      if (answer instanceof CacheError) respond(answer);
-      else if (answer.entries.length > 0 || answer.cursor === 0) respond(answer.entries.length > 0);
-      else lookFrom(answer.cursor);
+  const scanFrom = (cursor: number): void => {
+    keys.scan({ ...whole, cursor, count: 1 }, deadline, (response) => {
+      if (response instanceof CacheError) respond(response);
+      else if (response.entries.length > 0 || response.cursor === 0)
+        respond(response.entries.length > 0);
+      else scanFrom(response.cursor);
     });
   };
-  lookFrom(0);
+  scanFrom(0);
 }
 
 type Call = {
   readonly request: KeyScanRequest;
   readonly deadline: Instant;
-  readonly respond: (answer: ScannedKeys | CacheError) => void;
+  readonly respond: (response: ScannedKeys | CacheError) => void;
 };
 
 type MarkedReply = ScanReply & { readonly mark: number };
 
-/** One answer in the making. */
+/** A response being assembled. */
 class Page {
   readonly #options: KeyScanOptions;
   readonly #call: Call;
   readonly #begun: Instant;
-  readonly #looks: number;
+  readonly #visits: number;
   readonly #entries: ScanReply["entries"][number][] = [];
-  /** Everything before this slot, and before this hash in its shard, is in the answer. */
+  /** Everything before this slot, and before this hash in its shard, is in the response. */
   #slot: number;
   #hash: number;
   /** The mark of the shard in which that hash was reached. */
   #mark: number;
-  /** By the slot from which each was asked; undefined = the answer is on its way. */
+  /** By the slot from which each was asked; undefined = the response is in flight. */
   readonly #replies = new Map<number, MarkedReply | CacheError | undefined>();
   #looked = 0;
   /** Shards that were read to their end, and how many to ask at once. */
@@ -172,13 +176,13 @@ class Page {
     this.#options = options;
     this.#call = call;
     this.#begun = options.clock.now();
-    this.#looks = Math.min(limits.scanLooksMax, Math.max(count, looksMin));
+    this.#visits = Math.min(limits.scanLooksMax, Math.max(count, visitsMin));
     this.#slot = Math.floor((cursor % positionEnd) / walkEnd);
     this.#mark = Math.floor(cursor / positionEnd);
     this.#hash = cursor % walkEnd;
   }
 
-  /** Takes the answers that are there, in the order of the slots, and asks for more. */
+  /** Takes the available responses, in the order of the slots, and asks for more. */
   goOn(): void {
     // Answers of this node come while it is being asked.
     if (this.#isRunning || this.#isOver) return;
@@ -187,7 +191,7 @@ class Page {
     this.#isRunning = false;
   }
 
-  /** False = the next answer is on its way. */
+  /** False = the next answer is in flight. */
   #step(): boolean {
     const { request } = this.#call;
     const slot = this.#included(this.#slot);
@@ -210,7 +214,7 @@ class Page {
     this.#replies.delete(this.#slot);
     if (reply instanceof CacheError) return this.#end(reply);
     for (const one of reply.entries) this.#entries.push(one);
-    this.#looked += this.#looks;
+    this.#looked += this.#visits;
     if (reply.cursor < walkEnd) {
       this.#hash = reply.cursor;
       this.#mark = reply.mark;
@@ -218,7 +222,7 @@ class Page {
     }
     this.#ended++;
     this.#move(reply.slots.hi + 1, 0);
-    // Shards behind the end of the page would be read in vain.
+    // Shards after the end of the page would be read needlessly.
     const missing = this.#call.request.count - this.#entries.length;
     const likely = Math.ceil((missing * this.#ended) / Math.max(1, this.#entries.length));
     this.#width = Math.max(1, Math.min(2 * this.#width, asksAtOnceMax, likely));
@@ -227,7 +231,7 @@ class Page {
 
   #cursor(): number {
     const position = this.#slot * walkEnd + this.#hash;
-    // The first shard begins anew, and 0 would say that all is listed.
+    // The first shard restarts, and 0 would say that all is listed.
     if (position === 0) return positionEnd;
     return (this.#hash === 0 ? 0 : this.#mark) * positionEnd + position;
   }
@@ -237,9 +241,9 @@ class Page {
     this.#hash = hash;
   }
 
-  #end(answer: ScannedKeys | CacheError): false {
+  #end(response: ScannedKeys | CacheError): false {
     this.#isOver = true;
-    this.#call.respond(answer);
+    this.#call.respond(response);
     return false;
   }
 
@@ -269,24 +273,25 @@ class Page {
   }
 
   #ask(at: number, hash: number): void {
-    const { namespace, prefix, pattern, headBytes, past, readMode } = this.#call.request;
+    const { namespace, prefix, pattern, headBytes, readYourWrites, readMode } = this.#call.request;
     const { shards, slotTable } = this.#options.map();
     const shard = shards[slotTable[at] ?? -1];
     const mark = shard?.merge === undefined ? 0 : 1 + (shard.merge.count % (anyMark - 1));
     // Keys of the other part may stand before the hash.
     // ⚑ merged-is-listed-anew
     const cursor = this.#mark === mark || this.#mark === anyMark ? hash : 0;
-    const range = { slot: slot(at), cursor, looks: this.#looks };
+    const range = { slot: slot(at), cursor, looks: this.#visits };
     const what = { namespace, prefix, pattern, headBytes, readMode };
     const request = { kind: "scan", ...what, ...range } as const;
-    const options = { deadline: this.#call.deadline, mayForward: true, epoch: 0, past };
+    const options = { deadline: this.#call.deadline, mayForward: true, epoch: 0, readYourWrites };
     this.#replies.set(at, undefined);
     this.#options.cache.execute(request, options, (executed) => {
       if (!executed.ok) this.#replies.set(at, executed.error);
       else if (executed.reply.kind === "scan") {
         const { reply } = executed;
         const isMergedSince = cursor > 0 && reply.slots.hi > (shard?.slots.hi ?? slotCount);
-        // A copy near by may not have merged yet: where it stopped says nothing of the other part.
+        // A replica nearby may not have merged yet: where it stopped says nothing of the other
+        // part.
         const isOfPart = shard?.merge !== undefined && reply.fence.epoch <= shard.merge.epoch;
         const next = { mark: isOfPart ? 0 : mark, cursor: isMergedSince ? 0 : reply.cursor };
         this.#replies.set(at, { ...reply, ...next });

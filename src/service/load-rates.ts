@@ -4,8 +4,8 @@
 import { after, type Duration, type Instant } from "../base/time.js";
 
 /** Clients that loaded within this time count. */
-const lately: Duration = 60_000;
-/** The clients are counted anew this often. */
+const recentMs: Duration = 60_000;
+/** The clients are counted again this often. */
 const countedMs: Duration = 250;
 
 type Clients = {
@@ -37,7 +37,7 @@ export class LoadRates {
     seen.set(client, now);
     if (now >= clients.countAt) {
       for (const [one, at] of seen) {
-        if (after(at, lately) > now) break;
+        if (after(at, recentMs) > now) break;
         seen.delete(one);
       }
       clients.countAt = after(now, countedMs);
@@ -45,7 +45,7 @@ export class LoadRates {
     return perSecond / seen.size;
   }
 
-  /** The client has left for good. */
+  /** The client has left permanently. */
   left(client: object): void {
     for (const [namespace, { seen }] of this.#namespaces) {
       seen.delete(client);

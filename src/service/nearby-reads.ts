@@ -4,71 +4,71 @@
 import { counter, flag, message, optional, struct } from "../base/shape.js";
 import { after, earlier, type Instant } from "../base/time.js";
 import {
-  type CopyRead,
-  type CopyReply,
   dataReply,
   dataRequest,
-  isCopyRead,
+  isReplicaRead,
+  type ReplicaRead,
+  type ReplicaReply,
   readMode,
 } from "../model/data-request.js";
 import type { NodeId, Sequence } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
 import { holdersOf, type Shard } from "../model/shard-map.js";
-import type { CopyReads } from "./copy-reads.js";
 import type { DataNode } from "./data-node.js";
+import type { ReplicaReads } from "./replica-reads.js";
 import { shardOf } from "./request-shard.js";
 
-/** The first cluster version whose nodes know the question. */
+/** The first cluster version whose nodes know the request. */
 const version = 3;
-/** Milliseconds for a question within the region, and for which nobody asks a silent node again. */
-const askMs = 150;
+/** Milliseconds for a request within the region, and for which a silent node is skipped. */
+const requestMs = 150;
 const silentMs = 1000;
 
 /** The read, with what is not part of other nodes' requests. */
-const question = message(
+const requestFormat = message(
   struct({
     request: dataRequest,
     readMode,
     atLeast: counter<Sequence>(),
     maxStalenessMs: optional(counter()),
-    /** Whether the node that asks is cut off. */
+    /** Whether the node that asks is partitioned. */
     isCutOff: flag,
   }),
   undefined,
   version,
 );
-/** undefined = the copy there may not answer either. */
-const answer = message(optional(dataReply), undefined, version);
+/** undefined = the replica there may not answer either. */
+const responseFormat = message(optional(dataReply), undefined, version);
 
 export class NearbyReads {
   readonly #node: DataNode;
-  /** Neighbours that did not answer, and until when nobody asks them. */
+  /** Neighbours that did not answer, and until when they are skipped. */
   readonly #silent = new Map<NodeId, Instant>();
 
-  constructor(node: DataNode, copies: CopyReads) {
+  constructor(node: DataNode, replicas: ReplicaReads) {
     this.#node = node;
     node.calls.serve("near-read", ({ payload, reply }) => {
-      const { request: asked, isCutOff, ...mode } = question.decode(payload);
+      const { request: requested, isCutOff, ...mode } = requestFormat.decode(payload);
       const now = node.clock.now();
       const map = node.map();
-      let copyReply: CopyReply | undefined;
+      let replicaReply: ReplicaReply | undefined;
       // If only this node is partitioned, the other still reaches the primary and must not get
       // values of unbounded age.
       const isAlone = node.isCutOff() && !isCutOff;
-      if (isCopyRead(asked) && (!isAlone || mode.readMode === "bounded")) {
-        const request = { ...asked, ...mode };
-        const shard = shardOf(map, asked);
-        copyReply = shard && copies.read(request, shard, now);
+      if (isReplicaRead(requested) && (!isAlone || mode.readMode === "bounded")) {
+        const request = { ...requested, ...mode };
+        const shard = shardOf(map, requested);
+        replicaReply = shard && replicas.read(request, shard, now);
         if (shard && isCutOff && node.isCutOff())
-          copyReply ??= copies.readStale(request, shard, now);
-        if (copyReply !== undefined) node.copyReads++;
+          replicaReply ??= replicas.readStale(request, shard, now);
+        if (replicaReply !== undefined) node.copyReads++;
       }
-      reply(answer.encode(copyReply));
+      reply(responseFormat.encode(replicaReply));
     });
   }
 
-  /** Whom to ask for this read; undefined = only the primary can answer. */
-  neighbourFor({ readMode: mode }: CopyRead, shard: Shard): NodeId | undefined {
+  /** The node to ask for this read; undefined = only the primary can answer. */
+  neighbourFor({ readMode: mode }: ReplicaRead, shard: Shard): NodeId | undefined {
     const node = this.#node;
     if ((mode ?? "linearizable") === "linearizable" || node.state.clusterVersion < version)
       return undefined;
@@ -82,12 +82,12 @@ export class NearbyReads {
     return holdersOf(shard).find(({ node: id }) => isHere(id) && !isSilent(id))?.node;
   }
 
-  /** Calls `done` with the answer, or with undefined when the primary has to answer. */
+  /** Calls `done` with the response, or with undefined when the primary has to answer. */
   ask(
     to: NodeId,
-    request: CopyRead,
+    request: ReplicaRead,
     deadline: Instant,
-    done: (reply: CopyReply | undefined) => void,
+    done: (reply: ReplicaReply | undefined) => void,
   ): void {
     const { atLeast = noSequence, maxStalenessMs } = request;
     const { calls, clock } = this.#node;
@@ -95,21 +95,21 @@ export class NearbyReads {
     const call = {
       to,
       method: "near-read",
-      payload: question.encode({
+      payload: requestFormat.encode({
         request,
         readMode: request.readMode,
         atLeast,
         maxStalenessMs,
         isCutOff,
       }),
-      deadline: earlier(deadline, after(clock.now(), askMs)),
-      decode: answer.decode,
+      deadline: earlier(deadline, after(clock.now(), requestMs)),
+      decode: responseFormat.decode,
     } as const;
     calls.call(call, (outcome) => {
       if (outcome.kind === "answered") this.#silent.delete(to);
       else this.#silent.set(to, after(clock.now(), silentMs));
       const reply = outcome.kind === "answered" ? outcome.answer : undefined;
-      done(reply?.kind === request.kind ? (reply as CopyReply) : undefined);
+      done(reply?.kind === request.kind ? (reply as ReplicaReply) : undefined);
     });
   }
 }

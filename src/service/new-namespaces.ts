@@ -9,19 +9,19 @@ import { Parking } from "./parking.js";
 import type { RequestContext } from "./request-context.js";
 
 /** Continues a request once this node has everything that was committed before it. */
-type Resume = (ongoing: RequestContext, confirmed: boolean) => void;
+type Resume = (context: RequestContext, confirmed: boolean) => void;
 
-/** Requests that wait for this node to catch up. They share one question to the leader. */
+/** Requests that wait for this node to catch up. They share one query to the leader. */
 export class NewNamespaces {
   readonly #clock: Clock;
   readonly #control: Pick<AdminService, "read">;
   readonly #resume: Resume;
-  /** Requests from before the running question, and later ones. */
-  #asked = new Parking();
+  /** Requests from before the running query, and later ones. */
+  #requested = new Parking();
   #next = new Parking();
   #isAsking = false;
-  /** At most one question a tick, since a client may use a wrong name all the time. */
-  #hasAsked = false;
+  /** At most one query per tick, since a client may use a wrong name all the time. */
+  #hasRequested = false;
 
   constructor(clock: Clock, control: Pick<AdminService, "read">, resume: Resume) {
     this.#clock = clock;
@@ -31,39 +31,39 @@ export class NewNamespaces {
 
   /** Whether a tick is needed soon. */
   get isWaiting(): boolean {
-    return this.#hasAsked || this.#isAsking;
+    return this.#hasRequested || this.#isAsking;
   }
 
   /** Continues a request later. Returns false when too many wait. */
-  add(ongoing: RequestContext): boolean {
-    if (!this.#next.add(ongoing, undefined)) return false;
-    if (!this.#hasAsked) this.#ask();
+  add(context: RequestContext): boolean {
+    if (!this.#next.add(context, undefined)) return false;
+    if (!this.#hasRequested) this.#ask();
     return true;
   }
 
   /** Ends requests that have waited too long, and asks again for new ones. */
   tick(now: Instant): void {
-    this.#hasAsked = false;
-    if (this.#asked.length + this.#next.length === 0) return;
-    for (const parking of [this.#asked, this.#next]) {
-      for (const ongoing of parking.expired(now)) this.#resume(ongoing, false);
+    this.#hasRequested = false;
+    if (this.#requested.length + this.#next.length === 0) return;
+    for (const parking of [this.#requested, this.#next]) {
+      for (const context of parking.expired(now)) this.#resume(context, false);
     }
     if (this.#next.length > 0) this.#ask();
   }
 
   takeAll(): readonly RequestContext[] {
-    return [this.#asked, this.#next].flatMap((parking) => parking.take());
+    return [this.#requested, this.#next].flatMap((parking) => parking.take());
   }
 
   #ask(): void {
     if (this.#isAsking) return;
     this.#isAsking = true;
-    this.#hasAsked = true;
-    [this.#asked, this.#next] = [this.#next, this.#asked];
+    this.#hasRequested = true;
+    [this.#requested, this.#next] = [this.#next, this.#requested];
     const deadline = after(this.#clock.now(), limits.ownerWaitMs);
     this.#control.read(deadline, (_state, { confirmed }) => {
       this.#isAsking = false;
-      for (const ongoing of this.#asked.take()) this.#resume(ongoing, confirmed);
+      for (const context of this.#requested.take()) this.#resume(context, confirmed);
     });
   }
 }

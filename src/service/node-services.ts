@@ -8,7 +8,7 @@ import type { NodeDriver } from "../driver/node.js";
 import type { LinkHealth } from "../model/links.js";
 import { AdminService } from "./admin/admin-service.js";
 import { AutoSplit } from "./admin/auto-split.js";
-import { ChangesEverywhere } from "./admin/changes-everywhere.js";
+import { ChangePropagation } from "./admin/change-propagation.js";
 import { ClusterAdmin } from "./admin/cluster-admin.js";
 import { HotKeyReports } from "./admin/hot-key-reports.js";
 import { HotNodeOffload } from "./admin/hot-node-offload.js";
@@ -73,7 +73,7 @@ export function createNodeServices<Worker extends WorkerView>(
   const admin = new AdminService({
     node,
     pid,
-    hasKeys: (...question) => hasKeys(keys, ...question),
+    hasKeys: (...request) => hasKeys(keys, ...request),
     links: linkHealth,
   });
   const shards = new CacheService(dataNode, admin);
@@ -126,12 +126,12 @@ function createOriginServices<Worker extends WorkerView>(node: NodeDriver, cache
     workers,
     clock,
     copies: () => node.copies(),
-    areCopiesAtRest: () => node.areCopiesAtRest,
+    areReplicasIdle: () => node.areReplicasIdle,
     namespaces: () => node.state.namespaces,
     onTick: (listener) => node.onTick(listener),
-    onTrouble: (namespace, trouble) => {
-      if (trouble === undefined) logger.info("write-behind flush resumed", { namespace });
-      else logger.warn("write-behind flush stalled", { namespace, reason: trouble });
+    onProblem: (namespace, problem) => {
+      if (problem === undefined) logger.info("write-behind flush resumed", { namespace });
+      else logger.warn("write-behind flush stalled", { namespace, reason: problem });
     },
   });
   // The driver's own numbers come from the seed itself.
@@ -155,7 +155,7 @@ function createAdminServices(node: NodeDriver, admin: AdminService, above: numbe
     hotKeys,
     memory,
     cluster: new ClusterAdmin({ node, admin }),
-    users: new ChangesEverywhere({ node, admin }),
+    users: new ChangePropagation({ node, admin }),
     self: node.self,
     raftStatus: () => node.raftStatus(),
     state: () => node.state,

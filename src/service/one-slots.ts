@@ -28,7 +28,7 @@ export class OneSlots {
   /** undefined = the namespace has its keys in all slots. */
   homeOf(namespace: string): Home | undefined {
     const namespaces = this.#namespaces();
-    if (this.#seen !== namespaces) this.#note(namespaces);
+    if (this.#seen !== namespaces) this.#record(namespaces);
     return this.#homes.size === 0 ? undefined : this.#homes.get(namespace);
   }
 
@@ -49,7 +49,7 @@ export class OneSlots {
     return home === undefined ? withoutAlias(stored) : stored.subarray(home.tag.length);
   }
 
-  #note(namespaces: Namespaces): void {
+  #record(namespaces: Namespaces): void {
     const homes = new Map<string, Home>();
     for (const [name, { id, config }] of namespaces) {
       if (!config.oneSlot) continue;

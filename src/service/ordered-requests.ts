@@ -161,13 +161,13 @@ export class OrderedRequests implements ClientCache {
   #batchFor(to: NodeId, waiting: readonly QueuedRequest[]): QueuedRequest[] {
     const { nodes } = this.#node.map();
     const region = nodes.get(to)?.region;
-    const isAbroad = region !== nodes.get(this.#node.self)?.region;
+    const isRemote = region !== nodes.get(this.#node.self)?.region;
     let size = 0;
     const end = waiting.findIndex((one) => {
       const primary = this.#remotePrimaryOf(one);
       size += valueBytesOf(one.request);
       if (primary === undefined || size > batchBytesMax) return true;
-      return isAbroad ? nodes.get(primary)?.region !== region : primary !== to;
+      return isRemote ? nodes.get(primary)?.region !== region : primary !== to;
     });
     return waiting.slice(0, end < 0 ? undefined : end);
   }
@@ -233,7 +233,7 @@ export class OrderedRequests implements ClientCache {
       const executed = responses[at];
       if (executed?.ok === true) {
         queue.waiting.shift();
-        one.options.past?.answered(one.request, executed.reply);
+        one.options.readYourWrites?.answered(one.request, executed.reply);
         this.#respond(one, executed);
       } else if (executed !== undefined || outcome.kind !== "answered") {
         // It is retried alone, with the full deadline and the usual failover handling.

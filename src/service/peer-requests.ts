@@ -9,7 +9,7 @@ import { type DataRequest, waitMsOf } from "../model/data-request.js";
 import type { ClientId, NodeId, ShardId } from "../model/ids.js";
 import type { DataNode } from "./data-node.js";
 import { DirectCall } from "./direct-call.js";
-import { type ForwardAnswer, type ForwardFormat, forwardFormats } from "./forward.js";
+import { type ForwardFormat, type ForwardResponse, forwardFormats } from "./forward.js";
 import type { ExecuteOptions, Forward } from "./request-context.js";
 import { shardRecordOf } from "./request-errors.js";
 import { WaitingPeers } from "./waiting-peers.js";
@@ -63,7 +63,7 @@ export class PeerRequests {
         wait?.end();
         // The forwarder has given up.
         if (node.clock.now() >= deadline) this.#router.abandon(forward.request, executed);
-        call.reply(answer.encodePooled(this.#answerOf(forward.request, executed)));
+        call.reply(answer.encodePooled(this.#responseOf(forward.request, executed)));
       });
     });
   }
@@ -71,7 +71,7 @@ export class PeerRequests {
   serveBatched(
     request: DataRequest,
     { epoch, now, deadline }: { epoch: number; now: Instant; deadline: Instant },
-    respond: (answer: ForwardAnswer) => void,
+    respond: (response: ForwardResponse) => void,
   ): void {
     const call = new DirectCall(now, deadline);
     const started =
@@ -82,11 +82,11 @@ export class PeerRequests {
       return;
     }
     this.#router.execute(request, { deadline, mayForward: false, epoch, started }, (executed) => {
-      respond(this.#answerOf(request, executed));
+      respond(this.#responseOf(request, executed));
     });
   }
 
-  #answerOf(request: DataRequest, executed: Executed): ForwardAnswer {
+  #responseOf(request: DataRequest, executed: Executed): ForwardResponse {
     return executed.ok
       ? executed
       : { shard: shardRecordOf(this.#node.map(), request), ...executed };
@@ -102,9 +102,9 @@ export class PeerRequests {
   }
 }
 
-/** The caller of a step has left, and must take nothing from those who still wait. */
-export function endForwardedWait(node: DataNode, { ongoing, shard, to }: Forward): void {
-  const { request, done } = ongoing;
+/** The step's caller has left, and must not consume what other waiters need. */
+export function endForwardedWait(node: DataNode, { context, shard, to }: Forward): void {
+  const { request, done } = context;
   if (done || request.kind !== "step" || request.identity === undefined) return;
   endWait(node, to, endedWait.encode({ shard, ...request.identity }));
 }

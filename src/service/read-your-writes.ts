@@ -4,11 +4,11 @@
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";
 import {
-  type CopyRead,
   type DataReply,
   type DataRequest,
-  isCopyRead,
   isRead,
+  isReplicaRead,
+  type ReplicaRead,
 } from "../model/data-request.js";
 import { type Sequence, slot } from "../model/ids.js";
 import type { SlotRange } from "../model/shard-map.js";
@@ -23,10 +23,10 @@ export class ReadYourWrites extends SlotSequences {
     super(groupBits);
   }
 
-  /** Notes a reply. Reads count only where the namespace wants sessions. */
+  /** Records a reply. Reads count only where the namespace wants sessions. */
   answered(request: DataRequest, reply: DataReply): void {
     if (!("key" in request) || request.key === undefined || !("fence" in reply)) return;
-    const isSeen = !isRead(request) || (isCopyRead(request) && request.readMode === "session");
+    const isSeen = !isRead(request) || (isReplicaRead(request) && request.readMode === "session");
     if (!isSeen) return;
     this.note(slotOf(request.key), reply.fence.sequence);
   }
@@ -40,7 +40,7 @@ export class ReadYourWrites extends SlotSequences {
     request: DataRequest,
     shard?: SlotRange,
   ): DataRequest {
-    if (!isCopyRead(request)) return request;
+    if (!isReplicaRead(request)) return request;
     const readMode = request.readMode ?? (namespace && readModeOf(namespace)) ?? "linearizable";
     if (readMode === "linearizable") return request;
     // ⚑ no-connection-reads-its-past
@@ -72,7 +72,7 @@ export class ReadYourWrites extends SlotSequences {
     }
   }
 
-  #before(request: CopyRead, shard: SlotRange | undefined): Sequence {
+  #before(request: ReplicaRead, shard: SlotRange | undefined): Sequence {
     if (request.kind !== "scan") return this.of(slotOf(request.key));
     return this.of(shard?.lo ?? request.slot, shard?.hi);
   }

@@ -8,10 +8,10 @@ import { limits } from "../model/limits.js";
 import type { Shard } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
 
-type Answer = {
+type Reply = {
   readonly reply: GetReply;
   /** When the primary was asked, on both clocks: the monotonic one may stand still in a sleep. */
-  readonly askedAt: Instant;
+  readonly requestedAt: Instant;
   readonly askedWall: number;
 };
 
@@ -23,24 +23,24 @@ const keyBytesMax = 1024;
 export class RememberedReads {
   readonly #clock: Clock;
   /** By namespace and key, the oldest first. */
-  readonly #answers = new Map<string, Answer>();
+  readonly #responses = new Map<string, Reply>();
   #bytes = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** The answer to a read, if a remembered one is as new as the read demands. */
+  /** The response to a read, if a remembered one is as new as the read demands. */
   find(request: GetRequest, shard: Shard, self: string): GetReply | undefined {
     const allowed = allowedMs(request);
-    if (this.#answers.size === 0 || allowed === undefined || request.near) return undefined;
+    if (this.#responses.size === 0 || allowed === undefined || request.near) return undefined;
     if (shard.primary === undefined || shard.primary.node === self) return undefined;
-    const answer = this.#answers.get(nameOf(request));
-    if (answer === undefined || answer.reply.fence.epoch !== shard.epoch) return undefined;
-    const { reply, askedAt, askedWall } = answer;
+    const response = this.#responses.get(nameOf(request));
+    if (response === undefined || response.reply.fence.epoch !== shard.epoch) return undefined;
+    const { reply, requestedAt, askedWall } = response;
     // The client may have written the key since.
     if ((request.atLeast ?? 0) > reply.fence.sequence) return undefined;
-    const age = Math.max(this.#clock.now() - askedAt, this.#clock.wall() - askedWall);
+    const age = Math.max(this.#clock.now() - requestedAt, this.#clock.wall() - askedWall);
     const { ttlMs } = reply;
     // ⚑ remembered-is-recent
     if (age > allowed || (ttlMs !== undefined && age >= ttlMs)) return undefined;
@@ -53,31 +53,31 @@ export class RememberedReads {
     };
   }
 
-  /** Remembers what the primary answered. @param asked the times from before the question */
-  note(request: GetRequest, reply: GetReply, asked: Omit<Answer, "reply">): void {
+  /** Remembers what the primary answered. @param requested the times from before the request */
+  note(request: GetRequest, reply: GetReply, requested: Omit<Reply, "reply">): void {
     if (allowedMs(request) === undefined || reply.servedBy.role !== "primary") return;
     if (reply.status !== "HIT" || request.key.length > keyBytesMax) return;
     const name = nameOf(request);
     this.#forget(name);
-    this.#answers.set(name, { reply: { ...reply, near: undefined }, ...asked });
+    this.#responses.set(name, { reply: { ...reply, near: undefined }, ...requested });
     this.#bytes += reply.value.length;
     const { rememberedReadsMax, rememberedReadBytesMax } = limits;
-    for (const oldest of this.#answers.keys()) {
-      const isFull = this.#answers.size > rememberedReadsMax;
+    for (const oldest of this.#responses.keys()) {
+      const isFull = this.#responses.size > rememberedReadsMax;
       if (!isFull && this.#bytes <= rememberedReadBytesMax) break;
       this.#forget(oldest);
     }
   }
 
   #forget(name: string): void {
-    const answer = this.#answers.get(name);
-    if (answer === undefined) return;
-    this.#answers.delete(name);
-    this.#bytes -= answer.reply.value.length;
+    const response = this.#responses.get(name);
+    if (response === undefined) return;
+    this.#responses.delete(name);
+    this.#bytes -= response.reply.value.length;
   }
 }
 
-/** How old the answer may be in milliseconds; undefined = the read names no age. */
+/** How old the response may be in milliseconds; undefined = the read names no age. */
 function allowedMs({ readMode, maxStalenessMs }: GetRequest): number | undefined {
   if (readMode !== "bounded" || maxStalenessMs === undefined) return undefined;
   return maxStalenessMs * driftShare;

@@ -14,7 +14,7 @@ import type { EarlierAttempts } from "./resends.js";
 /** A caller that may leave while its request waits. */
 export class Caller {
   hasLeft = false;
-  /** Set by whoever has to know at once. */
+  /** Set by code that must be notified immediately. */
   onLeave: () => void = () => undefined;
 
   leave(): void {
@@ -79,18 +79,18 @@ export type ExecuteOptions = {
    * What the caller's connection has written and read. With it, reads that name no mode follow that
    * of their namespace. Clients that know the namespaces name a mode themselves.
    */
-  readonly past?: ReadYourWrites | undefined;
+  readonly readYourWrites?: ReadYourWrites | undefined;
   /** The trace of the caller, for the log. */
   readonly trace?: TraceContext | undefined;
 };
 
 /** One attempt of a request at another node. */
 export type Forward = {
-  readonly ongoing: RequestContext;
+  readonly context: RequestContext;
   readonly shard: ShardId;
   readonly epoch: number;
   readonly to: NodeId;
-  readonly askedAt: Instant;
+  readonly requestedAt: Instant;
   /** Only for a read whose response may be remembered. */
   readonly askedWall: number | undefined;
 };
@@ -113,7 +113,7 @@ export type RequestContext = {
   forwarded: Forward | undefined;
   /** Its position among the running forwards; −1 = it is none of them. */
   forwardAt: number;
-  /** Whether another node of the region was asked for what its copy has. */
+  /** Whether another node of the region was asked for what its replica has. */
   hasAskedNearby: boolean;
   /** Whether this node was up to date when it did not find the namespace. */
   isCurrent: boolean;
@@ -158,15 +158,15 @@ export function requestContextOf(
 /** How long this node waits for an owner. */
 function ownerWaitMs(
   request: DataRequest,
-  { deadline, mayForward, ownerWaitMs: wished = limits.ownerWaitMs }: ExecuteOptions,
+  { deadline, mayForward, ownerWaitMs: requested = limits.ownerWaitMs }: ExecuteOptions,
   now: Instant,
 ): number {
   const left = Math.max(0, deadline - now);
   const waitMs = waitMsOf(request);
-  // Whoever waits for something to do can as well wait for an owner.
+  // A blocking request can also wait that long for an owner.
   if (request.kind === "step" && waitMs > 0) return mayForward ? left : left * forwardedWaitShare;
-  const most = Math.max(wished, Math.min(waitMs, limits.ownerWaitOfLoadsMs));
-  return Math.min(most, mayForward ? left : left * forwardedWaitShare);
+  const max = Math.max(requested, Math.min(waitMs, limits.ownerWaitOfLoadsMs));
+  return Math.min(max, mayForward ? left : left * forwardedWaitShare);
 }
 
 /** Milliseconds that a request has at least to be resent after a lost message. */

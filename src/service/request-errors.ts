@@ -12,25 +12,25 @@ import { shardOf } from "./request-shard.js";
 import { shardRecordView } from "./shard-record.js";
 
 /** Milliseconds that must be left before the owner is asked again. */
-const askAgainMsMin = 200;
+const retryMsMin = 200;
 
 /** Whether another attempt may succeed. */
-export function mayRetry(ongoing: RequestContext, error: CacheError, clock: Clock): boolean {
-  const left = ongoing.options.deadline - clock.now();
-  if (left <= 0 || ongoing.options.caller?.hasLeft === true) return false;
+export function mayRetry(context: RequestContext, error: CacheError, clock: Clock): boolean {
+  const left = context.options.deadline - clock.now();
+  if (left <= 0 || context.options.caller?.hasLeft === true) return false;
   switch (error.code) {
     case "NO_PRIMARY":
-      // An owner that has waited in vain would do so again.
-      if (left < askAgainMsMin) return false;
-      return ongoing.options.mayForward && ongoing.options.epoch === 0;
+      // An owner whose wait timed out would time out again.
+      if (left < retryMsMin) return false;
+      return context.options.mayForward && context.options.epoch === 0;
     case "WRONG_OWNER":
     case "STALE_EPOCH":
     case "SHUTTING_DOWN":
-      return ongoing.options.mayForward && ongoing.options.epoch === 0;
+      return context.options.mayForward && context.options.epoch === 0;
     case "INDETERMINATE":
       // ⚑ lost-reply-is-final
       if (error.message === replyLostText) return false;
-      return ongoing.options.mayForward && isRepeatable(ongoing.request);
+      return context.options.mayForward && isRepeatable(context.request);
     default:
       return false;
   }

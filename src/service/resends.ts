@@ -6,7 +6,7 @@
 
 import { after, type Duration, earlier, type Instant } from "../base/time.js";
 import { lossNoticesSince } from "../driver/loss-notices.js";
-import type { Question } from "../driver/peer-calls.js";
+import type { PeerCall } from "../driver/peer-calls.js";
 import type { Executed, Respond } from "../driver/shard/shard-call.js";
 import { replyLostText } from "../model/long-steps/signals.js";
 import type { Shard } from "../model/shard-map.js";
@@ -15,7 +15,7 @@ import type { DataNode } from "./data-node.js";
 /** Older peers drop replies silently, so a call to them is repeated after this time. */
 const olderPeerMs: Duration = 1000;
 
-export type ResendTimer = Pick<Question<unknown>, "isOverdue"> & { readonly serveBy: Instant };
+export type ResendTimer = Pick<PeerCall<unknown>, "isOverdue"> & { readonly serveBy: Instant };
 
 /** @param waitMs how long the peer has a good reason not to respond */
 export function resendTimer(node: DataNode, deadline: Instant, waitMs: Duration = 0): ResendTimer {

@@ -23,7 +23,7 @@ export const shardRecord = struct({
   address: text(),
 });
 export type ShardRecordView = ValueOf<typeof shardRecord> & {
-  /** Whether the refusing node hears nothing of the cluster's majority. */
+  /** Whether the refusing node is partitioned from the cluster's majority. */
   readonly isCutOff?: boolean;
 };
 

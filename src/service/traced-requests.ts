@@ -7,7 +7,7 @@ import { type TraceContext, traceFields } from "../model/trace-context.js";
 import type { Clock } from "../ports/clock.js";
 import type { LogFields, Logger } from "../ports/logger.js";
 
-/** From so many milliseconds on, a request is worth a line at the usual level. */
+/** From this many milliseconds on, a request is worth a line at the usual level. */
 const slowMs = 100;
 /** The most such lines in a second: an outage must not fill the log. */
 const linesPerSecond = 20;
@@ -34,7 +34,7 @@ export class TracedRequests {
   }
 
   /** Logs a request: at level info if it was slow or has failed, otherwise at level debug. */
-  tell({ trace, begun, error, about }: TracedRequest): void {
+  log({ trace, begun, error, about }: TracedRequest): void {
     const now = this.#clock.now();
     const tookMs = Math.round((now - begun) * 1000) / 1000;
     const fields = { ...traceFields(trace), ...about, tookMs, error: error?.code };

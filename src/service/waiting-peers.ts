@@ -5,7 +5,7 @@ import type { Instant } from "../base/time.js";
 import type { NodeId } from "../model/ids.js";
 import type { DataNode } from "./data-node.js";
 
-type Peer = { waiters: number; heardAt: Instant; probedAt: Instant };
+type Peer = { waiters: number; lastContactAt: Instant; probedAt: Instant };
 
 /** One blocked request. */
 export type PeerWait = { readonly isSilent: () => boolean; readonly end: () => void };
@@ -22,10 +22,10 @@ export class WaitingPeers {
     node.onTick((now) => {
       const intervalMs = node.state.settings.leaseMs / probesPerLease;
       for (const [id, peer] of this.#peers) {
-        if (now - Math.max(peer.heardAt, peer.probedAt) < intervalMs) continue;
+        if (now - Math.max(peer.lastContactAt, peer.probedAt) < intervalMs) continue;
         peer.probedAt = now;
         probe(id, () => {
-          peer.heardAt = node.clock.now();
+          peer.lastContactAt = node.clock.now();
         });
       }
     });
@@ -34,12 +34,12 @@ export class WaitingPeers {
   begin(from: NodeId): PeerWait {
     const node = this.#node;
     const now = node.clock.now();
-    const peer = this.#peers.get(from) ?? { waiters: 0, heardAt: now, probedAt: now };
+    const peer = this.#peers.get(from) ?? { waiters: 0, lastContactAt: now, probedAt: now };
     this.#peers.set(from, peer);
-    peer.heardAt = now;
+    peer.lastContactAt = now;
     peer.waiters++;
     return {
-      isSilent: () => node.clock.now() - peer.heardAt > node.state.settings.leaseMs,
+      isSilent: () => node.clock.now() - peer.lastContactAt > node.state.settings.leaseMs,
       end: () => {
         if (--peer.waiters === 0) this.#peers.delete(from);
       },

@@ -5,11 +5,11 @@ import { connect, isIP, type Socket } from "node:net";
 import { connect as connectSecurely, type PeerCertificate, type SecureContext } from "node:tls";
 import { status } from "@grpc/grpc-js";
 import type { DirectWrite } from "./descriptor.js";
-import type { Ending, FrameListener, FrameStream } from "./frame-stream.js";
+import type { CloseStatus, FrameListener, FrameStream } from "./frame-stream.js";
 import { decodeAcceptance, encodeOpening, type Opening } from "./packets.js";
-import { type Loss, type Patience, SocketStream } from "./socket-stream.js";
+import { type Loss, SocketStream, type Timeouts } from "./socket-stream.js";
 
-/** What a connection with TLS shows, and whom it accepts. */
+/** The certificate that a TLS connection presents, and the peers that it accepts. */
 export type DialSecurity = {
   readonly secureContext: SecureContext;
   readonly checkServerIdentity: (host: string, certificate: PeerCertificate) => Error | undefined;
@@ -49,7 +49,7 @@ export type DialOptions = Opening & {
 };
 
 /** The side that dials pings first, and has other nodes to turn to. */
-const patience: Patience = { pingTicks: 2, silentTicksMax: 4 };
+const timeouts: Timeouts = { pingTicks: 2, silentTicksMax: 4 };
 
 type Write = { readonly frame: Buffer; readonly taken: () => void };
 
@@ -70,10 +70,10 @@ export class DialedStream implements FrameStream {
   constructor(options: DialOptions) {
     this.#options = options;
     const socket = dial(options, () => this.#connected());
-    this.#socket = new SocketStream(socket, patience, options.frameBytesMax, options.direct);
+    this.#socket = new SocketStream(socket, timeouts, options.frameBytesMax, options.direct);
     this.#socket.listen({
       frame: (bytes) => (this.#carrier ? this.#listener?.frame(bytes) : this.#accepted(bytes)),
-      closed: (ending) => this.#socketClosed(ending),
+      closed: (closeStatus) => this.#socketClosed(closeStatus),
     });
     this.#socket.write(encodeOpening(options), () => undefined);
   }
@@ -110,7 +110,7 @@ export class DialedStream implements FrameStream {
     const giveUp = (): void => {
       if (this.#carrier === undefined) this.#socket.destroy();
     };
-    // If this process was late itself, an answer that has arrived is read first.
+    // If this process was late itself, a response that has arrived is read first.
     this.#timer = setTimeout(() => setImmediate(giveUp), answerMsMax).unref();
   }
 
@@ -139,22 +139,22 @@ export class DialedStream implements FrameStream {
     this.#waiting = [];
   }
 
-  #socketClosed(ending: Ending | Loss): void {
+  #socketClosed(closeStatus: CloseStatus | Loss): void {
     clearTimeout(this.#timer);
     this.#phase = "closed";
-    const loss = "loss" in ending ? ending.loss : undefined;
+    const loss = "loss" in closeStatus ? closeStatus.loss : undefined;
     if (this.#carrier !== undefined || this.#isEnded) {
       if (loss !== undefined && !this.#isEnded) this.#options.onLost?.();
-      this.#listener?.closed(ending);
+      this.#listener?.closed(closeStatus);
       return;
     }
-    // A node that refuses in words would refuse the call, too, and silence says nothing of gRPC.
+    // A node that refuses explicitly would refuse the call, too, and silence says nothing of gRPC.
     // But a refusal on a socket that is not verified may be another cluster's.
     const isUnverified = loss === undefined && this.#options.verify !== undefined;
-    const isForeign = isUnverified || loss === "broken" || ending.code === status.CANCELLED;
+    const isForeign = isUnverified || loss === "broken" || closeStatus.code === status.CANCELLED;
     const call = isForeign ? this.#options.fallBack(this.#wasConnected) : undefined;
     if (call === undefined) {
-      this.#listener?.closed({ ...ending, isUnsent: true });
+      this.#listener?.closed({ ...closeStatus, isUnsent: true });
       return;
     }
     if (this.#listener !== undefined) call.listen(this.#listener);
@@ -167,7 +167,7 @@ function dial(options: DialOptions, connected: () => void): Socket {
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
   const target = { host, port: Number(address.slice(colon + 1)) };
-  // TLS must not be told an IP address as a host's name.
+  // The TLS server name must not be an IP address.
   const servername = isIP(host) === 0 ? host : "holdfast";
   const socket =
     tls === undefined

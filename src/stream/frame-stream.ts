@@ -5,7 +5,7 @@
 import type { status } from "@grpc/grpc-js";
 
 /** Why a stream is over. Both carriers use gRPC's status codes. */
-export type Ending = {
+export type CloseStatus = {
   readonly code: status;
   readonly details: string;
   /** An encoded cache.v1.Error, if the node sent one. */
@@ -14,8 +14,8 @@ export type Ending = {
   readonly isUnsent?: boolean;
 };
 
-/** The event of a socket that lends bytes and their number for the call, instead of "data". */
-export const lentEvent = "lent";
+/** Replaces "data" for a socket that passes a borrowed buffer and its length. */
+export const borrowedEvent = "lent";
 
 export type FrameListener = {
   /** Takes the next frame. Its bytes are valid only during the call. */
@@ -23,7 +23,7 @@ export type FrameListener = {
   /** The caller sends nothing more, but still listens. Only clients of gRPC do that. */
   finished?(): void;
   /** Called once, whichever side ended the stream, and never from within one of its methods. */
-  closed(ending: Ending): void;
+  closed(closeStatus: CloseStatus): void;
 };
 
 export type FrameStream = {
@@ -41,7 +41,7 @@ export type FrameStream = {
   /**
    * Ends the stream. The side that accepted it first sends what it has written, and the ending. The
    * side that opened it drops everything.
-   * @param ending default: OK
+   * @param closeStatus default: OK
    */
-  end(ending?: Ending): void;
+  end(closeStatus?: CloseStatus): void;
 };

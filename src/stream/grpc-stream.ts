@@ -13,7 +13,7 @@ import {
   status,
 } from "@grpc/grpc-js";
 import type { DialSecurity } from "./dialed-stream.js";
-import type { Ending, FrameStream } from "./frame-stream.js";
+import type { CloseStatus, FrameStream } from "./frame-stream.js";
 
 /** The trailer with the encoded cache.v1.Error. */
 const errorTrailer = "holdfast-error-bin";
@@ -45,9 +45,9 @@ export function openCall(client: Pick<Client, "makeBidiStreamRequest">, path: st
   const call = client.makeBidiStreamRequest(path, asIs, asIs);
   return {
     listen: (listener) => {
-      const close = once((ending) => listener.closed(ending));
+      const close = once((closeStatus) => listener.closed(closeStatus));
       call.on("data", (frame: Buffer) => listener.frame(frame));
-      call.on("error", (error: ServiceError) => close(endingOf(error)));
+      call.on("error", (error: ServiceError) => close(closeStatusOf(error)));
       call.on("end", () => close({ code: status.OK, details: "" }));
     },
     write: (frame, taken) => void call.write(frame, taken),
@@ -61,7 +61,7 @@ export function openCall(client: Pick<Client, "makeBidiStreamRequest">, path: st
 export function acceptCall(call: ServerDuplexStream<Buffer, Buffer>): FrameStream {
   return {
     listen: (listener) => {
-      const close = once((ending) => listener.closed(ending));
+      const close = once((closeStatus) => listener.closed(closeStatus));
       const cancelled = (): void =>
         close({ code: status.CANCELLED, details: "the call has ended" });
       call.on("data", (frame: Buffer) => listener.frame(frame));
@@ -72,31 +72,31 @@ export function acceptCall(call: ServerDuplexStream<Buffer, Buffer>): FrameStrea
     write: (frame, taken) => void call.write(frame, taken),
     pause: () => void call.pause(),
     resume: () => void call.resume(),
-    end: (ending) => {
-      if (ending === undefined) call.end();
-      else call.emit("error", statusOf(ending));
+    end: (closeStatus) => {
+      if (closeStatus === undefined) call.end();
+      else call.emit("error", statusOf(closeStatus));
     },
   };
 }
 
-export function statusOf({ code, details, error }: Ending): StatusObject {
+export function statusOf({ code, details, error }: CloseStatus): StatusObject {
   const metadata = new Metadata();
   if (error !== undefined) metadata.set(errorTrailer, Buffer.from(error));
   return { code, details, metadata };
 }
 
-export function endingOf({ code, details, message, metadata }: ServiceError): Ending {
+export function closeStatusOf({ code, details, message, metadata }: ServiceError): CloseStatus {
   // Errors that grpc-js makes itself may lack what their type promises.
   const trailer = (metadata as Metadata | undefined)?.get(errorTrailer)[0];
   const error = typeof trailer === "string" ? undefined : trailer;
   return { code, details: details || message, error };
 }
 
-function once(close: (ending: Ending) => void): (ending: Ending) => void {
+function once(close: (closeStatus: CloseStatus) => void): (closeStatus: CloseStatus) => void {
   let isClosed = false;
-  return (ending) => {
+  return (closeStatus) => {
     if (isClosed) return;
     isClosed = true;
-    close(ending);
+    close(closeStatus);
   };
 }

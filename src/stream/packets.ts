@@ -4,7 +4,7 @@
 import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../base/large-buffers.js";
 import { FrameError, FrameReader } from "../wire/frame-reader.js";
 import { FrameWriter } from "../wire/frame-writer.js";
-import type { Ending } from "./frame-stream.js";
+import type { CloseStatus } from "./frame-stream.js";
 
 /** Servers of HTTP/2 refuse it at its first byte, those of HTTP/1 at its empty line. */
 export const preface = Buffer.from("HOLDFAST/1\r\n\r\n");
@@ -32,9 +32,9 @@ export class PacketReader {
   readonly #spareRooms: Buffer[] | undefined;
   /** How much of the preface has arrived. */
   #prefaceBytes = 0;
-  /** The beginning of an incomplete packet, and the length at which to look at it again. */
+  /** The beginning of an incomplete packet, and the length at which to examine it again. */
   #room: Buffer = noRoom;
-  #keptBytes = 0;
+  #retainedBytes = 0;
   #neededBytes = 0;
 
   /**
@@ -58,38 +58,38 @@ export class PacketReader {
       if (chunk[at] !== preface[this.#prefaceBytes++]) return "foreign";
     }
     while (at < length) {
-      if (this.#keptBytes === 0 && !this.#measure(chunk, at, length)) return "too-large";
-      const end = Math.min(length, at + this.#neededBytes - this.#keptBytes);
-      if (end - at === this.#neededBytes) this.#handOn(chunk, at);
+      if (this.#retainedBytes === 0 && !this.#measure(chunk, at, length)) return "too-large";
+      const end = Math.min(length, at + this.#neededBytes - this.#retainedBytes);
+      if (end - at === this.#neededBytes) this.#deliver(chunk, at);
       else if (!this.#keep(chunk, at, end)) return "too-large";
       at = end;
     }
     return undefined;
   }
 
-  /** Finds out how many bytes the packet needs, as far as these tell. False = too many. */
+  /** Finds out how many bytes the packet needs, as far as these show. False = too many. */
   #measure(bytes: Buffer, start: number, end: number): boolean {
     const length = end - start < headerBytes ? 0 : bytes.readUInt32BE(start + 1);
     this.#neededBytes = headerBytes + length;
     return length <= this.payloadBytesMax;
   }
 
-  #handOn(bytes: Buffer, start: number): void {
+  #deliver(bytes: Buffer, start: number): void {
     this.#take(bytes[start] ?? 0, bytes.subarray(start + headerBytes, start + this.#neededBytes));
   }
 
   /** Adds a part of a packet, and hands that on once it is complete. False = it is too large. */
   #keep(chunk: Buffer, start: number, end: number): boolean {
-    const kept = this.#keptBytes + end - start;
-    if (kept > this.#room.length) this.#grow(kept);
+    const retained = this.#retainedBytes + end - start;
+    if (retained > this.#room.length) this.#grow(retained);
     const room = this.#room;
-    chunk.copy(room, this.#keptBytes, start, end);
-    this.#keptBytes = kept;
-    if (!this.#measure(room, 0, kept)) return false;
-    if (kept < this.#neededBytes) return true;
+    chunk.copy(room, this.#retainedBytes, start, end);
+    this.#retainedBytes = retained;
+    if (!this.#measure(room, 0, retained)) return false;
+    if (retained < this.#neededBytes) return true;
     this.#room = noRoom;
-    this.#keptBytes = 0;
-    this.#handOn(room, 0);
+    this.#retainedBytes = 0;
+    this.#deliver(room, 0);
     const isReused = room.length >= reusedBytes.least && room.length <= reusedBytes.most;
     if (isReused && (this.#spareRooms?.length ?? 0) < spareRoomsMax) this.#spareRooms?.push(room);
     if (this.#spareRooms !== undefined) giveLargeBuffer(room.buffer);
@@ -103,7 +103,7 @@ export class PacketReader {
     const size = this.#roomFor(bytes);
     if (size > largeBufferBytes) this.#room = Buffer.from(takeLargeBuffer(size));
     else this.#room = fits ? spare : Buffer.allocUnsafe(size);
-    before.copy(this.#room, 0, 0, this.#keptBytes);
+    before.copy(this.#room, 0, 0, this.#retainedBytes);
     giveLargeBuffer(before.buffer);
   }
 
@@ -153,7 +153,7 @@ export function decodeAcceptance(bytes: Buffer): string {
   return String(fieldsOf(bytes)?.first ?? "");
 }
 
-export function encodeEnding({ code, details, error }: Ending): Buffer {
+export function encodeCloseStatus({ code, details, error }: CloseStatus): Buffer {
   const writer = new FrameWriter(256);
   writer.uint(numberKey, code);
   writer.text(firstKey, details);
@@ -162,7 +162,7 @@ export function encodeEnding({ code, details, error }: Ending): Buffer {
 }
 
 /** undefined = the bytes are malformed. */
-export function decodeEnding(bytes: Buffer): Ending | undefined {
+export function decodeCloseStatus(bytes: Buffer): CloseStatus | undefined {
   const fields = fieldsOf(bytes);
   return (
     fields && { code: fields.number, details: String(fields.first ?? ""), error: fields.second }

@@ -3,7 +3,7 @@
 // MB. Hot path: bench:sdk.
 
 import net, { type OnReadOpts, type Socket, type SocketConstructorOpts } from "node:net";
-import { lentEvent } from "./frame-stream.js";
+import { borrowedEvent } from "./frame-stream.js";
 
 /** Other runtimes buffer behind the socket's back. */
 export const isNode = !("bun" in process.versions || "deno" in process.versions);
@@ -13,13 +13,16 @@ export type HandleOwner = { _handle?: { readonly fd?: number } | null };
 
 const arrived = Buffer.allocUnsafeSlow(256 * 1024);
 
-/** Opens a connection that lends what it reads. */
-export function connectLending(
+/** Opens a connection that reads into a shared buffer. */
+export function connectWithSharedBuffer(
   target: { host: string; port: number },
   connected: () => void,
 ): Socket {
   if (!isNode) return net.connect(target, connected);
-  const socket: Socket = net.connect({ ...target, onread: lending(() => socket) }, connected);
+  const socket: Socket = net.connect(
+    { ...target, onread: sharedBufferOptions(() => socket) },
+    connected,
+  );
   return socket;
 }
 
@@ -55,15 +58,15 @@ export function takeOver(accepted: Socket, allowHalfOpen = false): Socket | unde
   const first: unknown = accepted.readableLength > 0 && accepted.read(accepted.readableLength);
   owner._handle = null;
   accepted.destroy();
-  const options = { handle, allowHalfOpen, onread: lending(() => socket) };
+  const options = { handle, allowHalfOpen, onread: sharedBufferOptions(() => socket) };
   const socket: Socket = new net.Socket(options as SocketConstructorOpts);
   if (first instanceof Buffer) socket.unshift(first);
   return socket;
 }
 
-function lending(socket: () => Socket): OnReadOpts {
+function sharedBufferOptions(socket: () => Socket): OnReadOpts {
   const callback = (length: number): boolean => {
-    socket().emit(lentEvent, arrived, length);
+    socket().emit(borrowedEvent, arrived, length);
     return true;
   };
   return { buffer: arrived, callback };

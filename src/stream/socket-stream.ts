@@ -6,10 +6,15 @@ import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
 import { RingBuffer } from "../base/ring-buffer.js";
 import type { DirectWrite } from "./descriptor.js";
-import { type Ending, type FrameListener, type FrameStream, lentEvent } from "./frame-stream.js";
 import {
-  decodeEnding,
-  encodeEnding,
+  borrowedEvent,
+  type CloseStatus,
+  type FrameListener,
+  type FrameStream,
+} from "./frame-stream.js";
+import {
+  decodeCloseStatus,
+  encodeCloseStatus,
   headerBytes,
   PacketReader,
   packetType,
@@ -25,13 +30,13 @@ import { isNode } from "./read-buffer.js";
 const tickMs = 1000;
 
 /** After how many silent ticks a side pings, and after how many it gives up. */
-export type Patience = { readonly pingTicks: number; readonly silentTicksMax: number };
+export type Timeouts = { readonly pingTicks: number; readonly silentTicksMax: number };
 
 /** Ticks for a connection, its handshake and its first bytes. */
 const firstTicksMax = 10;
 /** Ticks in which the other side must take something while this one does not read. */
 const blockedTicksMax = 60;
-/** Ticks after which a side that only receives shows that it is there. */
+/** Ticks after which a side that only receives sends a keepalive. */
 const mutedTicksMax = 2;
 /** Ticks in which the other side must take the last bytes and close, too. */
 const lingerTicksMax = 5;
@@ -46,19 +51,19 @@ const nothing = Buffer.alloc(0);
 /** Of the packet that is being sent. */
 const header = Buffer.alloc(headerBytes);
 
-/** The ending of a socket that nobody ended in words: it broke, or it fell silent. */
-export type Loss = Ending & { readonly loss: "broken" | "silent" };
+/** The ending of a socket that ended without a status: it broke, or it fell silent. */
+export type Loss = CloseStatus & { readonly loss: "broken" | "silent" };
 
 export class SocketStream implements FrameStream {
   readonly #socket: Socket;
-  readonly #patience: Patience;
+  readonly #timeouts: Timeouts;
   readonly #direct: DirectWrite | undefined;
   readonly #reader: PacketReader;
   /** Where a client puts a packet together, whenever the socket is done with the last one. */
   #packet: Buffer | undefined;
   #listener: FrameListener | undefined;
   /** Set once the stream is over. The socket may take a moment longer. */
-  #ending: Ending | undefined;
+  #closeStatus: CloseStatus | undefined;
   readonly #held = new RingBuffer<Buffer>();
   /** Bytes read since the first held frame. */
   #heldBytes = 0;
@@ -66,13 +71,13 @@ export class SocketStream implements FrameStream {
   #isPaused = false;
   #isDelivering = false;
   #timer: NodeJS.Timeout | undefined;
-  #hasHeard = false;
+  #hasContact = false;
   /** Ticks since bytes last arrived, and since some were last written. */
   #silentTicks = 0;
   #mutedTicks = 0;
   /** Bytes that the system had taken at the last tick. */
   #takenBytes = 0;
-  /** Bytes that went past the socket. */
+  /** Bytes that bypassed the socket. */
   #directBytes = 0;
 
   /**
@@ -80,15 +85,15 @@ export class SocketStream implements FrameStream {
    * @param direct writes frames by descriptor. Only nodes may: in an application, a test
    * runner may have replaced the file system and `process.nextTick`.
    */
-  constructor(socket: Socket, patience: Patience, frameBytesMax: number, direct?: DirectWrite) {
+  constructor(socket: Socket, timeouts: Timeouts, frameBytesMax: number, direct?: DirectWrite) {
     this.#direct = direct;
     this.#socket = socket;
-    this.#patience = patience;
+    this.#timeouts = timeouts;
     const take = (type: number, payload: Buffer): void => this.#take(type, payload);
     // An application's codec could keep a part of a frame by mistake, and show another value later.
     this.#reader = new PacketReader(frameBytesMax, take, direct === undefined ? undefined : rooms);
     socket.on("data", (chunk: Buffer) => this.#read(chunk, chunk.length));
-    socket.on(lentEvent, (bytes: Buffer, length: number) => this.#read(bytes, length));
+    socket.on(borrowedEvent, (bytes: Buffer, length: number) => this.#read(bytes, length));
     socket.on("error", (error) => this.#lose("broken", error.message || errorCodeOf(error)));
     socket.on("end", () => this.#lose("broken", "the connection was closed"));
     socket.on("close", () => {
@@ -110,7 +115,7 @@ export class SocketStream implements FrameStream {
   }
 
   write(frame: Buffer, taken: () => void): void {
-    if (this.#ending === undefined) this.#send(packetType.frame, frame, taken);
+    if (this.#closeStatus === undefined) this.#send(packetType.frame, frame, taken);
   }
 
   pause(): void {
@@ -125,10 +130,10 @@ export class SocketStream implements FrameStream {
     process.nextTick(() => this.#deliverHeld());
   }
 
-  end(ending: Ending = { code: status.OK, details: "" }): void {
-    if (this.#ending !== undefined) return;
-    this.#send(packetType.end, encodeEnding(ending));
-    this.#ending = ending;
+  end(closeStatus: CloseStatus = { code: status.OK, details: "" }): void {
+    if (this.#closeStatus !== undefined) return;
+    this.#send(packetType.end, encodeCloseStatus(closeStatus));
+    this.#closeStatus = closeStatus;
     this.#silentTicks = 0;
     // Closing with unread bytes would reset the connection, and the ending might be lost.
     this.#socket.resume();
@@ -137,7 +142,7 @@ export class SocketStream implements FrameStream {
 
   /** Closes the socket at once. What it has not sent yet is lost. */
   destroy(): void {
-    this.#ending ??= { code: status.CANCELLED, details: "cancelled" };
+    this.#closeStatus ??= { code: status.CANCELLED, details: "cancelled" };
     this.#socket.destroy();
   }
 
@@ -172,8 +177,8 @@ export class SocketStream implements FrameStream {
   }
 
   #read(bytes: Buffer, length: number): void {
-    if (this.#ending !== undefined) return;
-    this.#hasHeard = true;
+    if (this.#closeStatus !== undefined) return;
+    this.#hasContact = true;
     this.#silentTicks = 0;
     const fault = this.#reader.read(bytes, length);
     if (fault === "foreign")
@@ -181,7 +186,7 @@ export class SocketStream implements FrameStream {
     else if (fault === "too-large") {
       const details = `received a frame larger than max (${this.#reader.payloadBytesMax} bytes)`;
       this.end({ code: status.RESOURCE_EXHAUSTED, details });
-    } else if (this.#ending === undefined) this.#afterRead(length);
+    } else if (this.#closeStatus === undefined) this.#afterRead(length);
   }
 
   #afterRead(bytes: number): void {
@@ -194,19 +199,19 @@ export class SocketStream implements FrameStream {
   }
 
   #take(type: number, payload: Buffer): void {
-    if (this.#ending !== undefined) return;
+    if (this.#closeStatus !== undefined) return;
     if (type === packetType.frame) {
       if (this.#isPaused || this.#held.length > 0) this.#held.push(Buffer.from(payload));
       else this.#listener?.frame(payload);
     } else if (type === packetType.ping) this.#isPongOwed = true;
     else if (type === packetType.end) {
-      this.#ending = decodeEnding(Buffer.from(payload));
+      this.#closeStatus = decodeCloseStatus(Buffer.from(payload));
       this.#lose("broken", "the peer sent a malformed end-of-stream packet");
     }
   }
 
   #deliverHeld(): void {
-    while (!this.#isPaused && this.#ending === undefined) {
+    while (!this.#isPaused && this.#closeStatus === undefined) {
       const frame = this.#held.shift();
       if (frame === undefined) break;
       this.#listener?.frame(frame);
@@ -240,19 +245,23 @@ export class SocketStream implements FrameStream {
     const socket = this.#socket;
     this.#silentTicks++;
     this.#mutedTicks++;
-    if (this.#ending !== undefined) {
+    if (this.#closeStatus !== undefined) {
       if (this.#silentTicks >= lingerTicksMax) socket.destroy();
       return;
     }
-    // A side that does not read cannot hear anything. It looks whether its own bytes are taken.
+    // A side that does not read cannot receive anything. It looks whether its own bytes are taken.
     const isBlocked = socket.isPaused();
     if (isBlocked) {
       const takenBytes = this.#directBytes + socket.bytesWritten - socket.writableLength;
       if (takenBytes !== this.#takenBytes) this.#silentTicks = 0;
       this.#takenBytes = takenBytes;
     }
-    const { pingTicks, silentTicksMax } = this.#patience;
-    const ticksMax = isBlocked ? blockedTicksMax : this.#hasHeard ? silentTicksMax : firstTicksMax;
+    const { pingTicks, silentTicksMax } = this.#timeouts;
+    const ticksMax = isBlocked
+      ? blockedTicksMax
+      : this.#hasContact
+        ? silentTicksMax
+        : firstTicksMax;
     // The other side's ping may wait behind a large frame, or in a socket that is not read.
     const owesSign = isBlocked || this.#silentTicks < this.#mutedTicks;
     if (this.#silentTicks >= ticksMax) this.#lose("silent", "the peer stopped responding");
@@ -261,11 +270,11 @@ export class SocketStream implements FrameStream {
   }
 
   /** Closes the socket. Returns the stream's ending: this loss, unless it had one before. */
-  #lose(loss: Loss["loss"], details: string): Ending {
+  #lose(loss: Loss["loss"], details: string): CloseStatus {
     const lost: Loss = { code: status.UNAVAILABLE, details, loss };
-    this.#ending ??= lost;
+    this.#closeStatus ??= lost;
     this.#socket.destroy();
-    return this.#ending;
+    return this.#closeStatus;
   }
 }
 

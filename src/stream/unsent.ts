@@ -2,12 +2,12 @@
 // can be retried on another node.
 
 import { status } from "@grpc/grpc-js";
-import type { Ending } from "./frame-stream.js";
+import type { CloseStatus } from "./frame-stream.js";
 
 /** Marks such a status: grpc-js passes on only its code and text. */
 export const unsentPrefix = "not sent: ";
 
 /** The ending of a call or stream that was never sent to its node. */
-export function unsentEnding(reason: string, code: status = status.UNAVAILABLE): Ending {
+export function unsentCloseStatus(reason: string, code: status = status.UNAVAILABLE): CloseStatus {
   return { code, details: `${unsentPrefix}${reason}`, isUnsent: true };
 }

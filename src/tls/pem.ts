@@ -86,8 +86,8 @@ function privateKeyIn({ text, source }: PemText): KeyObject {
     throw new PemError(`${source} contains no PEM private key${instead}`);
   }
   if (/ENCRYPTED/.test(block.pem)) {
-    const cure = "openssl pkey -in OLD -out NEW";
-    throw new PemError(`${source} is encrypted; remove the passphrase with: ${cure}`);
+    const fix = "openssl pkey -in OLD -out NEW";
+    throw new PemError(`${source} is encrypted; remove the passphrase with: ${fix}`);
   }
   try {
     return createPrivateKey(block.pem);

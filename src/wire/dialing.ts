@@ -20,13 +20,13 @@ export const directly = {
 /** The cause of a failed connection when another kind of server listens at the address. */
 const noGrpcThere = "the server at that address does not speak gRPC";
 
-/** Why no node can be reached, as far as the last failure tells. */
+/** Why no node can be reached, according to the last failure. */
 export function dialHint(failure: string): string {
   if (failure.includes(noGrpcThere)) return `${noGrpcThere}, or requires TLS`;
   if (/wrong version number|before secure TLS/.test(failure)) {
     return "the server at that address does not speak TLS";
   }
-  // This machine's clock has judged it, not the authority.
+  // This machine's clock caused the rejection, not the CA.
   const times = /certificate (?:has expired|is not yet valid)/.exec(failure)?.[0];
   if (times !== undefined) return `a ${times}: renew it, or correct this machine's clock`;
   const certificate = /[^:]*certificate[^:]*$/.exec(failure)?.[0].trim();

@@ -13,7 +13,7 @@ const loopedMax = 24;
 
 const firstBytes = 4096;
 /** Memory that a writer keeps for its next frame. */
-const keptBytesMax = 256 * 1024;
+const retainedBytesMax = 256 * 1024;
 
 /** The bytes that a non-negative safe integer takes as a varint. */
 export function varintLength(value: number): number {
@@ -82,7 +82,7 @@ export class FrameWriter {
   }
 
   /**
-   * Its memory, with room for so many bytes from {@link length} on. The caller writes there by
+   * Its memory, with room for this many bytes from {@link length} on. The caller writes there by
    * itself, and then calls {@link extendTo}.
    */
   reserve(count: number): DataView {
@@ -97,7 +97,7 @@ export class FrameWriter {
   /** Clears the writer. Keeps its memory unless that grew large. */
   reset(): void {
     this.#length = 0;
-    if (this.#bytes.length <= keptBytesMax) return;
+    if (this.#bytes.length <= retainedBytesMax) return;
     giveLargeBuffer(this.#bytes.buffer);
     this.#bytes = Buffer.allocUnsafeSlow(firstBytes);
     this.#view = viewOf(this.#bytes);
@@ -220,7 +220,7 @@ export class FrameWriter {
   #grow(needed: number): void {
     const before = this.#bytes;
     const doubled = Math.max(needed, before.length * 2);
-    const size = needed <= keptBytesMax ? Math.min(doubled, keptBytesMax) : doubled;
+    const size = needed <= retainedBytesMax ? Math.min(doubled, retainedBytesMax) : doubled;
     this.#bytes =
       size > largeBufferBytes ? Buffer.from(takeLargeBuffer(size)) : Buffer.allocUnsafeSlow(size);
     this.#view = viewOf(this.#bytes);

@@ -131,9 +131,9 @@ export function writeGet(
 ): void {
   const { namespace, item, maxStalenessMs, atLeast, load } = get;
   const others = (sessionToken?.length ?? 0) + (attempt.trace?.length ?? 0);
-  const most = namespace.length + item.length + others + numbersBytesMax;
-  const view = to.reserve(most);
-  const width = varintLength(most);
+  const max = namespace.length + item.length + others + numbersBytesMax;
+  const view = to.reserve(max);
+  const width = varintLength(max);
   const inner = beginOperation(view, to.length, width, attempt);
   let at = putFields(view, putFields(view, inner + 1 + width, namespace), item);
   at = putUint(view, at, 0x48, attempt.epoch);
@@ -175,9 +175,9 @@ export type SetFields = {
 export function writeSet(to: FrameWriter, attempt: AttemptFields, set: SetFields): void {
   const { common, item, ttlMs, rare } = set;
   const others = rare.length + (attempt.trace?.length ?? 0);
-  const most = common.length + item.length + others + numbersBytesMax;
-  const view = to.reserve(most);
-  const width = varintLength(most);
+  const max = common.length + item.length + others + numbersBytesMax;
+  const view = to.reserve(max);
+  const width = varintLength(max);
   const inner = beginOperation(view, to.length, width, attempt);
   let at = putFields(view, putFields(view, inner + 1 + width, common), item);
   at = putUint(view, at, 0x68, set.requestSeq);

@@ -250,7 +250,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
       release = resolve;
     });
     const early = through(slow.select("name"));
-    // A connection that is held for ever would keep its pool from ending.
+    // A connection that is held forever would keep its pool from ending.
     onTestFinished(() => release());
     await eventually(() => expect(hasRead).toBe(true));
     held = undefined;
@@ -296,9 +296,9 @@ it("tells statements that write, or change their connection, from others", () =>
   expect(writing.filter((text) => !mayWrite(text))).toEqual([]);
   const reading = [`select "update", 'delete' from a`, "select * from a for update", "commit"];
   expect(reading.filter(mayWrite)).toEqual([]);
-  const lasting = ["select 1; SET ROLE a", "create temp table a (b int)"];
-  lasting.push("select set_config('a', 'b', true), set_config('c', 'd', false)");
-  expect(lasting.filter((text) => !changesSettings(text, true))).toEqual([]);
+  const persistent = ["select 1; SET ROLE a", "create temp table a (b int)"];
+  persistent.push("select set_config('a', 'b', true), set_config('c', 'd', false)");
+  expect(persistent.filter((text) => !changesSettings(text, true))).toEqual([]);
   const brief = ["SET  LOCAL ROLE a", "update a set b = 1", "select set_config('a', $1, TRUE)"];
   expect(brief.filter((text) => changesSettings(text, true))).toEqual([]);
 });

@@ -5,9 +5,9 @@ import {
   counter,
   flag,
   joined,
-  lackable,
   list,
   message,
+  omittable,
   optional,
   rarely,
   since,
@@ -26,7 +26,7 @@ function describeRecord() {
     tags: rarely(sized(list(text()), 0, 2), []),
     grace: rarely(within(0, 5), 0),
     isSet: rarely(flag, false),
-    inner: rarely(lackable(optional(struct({ id: counter() })), undefined), undefined),
+    inner: rarely(omittable(optional(struct({ id: counter() })), undefined), undefined),
   });
   const shape = joined(struct({ 'a "name"': text(), later: since(2, within(0, 5), 1) }), rare);
   return { shape, ...message(shape, undefined, 2) };

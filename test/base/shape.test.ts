@@ -6,9 +6,9 @@ import {
   flag,
   flags,
   joined,
-  lackable,
   list,
   message,
+  omittable,
   optional,
   outcome,
   pair,
@@ -83,10 +83,10 @@ describe("fields that mostly have their usual value", () => {
     size: rarely(counter(), 0),
     notes: rarely(list(text()), []),
     urgent: rarely(flag, false),
-    colour: rarely(lackable(text(), "grey"), "grey", 2),
+    colour: rarely(omittable(text(), "grey"), "grey", 2),
   };
   const shape = sparse(rows);
-  const usual = { size: 0, notes: [], urgent: false, colour: "grey" };
+  const defaultValue = { size: 0, notes: [], urgent: false, colour: "grey" };
   const bytesOf = (value: ValueOf<typeof shape>) => {
     const writer = new Writer();
     shape.write(writer, value);
@@ -96,27 +96,27 @@ describe("fields that mostly have their usual value", () => {
     shape.read(new Reader(Uint8Array.from(bytesOf(value))));
 
   it("take one byte as long as all are usual, and only their own bytes otherwise", () => {
-    expect(bytesOf(usual)).toEqual([0]);
-    expect(bytesOf({ ...usual, urgent: true })).toEqual([4]);
-    expect(bytesOf({ ...usual, size: 7, colour: "red" })).toEqual([9, 7, 3, 114, 101, 100]);
+    expect(bytesOf(defaultValue)).toEqual([0]);
+    expect(bytesOf({ ...defaultValue, urgent: true })).toEqual([4]);
+    expect(bytesOf({ ...defaultValue, size: 7, colour: "red" })).toEqual([9, 7, 3, 114, 101, 100]);
   });
 
   it("come back, also those that their writer left out", () => {
     const all = { size: 7, notes: ["x"], urgent: true, colour: "red" };
     expect(readBack(all)).toEqual(all);
-    expect(readBack({ size: 1, notes: [], urgent: false })).toEqual({ ...usual, size: 1 });
-    expect(shape.isUsual({ ...usual, size: 1 })).toBe(false);
+    expect(readBack({ size: 1, notes: [], urgent: false })).toEqual({ ...defaultValue, size: 1 });
+    expect(shape.isUsual({ ...defaultValue, size: 1 })).toBe(false);
     expect(shape.of({ ...all, other: 1 } as never)).toEqual(all);
   });
 
   it("say which cluster version their values need", () => {
-    expect(shape.neededVersion({ ...usual, size: 7 })).toBe(1);
-    expect(shape.neededVersion({ ...usual, colour: "red" })).toBe(2);
+    expect(shape.neededVersion({ ...defaultValue, size: 7 })).toBe(1);
+    expect(shape.neededVersion({ ...defaultValue, colour: "red" })).toBe(2);
   });
 
   it("refuse a bit that announces an unknown field", () => {
     const fewer = sparse(without(rows, ["colour"]));
-    const bytes = Uint8Array.from(bytesOf({ ...usual, colour: "red" }));
+    const bytes = Uint8Array.from(bytesOf({ ...defaultValue, colour: "red" }));
     expect(() => fewer.read(new Reader(bytes))).toThrow(DecodeError);
   });
 });

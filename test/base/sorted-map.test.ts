@@ -53,15 +53,15 @@ describe("a sorted map", () => {
   it.each([1000, 10_000])("shares all but one part of %i entries with the one before", (size) => {
     const map = SortedMap.of(Array.from({ length: size }, (_, at) => [at * 2, at] as const));
     let seen = 0;
-    const lookAt = ofPart(({ keys }) => {
+    const checkAt = ofPart(({ keys }) => {
       seen += keys.length;
       return true;
     });
-    map.parts.map(lookAt);
+    map.parts.map(checkAt);
     expect(seen).toBe(size);
     seen = 0;
     for (const next of [map.with(501, 0), map.without(500), map.with(size * 2, 0)]) {
-      next.parts.map(lookAt);
+      next.parts.map(checkAt);
     }
     expect(seen).toBeLessThan(3 * 70);
   });

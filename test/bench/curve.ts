@@ -18,9 +18,9 @@ const usage = `usage: npm run bench:curve -- FILE… [options]
   --json             ends with one line of JSON
 Fails if an estimate is more than a point from the truth.`;
 
-function wishOf(words: readonly string[]) {
+function optionsOf(args: readonly string[]) {
   const { values, positionals } = parseArgs({
-    args: [...words],
+    args: [...args],
     allowPositionals: true,
     options: {
       percent: { type: "string", default: "1,5,10" },
@@ -63,14 +63,14 @@ function costOf(trace: Trace, setting: Setting) {
   return { plainUs, curveUs, corePct: (curveUs * setting.rate) / 10_000 };
 }
 
-async function run(wish: ReturnType<typeof wishOf>): Promise<number> {
+async function run(options: ReturnType<typeof optionsOf>): Promise<number> {
   const cases: { readonly trace: Trace; readonly setting: Setting }[] = [];
-  for (const file of wish.files) {
+  for (const file of options.files) {
     const trace = await readTrace(file);
-    for (const percent of wish.percents) {
+    for (const percent of options.percents) {
       const items = Math.max(16, Math.round((trace.distinct * percent) / 100));
-      const { shards, rates } = wish;
-      for (const policy of wish.policies) {
+      const { shards, rates } = options;
+      for (const policy of options.policies) {
         cases.push(...rates.map((rate) => ({ trace, setting: { policy, items, shards, rate } })));
       }
     }
@@ -84,7 +84,7 @@ async function run(wish: ReturnType<typeof wishOf>): Promise<number> {
     const columns = ["TRACE", "POLICY", "ITEMS", "RATE", ...heads].map((head) => ({ head }));
     console.log(table(columns, rows));
   };
-  if (wish.cost) {
+  if (options.cost) {
     const rows = measured(costOf);
     show(
       ["µS A REQUEST", "µS MORE WITH THE CURVE", "% OF A CORE"],
@@ -93,12 +93,16 @@ async function run(wish: ReturnType<typeof wishOf>): Promise<number> {
         ...[row.plainUs, row.curveUs, row.corePct].map((one) => one.toFixed(2)),
       ]),
     );
-    if (wish.json) console.log(JSON.stringify({ rows }));
+    if (options.json) console.log(JSON.stringify({ rows }));
     return 0;
   }
   let truth: readonly number[] | undefined;
   const rows = measured((trace, setting) => {
-    const comparison = compare(trace, setting, setting.rate === wish.rates[0] ? undefined : truth);
+    const comparison = compare(
+      trace,
+      setting,
+      setting.rate === options.rates[0] ? undefined : truth,
+    );
     truth = comparison.real;
     say(`  ${comparison.error.toFixed(2)} points`);
     return comparison;
@@ -114,12 +118,12 @@ async function run(wish: ReturnType<typeof wishOf>): Promise<number> {
   );
   const errorMax = Math.max(...rows.map(({ error }) => error));
   console.log(`The largest error is ${errorMax.toFixed(2)} points.`);
-  if (wish.json) console.log(JSON.stringify({ errorMax, rows }));
+  if (options.json) console.log(JSON.stringify({ errorMax, rows }));
   return errorMax <= 1 ? 0 : 1;
 }
 
 try {
-  process.exitCode = await run(wishOf(process.argv.slice(2)));
+  process.exitCode = await run(optionsOf(process.argv.slice(2)));
 } catch (error) {
   console.error(`${error instanceof Error ? error.message : error}\n${usage}`);
   process.exitCode = 2;

@@ -9,7 +9,7 @@ import { Redis } from "ioredis";
 import { table } from "../../cli/output/table.js";
 import { createQueueDatabase, queueDatabase } from "../queues/all-programs.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
 import { holdfastVersion, processorUsOfThreads } from "../support/machine.js";
 import { RedisProcess, redisVersion } from "../support/redis-server.js";
 import { quantile, rounded } from "../support/samples.js";
@@ -45,7 +45,7 @@ async function cpuPerOperation(
 }
 
 /** The modes alternate, and each figure is the median of its rounds. */
-async function cpu({ basePort, quick }: BenchWish): Promise<Figures> {
+async function cpu({ basePort, quick }: BenchOptions): Promise<Figures> {
   const nodes = ["n1", "n2", "n3"];
   await using cluster = await BenchCluster.start({ nodes: nodes.length, basePort });
   await createQueueDatabase(cluster.client, { durable: "true" });
@@ -107,7 +107,7 @@ async function secondsUntilBack(port: number, jobs: number, start: () => unknown
   return (performance.now() - from) / 1000;
 }
 
-async function recovery({ basePort, quick }: BenchWish): Promise<Figures> {
+async function recovery({ basePort, quick }: BenchOptions): Promise<Figures> {
   const jobs = quick ? 200_000 : 1_000_000;
   await using cluster = await BenchCluster.start({ nodes: 1, basePort, memory: "1536mb" });
   await createQueueDatabase(cluster.client, { durable: "true", max_bytes: "600mb" });
@@ -128,7 +128,7 @@ async function recovery({ basePort, quick }: BenchWish): Promise<Figures> {
   return { [`recovery of ${jobs} jobs, s`]: own, "recovery, Redis, s": other };
 }
 
-async function disk({ basePort, quick }: BenchWish): Promise<Figures> {
+async function disk({ basePort, quick }: BenchOptions): Promise<Figures> {
   const jobs = 100_000;
   await using cluster = await BenchCluster.start({ nodes: 1, basePort });
   await createQueueDatabase(cluster.client, { durable: "true" });
@@ -153,10 +153,10 @@ async function disk({ basePort, quick }: BenchWish): Promise<Figures> {
 
 const parts = { cpu, recovery, disk };
 
-async function bench(wish: BenchWish): Promise<BenchResult> {
+async function bench(options: BenchOptions): Promise<BenchResult> {
   const record: Figures = {};
   for (const [name, part] of Object.entries(parts)) {
-    if (wish.only?.has(name) ?? true) Object.assign(record, await part(wish));
+    if (options.only?.has(name) ?? true) Object.assign(record, await part(options));
   }
   const rows = Object.entries(record).map(([name, value]) => [name, rounded(value)]);
   const text = table([{ head: "FIGURE" }, { head: "VALUE", align: "right" }], rows);

@@ -42,7 +42,7 @@ type Row = {
   readonly tableBytes: number;
 };
 
-type Wish = {
+type Options = {
   readonly files: readonly string[];
   readonly families: readonly string[];
   /** Seeds. */
@@ -56,9 +56,9 @@ type Wish = {
   readonly json: boolean;
 };
 
-function wishOf(words: readonly string[]): Wish {
+function optionsOf(args: readonly string[]): Options {
   const { values, positionals } = parseArgs({
-    args: [...words],
+    args: [...args],
     allowPositionals: true,
     options: {
       families: { type: "boolean", default: false },
@@ -102,18 +102,18 @@ function seedsOf(range: string | undefined): number[] {
   return Array.from({ length: to - from + 1 }, (_, at) => from + at);
 }
 
-function oneOf<T extends string>(word: string, allowed: readonly T[]): T {
-  const match = allowed.find((one) => one === word);
-  if (match === undefined) throw new Error(`"${word}" is not one of ${allowed.join(", ")}`);
+function oneOf<T extends string>(arg: string, allowed: readonly T[]): T {
+  const match = allowed.find((one) => one === arg);
+  if (match === undefined) throw new Error(`"${arg}" is not one of ${allowed.join(", ")}`);
   return match;
 }
 
 function numbers(text: string | undefined, least: number, most: number): number[] {
   if (text === undefined) return [];
-  return text.split(",").map((word) => {
-    const value = Number(word);
-    if (word !== "" && value >= least && value <= most && value > 0) return value;
-    throw new Error(`"${word}" is not a number from ${least} to ${most}`);
+  return text.split(",").map((arg) => {
+    const value = Number(arg);
+    if (arg !== "" && value >= least && value <= most && value > 0) return value;
+    throw new Error(`"${arg}" is not a number from ${least} to ${most}`);
   });
 }
 
@@ -125,24 +125,24 @@ function wholeNumbers(text: string | undefined, least: number, most: number): nu
 }
 
 /** The rows of one trace: every policy at every size. */
-function measure(trace: Trace, wish: Wish): Row[] {
-  const sizes = wish.mixed ? mixedSizes(trace) : undefined;
+function measure(trace: Trace, options: Options): Row[] {
+  const sizes = options.mixed ? mixedSizes(trace) : undefined;
   const whole = sizes === undefined ? trace.distinct : sizes.reduce((sum, size) => sum + size, 0);
   const wanted = [
-    ...wish.percents.map((percent) => {
+    ...options.percents.map((percent) => {
       // Of a short trace one item is more than was asked for, but no cache has less.
       return { percent, size: Math.max(1, Math.round((whole * percent) / 100)) };
     }),
-    ...wish.items.map((items) => ({
+    ...options.items.map((items) => ({
       percent: undefined,
       size: Math.round((items * whole) / trace.distinct),
     })),
   ];
-  const shards = sharded(trace, wish.shards, sizes);
+  const shards = sharded(trace, options.shards, sizes);
   return wanted.flatMap(({ percent, size }) =>
-    wish.policies.map((policy) => {
+    options.policies.map((policy) => {
       say(`${trace.name}, ${size}, ${policy}`);
-      const capacity = Math.max(1, Math.floor(size / wish.shards));
+      const capacity = Math.max(1, Math.floor(size / options.shards));
       const parts = shards.map(([own, theirs]) => simulate(own, policy, capacity, theirs));
       const sum = (of: "hits" | "hitBytes" | "bytes" | "tableBytes") =>
         parts.reduce((total, part) => total + part[of], 0);
@@ -202,27 +202,27 @@ function tableOf(rows: readonly Row[], policies: readonly PolicyName[], bytes: b
   return `${shown}\nadaptive is more than a point behind the best in ${cells}`;
 }
 
-async function run(wish: Wish): Promise<void> {
+async function run(options: Options): Promise<void> {
   const rows: Row[] = [];
-  for (const file of wish.files) rows.push(...measure(await readTrace(file), wish));
-  for (const name of wish.families) {
-    const trace = familyTrace(name, wish.scale);
-    if (trace !== undefined) rows.push(...measure(trace, wish));
+  for (const file of options.files) rows.push(...measure(await readTrace(file), options));
+  for (const name of options.families) {
+    const trace = familyTrace(name, options.scale);
+    if (trace !== undefined) rows.push(...measure(trace, options));
   }
-  for (const seed of wish.mixes) rows.push(...measure(mixTrace(seed), wish));
-  const { policies, shards, mixed } = wish;
+  for (const seed of options.mixes) rows.push(...measure(mixTrace(seed), options));
+  const { policies, shards, mixed } = options;
   const what = shards === 1 ? "one cache" : `${shards} shards`;
   process.stdout.write(`bench:hit-ratio: holdfast ${holdfastVersion()}; ${what}\n\nHit ratio\n`);
   process.stdout.write(`${tableOf(rows, policies, false)}\n`);
   if (mixed) process.stdout.write(`\nByte hit ratio\n${tableOf(rows, policies, true)}\n`);
-  if (wish.json) {
+  if (options.json) {
     const versions = { holdfast: holdfastVersion() };
     process.stdout.write(`${JSON.stringify({ versions, shards, mixed, rows })}\n`);
   }
 }
 
 try {
-  await run(wishOf(process.argv.slice(2)));
+  await run(optionsOf(process.argv.slice(2)));
 } catch (error) {
   process.stderr.write(`bench:hit-ratio: ${error instanceof Error ? error.message : error}\n`);
   process.stderr.write(`${usage}\n`);

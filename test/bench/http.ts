@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { table } from "../../cli/output/table.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
 import { holdfastVersion, processorUsOfThreads } from "../support/machine.js";
 import { median, rounded } from "../support/samples.js";
 
@@ -29,7 +29,7 @@ const emptyServer = `require("node:http").createServer((request, response) => {
   request.resume().on("end", () => response.end('{"result":"OK"}'));
 }).listen(Number(process.argv[1]), "127.0.0.1", () => console.log("ready"))`;
 
-async function bench({ basePort, quick }: BenchWish): Promise<BenchResult> {
+async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const [rounds, requests] = quick ? [3, 3000] : [7, 50_000];
   say("starting one node, and an empty server");
   await using cluster = await BenchCluster.start({ nodes: 1, shards: 8, basePort, leaseMs });

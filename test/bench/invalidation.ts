@@ -14,10 +14,10 @@ import type { ClusterMap, NamespaceClient } from "../../src/sdk/index.js";
 import { Router } from "../../src/sdk/map/router.js";
 import { NearCache, nearTickMs } from "../../src/sdk/near/near-cache.js";
 import { nearConnections } from "../../src/sdk/near/near-connection.js";
-import { BenchCluster, patiently } from "../support/cluster.js";
+import { BenchCluster, withRetries } from "../support/cluster.js";
 import {
+  type BenchOptions,
   type BenchResult,
-  type BenchWish,
   runBench,
   say,
   type TimeBudget,
@@ -50,10 +50,10 @@ type Part = {
   readonly near: Summary;
 };
 
-async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> {
-  const size = wish.quick ? quick : full;
+async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
+  const size = spec.quick ? quick : full;
   say("starting 3 nodes");
-  const options = { nodes: 3, basePort: wish.basePort, memory: "768mb", shards: shardCount };
+  const options = { nodes: 3, basePort: spec.basePort, memory: "768mb", shards: shardCount };
   await using cluster = await BenchCluster.start(options);
   const { admin } = cluster.client;
   const { index } = await admin.createNamespace(namespace, { max_bytes: "512mb" });
@@ -97,7 +97,7 @@ async function load(
   const write = async (): Promise<void> => {
     while (next < to && budget.fits(measuringMs)) {
       const at = next++;
-      await patiently(
+      await withRetries(
         () => budget.fits(measuringMs),
         () => items.set(`item:${at}`, value, { tags: [`t${at % tags}`], timeoutMs: 10_000 }),
       );
@@ -110,19 +110,19 @@ async function load(
 async function measure(
   items: NamespaceClient<Uint8Array>,
   audience: Audience,
-  wish: { readonly items: number; readonly rounds: number; readonly from: number },
+  options: { readonly items: number; readonly rounds: number; readonly from: number },
 ): Promise<Part> {
   const receipts: number[] = [];
-  const heard: number[] = [];
-  for (let round = 0; round < wish.rounds; round++) {
-    const tag = `t${(wish.from + round) % tags}`;
+  const received: number[] = [];
+  for (let round = 0; round < options.rounds; round++) {
+    const tag = `t${(options.from + round) % tags}`;
     const all = audience.hear(tag);
     const since = performance.now();
     await items.invalidateTags([tag]);
     receipts.push(performance.now() - since);
-    heard.push((await all) - since);
+    received.push((await all) - since);
   }
-  return { items: wish.items, receipt: summarize(receipts), near: summarize(heard) };
+  return { items: options.items, receipt: summarize(receipts), near: summarize(received) };
 }
 
 /** Near caches of as many clients, each with its own connections. */
@@ -183,11 +183,11 @@ class Audience implements AsyncDisposable {
 
   /** The same connections; what they bring is counted after the near cache has taken it. */
   #listening(connect: NearConnect): NearConnect {
-    return (address, hear) =>
+    return (address, receive) =>
       connect(address, {
-        ...hear,
+        ...receive,
         message: (response) => {
-          hear.message(response);
+          receive.message(response);
           for (const { events } of response.shards) {
             if (events.some(({ tag }) => tag === this.#tag)) this.#missing--;
           }

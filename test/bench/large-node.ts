@@ -12,7 +12,7 @@ import { plainFootprint } from "../../src/cache/footprint.js";
 import { connect } from "../../src/sdk/index.js";
 import { untilHealthy } from "../support/cluster-health.js";
 import { ClusterLauncher } from "../support/cluster-launcher.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
 import { holdfastVersion, processorUsOfThreads } from "../support/machine.js";
 import { quantile, rounded } from "../support/samples.js";
 
@@ -57,7 +57,7 @@ function peakBytes(pid: number): number {
   return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) * 1024;
 }
 
-async function bench({ basePort, quick }: BenchWish): Promise<BenchResult> {
+async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const items = quick ? 3_000_000 : 50_000_000;
   const memoryBytes = Math.ceil(items * plainFootprint(keyBytes + valueBytes) * memoryPerBudget);
   const record: Record<string, number> = {};
@@ -72,7 +72,10 @@ async function bench({ basePort, quick }: BenchWish): Promise<BenchResult> {
   };
   await using launcher = new ClusterLauncher({ nodes: 1, basePort });
   const fields = { memory: `${memoryBytes}`, leaseMs: 10_000, stopTimeout: "10m" };
-  await launcher.configure(({ doors }) => ({ ...fields, redisProxy: doors?.redisProxy }));
+  await launcher.configure(({ redisAddresses }) => ({
+    ...fields,
+    redisProxy: redisAddresses?.redisProxy,
+  }));
   launcher.start();
   const first = launcher.program("n1");
   await delay(5000);
@@ -85,7 +88,7 @@ async function bench({ basePort, quick }: BenchWish): Promise<BenchResult> {
   await whole();
   const pid = first.pid ?? 0;
   const socket = createConnection(
-    Number(first.planned.doors?.redisProxy.split(":")[1]),
+    Number(first.planned.redisAddresses?.redisProxy.split(":")[1]),
     "127.0.0.1",
   );
   const writer = new Writer(socket.setNoDelay());

@@ -4,7 +4,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type BurstReport, LoaderFleet } from "../demo/loaders/fleet.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 
 const budget = 30;
@@ -38,7 +38,7 @@ async function recovery(fleet: LoaderFleet): Promise<number> {
   return recoveryMsMax;
 }
 
-async function bench({ basePort }: BenchWish): Promise<BenchResult> {
+async function bench({ basePort }: BenchOptions): Promise<BenchResult> {
   say("starting 3 nodes and 4 applications");
   await using cluster = await BenchCluster.start({ nodes: 3, basePort });
   const config = { origin_concurrency: `${budget}`, origin_timeout: "5s", max_bytes: "32mb" };

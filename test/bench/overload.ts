@@ -10,7 +10,7 @@ import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 
 const timeoutMs = 1000;
@@ -102,7 +102,10 @@ async function keysOn({ admin }: CacheClient, node: string): Promise<string[]> {
   });
 }
 
-async function limited(by: "cpu" | "bandwidth", { basePort, quick }: BenchWish): Promise<Figures> {
+async function limited(
+  by: "cpu" | "bandwidth",
+  { basePort, quick }: BenchOptions,
+): Promise<Figures> {
   await using cluster = await LiveCluster.start({ nodes: 3, shards: 3, leaseMs: 1000, basePort });
   await boot(cluster);
   await using client = await connect({ endpoints: [...cluster.clientAddresses().values()] });
@@ -147,7 +150,7 @@ async function limited(by: "cpu" | "bandwidth", { basePort, quick }: BenchWish):
   }
 }
 
-async function pause({ basePort, quick }: BenchWish): Promise<Figures> {
+async function pause({ basePort, quick }: BenchOptions): Promise<Figures> {
   await using cluster = await BenchCluster.start({ nodes: 3, basePort, memory: "32mb" });
   const items = cluster.client.namespace("default");
   const count = async (call: (key: string) => Promise<unknown>): Promise<number> => {
@@ -171,19 +174,19 @@ async function pause({ basePort, quick }: BenchWish): Promise<Figures> {
 }
 
 const parts = {
-  cpu: (wish: BenchWish) => limited("cpu", wish),
-  bandwidth: (wish: BenchWish) => limited("bandwidth", wish),
+  cpu: (options: BenchOptions) => limited("cpu", options),
+  bandwidth: (options: BenchOptions) => limited("bandwidth", options),
   pause,
 };
 
-async function bench(wish: BenchWish): Promise<BenchResult> {
+async function bench(options: BenchOptions): Promise<BenchResult> {
   const worst: Figures = {};
   const each: Record<string, Figures> = {};
   const rows: (string | number)[][] = [];
   for (const [name, part] of Object.entries(parts)) {
-    if (wish.only?.has(name) === false) continue;
+    if (options.only?.has(name) === false) continue;
     say(name);
-    each[name] = await part(wish);
+    each[name] = await part(options);
     for (const [figure, exact] of Object.entries(each[name])) {
       const value = Number(exact.toFixed(3));
       const worse = figure.startsWith("goodput") ? Math.min : Math.max;

@@ -5,10 +5,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
 import { slotOfText } from "../../src/model/slot.js";
-import { BenchCluster, patiently } from "../support/cluster.js";
+import { BenchCluster, withRetries } from "../support/cluster.js";
 import {
+  type BenchOptions,
   type BenchResult,
-  type BenchWish,
   runBench,
   say,
   type TimeBudget,
@@ -40,7 +40,7 @@ const valueBytes = 1000;
 /** Megabytes of values that move. */
 const defaultMegabytes = { quick: 100, full: 1000 } as const;
 const runs = { quick: 2, full: 4 } as const;
-/** The port of the first master after the first node's, whose own Redis doors begin at 150. */
+/** The port of the first master after the first node's, whose own Redis listeners begin at 150. */
 const redisOffset = 170;
 const slotsOfShard = 256;
 const shardsOfCluster = 64;
@@ -49,7 +49,7 @@ const namespace = "moved";
 const overheadBytes = 250;
 /** Items of the application, in all slots of the cluster. */
 const appItems = 20_000;
-/** Writes under way while the clusters are filled. */
+/** Writes in flight while the clusters are filled. */
 const writers = 512;
 /** The application: so many callers, each with a pause between two operations. */
 const callers = 8;
@@ -77,7 +77,7 @@ async function fill(
       const isOne = isMoved(slotOfText(key));
       if (isOne) moved++;
       if (!isOne && at > appItems) continue;
-      await patiently(
+      await withRetries(
         () => budget.fits(0),
         () => set(key, value),
       );
@@ -174,14 +174,14 @@ function redis(cluster: RedisCluster, slots: number): Subject {
   };
 }
 
-async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> {
-  const size = wish.quick ? "quick" : "full";
-  const megabytes = wish.megabytes || defaultMegabytes[size];
+async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
+  const size = options.quick ? "quick" : "full";
+  const megabytes = options.megabytes || defaultMegabytes[size];
   const version = redisVersion();
   const memory = `${256 + 8 * megabytes}mb`;
   await using own = await BenchCluster.start({
     nodes: 3,
-    basePort: wish.basePort,
+    basePort: options.basePort,
     memory,
     shards: shardsOfCluster,
   });
@@ -189,7 +189,7 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
   if (shards === 0) throw new Error("n1 leads no shard that could go to n3");
   const slots = shards * slotsOfShard;
   await using peer =
-    version === undefined ? undefined : await RedisCluster.start(wish.basePort + redisOffset);
+    version === undefined ? undefined : await RedisCluster.start(options.basePort + redisOffset);
   const subjects = [subject, ...(peer === undefined ? [] : [redis(peer, slots)])];
   for (const one of subjects) await fill(one, megabytes, budget);
   const runsBySubject = new Map<string, Run[]>(subjects.map(({ name }) => [name, []]));

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 import { RedisProcess, redisVersion } from "../support/redis-server.js";
 import { quantile, rounded } from "../support/samples.js";
@@ -20,11 +20,11 @@ const node = "n2";
 const callers = 8;
 const pauseMs = 4;
 const restMs = 3000;
-/** How long a node is away, as when a machine or a pod starts anew. */
+/** How long a node is away, as when a machine or a pod starts again. */
 const awayMs = 20_000;
-/** A node that reads less than this between two looks has only its peers' heartbeats. */
+/** A node that reads less than this between checks has only its peers' heartbeats. */
 const calmBytes = 1_000_000;
-const lookMs = 500;
+const pollMs = 500;
 
 const keyOf = (at: number): string => `item:${at}`;
 
@@ -72,7 +72,7 @@ async function bytesReadAtRest(pid: number | undefined): Promise<number> {
     const read = bytesReadBy(pid);
     if (read - before < calmBytes) return read;
     before = read;
-    await delay(lookMs);
+    await delay(pollMs);
   }
 }
 
@@ -125,14 +125,14 @@ async function rolling(cluster: BenchCluster, count: number) {
   return { errors, p99Ratio, hitRatio: rounded(hits / reads) };
 }
 
-async function bench(wish: BenchWish): Promise<BenchResult> {
-  const count = itemCount[wish.quick ? "quick" : "full"];
+async function bench(options: BenchOptions): Promise<BenchResult> {
+  const count = itemCount[options.quick ? "quick" : "full"];
   const held = Math.round((count * 2) / 3);
   const peer = redisVersion();
-  const memory = wish.quick ? "512mb" : "2gb";
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort: wish.basePort, memory });
+  const memory = options.quick ? "512mb" : "2gb";
+  await using cluster = await BenchCluster.start({ nodes: 3, basePort: options.basePort, memory });
   const { admin } = cluster.client;
-  await admin.setNamespace("default", { max_bytes: wish.quick ? "512mb" : "2gb" });
+  await admin.setNamespace("default", { max_bytes: options.quick ? "512mb" : "2gb" });
   const data = cluster.client.namespace("default");
   const set = (key: string, value: Buffer): Promise<unknown> => data.set(key, value);
   say(`writing ${count} items`);
@@ -154,7 +154,8 @@ async function bench(wish: BenchWish): Promise<BenchResult> {
   say(`without its copies it took ${withoutCheckpoint} s`);
   const felt = await rolling(cluster, count);
   say(`rolling restart: ${JSON.stringify(felt)}`);
-  const redis = peer === undefined ? null : rounded(await redisRestart(wish.basePort + 150, held));
+  const redis =
+    peer === undefined ? null : rounded(await redisRestart(options.basePort + 150, held));
 
   const rows = [
     ["node back in sync, its copies kept", `${seconds} s`, "≤ 0.5 × without"],

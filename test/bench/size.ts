@@ -3,9 +3,9 @@
 
 import { type LoadPlan, SteadyLoad } from "../../cli/load/steady-load.js";
 import { table } from "../../cli/output/table.js";
-import { coresFor, type Demand, sizeOf } from "../../cli/sizing.js";
+import { coresFor, sizeOf, type Workload } from "../../cli/sizing.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
 import { holdfastVersion, processorUsOfThreads, residentBytes } from "../support/machine.js";
 import { rounded } from "../support/samples.js";
 
@@ -22,7 +22,7 @@ const cases = [
 
 type Row = { valueBytes: number; what: string; predicted: number; measured: number };
 
-async function bench({ basePort, quick }: BenchWish): Promise<BenchResult> {
+async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const rows: Row[] = [];
   for (const one of cases) {
     const demand = { ...usual, ...one, reads: 0, writes: 0, inFlight: 1, memoryBytesMax: 1e9 };
@@ -34,7 +34,7 @@ async function bench({ basePort, quick }: BenchWish): Promise<BenchResult> {
 }
 
 async function measured(
-  demand: Demand,
+  demand: Workload,
   { basePort, seconds }: { readonly basePort: number; readonly seconds: number },
 ): Promise<Row[]> {
   const { items: keys, valueBytes } = demand;

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { table } from "../../cli/output/table.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 import { quantile } from "../support/samples.js";
 import { batchOf, type Command, RespClient } from "./mix/resp-client.js";
@@ -102,7 +102,7 @@ const cases: Record<string, Case> = {
   },
 };
 
-async function bench({ basePort, quick, only }: BenchWish): Promise<BenchResult> {
+async function bench({ basePort, quick, only }: BenchOptions): Promise<BenchResult> {
   // With a long lease, other work on the machine cannot cause a failover.
   const options = { nodes: nodes.length, basePort, memory: "1gb", leaseMs: 10_000 };
   await using cluster = await BenchCluster.start(options);

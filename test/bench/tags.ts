@@ -6,10 +6,10 @@
 import "../../src/server/engine-flags.js";
 import { table } from "../../cli/output/table.js";
 import type { NamespaceClient } from "../../src/sdk/index.js";
-import { BenchCluster, patiently } from "../support/cluster.js";
+import { BenchCluster, withRetries } from "../support/cluster.js";
 import {
+  type BenchOptions,
   type BenchResult,
-  type BenchWish,
   runBench,
   say,
   type TimeBudget,
@@ -21,7 +21,7 @@ const full = { tags: 5_000_000, items: 20_000 };
 const quick = { tags: 300_000, items: 5000 };
 /** Each tag is a record in every shard and copy: more shards make a longer run, and say no more. */
 const shards = 4;
-/** Tags of one request, and requests under way. */
+/** Tags of one request, and requests in flight. */
 const batch = 1000;
 const atOnce = 4;
 /** Looks at the memory. By the second one, nodes remember as many tags as they ever do. */
@@ -33,17 +33,17 @@ const mib = 2 ** 20;
 const targets = { alive: 1, memoryGrowth: 1.25, receipt: 1.25 };
 
 /** How things stood after so many tags. */
-type Look = {
+type LoadSample = {
   readonly tags: number;
   readonly tagsPerSecond: number;
   /** Of the largest node. */
   readonly memoryMib: number;
 };
 
-async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> {
-  const size = wish.quick ? quick : full;
+async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
+  const size = spec.quick ? quick : full;
   say("starting 3 nodes");
-  const options = { nodes: 3, basePort: wish.basePort, memory: "64mb", shards };
+  const options = { nodes: 3, basePort: spec.basePort, memory: "64mb", shards };
   await using cluster = await BenchCluster.start(options);
   const items = cluster.client.namespace("default");
   const keys = Array.from({ length: size.items }, (_, at) => `item:${at}`);
@@ -54,13 +54,13 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
     while (loaded < keys.length) {
       const at = loaded++;
       const tags = [`kept:${at % 100}`];
-      await patiently(hasTime, () => items.set(keys[at] ?? "", value, { tags }));
+      await withRetries(hasTime, () => items.set(keys[at] ?? "", value, { tags }));
     }
   };
   await Promise.all(Array.from({ length: 64 }, load));
   await measure(items, "warm-up");
   const before = await measure(items, "before");
-  const measured: Look[] = [];
+  const measured: LoadSample[] = [];
   let tags = 0;
   while (tags < size.tags && budget.fits(measuringMs)) {
     const from = performance.now();
@@ -72,7 +72,7 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
     say(`${tags} tags`);
   }
   const after = await measure(items, "after");
-  const there = await patiently(hasTime, () => items.getMany(keys, { timeoutMs: 10_000 }));
+  const there = await withRetries(hasTime, () => items.getMany(keys, { timeoutMs: 10_000 }));
   const alive = there.filter((item) => item !== undefined).length / keys.length;
   const memory = measured.map(({ memoryMib }) => memoryMib);
   const ratios = {
@@ -110,7 +110,7 @@ async function invalidate(
       const first = next;
       next = Math.min(to, first + batch);
       const tags = Array.from({ length: next - first }, (_, at) => `user:${first + at}`);
-      await patiently(
+      await withRetries(
         () => budget.fits(measuringMs),
         () => items.invalidateTags(tags, { timeoutMs: 10_000 }),
       );
@@ -138,7 +138,7 @@ async function memoryOf(cluster: BenchCluster): Promise<number> {
 
 const right = (head: string) => ({ head, align: "right" as const });
 
-function lookTable(looks: readonly Look[]): string {
+function lookTable(looks: readonly LoadSample[]): string {
   const cells = looks.map(({ tags, tagsPerSecond, memoryMib }) => [tags, tagsPerSecond, memoryMib]);
   return table(["TAGS", "A SECOND", "LARGEST NODE MiB"].map(right), cells);
 }

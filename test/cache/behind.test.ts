@@ -226,7 +226,7 @@ describe("a write that depends on the present item", () => {
     shop.load("a", "5");
     expect(outcomeOf(shop.send(add("a")))).toBe(6);
     shop.clean();
-    // A copy took over that may lack what was on its way to the origin.
+    // A replica took over that may lack what was on its way to the origin.
     shop.log({ kind: "distrust", namespaces: [id] });
     shop.load("a", "5");
     expect(outcomeOf(shop.send(add("a")))).toBe("UNREAD");

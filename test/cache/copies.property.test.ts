@@ -1,5 +1,5 @@
-// Copies under concurrent writes: a walk in chunks beside the stream, and a rewind by key, both end
-// with the primary's digest.
+// Resynchronization under concurrent writes: a walk in chunks beside the stream, and a rewind by
+// key, both end with the primary's digest.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
@@ -163,7 +163,7 @@ function touchedBy(record: DataRecord): KeyName[] {
   }
 }
 
-/** Runs steps on a store as its primary, from a last sequence on; no model, no other copy. */
+/** Runs steps on a store as its primary, from a last sequence on; no model, no other replica. */
 class Reign {
   readonly touched: KeyName[] = [];
   readonly world: ShardWorld;

@@ -366,7 +366,7 @@ describe("what a node has counted", () => {
     const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
     put(lone, "a", "b", "c", "d");
     lone.read("d");
-    const past = () => lone.engine.past().flatMap(({ stats }) => stats);
+    const past = () => lone.engine.retiredCounters().flatMap(({ stats }) => stats);
     expect(past()).toEqual([]);
     lone.engine.drop(lone.store.shard);
     expect(past()).toMatchObject([{ name: "n", items: 0, evictedForBytes: 1, hits: 1 }]);
@@ -379,9 +379,9 @@ describe("what a node has counted", () => {
     other.apply(sequence(2), configRecord(), shardTime(0));
     other.read(namespaceId(7), utf8("missing"), shardTime(0), emptyResult());
     lone.engine.drop(other.shard);
-    expect(lone.engine.past()).toHaveLength(1);
+    expect(lone.engine.retiredCounters()).toHaveLength(1);
     lone.log({ kind: "drop", namespace: namespaceId(7), version: 2 });
-    expect(lone.engine.past()).toEqual([]);
+    expect(lone.engine.retiredCounters()).toEqual([]);
   });
 
   it("leaves out what the primary counts for all copies", () => {

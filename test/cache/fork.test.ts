@@ -66,7 +66,7 @@ class Halves {
     return evaluation;
   }
 
-  /** The item under a key as another copy would get it, but for how often it was asked for. */
+  /** The item under a key as another replica would get it, but for how often it was asked for. */
   item(key: string) {
     const item = this.of(key).copyOf({ namespace: namespaceId(7), key: utf8(key) });
     return item && { ...item, frequency: 0 };

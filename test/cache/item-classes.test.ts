@@ -33,12 +33,12 @@ it.each(policies)("keeps items without a TTL and their pages under %s", (evictio
   addNotes(shard, "lasting-notes", 10);
   addNotes(shard, "expiring-notes", 4);
   shard.send(touchRequest("expiring-notes", { ttl: 60_000 }));
-  const lasting = { keys: ["lasting", "lasting-notes"], pages: 4 };
-  expect(classOf(shard, "unevictable")).toEqual(lasting);
+  const persistent = { keys: ["lasting", "lasting-notes"], pages: 4 };
+  expect(classOf(shard, "unevictable")).toEqual(persistent);
   expect(classOf(shard, "evictable")).toEqual({ keys: ["expiring", "expiring-notes"], pages: 2 });
   shard.store.dropEvictableCollections();
   shard.store.sweep(sequence(shard.last), 100);
-  expect(classOf(shard, "unevictable")).toEqual(lasting);
+  expect(classOf(shard, "unevictable")).toEqual(persistent);
   expect(classOf(shard, "evictable").keys).toEqual(["expiring"]);
 });
 

@@ -14,7 +14,7 @@ const namespace = namespaceId(7);
 const count = 2 * groupSlice.items;
 const names = Array.from({ length: count }, (_, at) => `{k}${at}`);
 const lastName = `{k}${count - 1}`;
-const lasting = { ttl: "none", tags: [] } as const;
+const persistent = { ttl: "none", tags: [] } as const;
 
 function shardWith(options: LoneOptions = {}): LoneShard {
   const shard = new LoneShard(options);
@@ -107,7 +107,7 @@ it("keeps the reserved memory while other items are compacted", () => {
   };
   const [old, value] = ["o".repeat(100), "n".repeat(102)];
   run(shard, false, (items) => {
-    for (const key of fillers) items.set(key, utf8(old), lasting);
+    for (const key of fillers) items.set(key, utf8(old), persistent);
   });
   run(
     shard,
@@ -184,7 +184,7 @@ function change(items: StepItems, random: Random, size: number): void {
     else if (action === 1) items.expire(key, 1 + below(random, 3000));
     else items.set(key, value(), { ttl: action === 2 ? "keep" : 1 + below(random, 3000), tags });
   }
-  if (pages !== undefined) items.set(root, value(), { ...lasting, pages });
+  if (pages !== undefined) items.set(root, value(), { ...persistent, pages });
 }
 
 /** Returns everything that a random history has observed. */

@@ -11,9 +11,9 @@ import { ShardWaits } from "../../src/driver/shard/shard-waits.js";
 import {
   coordinate,
   coordinationStep,
-  decodeAnswer,
+  decodeResponse,
 } from "../../src/model/coordination/coordinate.js";
-import type { LockWish } from "../../src/model/coordination/lock-queue.js";
+import type { LockRequest } from "../../src/model/coordination/lock-queue.js";
 import { LockWaiters } from "../../src/model/coordination/lock-waiters.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { sequence } from "../../src/model/ids.js";
@@ -41,7 +41,7 @@ function primary() {
       return true;
     }
     if (done.kind === "apply") waits.noted(done.records, call.now);
-    const answer = decodeAnswer((done.kind === "apply" ? done.step : done)?.result ?? utf8(""));
+    const answer = decodeResponse((done.kind === "apply" ? done.step : done)?.result ?? utf8(""));
     if (answer.kind === "lock")
       responses.push({ owner: owners.get(payloadBytes(request.call)) ?? "", ...answer });
     return true;
@@ -53,16 +53,16 @@ function primary() {
     run,
   });
   /** Returns the responses that the request causes, its own first. */
-  const ask = (owner: string, wish: Partial<LockWish> = {}, waitMs = 0) => {
-    const question = {
+  const ask = (owner: string, desired: Partial<LockRequest> = {}, waitMs = 0) => {
+    const query = {
       kind: "lock",
       owner,
       want: "take",
       ttlMs: 1000,
       placeMs: 5000,
-      ...wish,
+      ...desired,
     } as const;
-    const request = coordinationStep({ namespace: "n", key: utf8("job") }, question);
+    const request = coordinationStep({ namespace: "n", key: utf8("job") }, query);
     owners.set(payloadBytes(request.call), owner);
     run({ ...request, waitMs }, { now: shard.now } as ShardCall);
     waits.serve();
@@ -73,8 +73,8 @@ function primary() {
     waits.tick(shard.now as Instant);
     return responses.splice(0);
   };
-  const holds = (owner: string, wish?: Partial<LockWish>) =>
-    (ask(owner, wish)[0]?.fenceToken ?? 0) > 0;
+  const holds = (owner: string, request?: Partial<LockRequest>) =>
+    (ask(owner, request)[0]?.fenceToken ?? 0) > 0;
   return { shard, counts, ask, pass, holds };
 }
 

@@ -1,5 +1,5 @@
 // A shard runs every namespace of the cluster and holds items of a few: what it keeps of the others
-// is next to nothing, and equal on all copies whoever used which.
+// is next to nothing, and equal on all replicas whoever used which.
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
@@ -57,7 +57,7 @@ describe("a namespace that nobody uses", () => {
 });
 
 describe("copies of a shard where only one was read", () => {
-  /** Two copies with the same records; of the first every namespace was asked for something. */
+  /** Two replicas with the same records; of the first every namespace was asked for something. */
   function copies() {
     const [read, quiet] = [new LoneShard(), new LoneShard()] as const;
     const log = (...records: Parameters<LoneShard["log"]>[0][]) => {

@@ -45,7 +45,7 @@ describe("allowanceFor", () => {
   });
 });
 
-/** Applies records without a look at every invariant after each. */
+/** Applies records without checking every invariant after each. */
 function apply(lone: LoneShard, records: readonly DataRecord[]): void {
   for (const record of records) {
     lone.store.apply(sequence(++lone.last), record, shardTime(lone.now));

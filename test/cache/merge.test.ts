@@ -5,7 +5,7 @@ import "../model/fixed-seed.js";
 import { expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
-import { coordinationStep, decodeAnswer } from "../../src/model/coordination/coordinate.js";
+import { coordinationStep, decodeResponse } from "../../src/model/coordination/coordinate.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
 import type { Evaluation, MutationRequest, ShardStore } from "../../src/model/shard-store.js";
@@ -179,9 +179,9 @@ it("holds a lock for its time, and gives the next holder a greater token", () =>
     config: { eviction: "none", writeConcern: "insync", minInSync: 2 },
   });
   const lock = (owner: string): number => {
-    const wish = { kind: "lock", owner, want: "take", ttlMs: 5000, placeMs: 0 } as const;
-    const step = coordinationStep({ namespace: "n", key: utf8(upper) }, wish);
-    const answer = decodeAnswer(resultOf(shards.send(step)));
+    const request = { kind: "lock", owner, want: "take", ttlMs: 5000, placeMs: 0 } as const;
+    const step = coordinationStep({ namespace: "n", key: utf8(upper) }, request);
+    const answer = decodeResponse(resultOf(shards.send(step)));
     return answer.kind === "lock" ? answer.fenceToken : Number.NaN;
   };
   const first = lock("first");

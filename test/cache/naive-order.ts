@@ -33,7 +33,7 @@ class Ranking {
     return this.#find(key) !== undefined;
   }
 
-  /** How often a key was used, as a new policy hears it. */
+  /** How often a key was used, as a new policy sees it. */
   frequency(key: string): number {
     const { uses = 0, priority = 0 } = this.#find(key) ?? {};
     return this.#isLfu ? Math.min(15, priority - this.#age + 1) : uses;

@@ -232,7 +232,7 @@ describe("the order of a node", () => {
       () => {
         present = config();
         for (const store of world.stores) {
-          // A released copy logs nothing.
+          // A released replica logs nothing.
           if (!world.leads(store.shard)) world.become(store.shard, "backup");
           world.configure(store, present);
         }
@@ -258,7 +258,7 @@ describe("the order of a node", () => {
       world.settle();
       world.held();
       const led = world.stores.filter(({ shard }) => world.leads(shard));
-      // A released copy still leaves the others what it lacks of its share.
+      // A released replica still leaves the others what it lacks of its share.
       const lenders = world.stores.filter(({ shard }) => world.roles[shard] !== "backup").length;
       const held = led.reduce((sum, { shard }) => sum + world.held(shard).bytes, 0);
       expect(held).toBeLessThanOrEqual((present.maxBytes * lenders * (1 + 1 / 32)) / count);

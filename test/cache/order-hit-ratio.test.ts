@@ -102,7 +102,7 @@ describe("the default order", () => {
   it.each([2, 3, 5])(
     "is within a point of the best where two loops alternate, at %i %%",
     (percent) => {
-      // Each rule keeps other keys of them: whoever changes the rule loses what the last one kept.
+      // Each rule keeps other keys of them: changing the rule loses what the last one kept.
       const short = Array.from({ length: 300 }, (_, key) => key);
       const long = Array.from({ length: 3000 }, (_, key) => 300 + key);
       const rounds = Array.from({ length: 30 }, (_, round) => [
@@ -157,12 +157,12 @@ describe("the default order", () => {
       const items = new ItemArrays(trace.distinct, undefined);
       return new OrderCache(new AdaptiveOrder(items, new RuleTrials()), items, trace.distinct, 500);
     };
-    const [old, heir] = [empty(), empty()];
+    const [old, successor] = [empty(), empty()];
     for (const key of trace.requests.slice(0, half)) old.request(key);
-    heir.copy(old);
+    successor.copy(old);
     const next = trace.requests.slice(half, half + 20_000);
     const hits = (cache: OrderCache) => next.filter((key) => cache.request(key)).length;
-    expect(hits(heir)).toBeGreaterThan(hits(old) - 0.01 * next.length);
+    expect(hits(successor)).toBeGreaterThan(hits(old) - 0.01 * next.length);
   });
 
   it("learns anew when a large cache has become a small one", () => {

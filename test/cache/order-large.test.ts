@@ -143,7 +143,7 @@ describe("the tables of a large order", () => {
     for (let step = 0; step < 4; step++) {
       keys = Math.round(keys * 1.3);
       sketch.ensure(keys);
-      // With every growth a halving that was under way is finished, and none begins.
+      // With every growth a halving that was in progress is finished, and none begins.
       for (let key = 0; key < 1000; key++) {
         expect(sketch.estimate(mix32(key))).toBeGreaterThanOrEqual(12);
       }

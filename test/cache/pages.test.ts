@@ -175,7 +175,7 @@ describe("pages", () => {
     const notes = keys.map((key) => fill(shard, key, 30));
     const copy = shardWith();
     for (const { record } of shard.records.slice(copy.records.length)) copy.log(record);
-    // Only the copy has these deletes: a failover has lost them.
+    // Only the replica has these deletes: a failover has lost them.
     for (const key of keys.slice(2, 6)) copy.send(deleteRequest(key));
     for (const key of keys.slice(4)) run(shard, `note more ${key}`);
     expect(copy.store.setAside()).toBe(true);

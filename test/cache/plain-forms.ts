@@ -21,7 +21,7 @@ export function asReceived(sequence: Sequence, time: ShardTime, record: DataReco
   return new PlainReader(bytes, viewOf(bytes)).read(0) ?? record;
 }
 
-/** The records that the short cut makes of a request; undefined = it declines. */
+/** The records that the fast path makes of a request; undefined = it declines. */
 export function decidedPlainly(
   store: ShardStore,
   request: MutationRequest,
@@ -36,7 +36,7 @@ export function decidedPlainly(
   return [...evictions, item];
 }
 
-/** As {@link ShardStore.read}, by the short cut where that is possible. */
+/** As {@link ShardStore.read}, by the fast path where that is possible. */
 export function readPlainly(
   store: ShardStore,
   { namespace, key, time }: { namespace: NamespaceId; key: Uint8Array; time: ShardTime },

@@ -66,7 +66,7 @@ it.each([50, 300, 450])("gives idle primaries' room to a busy one, %i ms away an
 it.each([
   ["a waiting write that finds no victims", capacity, { wanted: 50_000 }],
   ["fragmented memory", 0, { shortBy: 50_000 }],
-])("ends the exchange about a debt that cannot be paid: %s", (_, bytes, trouble) => {
+])("ends the exchange about a debt that cannot be paid: %s", (_, bytes, problem) => {
   const [now, shard] = [instant(0), shardId(0)];
   const usage = { bytes, pool: { bytes, hot: 0 }, fixed: { bytes: 0, hot: 0 }, poolPinned: 0 };
   const replicas = [{ shard, primary: far.node, usage, isComplete: true, slots: 1, reserved: 0 }];
@@ -76,7 +76,7 @@ it.each([
   const charged: RoomAccount[] = [];
   const chargeTo = (given: readonly RoomAccount[]) => void charged.push(...given);
   accounts.configure([{ record, store: { shard, usage: () => usage, chargeTo } }]);
-  const account = Object.assign(charged[0] as RoomAccount, trouble);
+  const account = Object.assign(charged[0] as RoomAccount, problem);
   for (let turn = 0; turn < 5; turn++) {
     grants.settle({ capacity, bytesHere: bytes, replicas }, now);
     account.evicted += account.wanted;

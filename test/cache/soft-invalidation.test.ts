@@ -1,5 +1,5 @@
 // Soft invalidations in one shard's tables: what they concern is stale for as long as its grace
-// lasts, a load that began before comes too late, and every copy knows the same.
+// lasts, a load that began before comes too late, and every replica knows the same.
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";

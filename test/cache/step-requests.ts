@@ -1,4 +1,4 @@
-// Turns steps into requests that mean something in the present state.
+// Turns steps into requests that mean something in the current state.
 
 import type { SetCondition } from "../../src/model/data-request.js";
 import type { MutationRequest } from "../../src/model/shard-store.js";

@@ -146,7 +146,7 @@ describe("table exports", () => {
     lone.send(setRequest("a", "v", { tags: ["t"] }));
     const other = new LoneShard();
     other.send(setRequest("a", "v", { tags: ["t"] }));
-    // A later epoch: its sequences lie above all that this copy has seen.
+    // A later epoch: its sequences lie above all that this replica has seen.
     other.last = 2 * firstEpoch;
     other.send(invalidateRequest(["t"]));
     for (const tag of ["u", "v", "w"]) lone.send(invalidateRequest([tag]));

@@ -1,4 +1,4 @@
-// A copy remembers invalidated tags as long as anybody may still ask for them, and no longer.
+// A replica remembers invalidated tags as long as anybody may still ask for them, and no longer.
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
@@ -97,7 +97,7 @@ describe("what an invalidation killed", () => {
     const shard = new Shard();
     shard.send(tagged("a", "user"));
     const common = sequence(shard.last);
-    // This copy led an epoch that nobody else knows, then follows one that began before it.
+    // This replica led an epoch that nobody else knows, then follows one that began before it.
     shard.last = 2 * firstEpoch;
     shard.send(invalidateRequest(["other"]));
     expect(shard.present(["a"])).toEqual(["a"]);

@@ -61,13 +61,13 @@ it("does not let a hidden commit hold up a visible one, but confirms neither bef
 
 it("confirms what it heard of the log while nothing is unfinished", () => {
   const feed = new ChangeFeed({ from: 10n, replicas: 0 });
-  feed.heard(50n);
+  feed.advanceTo(50n);
   expect(feed.confirmed).toBe(50n);
   feed.begin(7, 99n);
-  feed.heard(60n);
+  feed.advanceTo(60n);
   feed.change("users", (to) => to.addKey("users", "a"));
   feed.commit(100n);
-  feed.heard(150n);
+  feed.advanceTo(150n);
   expect(feed.confirmed).toBe(50n);
   feed.seen(shown(8));
   const batch = feed.take();
@@ -80,7 +80,7 @@ it("invalidates a second time once the replicas have the change", () => {
   feed.seen(shown(8));
   const first = feed.take();
   if (first) feed.received(first);
-  feed.heard(300n);
+  feed.advanceTo(300n);
   expect(feed.confirmed).toBe(10n);
   expect(feed.awaitedReplay(0)).toBe(100n);
   feed.replayed(0, 99n);
@@ -94,7 +94,7 @@ it("invalidates a second time once the replicas have the change", () => {
 });
 
 it("lets the log go without a dead replica if no other worker can go on from there", () => {
-  const feed = new ChangeFeed({ from: 10n, replicas: 1, hasHeirs: false });
+  const feed = new ChangeFeed({ from: 10n, replicas: 1, hasSuccessors: false });
   commit(feed, 7, ["a"], 100n);
   feed.seen(shown(8));
   const first = feed.take();

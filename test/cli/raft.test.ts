@@ -25,8 +25,8 @@ it("takes a node's vote and gives it back", async () => {
   expect(removed.code).toBe(0);
   expect(removed.json).toEqual({ leader: "n1", voters: ["n1", "n2"], learners: ["n3"] });
   const promoted = await cachectl([...at, "raft", "promote", "n3"]);
-  const said = "the voters have changed: voters n1, n2, n3";
-  expect([promoted.code, promoted.out]).toEqual([0, expect.stringContaining(said)]);
+  const output = "the voters have changed: voters n1, n2, n3";
+  expect([promoted.code, promoted.out]).toEqual([0, expect.stringContaining(output)]);
 });
 
 it("is no failure where the voters are as asked for already", async () => {
@@ -69,8 +69,8 @@ it("lets another voter lead", async () => {
 
 it("recovers from nothing but a voter's data directory", async () => {
   const empty = mkdtempSync(join(tmpdir(), "holdfast-recover-"));
-  const words = ["--from-snapshot", empty, "--data", join(empty, "new"), "--id", "n1"];
-  const { code, err } = await cachectl(["raft", "recover", ...words]);
+  const args = ["--from-snapshot", empty, "--data", join(empty, "new"), "--id", "n1"];
+  const { code, err } = await cachectl(["raft", "recover", ...args]);
   expect([code, err]).toEqual([1, expect.stringContaining("no bootstrapped cluster")]);
   rmSync(empty, { recursive: true });
 });

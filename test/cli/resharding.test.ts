@@ -1,5 +1,5 @@
 // The verbs that move data, against a fake cluster: what they begin, how they wait, and how they
-// tell of it.
+// report it.
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { FakeCluster } from "../sdk/fake-cluster.js";
 import { onVirtualTime } from "../virtual-time.js";
@@ -147,8 +147,8 @@ describe("what is asked for once more", () => {
 
 describe("operation", () => {
   it("list, show and watch tell what goes on, and cancel ends it", async () => {
-    const underWay = { phase: "moving", step: "copying", endedAt: 0, reason: "why not" };
-    cluster.operations.push({ id: 1, kind: "move", shard: 5, ...underWay });
+    const inFlight = { phase: "moving", step: "copying", endedAt: 0, reason: "why not" };
+    cluster.operations.push({ id: 1, kind: "move", shard: 5, ...inFlight });
     const { json } = await cachectlJson([...at, "operation", "list"]);
     expect(json).toMatchObject([{ id: 1, shard: 5, step: "copying", underWay: true }]);
     expect((await cachectl([...at, "operation", "show", "1"])).out).toMatch(

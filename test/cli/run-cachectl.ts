@@ -1,7 +1,7 @@
 // Runs one command line in this process with a terminal of its own, and gives back what it wrote.
 
 import { runCachectl } from "../../cli/program.js";
-import type { EndingSignal, Terminal } from "../../cli/terminal.js";
+import type { Terminal, TerminationSignal } from "../../cli/terminal.js";
 
 /** The output of a run, and how it ended. */
 export type Run = { readonly code: number; readonly out: string; readonly err: string };
@@ -12,7 +12,7 @@ export type TerminalOptions = {
   readonly env?: Record<string, string>;
   readonly input?: string;
   /** Somebody ends the command by this signal as soon as the promise is resolved. */
-  readonly interruption?: Promise<EndingSignal>;
+  readonly interruption?: Promise<TerminationSignal>;
   /** Receives stdout while the command runs. */
   readonly onOutput?: (text: string) => void;
   readonly commandLine?: Buffer;
@@ -42,8 +42,8 @@ export async function cachectl(
     ask:
       options.agrees === undefined
         ? undefined
-        : (question) => {
-            err += question;
+        : (request) => {
+            err += request;
             return Promise.resolve(options.agrees === true);
           },
     input: () => Promise.resolve(Buffer.from(input)),

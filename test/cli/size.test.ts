@@ -1,12 +1,12 @@
 // `cachectl size`: its clusters pass the control plane's own check of budgets, with a node missing.
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { coresFor, type Demand, sizeOf } from "../../cli/sizing.js";
+import { coresFor, sizeOf, type Workload } from "../../cli/sizing.js";
 import { type BudgetBasis, roomFor } from "../../src/control/commands/budget.js";
 import { defaultSettings } from "../../src/model/settings.js";
 import { cachectl, cachectlJson } from "./run-cachectl.js";
 
-const demands: fc.Arbitrary<Demand> = fc.record({
+const demands: fc.Arbitrary<Workload> = fc.record({
   items: fc.integer({ min: 0, max: 5_000_000 }),
   keyBytes: fc.integer({ min: 1, max: 200 }),
   valueBytes: fc.integer({ min: 0, max: 20_000 }),
@@ -41,12 +41,12 @@ it("gives clusters that keep their budget, copies and pace with one node missing
 });
 
 it("needs no cluster, and sizes every region", async () => {
-  const words = ["size", "--items", "20m", "--value-bytes", "1kb", "--regions", "2"];
-  const { json } = await cachectlJson([...words, "--survive", "region"]);
+  const args = ["size", "--items", "20m", "--value-bytes", "1kb", "--regions", "2"];
+  const { json } = await cachectlJson([...args, "--survive", "region"]);
   const region = { copies: 1, nodes: 5, limitedBy: "memory" };
   const expected = { nodes: 10, itemBytes: 1160, needsWitness: true, regions: [region, region] };
   expect(json).toMatchObject(expected);
-  expect((await cachectl(words)).out).toMatch(/^home +2 +9 +\d+mb/m);
+  expect((await cachectl(args)).out).toMatch(/^home +2 +9 +\d+mb/m);
 });
 
 it.each([
@@ -54,10 +54,10 @@ it.each([
   ["40m", 64],
   ["400m", 1024],
 ])("names enough shards for the nodes that %s items need", async (items, shards) => {
-  const words = ["size", "--items", items, "--value-bytes", "1000"];
-  const { json } = await cachectlJson(words);
+  const args = ["size", "--items", items, "--value-bytes", "1000"];
+  const { json } = await cachectlJson(args);
   expect(shards).toBeGreaterThanOrEqual(4 * (json as { nodes: number }).nodes);
-  expect((await cachectl(words)).out).toMatch(new RegExp(`^--shards +${shards},`, "m"));
+  expect((await cachectl(args)).out).toMatch(new RegExp(`^--shards +${shards},`, "m"));
 });
 
 it.each([
@@ -68,7 +68,7 @@ it.each([
   [["--items", "1", "--key-bytes", "1mb"], "--key-bytes must be at most"],
   [["--items", "1", "--survive", "region"], "--regions and --copies of at least 2"],
   [[], "--items"],
-])("refuses %j", async (words, complaint) => {
-  const { code, err } = await cachectl(["size", "--value-bytes", "100", ...words]);
+])("refuses %j", async (args, complaint) => {
+  const { code, err } = await cachectl(["size", "--value-bytes", "100", ...args]);
   expect([code, err]).toEqual([2, expect.stringContaining(complaint)]);
 });

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { ProgressBar } from "../../cli/output/progress.js";
-import { type EndingSignal, OutputError, writeAll } from "../../cli/terminal.js";
+import { OutputError, type TerminationSignal, writeAll } from "../../cli/terminal.js";
 import { build, programs } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { home } from "../house/scratch.js";
@@ -54,7 +54,10 @@ describe("Ctrl-C", () => {
   afterEach(() => cluster[Symbol.asyncDispose]());
 
   /** Ends the command once some node was asked this. */
-  const onceAsked = (method: string, signal: EndingSignal = "SIGINT"): Promise<EndingSignal> =>
+  const onceAsked = (
+    method: string,
+    signal: TerminationSignal = "SIGINT",
+  ): Promise<TerminationSignal> =>
     eventually(() => {
       const calls = cluster.nodes.flatMap((node) => node.calls);
       if (calls.some((call) => call.method === method)) return signal;
@@ -72,16 +75,16 @@ describe("Ctrl-C", () => {
   it("leaves a change in doubt, as one JSON value where JSON is asked for", async () => {
     for (const node of cluster.nodes) node.hung = true;
     const interruption = onceAsked("raftStatus");
-    const words = [...at, "namespace", "delete", "default"];
-    const { code, json } = await cachectlJson(words, { interruption });
+    const args = [...at, "namespace", "delete", "default"];
+    const { code, json } = await cachectlJson(args, { interruption });
     expect(code).toBe(130);
     expect(json).toMatchObject({ error: { code: "INTERRUPTED", outcome: "indeterminate" } });
   });
 
   it("ends a load, whose figures up to then are shown", async () => {
     const interruption = onceAsked("get");
-    const words = [...at, "bench", "--seconds", "600", "--keys", "3", "--concurrency", "2"];
-    const { code, json, err } = await cachectlJson(words, { interruption });
+    const args = [...at, "bench", "--seconds", "600", "--keys", "3", "--concurrency", "2"];
+    const { code, json, err } = await cachectlJson(args, { interruption });
     expect([code, json]).toEqual([130, expect.objectContaining({ errors: 0 })]);
     expect(err).toContain("interrupted");
   });

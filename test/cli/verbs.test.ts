@@ -294,8 +294,8 @@ describe("items", () => {
 
   it("are invalidated by tag in one namespace, which is named, or in all", async () => {
     await cachectl([...at, "namespace", "create", "users"]);
-    const words = [...at, "set", "42", "Ada", "--tag", "org:7", "--namespace", "users"];
-    const store = () => cachectl(words);
+    const args = [...at, "set", "42", "Ada", "--tag", "org:7", "--namespace", "users"];
+    const store = () => cachectl(args);
     const isThere = async () => (await cachectl([...at, "get", "42", "-n", "users"])).code === 0;
     await store();
     const invalidate = [...at, "invalidate", "--tag", "org:7"];

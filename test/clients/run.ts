@@ -10,7 +10,7 @@ import { Redis } from "ioredis";
 import { until } from "../eventually.js";
 import { Balancer } from "../queues/balancer.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
 
 const nodes = ["n1", "n2", "n3"];
 const lists = 16;
@@ -87,7 +87,7 @@ class Writer {
   }
 }
 
-async function check({ basePort }: BenchWish): Promise<BenchResult> {
+async function check({ basePort }: BenchOptions): Promise<BenchResult> {
   await using cluster = await BenchCluster.start({
     nodes: nodes.length,
     basePort,

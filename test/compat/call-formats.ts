@@ -7,7 +7,7 @@ import { nodeId } from "../../src/model/ids.js";
 import type { PeerMessage } from "../../src/ports/peer-transport.js";
 
 type Call = { method: CallMethod; id: number; remaining: number; payload: Uint8Array };
-type Answer = { id: number; payload: Uint8Array };
+type Reply = { id: number; payload: Uint8Array };
 
 const peer = nodeId("n2");
 const methods: readonly CallMethod[] = [
@@ -71,7 +71,7 @@ export const callFormat = {
 
 /** An answer: the number of its question, and what is answered. */
 export const answerFormat = {
-  encode({ id, payload }: Answer): Uint8Array {
+  encode({ id, payload }: Reply): Uint8Array {
     const empty = new Uint8Array();
     const { calls, sent } = callsFrom(1);
     calls.serve("status", ({ reply }) => reply(payload));
@@ -81,17 +81,17 @@ export const answerFormat = {
     );
     return onlyPayload(sent);
   },
-  /** Only who asked the question hears its answer. */
-  decode(bytes: Uint8Array): Answer {
+  /** Only the requester receives the response. */
+  decode(bytes: Uint8Array): Reply {
     const id = new Reader(bytes).varint();
     const { calls } = callsFrom(id);
     let heard: Uint8Array | undefined;
-    const question = {
+    const request = {
       method: "status",
       payload: new Uint8Array(),
       deadline: 1 as Instant,
     } as const;
-    calls.call({ to: peer, ...question, decode: (payload) => payload }, (outcome) => {
+    calls.call({ to: peer, ...request, decode: (payload) => payload }, (outcome) => {
       if (outcome.kind === "answered") heard = outcome.answer;
     });
     calls.receiveAnswer(peer, bytes);

@@ -63,8 +63,8 @@ export const commandLines: readonly (readonly string[])[] = [
 ];
 
 /** A node's settings from a command line. */
-export function configOfWords(words: readonly string[]): Plain {
-  return plain(readNodeConfig(parseFlags(words, nodeFlags), "/"));
+export function configOfArgs(args: readonly string[]): Plain {
+  return plain(readNodeConfig(parseFlags(args, nodeFlags), "/"));
 }
 
 /** The configuration as JSON can say it. */

@@ -14,17 +14,17 @@ import {
 } from "../../src/control/codec.js";
 import { decodeLeaseMessage, encodeLeaseMessage } from "../../src/control/lease/message.js";
 import {
-  decodeAnswer as decodeSubmitAnswer,
-  encodeAnswer as encodeSubmitAnswer,
+  decodeResponse as decodeSubmitAnswer,
+  encodeResponse as encodeSubmitAnswer,
 } from "../../src/driver/raft/submitter.js";
-import { controlPlaneWish, voterAnswer } from "../../src/driver/raft/voter-changes.js";
+import { controlPlaneRequest, voterResponse } from "../../src/driver/raft/voter-changes.js";
 import { cache } from "../../src/gen/messages.js";
 import type { ClusterVersion } from "../../src/model/cluster-version.js";
 import { decodeDataRecord, encodeDataRecord } from "../../src/model/data-record-codec.js";
 import { shardId } from "../../src/model/ids.js";
 import { ItemRun } from "../../src/model/item-run.js";
 import { namespaceConfig } from "../../src/model/namespace-config.js";
-import { relayAnswer, relayQuestion } from "../../src/model/relay.js";
+import { relayRequest, relayResponse } from "../../src/model/relay.js";
 import { SessionToken } from "../../src/model/session-token.js";
 import { decodeMessage, encodeMessage } from "../../src/raft/codec.js";
 import { decodeMembership, encodeMembership } from "../../src/raft/membership.js";
@@ -39,23 +39,23 @@ import {
 import { decodeFrame, type ReplicationFrame } from "../../src/replication/codec.js";
 import type { StreamRecord } from "../../src/replication/message.js";
 import { bytesOfRecord, decodeStreamRecord } from "../../src/replication/stream-record.js";
-import { readIndexAnswer } from "../../src/service/admin/control-reader.js";
-import { statsAnswer, statsQuestion } from "../../src/service/admin/namespace-statistics.js";
+import { readIndexResponse } from "../../src/service/admin/control-reader.js";
+import { statsRequest, statsResponse } from "../../src/service/admin/namespace-statistics.js";
 import { nodeReport } from "../../src/service/admin/node-report.js";
-import { transferAnswer } from "../../src/service/admin/transfer-report.js";
-import { positionAnswer, positionQuestion } from "../../src/service/copy-reads.js";
-import { forwardAnswer, forwardFormats, forwardQuestion } from "../../src/service/forward.js";
+import { transferResponse } from "../../src/service/admin/transfer-report.js";
+import { forwardFormats, forwardRequest, forwardResponse } from "../../src/service/forward.js";
 import {
-  invalidateAnswer,
-  invalidateQuestion,
+  invalidateRequest,
+  invalidateResponse,
 } from "../../src/service/invalidation/fan-out-message.js";
 import {
-  decodeQuestion,
-  encodeQuestion,
-  reachAnswer,
-  reachQuestion,
+  decodeRequest,
+  encodeRequest,
+  reachRequest,
+  reachResponse,
 } from "../../src/service/invalidation/reach-message.js";
-import { traceAnswer, traceQuestion } from "../../src/service/invalidation/receipts.js";
+import { traceRequest, traceResponse } from "../../src/service/invalidation/receipts.js";
+import { positionRequest, positionResponse } from "../../src/service/replica-reads.js";
 import { answerFormat, callFormat } from "./call-formats.js";
 
 /** How one kind of message or record is written and read. */
@@ -103,7 +103,7 @@ function plain(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, plain(field)]));
 }
 
-/** Records bring the bytes along that they were read from; without them they are written anew. */
+/** Records bring the bytes along that they were read from; without them they are written again. */
 function withoutBytes(frame: ReplicationFrame): ReplicationFrame {
   const bare = (entry: StreamRecord): StreamRecord => {
     const { encoded: _, ...record } = decodeStreamRecord(new Reader(bytesOfRecord(entry)));
@@ -182,33 +182,33 @@ export const formats: Readonly<Record<string, Format>> = {
   tables,
   call: callFormat,
   answer: answerFormat,
-  forward: forwardQuestion,
-  "forward-answer": forwardAnswer,
+  forward: forwardRequest,
+  "forward-answer": forwardResponse,
   "forward-2": forwardFormats[1].question,
   "forward-answer-2": forwardFormats[1].answer,
   "forward-3": forwardFormats[2].question,
   "forward-answer-3": forwardFormats[2].answer,
   "forward-4": forwardFormats[3].question,
   "forward-answer-4": forwardFormats[3].answer,
-  "import-question": relayQuestion,
-  "import-answer": relayAnswer,
+  "import-question": relayRequest,
+  "import-answer": relayResponse,
   "submit-answer": { encode: encodeSubmitAnswer, decode: decodeSubmitAnswer },
-  "voter-wish": controlPlaneWish,
-  "voter-answer": voterAnswer,
-  invalidate: invalidateQuestion,
-  "invalidate-answer": invalidateAnswer,
-  "position-question": positionQuestion,
-  position: positionAnswer,
-  "read-index": readIndexAnswer,
+  "voter-wish": controlPlaneRequest,
+  "voter-answer": voterResponse,
+  invalidate: invalidateRequest,
+  "invalidate-answer": invalidateResponse,
+  "position-question": positionRequest,
+  position: positionResponse,
+  "read-index": readIndexResponse,
   status: nodeReport,
-  transfers: transferAnswer,
-  reach: reachQuestion,
-  "reach-3": { encode: encodeQuestion, decode: decodeQuestion },
-  "reach-answer": reachAnswer,
-  "receipt-question": traceQuestion,
-  receipt: traceAnswer,
-  "namespace-stats": statsQuestion,
-  "namespace-stats-answer": statsAnswer,
+  transfers: transferResponse,
+  reach: reachRequest,
+  "reach-3": { encode: encodeRequest, decode: decodeRequest },
+  "reach-answer": reachResponse,
+  "receipt-question": traceRequest,
+  receipt: traceResponse,
+  "namespace-stats": statsRequest,
+  "namespace-stats-answer": statsResponse,
   "session-token": sessionToken,
   "session-request": generated(cache.v1.SessionRequest),
   "session-response": generated(cache.v1.SessionResponse),

@@ -2,7 +2,7 @@
 // scripts/record-release.mjs runs it.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { commandLines, configOf, configOfWords, nodeFiles } from "./configured.js";
+import { commandLines, configOf, configOfArgs, nodeFiles } from "./configured.js";
 import { surfaces } from "./surfaces.js";
 
 const [folder = "."] = process.argv.slice(2);
@@ -13,7 +13,7 @@ for (const [name, lines] of Object.entries(surfaces)) {
 
 const configured = [
   ...nodeFiles.map((file) => ({ file, config: configOf(file) })),
-  ...commandLines.map((words) => ({ words, config: configOfWords(words) })),
+  ...commandLines.map((words) => ({ words, config: configOfArgs(words) })),
 ];
 writeFileSync(join(folder, "configured.json"), `${JSON.stringify(configured, undefined, 2)}\n`);
 // What it looked at may still have timers.

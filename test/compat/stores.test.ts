@@ -84,7 +84,7 @@ for (const release of releases) {
       const policies = facts.namespaces.map(({ effectiveVersion: _, ...policy }) => policy);
       expect(namespaces).toMatchObject(policies);
       expect((await admin.shards()).map(({ record }) => record.slots.lo)).toEqual(facts.slots);
-      // How much was copied is told by the nodes that copied it, and is in no store.
+      // How much was copied is reported by the nodes that copied it, and is in no store.
       const operations = facts.operations.map(({ progress: _, ...operation }) => operation);
       // Events since the stores were left come behind those that they hold.
       const begun = await admin.operations({ ended: true });

@@ -2,7 +2,7 @@
 // and configuration are still there, and nothing new has to be said.
 import { describe, expect, it } from "vitest";
 import { firstShardsFor } from "../../src/model/first-shards.js";
-import { type Configured, configOf, configOfWords } from "./configured.js";
+import { type Configured, configOf, configOfArgs } from "./configured.js";
 import { leftBy, releases } from "./releases.js";
 import { broken, surfaces } from "./surfaces.js";
 
@@ -26,7 +26,7 @@ for (const release of releases) {
     it("configures nodes as it did", () => {
       const configured: Configured[] = JSON.parse(leftBy(release, "configured.json"));
       for (const { file, words, config } of configured) {
-        const today = file === undefined ? configOfWords(words ?? []) : configOf(file);
+        const today = file === undefined ? configOfArgs(words ?? []) : configOf(file);
         // Only a new cluster asks how many shards it has, and it splits them as it grows.
         const namesShards = JSON.stringify([file, words]).includes("shards");
         const expected = namesShards

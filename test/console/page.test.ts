@@ -31,8 +31,12 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     source: SimulatedSource,
     guard: AccessGuard = openGuard,
   ): Promise<{ url: string; http: HttpServer }> {
-    const door = { notReady: () => undefined, metrics: () => Promise.resolve(""), metricsType: "" };
-    const http = new HttpServer({ ...door, console: new Console(source, guard) });
+    const listener = {
+      notReady: () => undefined,
+      metrics: () => Promise.resolve(""),
+      metricsType: "",
+    };
+    const http = new HttpServer({ ...listener, console: new Console(source, guard) });
     const address = `127.0.0.1:${await freePort()}`;
     await http.listen(address);
     servers.push(http);
@@ -102,8 +106,11 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await dialog.waitFor({ state: "hidden" });
     const { primary, copies } = source.shards[5] ?? {};
     expect(copies).not.toContain(primary);
-    const wish = { kind: "fail-over", shard: 5, to: copies?.[0] };
-    expect(source.asked).toEqual([expect.objectContaining(wish), expect.objectContaining(wish)]);
+    const request = { kind: "fail-over", shard: 5, to: copies?.[0] };
+    expect(source.asked).toEqual([
+      expect.objectContaining(request),
+      expect.objectContaining(request),
+    ]);
     // The refusal's status is logged by the browser itself.
     expect(faults.filter((fault) => !fault.includes("409"))).toEqual([]);
     await page.close();

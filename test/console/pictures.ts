@@ -14,8 +14,12 @@ mkdirSync(folder, { recursive: true });
 const browser = await openBrowser();
 for (const nodes of [3, 100]) {
   const source = new SimulatedSource(nodes, nodes === 3 ? 64 : 1024);
-  const door = { notReady: () => undefined, metrics: () => Promise.resolve(""), metricsType: "" };
-  const http = new HttpServer({ ...door, console: new Console(source, openGuard) });
+  const listener = {
+    notReady: () => undefined,
+    metrics: () => Promise.resolve(""),
+    metricsType: "",
+  };
+  const http = new HttpServer({ ...listener, console: new Console(source, openGuard) });
   const address = `127.0.0.1:${await freePort()}`;
   await http.listen(address);
   for (const [look, width, colorScheme] of [

@@ -1,4 +1,4 @@
-// The console's door without a browser: who gets what, and what other sites cannot do.
+// The console's listener without a browser: who gets what, and what other sites cannot do.
 import { request } from "node:http";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type AccessGuard, openGuard } from "../../src/api/admission/guard.js";
@@ -18,8 +18,12 @@ const http = serve(openGuard);
 let port = 0;
 
 function serve(guard: AccessGuard): HttpServer {
-  const door = { notReady: () => undefined, metrics: () => Promise.resolve(""), metricsType: "" };
-  return new HttpServer({ ...door, console: new Console(source, guard) });
+  const listener = {
+    notReady: () => undefined,
+    metrics: () => Promise.resolve(""),
+    metricsType: "",
+  };
+  return new HttpServer({ ...listener, console: new Console(source, guard) });
 }
 
 beforeAll(async () => {
@@ -30,7 +34,7 @@ beforeAll(async () => {
 
 afterAll(() => http.close());
 
-type Answer = { status: number; headers: Record<string, unknown>; text: string; end(): void };
+type Reply = { status: number; headers: Record<string, unknown>; text: string; end(): void };
 
 /** Sends a request, and gives what has come once `isEnough`, by default at the end. */
 function ask(
@@ -38,7 +42,7 @@ function ask(
   path: string,
   headers: Record<string, string> = {},
   { body = "", at = port, isEnough = (_text: string): boolean => false } = {},
-): Promise<Answer> {
+): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const sent = request({ host: "127.0.0.1", port: at, method, path, headers, agent: false });
     sent.on("error", reject);
@@ -176,11 +180,13 @@ it("lets a viewer do only what its roles allow, and ends its stream when they ar
   expect((await ask("GET", "/console/stream", {}, { at })).status).toBe(401);
   expect(await act(drain)).toMatchObject({ status: 403 });
   const change = { kind: "set-policy", version: 1, config: { eviction: "lru" }, isTrial: false };
-  const wish = { ...change, requestId: "0123456789abcdef" };
-  expect(await act(JSON.stringify({ ...wish, namespace: "orders" }))).toMatchObject({
+  const request = { ...change, requestId: "0123456789abcdef" };
+  expect(await act(JSON.stringify({ ...request, namespace: "orders" }))).toMatchObject({
     status: 200,
   });
-  expect(await act(JSON.stringify({ ...wish, namespace: "users" }))).toMatchObject({ status: 403 });
+  expect(await act(JSON.stringify({ ...request, namespace: "users" }))).toMatchObject({
+    status: 403,
+  });
   const open = ask("GET", "/console/stream", token, { at });
   await eventually(() => expect(source.watchers).toBe(1));
   isRevoked = true;

@@ -1,5 +1,5 @@
 // A cluster of any size that exists only for the console's page: every view is made up, but the
-// door, the stream and the page are the real ones.
+// listener, the stream and the page are the real ones.
 
 import { rangesOf } from "../../src/api/console/event-text.js";
 import type { ConsoleSource } from "../../src/api/console/source.js";

@@ -32,7 +32,7 @@ describe("the first install", () => {
     for (const node of ["n1", "n2"]) machine.register(node, { memoryBytes: 56 * mib });
     machine.serve(0, "n1");
     const namespace = machine.state.namespaces.get("default");
-    // 112 MiB of memory / (2 copies · 1.12)
+    // 112 MiB of memory / (2 replicas · 1.12)
     expect(namespace).toMatchObject({ version: machine.index, config: { maxBytes: 50 * mib } });
     // Half of the memory is gone when the last shard is installed: no reason to cut again.
     machine.must(machine.failover([], machine.member("n2")));
@@ -75,7 +75,7 @@ describe("Failover", () => {
       inSync: [machine.member("n2")],
     });
     expect(machine.shard(1)).toMatchObject({ epoch: at, primary: machine.member("n3") });
-    // In another's shard the fenced copy stays in sync until that primary removes it.
+    // In another's shard the fenced replica stays in sync until that primary removes it.
     expect(machine.shard(2)).toBe(before[2]);
     expect(machine.state.losses).toEqual([
       {

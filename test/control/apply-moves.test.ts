@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { Command } from "../../src/control/commands/command.js";
 import type { OperationRecord } from "../../src/control/state/operation.js";
-import { copiesOf } from "../../src/model/shard-map.js";
+import { replicasOf } from "../../src/model/shard-map.js";
 import { Machine, threeNodes } from "./machine.js";
 
 /** Shard 0 on n1 (primary) and n2, n3 and n4 free. */
@@ -43,7 +43,7 @@ function operation(machine: Machine, id: number): OperationRecord {
   return record;
 }
 
-const holders = (machine: Machine) => copiesOf(machine.shard(0)).map(({ node }) => node);
+const holders = (machine: Machine) => replicasOf(machine.shard(0)).map(({ node }) => node);
 
 describe("a move", () => {
   it("is queued, moves with its target's joining, and is done with the transfer", () => {

@@ -89,7 +89,7 @@ describe("Register", () => {
 
   it("takes the earlier incarnation out of every shard and leaves its shards without primary", () => {
     const machine = threeNodes().serve(0, "n1", "n2").serve(1, "n2", "n1").serve(2, "n2", "n3");
-    const { items } = copyOn(machine, 2, "n1");
+    const { items } = replicaOn(machine, 2, "n1");
     machine.must({ kind: "change-copies", items });
     const [led, kept, joined, other] = machine.state.shards;
 
@@ -324,7 +324,7 @@ describe("a node that comes back with what it had sealed", () => {
   });
 });
 
-function copyOn(machine: Machine, id: number, node: string) {
+function replicaOn(machine: Machine, id: number, node: string) {
   return {
     items: [{ expect: machine.expectation(id), join: [machine.member(node)], drop: [] }],
   };

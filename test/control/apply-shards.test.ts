@@ -1,4 +1,4 @@
-// Copies that join and are dropped, and the primary's changes of its in-sync set.
+// Replicas that join and are dropped, and the primary's changes of its in-sync set.
 import { describe, expect, it } from "vitest";
 import type { Member } from "../../src/model/shard-map.js";
 import { type Machine, threeNodes } from "./machine.js";

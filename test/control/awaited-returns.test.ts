@@ -1,6 +1,6 @@
-// A node that ends as planned says that it comes back: its copies keep their places for a while.
+// A node that ends as planned says that it comes back: its replicas keep their places for a while.
 import { describe, expect, it } from "vitest";
-import { copiesOf } from "../../src/model/shard-map.js";
+import { replicasOf } from "../../src/model/shard-map.js";
 import { World, type WorldOptions } from "./coordinator-world.js";
 
 function serving(options: WorldOptions = {}): World {
@@ -11,14 +11,14 @@ function serving(options: WorldOptions = {}): World {
   return world;
 }
 
-function copiesOn(world: World, name: string): number[] {
+function replicasOn(world: World, name: string): number[] {
   return world.state.shards
-    .filter((shard) => copiesOf(shard).some(({ node }) => node === name))
+    .filter((shard) => replicasOf(shard).some(({ node }) => node === name))
     .map(({ id }) => id);
 }
 
-/** The shards that got a copy on a node that had none of them. */
-function copiedAnew(world: World): number[] {
+/** The shards that got a replica on a node that had none of them. */
+function copiedAgain(world: World): number[] {
   return world
     .commands("change-copies")
     .flatMap(({ items }) => items)
@@ -33,41 +33,41 @@ function isWhole(world: World): boolean {
 describe("the copies of a node that ended as planned", () => {
   it("keep their places until it is back with them", () => {
     const world = serving();
-    const before = copiesOn(world, "n2");
+    const before = replicasOn(world, "n2");
     const kept = world.leave("n2");
     expect(kept.copies.map(({ shard }) => shard)).toEqual(before);
     world.run(20_000);
-    expect(copiedAnew(world)).toEqual([]);
+    expect(copiedAgain(world)).toEqual([]);
     world.start("n2", "store-n2", kept);
     world.run(3000, () => isWhole(world));
     expect(isWhole(world)).toBe(true);
-    expect(copiesOn(world, "n2")).toEqual(before);
-    expect(copiedAnew(world)).toEqual([]);
+    expect(replicasOn(world, "n2")).toEqual(before);
+    expect(copiedAgain(world)).toEqual([]);
   });
 
   it("are made elsewhere at once if it comes back without them", () => {
     const world = serving();
-    const before = copiesOn(world, "n2");
+    const before = replicasOn(world, "n2");
     world.leave("n2");
     world.run(5000);
     world.start("n2");
     world.run(1000);
-    expect(copiedAnew(world).sort((a, b) => a - b)).toEqual(before);
+    expect(copiedAgain(world).sort((a, b) => a - b)).toEqual(before);
   });
 
   it("are made elsewhere when the wait is over, and may still come until those are complete", () => {
     const world = serving();
-    const before = copiesOn(world, "n2");
+    const before = replicasOn(world, "n2");
     const kept = world.leave("n2");
     world.catchesUp = false;
     world.run(121_000);
-    expect(copiedAnew(world).sort((a, b) => a - b)).toEqual(before);
-    expect(copiesOn(world, "n2")).toEqual(before);
+    expect(copiedAgain(world).sort((a, b) => a - b)).toEqual(before);
+    expect(replicasOn(world, "n2")).toEqual(before);
     world.start("n2", "store-n2", kept);
-    expect(copiesOn(world, "n2")).toEqual(before);
+    expect(replicasOn(world, "n2")).toEqual(before);
     world.catchesUp = true;
     world.run(10_000);
-    for (const shard of world.state.shards) expect(copiesOf(shard)).toHaveLength(2);
+    for (const shard of world.state.shards) expect(replicasOf(shard)).toHaveLength(2);
   });
 
   it("are awaited no longer because the leader changes", () => {
@@ -78,9 +78,9 @@ describe("the copies of a node that ended as planned", () => {
       world.run(from + at - world.now);
       world.lead({ hasFollowed: true });
     }
-    expect(copiedAnew(world)).toEqual([]);
+    expect(copiedAgain(world)).toEqual([]);
     world.run(from + 125_000 - world.now);
-    expect(copiedAnew(world)).not.toEqual([]);
+    expect(copiedAgain(world)).not.toEqual([]);
   });
 
   it("are not awaited once it is removed, or to be emptied", () => {
@@ -97,7 +97,7 @@ describe("the copies of a node that ended as planned", () => {
       expect(world.commit(command)).toMatchObject({ ok: true });
       world.run(3000);
       expect(isWhole(world), end).toBe(true);
-      expect(copiesOn(world, "n2"), end).toEqual([]);
+      expect(replicasOn(world, "n2"), end).toEqual([]);
     }
   });
 
@@ -136,7 +136,7 @@ it("takes no shard away when two nodes end shortly after each other", () => {
   const world = serving();
   for (const name of ["n2", "n3"]) {
     world.node(name).leaving = true;
-    world.node(name).holder.hurry();
+    world.node(name).holder.expedite();
     world.run(50);
   }
   const isStaying = (node: string) => node !== "n2" && node !== "n3";

@@ -66,10 +66,10 @@ it.each([1, 2])("hashes a state of version %i the same wherever its parts begin"
     machine.apply({ kind: "delete-namespace", name: "none" }, { requestId: `r${at}` });
   }
   const { requests } = machine.state;
-  const anew = { ...machine.state, requests: new Map([...requests].slice(100)) };
+  const again = { ...machine.state, requests: new Map([...requests].slice(100)) };
   let shifted = RequestTable.of(requests);
   for (let at = 0; at < 100; at++) shifted = shifted.shifted().rest;
   const hash = stateHash({ ...machine.state, requests: shifted });
-  expect(hash).toBe(stateHash(anew));
+  expect(hash).toBe(stateHash(again));
   expect(hash).not.toBe(stateHash(machine.state));
 });

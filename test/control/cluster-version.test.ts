@@ -87,8 +87,8 @@ it.each([1, 2])("keeps the defaults of a version %i cluster with its first prima
 
 it("starts a new cluster at the newest version, with the new defaults", () => {
   const { newest: version } = spokenVersions;
-  const foundation = { clusterId: clusterId("c1"), settings: defaultSettings, shardCount: 2 };
-  const bytes = encodeLoggedCommand(logged({ kind: "bootstrap", ...foundation, version }), 1);
+  const initial = { clusterId: clusterId("c1"), settings: defaultSettings, shardCount: 2 };
+  const bytes = encodeLoggedCommand(logged({ kind: "bootstrap", ...initial, version }), 1);
   const { state } = applyCommand(initialControlState, 1, decodeLoggedCommand(bytes));
   expect([bytes[0], state.clusterVersion]).toEqual([version, version]);
   expect(defaultsOf(state)).toEqual([100, true, true, true]);

@@ -1,4 +1,4 @@
-// Log entries, results and snapshots as bytes: everything comes back, and garbage is told apart.
+// Log entries, results and snapshots as bytes: everything comes back, and garbage is rejected.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DecodeError } from "../../src/base/binary.js";

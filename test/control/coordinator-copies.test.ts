@@ -1,18 +1,18 @@
-// How the leader keeps the number of copies: joins what is missing, drops what is too much.
+// How the leader keeps the number of replicas: joins what is missing, drops what is too much.
 import { describe, expect, it } from "vitest";
-import { copiesOf } from "../../src/model/shard-map.js";
+import { replicasOf } from "../../src/model/shard-map.js";
 import { World } from "./coordinator-world.js";
 
-function copiesOn(world: World, name: string): number[] {
+function replicasOn(world: World, name: string): number[] {
   return world.state.shards
-    .filter((shard) => copiesOf(shard).some(({ node }) => node === name))
+    .filter((shard) => replicasOf(shard).some(({ node }) => node === name))
     .map(({ id }) => id);
 }
 
 describe("copies", () => {
   it("of a dead node are made elsewhere after a grace, in one batch", () => {
     const world = World.serving({ nodes: 4, shards: 12 });
-    const lost = copiesOn(world, "n1").length;
+    const lost = replicasOn(world, "n1").length;
     const from = world.now;
     world.node("n1").alive = false;
     world.run(1500);
@@ -29,14 +29,14 @@ describe("copies", () => {
 
   it("of a node that comes back in time stay where they are", () => {
     const world = World.serving({ nodes: 4, shards: 12 });
-    const before = copiesOn(world, "n1");
+    const before = replicasOn(world, "n1");
     const from = world.now;
     world.node("n1").speaks = false;
     world.run(1400);
     world.node("n1").speaks = true;
     world.run(2500);
     expect(world.commands("change-copies", from)).toEqual([]);
-    expect(copiesOn(world, "n1")).toEqual(before);
+    expect(replicasOn(world, "n1")).toEqual(before);
     for (const shard of world.state.shards) expect(shard.inSync).toHaveLength(2);
   });
 
@@ -68,7 +68,7 @@ describe("superfluous copies", () => {
     for (const shard of world.state.shards) {
       const loss = world.state.losses.find((one) => one.shard === shard.id);
       expect(shard.inSync).toHaveLength(2);
-      expect(copiesOf(shard).length, `shard ${shard.id}, loss ${loss?.lostCount}`).toBe(2);
+      expect(replicasOf(shard).length, `shard ${shard.id}, loss ${loss?.lostCount}`).toBe(2);
     }
   });
 
@@ -84,7 +84,7 @@ describe("superfluous copies", () => {
       expect(world.shard(id).inSync).toHaveLength(2);
       expect(world.shard(id).backups).toContainEqual(n1);
     }
-    const rest = copiesOn(world, "n1").filter((id) => !led.includes(id));
+    const rest = replicasOn(world, "n1").filter((id) => !led.includes(id));
     expect(rest).toEqual([]);
   });
 
@@ -99,7 +99,7 @@ describe("superfluous copies", () => {
       world.run(25);
       for (const shard of world.state.shards) expect(shard.inSync.length).toBeGreaterThanOrEqual(3);
     }
-    // While one was cut off another copy was made, so that there was something to do without.
+    // While one was cut off another replica was made, so that there was something to do without.
     expect(world.messages("drop-request", from)).not.toHaveLength(0);
   });
 });
@@ -107,7 +107,7 @@ describe("superfluous copies", () => {
 describe("copies of a process that is about to end", () => {
   it("leave the in-sync sets while it still acknowledges, so that no write waits for them later", () => {
     const world = World.serving({ nodes: 3, shards: 6 });
-    const held = copiesOn(world, "n1");
+    const held = replicasOn(world, "n1");
     const failovers = world.commands("failover").length;
     world.node("n1").leaving = true;
     world.run(1500);

@@ -28,10 +28,10 @@ class Bench {
 describe("the detector", () => {
   it("counts a process's silence from its last heartbeat", () => {
     const bench = new Bench();
-    bench.detector.heard(member);
+    bench.detector.recordContact(member);
     bench.run(600);
     expect(bench.silence).toBe(600);
-    bench.detector.heard(member);
+    bench.detector.recordContact(member);
     expect(bench.silence).toBe(0);
     bench.run(100);
     expect(bench.silence).toBe(100);
@@ -39,7 +39,7 @@ describe("the detector", () => {
 
   it("moves all deadlines by the gap when a tick comes late ⚑", () => {
     const bench = new Bench();
-    bench.detector.heard(member);
+    bench.detector.recordContact(member);
     bench.run(600);
     bench.now += 5000;
     bench.run(200);
@@ -48,7 +48,7 @@ describe("the detector", () => {
 
   it("does not count time in which its rounds failed ⚑", () => {
     const bench = new Bench();
-    bench.detector.heard(member);
+    bench.detector.recordContact(member);
     bench.run(600);
     bench.run(3000, false);
     expect(bench.silence).toBe(600);
@@ -59,7 +59,7 @@ describe("the detector", () => {
 
   it("does not count the time of a round that took too long ⚑", () => {
     const bench = new Bench();
-    bench.detector.heard(member);
+    bench.detector.recordContact(member);
     bench.run(3000, false);
     bench.detector.roundEnded({ tookMs: 2900, ok: true });
     expect(bench.silence).toBe(0);
@@ -70,7 +70,7 @@ describe("the detector", () => {
   it("takes a heartbeat in time that turns out not to count as one", () => {
     const bench = new Bench();
     bench.run(400, false);
-    bench.detector.heard(member);
+    bench.detector.recordContact(member);
     bench.detector.roundEnded({ tookMs: 5, ok: false });
     bench.run(400);
     expect(bench.silence).toBe(0);
@@ -80,11 +80,11 @@ describe("the detector", () => {
 
   it("watches processes, not nodes", () => {
     const bench = new Bench();
-    bench.detector.heard(member);
+    bench.detector.recordContact(member);
     bench.run(500);
     expect(bench.detector.knows(other)).toBe(false);
     expect(bench.detector.silence(other)).toBe(0);
-    bench.detector.heard(other);
+    bench.detector.recordContact(other);
     expect(bench.silence).toBe(500);
     bench.detector.forget(member);
     expect(bench.silence).toBe(0);

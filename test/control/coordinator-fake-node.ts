@@ -1,5 +1,5 @@
 // A node as the coordinator sees it: the real lease holder and takeover waits, and just enough of a
-// replica to answer position queries, release and forget copies.
+// replica to answer position queries, release and forget replicas.
 import { Random } from "../../src/base/random.js";
 import type { Instant } from "../../src/base/time.js";
 import type { Register } from "../../src/control/commands/command.js";
@@ -7,7 +7,7 @@ import { LeaseHolder } from "../../src/control/lease/holder.js";
 import type {
   Heartbeat,
   LeaseMessage,
-  PositionAnswer,
+  PositionResponse,
   ReleasedShard,
 } from "../../src/control/lease/message.js";
 import { TakeoverWaits } from "../../src/control/lease/takeover.js";
@@ -41,7 +41,7 @@ export class FakeNode {
   speaks = true;
   hears = true;
   answersPositions = true;
-  /** The last epoch of its copies' lineages, where it is not the present one. */
+  /** The last epoch of its replicas' lineages, where it is not the present one. */
   tailEpoch: Epoch | undefined;
   releases = true;
   leaving = false;
@@ -52,7 +52,7 @@ export class FakeNode {
   wrongHash: number | undefined;
   /** Reported instead of the applied index. */
   namespacesVersion: number | undefined;
-  /** The last sequence of each copy, where it differs from 100. */
+  /** The last sequence of each replica, where it differs from 100. */
   readonly positions = new Map<ShardId, number>();
   #released: ReleasedShard[] = [];
   readonly #dropped: { readonly shard: ShardId; readonly epoch: Epoch; readonly member: Member }[] =
@@ -105,7 +105,7 @@ export class FakeNode {
         if (this.#led.get(shard.id) === shard.epoch) continue;
         this.#led.set(shard.id, shard.epoch);
         this.waits.learned(shard, now);
-        this.holder.hurry();
+        this.holder.expedite();
       } else if (this.#led.delete(shard.id)) {
         this.waits.lost(shard.id);
       }
@@ -142,7 +142,7 @@ export class FakeNode {
     });
   }
 
-  receive(message: LeaseMessage, state: ControlState, now: Instant): PositionAnswer | undefined {
+  receive(message: LeaseMessage, state: ControlState, now: Instant): PositionResponse | undefined {
     if (!this.alive) return undefined;
     switch (message.kind) {
       case "confirmation":
@@ -212,6 +212,6 @@ export class FakeNode {
     if (this.#released.some((one) => one.operation === item.operation)) return;
     const { shard: id, epoch, operation } = item;
     this.#released.push({ shard: id, epoch, operation, lastSequence: 100 as Sequence });
-    this.holder.hurry();
+    this.holder.expedite();
   }
 }

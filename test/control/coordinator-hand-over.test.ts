@@ -29,7 +29,7 @@ describe("a node that is shutting down", () => {
     expect(before).toBeGreaterThan(1);
     const from = world.now;
     world.node("n1").leaving = true;
-    world.node("n1").holder.hurry();
+    world.node("n1").holder.expedite();
     world.run(1000, () => ledBy(world, "n1").length === 0);
     expect(world.now - from).toBeLessThan(500);
     expect(world.commands("set-node-state", from)).toHaveLength(1);
@@ -45,11 +45,11 @@ describe("a node that is shutting down", () => {
     const world = World.serving({ shards: 60 });
     const led = ledBy(world, "n1").length;
     world.node("n1").leaving = true;
-    world.node("n1").holder.hurry();
+    world.node("n1").holder.expedite();
     let most = 0;
     world.run(2000, () => {
-      const underWay = world.state.shards.filter(({ pendingOp }) => pendingOp !== undefined);
-      most = Math.max(most, underWay.length);
+      const inFlight = world.state.shards.filter(({ pendingOp }) => pendingOp !== undefined);
+      most = Math.max(most, inFlight.length);
       if (ledBy(world, "n1").length === 0) return true;
       expect(world.messages("drop-request")).toEqual([]);
       return false;

@@ -1,10 +1,10 @@
 // How the leader paces moves: one after the other where nobody waits, at once where somebody does.
 import { describe, expect, it } from "vitest";
 import type { MoveItem } from "../../src/control/commands/command.js";
-import { copiesOf, expectationOf } from "../../src/model/shard-map.js";
+import { expectationOf, replicasOf } from "../../src/model/shard-map.js";
 import { World } from "./coordinator-world.js";
 
-/** When copies joined, each with how many joined together. */
+/** When replicas joined, each with how many joined together. */
 function joins(world: World): { readonly at: number; readonly count: number }[] {
   return world.proposed.flatMap(({ at, command }) => {
     if (command.kind !== "change-copies") return [];
@@ -13,11 +13,11 @@ function joins(world: World): { readonly at: number; readonly count: number }[] 
   });
 }
 
-function copiesOn(world: World, node: string): number {
-  return world.state.shards.flatMap(copiesOf).filter((member) => member.node === node).length;
+function replicasOn(world: World, node: string): number {
+  return world.state.shards.flatMap(replicasOf).filter((member) => member.node === node).length;
 }
 
-/** Moves of so many copies, backups or primaries, to a node that has none of their shards. */
+/** Moves of so many replicas, backups or primaries, to a node that has none of their shards. */
 function movesTo(
   world: World,
   to: string,
@@ -25,7 +25,7 @@ function movesTo(
 ): MoveItem[] {
   const taken = new Set(but.map(({ shard }) => shard));
   const items = world.state.shards
-    .filter((shard) => !taken.has(shard.id) && copiesOf(shard).every(({ node }) => node !== to))
+    .filter((shard) => !taken.has(shard.id) && replicasOf(shard).every(({ node }) => node !== to))
     .flatMap(({ id, primary, backups: [backup] }) => {
       const from = what === "primary" ? primary : backup;
       return from === undefined ? [] : [{ shard: id, from, to: world.member(to) }];
@@ -40,12 +40,12 @@ function rebalance(world: World, items: readonly MoveItem[]): void {
 
 function areDone(world: World, items: readonly MoveItem[]): boolean {
   return items.every(({ shard, from, to }) => {
-    const nodes = copiesOf(world.shard(shard)).map(({ node }) => node);
+    const nodes = replicasOf(world.shard(shard)).map(({ node }) => node);
     return nodes.includes(to.node) && !nodes.includes(from.node);
   });
 }
 
-/** Every copy that joins is in sync at once, but those on one node. */
+/** Every replica that joins is in sync at once, but those on one node. */
 function catchUpBut(world: World, full: string): void {
   for (const shard of world.state.shards) {
     const ready = shard.joining.filter(({ node }) => node !== full);
@@ -61,15 +61,15 @@ describe("the pace of moves", () => {
     const copyingMs = 200;
     const world = World.serving({ nodes: 5, shards: 20 });
     world.proposed.length = 0;
-    const count = copiesOn(world, "n2");
+    const count = replicasOn(world, "n2");
     world.commit({ kind: "begin-drain", node: world.member("n2"), reason: "test" });
     world.run(30_000, () => {
       const last = joins(world).at(-1)?.at ?? world.now;
       const isCopying = world.state.shards.some(({ joining }) => joining.length > 0);
       world.catchesUp = isCopying && world.now - last >= copyingMs;
-      return copiesOn(world, "n2") === 0;
+      return replicasOn(world, "n2") === 0;
     });
-    expect(copiesOn(world, "n2")).toBe(0);
+    expect(replicasOn(world, "n2")).toBe(0);
     const begun = joins(world);
     expect(begun.map((one) => one.count)).toEqual(Array.from({ length: count }, () => 1));
     const apart = begun.slice(1).map(({ at }, k) => at - (begun[k]?.at ?? 0));
@@ -82,7 +82,7 @@ describe("the pace of moves", () => {
     world.proposed.length = 0;
     const moved = (from: string, to: string): MoveItem => {
       const shard = world.state.shards.find(
-        (one) => one.primary?.node === from && copiesOf(one).every(({ node }) => node !== to),
+        (one) => one.primary?.node === from && replicasOf(one).every(({ node }) => node !== to),
       );
       if (shard === undefined) throw new Error(`${from} leads nothing that ${to} has no copy of`);
       return { shard: shard.id, from: world.member(from), to: world.member(to) };
@@ -99,7 +99,7 @@ describe("the pace of moves", () => {
     const world = World.serving({ nodes: 6, shards: 24 });
     const items = world.state.shards
       .filter(({ primary }) => primary?.node === "n1")
-      .filter((shard) => copiesOf(shard).every(({ node }) => node !== "n6"))
+      .filter((shard) => replicasOf(shard).every(({ node }) => node !== "n6"))
       .flatMap(({ id, primary: from }) =>
         from ? [{ shard: id, from, to: world.member("n6") }] : [],
       );
@@ -150,13 +150,13 @@ describe("the pace of moves", () => {
     const world = World.serving({ nodes: 7, shards: 70 });
     const items = movesTo(world, "n7", { what: "backup", count: 30 });
     const others = items.filter(({ shard }) =>
-      copiesOf(world.shard(shard)).every(({ node }) => node !== "n1"),
+      replicasOf(world.shard(shard)).every(({ node }) => node !== "n1"),
     );
     rebalance(world, items);
     world.run(100);
     world.commit({ kind: "begin-drain", node: world.member("n1"), reason: "test" });
-    world.run(60_000, () => copiesOn(world, "n1") === 0);
-    expect(copiesOn(world, "n1")).toBe(0);
+    world.run(60_000, () => replicasOn(world, "n1") === 0);
+    expect(replicasOn(world, "n1")).toBe(0);
     expect(others.length).toBeGreaterThan(10);
     expect(others.filter((item) => areDone(world, [item])).length).toBeLessThan(5);
   });

@@ -1,4 +1,4 @@
-// Where the leader puts copies and followers when the cluster spans regions.
+// Where the leader puts replicas and followers when the cluster spans regions.
 import { describe, expect, it } from "vitest";
 import type { Settings } from "../../src/model/settings.js";
 import { followersOf, type Shard } from "../../src/model/shard-map.js";
@@ -252,7 +252,7 @@ describe("copies that only others hear", () => {
     world.reaches = (node, other) => node === ap || isHome(node.id) === isHome(other.id);
     world.run(60_000);
     expect(coldStarts(world, from)).toEqual([]);
-    // Now nobody hears them.
+    // Now they are unreachable.
     world.reaches = (node, other) => isHome(node.id) === isHome(other.id);
     world.run(5000);
     expect(coldStarts(world, from)).toHaveLength(4);
@@ -291,7 +291,7 @@ describe("copies that only others hear", () => {
     const { world, from } = cutFrom("n3", { regionPatienceMs: 30_000 });
     world.reaches = (node, other) => node === other;
     world.run(6000);
-    // It has no copy.
+    // It has no replica.
     world.node("n2").alive = false;
     world.start("n2");
     world.node("n2").speaks = true;

@@ -2,7 +2,7 @@
 // catch up, shrink, release and answer as the real ones do, until a test tells them not to.
 import { type Instant, instant } from "../../src/base/time.js";
 import { applyCommand, initialControlState } from "../../src/control/commands/apply.js";
-import type { Command, CommandResult, SealedCopies } from "../../src/control/commands/command.js";
+import type { Command, CommandResult, SealedReplicas } from "../../src/control/commands/command.js";
 import {
   Coordinator,
   type CoordinatorOptions,
@@ -16,10 +16,10 @@ import { clusterId, type LogIndex, type NodeId, nodeId, type Term } from "../../
 import { firstSequence } from "../../src/model/sequence.js";
 import { type Settings, settingsForLease } from "../../src/model/settings.js";
 import {
-  copiesOf,
   expectationOf,
   hasMember,
   type Member,
+  replicasOf,
   type Shard,
 } from "../../src/model/shard-map.js";
 import { FakeNode } from "./coordinator-fake-node.js";
@@ -66,10 +66,10 @@ export class World {
   /** Whether a node's answer arrives a step later. */
   isLate: () => boolean = () => false;
   #late: (() => void)[] = [];
-  /** Whether a node hears another one, which the leader may not; by default none does. */
+  /** Whether a node reaches another one, which the leader may not; by default none does. */
   reaches: (node: FakeNode, other: FakeNode) => boolean = (node, other) =>
     node === other || (node.speaks && other.speaks);
-  /** Whether copies catch up by themselves. */
+  /** Whether replicas catch up by themselves. */
   catchesUp = true;
   #term = 0;
   #leads = false;
@@ -99,7 +99,7 @@ export class World {
     }
   }
 
-  /** A world whose shards all serve with all copies in sync. */
+  /** A world whose shards all serve with all replicas in sync. */
   static serving(options: WorldOptions = {}): World {
     const world = new World(options);
     world.lead();
@@ -108,7 +108,7 @@ export class World {
   }
 
   /** Starts a process of a node; a node that was there before is restarted. */
-  start(name: string, storeId = `store-${name}`, sealed?: SealedCopies): FakeNode {
+  start(name: string, storeId = `store-${name}`, sealed?: SealedReplicas): FakeNode {
     const id = nodeId(name);
     const node = new FakeNode({
       id,
@@ -124,11 +124,11 @@ export class World {
     return node;
   }
 
-  /** Ends a node as SIGTERM does; returns the copies that it keeps. */
-  leave(name: string): SealedCopies {
+  /** Ends a node as SIGTERM does; returns the replicas that it keeps. */
+  leave(name: string): SealedReplicas {
     const node = this.node(name);
     node.leaving = true;
-    node.holder.hurry();
+    node.holder.expedite();
     const isNeeded = () => {
       const { shards } = this.state;
       return shards.some(({ inSync }) => hasMember(inSync, node.member));
@@ -136,7 +136,7 @@ export class World {
     this.run(3000, () => !isNeeded());
     node.alive = false;
     const copies = this.state.shards
-      .filter((shard) => hasMember(copiesOf(shard), node.member))
+      .filter((shard) => hasMember(replicasOf(shard), node.member))
       .map(({ id: shard, slots, ordinal }) => {
         return { shard, ...slots, last: firstSequence(ordinal), alone: false };
       });
@@ -197,7 +197,7 @@ export class World {
       for (const deliver of this.#late.splice(0)) deliver();
       this.pump();
       this.beat();
-      this.#careForCopies();
+      this.#careForReplicas();
       this.pump();
     }
   }
@@ -299,15 +299,15 @@ export class World {
     return { kind: "hearing-answer", term, round, incarnation: node.member.incarnation, heard };
   }
 
-  /** Primaries add copies that caught up, and shrink out the silent and the superfluous. */
-  #careForCopies(): void {
+  /** Primaries add replicas that caught up, and shrink out the silent and the superfluous. */
+  #careForReplicas(): void {
     if (!this.catchesUp) return;
     for (const { id } of this.state.shards) {
       const shard = this.shard(id);
       const primary = shard.primary && this.nodes.get(shard.primary.node);
       if (primary === undefined || !primary.serves(shard, this.state, this.now)) continue;
-      const copies = [primary.member, ...shard.backups, ...shard.joining];
-      const inSync = copies.filter((member) => {
+      const replicas = [primary.member, ...shard.backups, ...shard.joining];
+      const inSync = replicas.filter((member) => {
         const node = this.nodes.get(member.node);
         const alive = node?.alive === true && node.member.incarnation === member.incarnation;
         const fenced = this.state.nodes.get(member.node)?.state === "FENCED";

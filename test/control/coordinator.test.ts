@@ -56,10 +56,10 @@ describe("the first placement", () => {
     expect(budget()).toBe(57 * 2 ** 20);
     world.start("n3");
     world.run(8000);
-    const copies = world.state.shards.filter(({ inSync }) =>
+    const replicas = world.state.shards.filter(({ inSync }) =>
       inSync.some(({ node }) => node === "n3"),
     );
-    expect(copies.length).toBeGreaterThanOrEqual(7);
+    expect(replicas.length).toBeGreaterThanOrEqual(7);
     expect(budget()).toBe(85 * 2 ** 20);
     // One that nobody awaited waits to be asked for; its memory counts all the same.
     world.start("n4");

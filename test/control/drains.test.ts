@@ -1,18 +1,18 @@
-// Drains and moves that meet trouble: copies that never fit, nodes that die, shards to be split.
-// A drain that cannot go on must hold up nothing else.
+// Drains and moves under failures: replicas that never fit, nodes that die, shards to be split. A
+// drain that cannot go on must hold up nothing else.
 import { describe, expect, it } from "vitest";
 import { slot } from "../../src/model/ids.js";
 import {
-  copiesOf,
   expectationOf,
   hasMember,
+  replicasOf,
   type Shard,
   sameMember,
 } from "../../src/model/shard-map.js";
 import { World } from "./coordinator-world.js";
 
-function copiesOn(world: World, node: string): number {
-  return world.state.shards.flatMap(copiesOf).filter((member) => member.node === node).length;
+function replicasOn(world: World, node: string): number {
+  return world.state.shards.flatMap(replicasOf).filter((member) => member.node === node).length;
 }
 
 function drain(world: World, name: string): void {
@@ -20,7 +20,7 @@ function drain(world: World, name: string): void {
   expect(world.commit({ kind: "begin-drain", node, reason: "test" }).ok).toBe(true);
 }
 
-/** A shard that one node leads, with its other copy on another. */
+/** A shard that one node leads, with its other replica on another. */
 function shardOn(world: World, primary: string, backup: string): Shard {
   const match = world.state.shards.find(
     (shard) => shard.primary?.node === primary && shard.backups[0]?.node === backup,
@@ -29,14 +29,14 @@ function shardOn(world: World, primary: string, backup: string): Shard {
   return match;
 }
 
-/** Keeps the in-sync sets as primaries do, but the copies of some shards never fit on `full`. */
+/** Keeps the in-sync sets as primaries do, but the replicas of some shards never fit on `full`. */
 function careBut(world: World, full: string, misfits: ReadonlySet<number>): void {
   for (const { id } of world.state.shards) {
     const shard = world.shard(id);
     const primary = shard.primary && world.nodes.get(shard.primary.node);
     if (primary === undefined || !primary.serves(shard, world.state, world.now)) continue;
     const by = primary.member;
-    const inSync = copiesOf(shard).filter((member) => {
+    const inSync = replicasOf(shard).filter((member) => {
       if (sameMember(member, by)) return true;
       if (misfits.has(id) && member.node === full && !hasMember(shard.inSync, member)) return false;
       const isFenced = world.state.nodes.get(member.node)?.state === "FENCED";
@@ -60,9 +60,9 @@ describe("a move whose old copy cannot go yet", () => {
     drain(world, "n1");
     world.run(60_000, () => {
       careBut(world, "n6", new Set([misfit.id]));
-      return copiesOn(world, "n1") === 0;
+      return replicasOn(world, "n1") === 0;
     });
-    expect(copiesOn(world, "n1")).toBeLessThanOrEqual(1);
+    expect(replicasOn(world, "n1")).toBeLessThanOrEqual(1);
   });
 
   it("ends when the third of three nodes is dead", () => {
@@ -103,8 +103,8 @@ describe("a drain", () => {
     const at = slot(match.slots.lo + 1);
     const split = { kind: "begin-split", shard: match.id, at, reason: "test" } as const;
     expect(world.commit(split).ok).toBe(true);
-    world.run(60_000, () => copiesOn(world, "n1") === 0);
-    expect(copiesOn(world, "n1")).toBe(0);
+    world.run(60_000, () => replicasOn(world, "n1") === 0);
+    expect(replicasOn(world, "n1")).toBe(0);
   });
 
   it.each([

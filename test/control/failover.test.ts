@@ -67,10 +67,10 @@ describe("chooseSuccessor", () => {
     const position = 9 as Sequence;
     const stale = { ...machine.member("n3"), incarnation: 1 as never };
     const { nodes } = machine.state;
-    const question = { nodes, shard: machine.shard(0), primaries: new Map<NodeId, number>() };
+    const request = { nodes, shard: machine.shard(0), primaries: new Map<NodeId, number>() };
     const positions = [{ member: stale, position }];
-    expect(chooseSuccessor({ ...question, positions })).toBeUndefined();
-    expect(chooseSuccessor({ ...question, positions: [] })).toBeUndefined();
+    expect(chooseSuccessor({ ...request, positions })).toBeUndefined();
+    expect(chooseSuccessor({ ...request, positions: [] })).toBeUndefined();
   });
 });
 

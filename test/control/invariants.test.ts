@@ -8,7 +8,7 @@ import { Machine, threeNodes } from "./machine.js";
 const served = (): Machine => threeNodes(2).serve(0, "n1", "n2").serve(1, "n2", "n3");
 
 /** The complaint when the next state differs by these fields, as if the next entry made it so. */
-function said(machine: Machine, change: Partial<ControlState>): string | undefined {
+function output(machine: Machine, change: Partial<ControlState>): string | undefined {
   const before = machine.state;
   const index = before.appliedIndex + 1;
   const after = { ...before, appliedIndex: index, mapVersion: index as never, ...change };
@@ -19,7 +19,7 @@ function said(machine: Machine, change: Partial<ControlState>): string | undefin
 function saidOfShard(machine: Machine, change: Partial<Shard>): string | undefined {
   const configVersion = (machine.state.appliedIndex + 1) as never;
   const shard = { ...machine.shard(0), configVersion, ...change };
-  return said(machine, { shards: [shard, machine.shard(1)] });
+  return output(machine, { shards: [shard, machine.shard(1)] });
 }
 
 describe("brokenInvariant", () => {
@@ -33,16 +33,16 @@ describe("brokenInvariant", () => {
   it("sees counters that fall", () => {
     const machine = served();
     const { appliedIndex, mapVersion } = machine.state;
-    expect(said(machine, { appliedIndex: appliedIndex - 1, mapVersion })).toContain("I5");
-    expect(said(machine, { mapVersion: 1 as never })).toContain("mapVersion fell");
-    expect(said(machine, { mapVersion: 999 as never })).toContain("ahead");
-    expect(said(machine, {})).toContain("mapVersion does not reflect");
-    expect(said(machine, { mapVersion, shards: [...machine.state.shards] })).toContain(
+    expect(output(machine, { appliedIndex: appliedIndex - 1, mapVersion })).toContain("I5");
+    expect(output(machine, { mapVersion: 1 as never })).toContain("mapVersion fell");
+    expect(output(machine, { mapVersion: 999 as never })).toContain("ahead");
+    expect(output(machine, {})).toContain("mapVersion does not reflect");
+    expect(output(machine, { mapVersion, shards: [...machine.state.shards] })).toContain(
       "mapVersion",
     );
-    expect(said(machine, { mapVersion, clusterId: "x" as never })).toContain("clusterId");
-    expect(said(machine, { mapVersion, requestFloor: -1 })).toContain("requestFloor");
-    expect(said(machine, { mapVersion, operationsBegun: -1 })).toContain("operationsBegun");
+    expect(output(machine, { mapVersion, clusterId: "x" as never })).toContain("clusterId");
+    expect(output(machine, { mapVersion, requestFloor: -1 })).toContain("requestFloor");
+    expect(output(machine, { mapVersion, operationsBegun: -1 })).toContain("operationsBegun");
   });
 
   it("sees an epoch that falls, jumps, has no ordinal or two primaries (I6)", () => {
@@ -80,7 +80,7 @@ describe("brokenInvariant", () => {
     expect(saidOfShard(machine, { slots: { lo, hi: (hi - 1) as never } })).toContain("I12");
     expect(saidOfShard(machine, { slots: { lo, hi: (hi + 1) as never } })).toContain("I12");
     expect(saidOfShard(machine, { slots: { lo: 1 as never, hi } })).toContain("I12");
-    expect(said(machine, { shards: [machine.shard(0)] })).toContain("vanished");
+    expect(output(machine, { shards: [machine.shard(0)] })).toContain("vanished");
   });
 
   it("sees a stale or gone member anywhere in a shard (I15)", () => {
@@ -92,7 +92,7 @@ describe("brokenInvariant", () => {
     const node = machine.state.nodes.get("n2" as never);
     if (node === undefined) throw new Error("no node");
     const nodes = new Map([...machine.state.nodes, [node.id, { ...node, state: "GONE" as const }]]);
-    expect(said(machine, { nodes })).toContain("I15");
+    expect(output(machine, { nodes })).toContain("I15");
     expect(saidOfShard(machine, { inSync: [...inSync, stale] })).toContain(
       "has no complete replica",
     );
@@ -118,7 +118,7 @@ describe("brokenInvariant", () => {
     const pendingOp = 1;
     const configVersion = (machine.index + 1) as never;
     const other = { ...machine.shard(1), pendingOp, configVersion };
-    expect(said(machine, { shards: [machine.shard(0), other] })).toContain("another shard");
+    expect(output(machine, { shards: [machine.shard(0), other] })).toContain("another shard");
   });
 
   it("sees namespaces whose versions fall or run ahead", () => {
@@ -127,7 +127,7 @@ describe("brokenInvariant", () => {
     if (record === undefined) throw new Error("no default");
     const { mapVersion } = machine.state;
     const with_ = (change: Partial<NamespaceRecord>) =>
-      said(machine, { mapVersion, namespaces: new Map([["default", { ...record, ...change }]]) });
+      output(machine, { mapVersion, namespaces: new Map([["default", { ...record, ...change }]]) });
     expect(with_({ version: 0 })).toContain("decreased");
     expect(with_({ generation: 0 })).toContain("decreased");
     expect(with_({ effectiveVersion: 99 })).toContain("before it is committed");
@@ -141,9 +141,9 @@ describe("brokenInvariant", () => {
     machine.register("n1");
     const node = machine.state.nodes.get("n1" as never);
     if (node === undefined) throw new Error("no node");
-    expect(said(machine, { nodes: new Map() })).toContain("vanished");
+    expect(output(machine, { nodes: new Map() })).toContain("vanished");
     const fallen = new Map([[node.id, { ...node, incarnation: 1 as never }]]);
-    expect(said(machine, { nodes: fallen })).toContain("incarnation decreased");
+    expect(output(machine, { nodes: fallen })).toContain("incarnation decreased");
   });
 });
 

@@ -277,7 +277,7 @@ describe("a process that speaks", () => {
   it("hears, as long as it tells of what it was confirmed", () => {
     const bench = new Bench();
     bench.beat();
-    expect(bench.grantor.hears(member)).toBe(true);
+    expect(bench.grantor.isInContact(member)).toBe(true);
     bench.round();
     bench.grants();
     bench.beat({ heardSeq: 1 });
@@ -285,11 +285,11 @@ describe("a process that speaks", () => {
     bench.grants();
     // A confirmation that is still on its way, or lost, is made up for by the next one.
     bench.beat({ heardSeq: 1 });
-    expect(bench.grantor.hears(member)).toBe(false);
+    expect(bench.grantor.isInContact(member)).toBe(false);
     bench.round();
     bench.grants();
     bench.beat({ heardSeq: 3 });
-    expect(bench.grantor.hears(member)).toBe(true);
+    expect(bench.grantor.isInContact(member)).toBe(true);
   });
 
   it("hears while this leader confirms nobody", () => {
@@ -298,7 +298,7 @@ describe("a process that speaks", () => {
     bench.round();
     bench.grants();
     for (let beat = 0; beat < 10; beat++) bench.beat({ heardSeq: 1 });
-    expect(bench.grantor.hears(member)).toBe(true);
+    expect(bench.grantor.isInContact(member)).toBe(true);
   });
 
   it("does not hear for as long as nothing gets through to it", () => {
@@ -308,7 +308,7 @@ describe("a process that speaks", () => {
       bench.round();
       bench.grants();
       bench.beat({ heardSeq: 0 });
-      expect(bench.grantor.hears(member)).toBe(false);
+      expect(bench.grantor.isInContact(member)).toBe(false);
     }
   });
 
@@ -320,8 +320,8 @@ describe("a process that speaks", () => {
     bench.beat({ heardSeq: 0, appliedIndex: 50 });
     bench.grantor.fenced(member, 51);
     bench.beat({ heardSeq: 0, appliedIndex: 50 });
-    expect(bench.grantor.hears(member)).toBe(false);
+    expect(bench.grantor.isInContact(member)).toBe(false);
     bench.beat({ heardSeq: 0, appliedIndex: 51 });
-    expect(bench.grantor.hears(member)).toBe(true);
+    expect(bench.grantor.isInContact(member)).toBe(true);
   });
 });

@@ -147,7 +147,7 @@ describe("heartbeats", () => {
     bench.now += 200;
     expect(bench.holder.heartbeatDue(bench.instant)).toBe(true);
     expect(bench.beat().heartbeatSeq).toBe(2);
-    bench.holder.hurry();
+    bench.holder.expedite();
     expect(bench.holder.heartbeatDue(bench.instant)).toBe(true);
   });
 
@@ -169,9 +169,9 @@ describe("giving up", () => {
     expect(bench.holds()).toBe(false);
     expect(bench.confirm(inFlight)).toBe("gave-up");
     expect(bench.holds()).toBe(false);
-    const said = bench.beat();
-    expect(said.gaveUpThrough).toBe(inFlight);
-    expect(bench.confirm(said.heartbeatSeq)).toBe("renewed");
+    const output = bench.beat();
+    expect(output.gaveUpThrough).toBe(inFlight);
+    expect(bench.confirm(output.heartbeatSeq)).toBe("renewed");
     expect(bench.holds()).toBe(true);
   });
 

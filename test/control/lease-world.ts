@@ -173,7 +173,9 @@ export class HostileWorld {
     }
   }
 
-  /** A new leader; the old one hears of it late. Of what was not committed, any end may be lost. */
+  /**
+   * A new leader; the old one learns of it late. Of what was not committed, any end may be lost.
+   */
   elect(): void {
     const present = this.processes.filter(
       (one) => this.#isPresent(one) && one.pausedUntil <= this.t,
@@ -190,7 +192,7 @@ export class HostileWorld {
     for (const process of this.processes) {
       const isNew = process === this.#leader;
       const term = this.#term;
-      this.#tell(process, isNew ? 0 : this.random.between(0, 400), () => {
+      this.#notify(process, isNew ? 0 : this.random.between(0, 400), () => {
         if (isNew) this.#beginLeading(process, term);
         else if (process.leads !== undefined && process.leads < term) this.#stopLeading(process);
       });
@@ -273,7 +275,7 @@ export class HostileWorld {
     }
     const heartbeat = process.node.heartbeat(now, view, () => 0);
     if (heartbeat !== undefined) this.#sendToLeader(process, heartbeat);
-    if (this.random.chance(0.1)) this.#careForCopies(process, view);
+    if (this.random.chance(0.1)) this.#careForReplicas(process, view);
   }
 
   #applySome(process: Process): void {
@@ -324,7 +326,7 @@ export class HostileWorld {
     const index = leads() ? Math.max(this.committed, this.#noop) : undefined;
     this.#after(this.random.between(0, 15), () => {
       const proved = index !== undefined && leads() && process.deafUntil <= this.t;
-      this.#tell(process, this.random.chance(0.05) ? 300 : this.random.between(0, 5), () => {
+      this.#notify(process, this.random.chance(0.05) ? 300 : this.random.between(0, 5), () => {
         const end = proved ? (index as LogIndex) : "aborted";
         process.coordinator.readIndexDone(token, end, this.now(process));
       });
@@ -346,7 +348,7 @@ export class HostileWorld {
       : this.random.between(0, 12);
     for (const process of this.processes) {
       if (process.id !== to || process.deafUntil > this.t) continue;
-      this.#tell(process, delay, () => this.#receive(process, from, message));
+      this.#notify(process, delay, () => this.#receive(process, from, message));
     }
   }
 
@@ -358,11 +360,11 @@ export class HostileWorld {
     this.#pump(process);
   }
 
-  #careForCopies(process: Process, view: ControlState): void {
+  #careForReplicas(process: Process, view: ControlState): void {
     for (const shard of view.shards) {
       if (!process.node.serves(shard, view, this.now(process))) continue;
-      const copies = [process.node.member, ...shard.backups, ...shard.joining];
-      const inSync = copies.filter((member) => {
+      const replicas = [process.node.member, ...shard.backups, ...shard.joining];
+      const inSync = replicas.filter((member) => {
         const holder = this.processes.find(
           ({ node }) => node.member.incarnation === member.incarnation,
         );
@@ -408,7 +410,7 @@ export class HostileWorld {
   }
 
   /** Work of a process: waits while it is paused. */
-  #tell(process: Process, delay: number, work: () => void): void {
+  #notify(process: Process, delay: number, work: () => void): void {
     this.#after(delay, () => {
       process.inbox.push(work);
     });

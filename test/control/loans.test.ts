@@ -1,5 +1,5 @@
-// The permits that a leader has lent: whom it lends to next, and what it must count although nobody
-// reports it.
+// The permits that a leader has granted: which node gets the next, and which unreported ones it
+// must count.
 import { expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { type Instant, instant, longAgo } from "../../src/base/time.js";
@@ -11,14 +11,14 @@ import { Machine } from "./machine.js";
 const nodes = 3;
 const noneLost = { permits: 0, until: longAgo };
 
-/** Processes that report what they were lent last, and always want more. */
-function lending(total: number, unknownUntil: Instant = longAgo) {
+/** Processes that report what they were granted last, and always want more. */
+function sharedBufferOptions(total: number, unknownUntil: Instant = longAgo) {
   const loans = new Loans(total, unknownUntil);
   const held = new Map<string, number>();
   let seq = 0;
   const beat = (member: string, now: number, wanted = total): number => {
     const report = { held: held.get(member) ?? 0, wanted };
-    loans.heard(member, { report, heardSeq: seq, lost: noneLost }, nodes);
+    loans.onReport(member, { report, heardSeq: seq, lost: noneLost }, nodes);
     const permits = loans.grant(member, ++seq, instant(now))?.permits ?? 0;
     held.set(member, permits);
     return permits;
@@ -27,7 +27,7 @@ function lending(total: number, unknownUntil: Instant = longAgo) {
 }
 
 it("lends a permit to the next process only when the last one has heard that it is gone", () => {
-  const { beat } = lending(4);
+  const { beat } = sharedBufferOptions(4);
   expect(beat("a", 0)).toBe(4);
   expect(beat("b", 1)).toBe(0);
   expect(beat("a", 2)).toBe(2);
@@ -37,7 +37,7 @@ it("lends a permit to the next process only when the last one has heard that it 
 });
 
 it("lets processes take turns that always want the only permit", () => {
-  const { beat } = lending(1);
+  const { beat } = sharedBufferOptions(1);
   const turns = { a: 0, b: 0, c: 0 };
   for (let now = 0; now < 30_000; now += 100) {
     for (const member of ["a", "b", "c"] as const) turns[member] += beat(member, now);
@@ -46,10 +46,10 @@ it("lets processes take turns that always want the only permit", () => {
 });
 
 it("counts what no process reports to a new leader, until such loads must be over", () => {
-  const { loans, held, beat } = lending(6, instant(1000));
+  const { loans, held, beat } = sharedBufferOptions(6, instant(1000));
   held.set("a", 2);
   held.set("b", 1);
-  // Three are missing. A later leader must hear of them before they are lent again.
+  // Three are missing. A later leader must learn of them before they are granted again.
   expect(beat("a", 0) + beat("b", 0)).toBe(3);
   expect(loans.grant("a", 10, instant(1))?.lost).toEqual({ permits: 3, until: 1000 });
   for (let now = 2; now < 10; now++) beat(now % 2 === 0 ? "a" : "b", now);
@@ -58,7 +58,7 @@ it("counts what no process reports to a new leader, until such loads must be ove
 });
 
 it("replaces the permits of a process that ended, but not those of a second one besides", () => {
-  const { loans, held, beat } = lending(4);
+  const { loans, held, beat } = sharedBufferOptions(4);
   const settle = (from: number, ...members: readonly string[]): number => {
     for (let now = from; now < from + 20; now++) for (const member of members) beat(member, now);
     return members.reduce((sum, member) => sum + (held.get(member) ?? 0), 0);

@@ -6,7 +6,7 @@ import type {
   Command,
   CommandResult,
   FailoverItem,
-  SealedCopies,
+  SealedReplicas,
 } from "../../src/control/commands/command.js";
 import type { ControlState, HistoryRow } from "../../src/control/state/control-state.js";
 import { brokenInvariant } from "../../src/control/state/invariants.js";
@@ -78,7 +78,7 @@ export class Machine {
     return this.member(node);
   }
 
-  /** The present process of a node. */
+  /** The current process of a node. */
   member(node: string): Member {
     const record = this.state.nodes.get(nodeId(node));
     if (record === undefined) throw new Error(`no node ${node}`);
@@ -156,7 +156,7 @@ type RegisterFields = {
   region: string;
   zone: string;
   memoryBytes: number;
-  sealed: SealedCopies | undefined;
+  sealed: SealedReplicas | undefined;
 };
 
 export function registerOf(node: string, fields: Partial<RegisterFields> = {}): Command {

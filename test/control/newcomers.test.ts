@@ -1,7 +1,7 @@
 // Nodes that join get their share by themselves, once, and not against operators.
 import { expect, it } from "vitest";
 import type { Command } from "../../src/control/commands/command.js";
-import { copiesOf, expectationOf, type Shard } from "../../src/model/shard-map.js";
+import { expectationOf, replicasOf, type Shard } from "../../src/model/shard-map.js";
 import { World, type WorldOptions } from "./coordinator-world.js";
 
 const longMs = 120_000;
@@ -13,10 +13,10 @@ function cluster(options: WorldOptions = {}): World {
 }
 
 function holders(shard: Shard): string[] {
-  return copiesOf(shard).map(({ node }) => node);
+  return replicasOf(shard).map(({ node }) => node);
 }
 
-function copiesOn(world: World, node: string): number {
+function replicasOn(world: World, node: string): number {
   return world.state.shards.filter((shard) => holders(shard).includes(node)).length;
 }
 
@@ -36,7 +36,7 @@ function settle(world: World): void {
   });
 }
 
-/** Moves a node's copy to the first other node that has none, as `cachectl shard move` does. */
+/** Moves a node's replica to the first other node that has none, as `cachectl shard move` does. */
 function moveByHand(world: World, shard: Shard, from: string): string {
   const to = ["n1", "n2", "n3"].find((node) => !holders(shard).includes(node)) ?? "";
   const items = [{ shard: shard.id, from: world.member(from), to: world.member(to) }];
@@ -53,13 +53,13 @@ it.each([4, 6, 12])("grows from 3 to %i nodes, and moves copies only to the new 
   settle(world);
   world.run(10_000);
   for (const name of names) {
-    expect(Math.abs(copiesOn(world, name) - 72 / count)).toBeLessThanOrEqual(2);
+    expect(Math.abs(replicasOn(world, name) - 72 / count)).toBeLessThanOrEqual(2);
     expect(ledBy(world, name)).toBeGreaterThan(0);
   }
   const moves = world.proposed.flatMap(({ command }) =>
     command.kind === "begin-moves" ? command.items : [],
   );
-  expect(moves.length).toBe(names.slice(3).reduce((sum, name) => sum + copiesOn(world, name), 0));
+  expect(moves.length).toBe(names.slice(3).reduce((sum, name) => sum + replicasOn(world, name), 0));
 });
 
 it.each([
@@ -75,7 +75,7 @@ it.each([
   settle(world);
   const widths = world.state.shards.map(({ slots }) => slots.hi - slots.lo + 1);
   expect(widths).toEqual(Array(expected).fill(16_384 / expected));
-  const most = Math.max(...names.map((name) => copiesOn(world, name)));
+  const most = Math.max(...names.map((name) => replicasOn(world, name)));
   expect(most).toBeLessThanOrEqual(Math.ceil((1.15 * 2 * expected) / count));
 });
 
@@ -83,7 +83,7 @@ it.each([17, 24, 31])("leaves the %i shards that an operator chose as they are",
   const world = cluster({ shards });
   for (const name of ["n4", "n5"]) world.start(name);
   settle(world);
-  expect([world.state.shards.length, copiesOn(world, "n5") > 3]).toEqual([shards, true]);
+  expect([world.state.shards.length, replicasOn(world, "n5") > 3]).toEqual([shards, true]);
 });
 
 it("splits nothing for nodes that join while auto_split is off", () => {
@@ -92,7 +92,7 @@ it("splits nothing for nodes that join while auto_split is off", () => {
   world.commit({ kind: "change-settings", change: { ...change, autoSplit: false } });
   for (const name of ["n4", "n5", "n6"]) world.start(name);
   settle(world);
-  expect([world.state.shards.length, copiesOn(world, "n6") > 3]).toEqual([16, true]);
+  expect([world.state.shards.length, replicasOn(world, "n6") > 3]).toEqual([16, true]);
 });
 
 it("gives the share without the splits that an operator has cancelled", () => {
@@ -104,7 +104,7 @@ it("gives the share without the splits that an operator has cancelled", () => {
   }
   settle(world);
   expect(world.state.shards.length).toBeLessThan(32);
-  expect(copiesOn(world, "n5")).toBeGreaterThan(3);
+  expect(replicasOn(world, "n5")).toBeGreaterThan(3);
 });
 
 it("waits for no split of a shard whose copy finds no room", () => {
@@ -143,10 +143,10 @@ it("gives nothing while auto_balance is off, and the share once it is on", () =>
   setBalance(world, false);
   world.start("n4");
   world.run(20_000);
-  expect(copiesOn(world, "n4")).toBe(0);
+  expect(replicasOn(world, "n4")).toBe(0);
   setBalance(world, true);
   settle(world);
-  expect(copiesOn(world, "n4")).toBeGreaterThanOrEqual(10);
+  expect(replicasOn(world, "n4")).toBeGreaterThanOrEqual(10);
 });
 
 it("serves a node that joined a new cluster before its version rose", () => {
@@ -154,7 +154,7 @@ it("serves a node that joined a new cluster before its version rose", () => {
   world.start("n4");
   world.upgrade();
   settle(world);
-  expect(copiesOn(world, "n4")).toBeGreaterThanOrEqual(10);
+  expect(replicasOn(world, "n4")).toBeGreaterThanOrEqual(10);
 });
 
 it("leaves both settings off in a cluster whose program was replaced", () => {
@@ -171,15 +171,15 @@ it("leaves both settings off in a cluster whose program was replaced", () => {
 
 it("leaves copies and primaries where an operator put them", () => {
   const world = cluster({ shards: 36 });
-  const wishes = world.state.shards.map((shard) => {
+  const requests = world.state.shards.map((shard) => {
     // Shards 0, 2, … get another primary, the others another backup.
     const from = holders(shard)[shard.id % 2] ?? "";
     return moveByHand(world, shard, from);
   });
   for (const name of ["n4", "n5", "n6"]) world.start(name);
   settle(world);
-  expect(copiesOn(world, "n6")).toBeGreaterThanOrEqual(6);
-  for (const shard of world.state.shards) expect(holders(shard)).toContain(wishes[shard.id]);
+  expect(replicasOn(world, "n6")).toBeGreaterThanOrEqual(6);
+  for (const shard of world.state.shards) expect(holders(shard)).toContain(requests[shard.id]);
 });
 
 it("does not refill a node that an operator empties after it got its share", () => {
@@ -190,19 +190,19 @@ it("does not refill a node that an operator empties after it got its share", () 
     if (holders(shard).includes("n4")) moveByHand(world, shard, "n4");
   }
   world.run(20_000);
-  expect(copiesOn(world, "n4")).toBe(0);
+  expect(replicasOn(world, "n4")).toBe(0);
 });
 
 it("does not begin again what an operator has cancelled, under any leader", () => {
   const world = cluster();
   world.start("n4");
-  world.run(longMs, () => copiesOn(world, "n4") > 1);
+  world.run(longMs, () => replicasOn(world, "n4") > 1);
   const [{ id = 0 } = {}] = [...world.state.underWay.values()];
   expect(world.commit({ kind: "cancel-operation", id, reason: "not now" }).ok).toBe(true);
   world.run(3000);
-  const copies = copiesOn(world, "n4");
+  const replicas = replicasOn(world, "n4");
   world.lead();
   world.run(20_000);
-  expect(copiesOn(world, "n4")).toBe(copies);
-  expect(copies).toBeLessThan(6);
+  expect(replicasOn(world, "n4")).toBe(replicas);
+  expect(replicas).toBeLessThan(6);
 });

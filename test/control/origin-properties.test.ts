@@ -48,7 +48,7 @@ class Callers {
       const origin = originOf(node);
       if (origin === undefined) continue;
       this.servedMs.set(node, (this.servedMs.get(node) ?? 0) + stepMs);
-      if (node.origins.hasNews()) node.holder.hurry();
+      if (node.origins.hasUpdates()) node.holder.expedite();
       for (const address of [...node.origins.admit(now)]) this.#load(node, origin, address, now);
       const address = keyAddress(shardId(0), this.#random.u32());
       if (origin.mayLoad(address, now)) this.#load(node, origin, address, now);
@@ -105,7 +105,7 @@ it.each([1, 2, 3, 4, 5, 6])("loads never exceed twice the budget (seed %d)", (se
   for (const end = world.t + 6000; world.t < end; ) {
     world.step();
     callers.step();
-    // Messages are still lost, and now and then a process is given up for that.
+    // Messages are still lost, and occasionally a process is given up for that.
     if (nodes !== world.state.nodes) calmFrom = world.t + calmMs;
     nodes = world.state.nodes;
     if (world.t > calmFrom) expect(callers.running.length).toBeLessThanOrEqual(budget);

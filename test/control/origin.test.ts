@@ -1,4 +1,4 @@
-// The origin of a namespace as one node uses it: who may load, who rests, and who comes next.
+// The origin of a namespace as one node uses it: permits, backoff and queue order.
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { instant } from "../../src/base/time.js";
@@ -75,13 +75,13 @@ describe("permits", () => {
 
 it("lets a key rest whose loads fail, longer each time, and forgets that when one works", () => {
   const { load, end } = origin({ originConcurrency: 9, originRestMs: 1000 });
-  const restMs = (from: number): number => {
+  const pauseMs = (from: number): number => {
     for (let now = from; ; now++) if (load(1, now)) return now - from;
   };
   const rests: number[] = [];
   let now = 0;
   for (let failures = 0; failures < 5; failures++) {
-    const rested = restMs(now);
+    const rested = pauseMs(now);
     rests.push(rested);
     now += rested;
     end(1, "failed", now);
@@ -90,11 +90,11 @@ it("lets a key rest whose loads fail, longer each time, and forgets that when on
   expect(rests[1]).toBeLessThanOrEqual(50);
   expect(rests[4]).toBeGreaterThan(500);
   expect(rests[4]).toBeLessThanOrEqual(1000);
-  now += restMs(now);
+  now += pauseMs(now);
   end(1, "worked", now);
-  expect(restMs(now)).toBe(0);
+  expect(pauseMs(now)).toBe(0);
   end(1, "unused", now);
-  expect(restMs(now)).toBe(0);
+  expect(pauseMs(now)).toBe(0);
 });
 
 it("stops when many keys fail, tries a few after a rest, and goes on once they work", () => {

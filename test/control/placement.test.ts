@@ -4,16 +4,16 @@ import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { hash32 } from "../../src/base/hash.js";
 import {
-  chooseColdPrimary,
-  chooseCopies,
-  planCopies,
-  planPlacement,
-} from "../../src/control/leader/placement/copy-plans.js";
-import {
   type PlacementNode,
   placeShards,
   tolerance,
 } from "../../src/control/leader/placement/placement.js";
+import {
+  chooseColdPrimary,
+  chooseReplicas,
+  planPlacement,
+  planReplicas,
+} from "../../src/control/leader/placement/replica-plans.js";
 import { Ring } from "../../src/control/leader/placement/ring.js";
 import type { NodeId } from "../../src/model/ids.js";
 import { gib, type Machine, threeNodes } from "./machine.js";
@@ -141,10 +141,10 @@ describe("placeShards", () => {
   it("gives nodes copies by their memory", () => {
     const sizes = [2, 1, 1, 3, 1];
     const nodes = sizes.map((size, at) => node(`n${at}`, "", "", size * gib));
-    const copies = count(placeShards({ nodes, shardCount: 64, copies: 2 }).flat());
+    const replicas = count(placeShards({ nodes, shardCount: 64, copies: 2 }).flat());
     for (const [at, size] of sizes.entries()) {
       const share = (128 * size) / 8;
-      const has = copies.get(`n${at}` as NodeId);
+      const has = replicas.get(`n${at}` as NodeId);
       expect(has).toBeGreaterThanOrEqual(Math.floor(share * (1 - tolerance)));
       expect(has).toBeLessThanOrEqual(Math.ceil(share * (1 + tolerance)));
     }
@@ -162,7 +162,7 @@ describe("adding one node to N", () => {
   // 1/(N+1) must move, for that is the new node's share. Bounded loads push some others on: the
   // means over names stay near the share, and no set of names exceeds this much more.
   const surplusPrimaries = 0.17;
-  const surplusCopies = 0.12;
+  const surplusReplicas = 0.12;
 
   const moved = (names: readonly string[], shardCount: number) => {
     const nodes = names.map((name) => node(name));
@@ -183,7 +183,7 @@ describe("adding one node to N", () => {
         const share = 1 / names.length;
         const { primaries, copies } = moved(names, shardCount);
         expect(primaries).toBeLessThanOrEqual(share + surplusPrimaries);
-        if (names.length > 2) expect(copies).toBeLessThanOrEqual(share + surplusCopies);
+        if (names.length > 2) expect(copies).toBeLessThanOrEqual(share + surplusReplicas);
       }),
       parameters,
     );
@@ -227,9 +227,9 @@ describe("Ring", () => {
   });
 });
 
-describe("planCopies", () => {
+describe("planReplicas", () => {
   const joins = (machine: Machine, excluding: string[] = []) =>
-    planCopies(machine.state, machine.state.shards, new Set(excluding as NodeId[]));
+    planReplicas(machine.state, machine.state.shards, new Set(excluding as NodeId[]));
 
   it("finds nothing to do when every shard has its copies, in sync or not", () => {
     const machine = threeNodes(2).serve(0, "n1", "n2").serve(1, "n2", "n3");
@@ -242,15 +242,17 @@ describe("planCopies", () => {
     const [plan, ...others] = joins(machine, ["n1"]);
     expect(others).toEqual([]);
     expect(plan).toEqual({ shard: machine.shard(0), join: [machine.member("n3")] });
-    expect(chooseCopies(machine.state, machine.shard(1), new Set(["n1" as NodeId]))).toEqual([]);
+    expect(chooseReplicas(machine.state, machine.shard(1), new Set(["n1" as NodeId]))).toEqual([]);
     const excluded = new Set(["n3" as NodeId]);
-    expect(chooseCopies(machine.state, machine.shard(1), excluded)).toEqual([machine.member("n1")]);
+    expect(chooseReplicas(machine.state, machine.shard(1), excluded)).toEqual([
+      machine.member("n1"),
+    ]);
   });
 
   it("has nobody where every node holds the shard", () => {
     const machine = threeNodes(2).serve(0, "n1", "n2", "n3").serve(1, "n1", "n2");
     const excluded = new Set(["n1", "n2"] as NodeId[]);
-    expect(chooseCopies(machine.state, machine.shard(0), excluded)).toEqual([]);
+    expect(chooseReplicas(machine.state, machine.shard(0), excluded)).toEqual([]);
   });
 
   it("takes ACTIVE nodes only", () => {
@@ -289,7 +291,7 @@ it("counts what a plan of copies has given before, whatever the nodes are called
     const machine = threeNodes(12);
     for (let n = 4; n <= 12; n++) machine.register(`run${run}-n${n}`);
     for (let id = 0; id < 12; id++) machine.serve(id, "n1");
-    const plans = planCopies(machine.state, machine.state.shards);
+    const plans = planReplicas(machine.state, machine.state.shards);
     const counts = count(plans.flatMap(({ join }) => join.map((member) => member.node)));
     expect(Math.max(...counts.values())).toBeLessThanOrEqual(
       Math.ceil((24 * (1 + tolerance)) / 12),

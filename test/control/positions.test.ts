@@ -1,4 +1,4 @@
-// The rounds in which a leader asks candidates for the positions of their copies.
+// The rounds in which a leader asks candidates for the positions of their replicas.
 import { expect, it } from "vitest";
 import { after, instant } from "../../src/base/time.js";
 import { PlanTime } from "../../src/control/leader/plan-time.js";
@@ -10,7 +10,7 @@ const term = 3 as Term;
 const machine = threeNodes().serve(0, "n1", "n2", "n3");
 const [near, far] = [machine.member("n2"), machine.member("n3")];
 
-/** Runs rounds until one hears the far candidate, which always needs as long. */
+/** Runs rounds until one reaches the far candidate, which always needs as long. */
 function roundsUntilHeard(farMs: number): number {
   const rounds = new PositionRounds(term);
   const shard = machine.shard(0);
@@ -21,13 +21,13 @@ function roundsUntilHeard(farMs: number): number {
     const answer = { kind: "position-answer", term, round } as const;
     const report = { shard: shard.id, epoch: shard.epoch, tailEpoch: shard.epoch, staged: false };
     const answers = [{ ...report, position: 5 as Sequence }];
-    const hear = ({ node, incarnation }: typeof near) =>
+    const receive = ({ node, incarnation }: typeof near) =>
       rounds.answered(node, { ...answer, incarnation, answers });
-    hear(near);
+    receive(near);
     const answersAt = after(now, farMs);
     while (!rounds.isOver(new PlanTime(now), true)) {
       now = after(now, 10);
-      if (now >= answersAt) hear(far);
+      if (now >= answersAt) receive(far);
     }
     if (rounds.finish().get(shard.id)?.length === 2) return count;
     rounds.waitLonger();

@@ -58,8 +58,8 @@ describe("leadership", () => {
     pause(world, "n2");
     let most = 0;
     world.run(30_000, () => {
-      const underWay = world.state.shards.filter(({ pendingOp }) => pendingOp !== undefined);
-      most = Math.max(most, underWay.length);
+      const inFlight = world.state.shards.filter(({ pendingOp }) => pendingOp !== undefined);
+      most = Math.max(most, inFlight.length);
       return false;
     });
     expect(most).toBe(1);

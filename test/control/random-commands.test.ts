@@ -16,7 +16,7 @@ import { type Machine, threeNodes } from "./machine.js";
 import { resolve, type Step, stepArbitrary } from "./random-commands.js";
 
 const steps = fc.array(stepArbitrary, { minLength: 20, maxLength: 120, size: "max" });
-// Shrinking a long sequence may take for ever; a shorter one is not worth that.
+// Shrinking a long sequence may take forever; a shorter one is not worth that.
 const parameters = {
   seed: 20_250_101,
   numRuns: 100,

@@ -9,10 +9,10 @@ import { spokenVersions } from "../../src/model/cluster-version.js";
 import type { Incarnation, NodeId } from "../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import {
-  copiesOf,
   expectationOf,
   followersOf,
   type Member,
+  replicasOf,
   type Shard,
   sameMember,
 } from "../../src/model/shard-map.js";
@@ -204,7 +204,7 @@ class Resolver {
       case "hand-over-shard": {
         const [shard] = this.#shards();
         if (shard === undefined) throw new Error("no shard");
-        const to = this.#number(2) === 0 ? undefined : this.#oneOf(copiesOf(shard)).node;
+        const to = this.#number(2) === 0 ? undefined : this.#oneOf(replicasOf(shard)).node;
         return { kind: "hand-over-shard", shard: shard.id, to, reason: "random" };
       }
       case "begin-drain":
@@ -282,7 +282,7 @@ class Resolver {
 
   #beginMoves(): Command {
     const items = this.#shards().map((shard) => {
-      const from = this.#oneOf(copiesOf(shard));
+      const from = this.#oneOf(replicasOf(shard));
       return { shard: shard.id, from, to: this.#member() };
     });
     const together = this.#number(3) === 0;
@@ -305,7 +305,7 @@ class Resolver {
     return { kind: "merge", items };
   }
 
-  /** One that is under way, where there is any. */
+  /** One that is in progress, where there is any. */
   #operation(): number {
     const open = [...this.#state.operations.values()].filter((one) => one.endedAt === undefined);
     return open.length === 0 ? this.#number(9) : this.#pick(open).id;
@@ -337,7 +337,7 @@ class Resolver {
     switch (kind) {
       case "change-copies": {
         const items = shards.map((shard) => {
-          const drop = this.#number(3) === 0 ? [this.#oneOf(copiesOf(shard))] : [];
+          const drop = this.#number(3) === 0 ? [this.#oneOf(replicasOf(shard))] : [];
           return { expect: this.#expect(shard), join: [this.#member()], drop };
         });
         return { kind, items };
@@ -382,7 +382,7 @@ class Resolver {
     }
   }
 
-  /** A shard with a hand-over under way, where there is one. */
+  /** A shard with a hand-over in progress, where there is one. */
   #handedOver(otherwise: Shard[]): Shard[] {
     const pending = this.#state.shards.filter((shard) => shard.pendingOp !== undefined);
     return pending.length === 0 ? otherwise : [this.#pick(pending)];

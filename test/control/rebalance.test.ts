@@ -10,7 +10,7 @@ import {
   planRebalance,
 } from "../../src/control/leader/placement/rebalance.js";
 import type { ControlState } from "../../src/control/state/control-state.js";
-import { copiesOf, type Member, type Shard } from "../../src/model/shard-map.js";
+import { type Member, replicasOf, type Shard } from "../../src/model/shard-map.js";
 import { gib, Machine } from "./machine.js";
 
 const parameters = { seed: 20_250_104, numRuns: 60 };
@@ -31,7 +31,8 @@ function placed(options: {
     // In turn around the ring of names: even from the start.
     const holders = Array.from(
       { length: copies },
-      (_, copy) => nodes[(id + copy * (1 + (Math.floor(id / nodes.length) % 2))) % nodes.length],
+      (_, replica) =>
+        nodes[(id + replica * (1 + (Math.floor(id / nodes.length) % 2))) % nodes.length],
     );
     const [primary = "", ...backups] = new Set(holders.map((name) => name ?? ""));
     machine.serve(id, primary, ...backups);
@@ -54,7 +55,7 @@ describe("one node more", () => {
         const machine = placed({ nodes: names(nodes), shards, copies });
         machine.register("new");
         const moves = planRebalance(machine.state).filter(({ what }) => what === "copy");
-        const total = machine.state.shards.flatMap(copiesOf).length;
+        const total = machine.state.shards.flatMap(replicasOf).length;
         const share = total / (nodes + 1);
         expect(moves.length).toBeLessThanOrEqual(Math.ceil(share) + 1);
         expect(moves.length).toBeGreaterThanOrEqual(Math.floor(share * (1 - tolerance)));
@@ -144,7 +145,7 @@ it("keeps copies of a shard in different zones", () => {
   const moves = planRebalance(machine.state);
   expect(moves.length).toBeGreaterThan(0);
   for (const { shard, from, to } of moves) {
-    const before = copiesOf(machine.shard(shard)).map(({ node }) => node);
+    const before = replicasOf(machine.shard(shard)).map(({ node }) => node);
     const after = before.map((node) => (node === from.node ? to.node : node));
     expect(apart(after)).toBeGreaterThanOrEqual(apart(before));
   }

@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import {
+  blockerText,
   nextVersion,
-  obstacleText,
   type SeenNode,
   Upgrades,
   upgradePauseMs,
@@ -23,8 +23,8 @@ it("names every node that is down, old or was told to hold, and who votes withou
   const seen = { n1: undefined, n2: first, n3: { versions: current.versions, holdsVersion: true } };
   const voter = nodeId("n4");
   const all = { ...facts(threeNodes(1), { ...seen, n4: first }), members: [voter] };
-  const obstacles = nextVersion(all, 2)?.obstacles ?? [];
-  expect(obstacles.map(obstacleText)).toEqual([
+  const blockers = nextVersion(all, 2)?.obstacles ?? [];
+  expect(blockers.map(blockerText)).toEqual([
     "n1 cannot be reached",
     "n2 runs an older release",
     "n3 was started with --auto-upgrade off",
@@ -49,17 +49,17 @@ it("is raised after all have spoken the next version for a while, counted anew a
   const machine = threeNodes(1);
   const upgrades = new Upgrades(2, 0);
   const whole = facts(machine);
-  expect(upgrades.look(whole, instant(0))).toBeUndefined();
-  expect(upgrades.look(whole, instant(upgradePauseMs - 1))).toBeUndefined();
-  expect(upgrades.look(facts(machine, { n2: first }), instant(upgradePauseMs))).toBeUndefined();
-  expect(upgrades.look(whole, instant(upgradePauseMs + 1))).toBeUndefined();
-  expect(upgrades.look(whole, instant(2 * upgradePauseMs + 1))).toMatchObject({ to: 2 });
+  expect(upgrades.check(whole, instant(0))).toBeUndefined();
+  expect(upgrades.check(whole, instant(upgradePauseMs - 1))).toBeUndefined();
+  expect(upgrades.check(facts(machine, { n2: first }), instant(upgradePauseMs))).toBeUndefined();
+  expect(upgrades.check(whole, instant(upgradePauseMs + 1))).toBeUndefined();
+  expect(upgrades.check(whole, instant(2 * upgradePauseMs + 1))).toMatchObject({ to: 2 });
 });
 
 it("is raised at once in a cluster that its leader founded, when all its nodes are there", () => {
   const machine = threeNodes(1);
-  expect(new Upgrades(2, 4).look(facts(machine), instant(0))).toBeUndefined();
-  expect(new Upgrades(2, 3).look(facts(machine), instant(0))).toMatchObject({ to: 2 });
+  expect(new Upgrades(2, 4).check(facts(machine), instant(0))).toBeUndefined();
+  expect(new Upgrades(2, 3).check(facts(machine), instant(0))).toMatchObject({ to: 2 });
 });
 
 const fifth = { versions: { oldest: 1, newest: 5 }, holdsVersion: false };

@@ -33,7 +33,7 @@ const maySkip = !process.env["CI"];
 /** Returns the demo's exit code. */
 async function run(name: string, script: string, args: readonly string[]): Promise<number | null> {
   await using ports = await PortBlock.reserve(5);
-  const began = performance.now();
+  const startedAt = performance.now();
   const program = script.split(" ").at(-1) ?? "";
   const all = ["--import", "tsx", program, ...args, `--base-port=${ports.base}`];
   const child = spawn(process.execPath, all, { cwd: home, timeout: demoMsMax });
@@ -45,7 +45,7 @@ async function run(name: string, script: string, args: readonly string[]): Promi
   }
   const [code] = await once(child, "close");
   const ok = passes(code, { maySkip });
-  const seconds = ((performance.now() - began) / 1000).toFixed(1);
+  const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
   const note = code === exitCodes.skipped ? `, skipped: ${printed.stderr.trim()}` : "";
   console.log(`${ok ? "✓" : "✗"} ${seconds.padStart(5)} s  ${name}${note}`);
   if (!ok) console.log(`${printed.stdout}${printed.stderr}exit code ${code}`);

@@ -16,12 +16,12 @@ const readMs = flags.quick ? 300 : 3000;
 /** The same time in all processes of this machine. */
 const clock = (): number => performance.timeOrigin + performance.now();
 
-function tell(text: string): void {
+function notify(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
 function title(text: string): void {
-  tell(`\n== ${text}`);
+  notify(`\n== ${text}`);
 }
 
 /** The answers to readers of one region in a while. */
@@ -40,7 +40,7 @@ async function readersOf(client: RegionClient): Promise<readonly [string, string
 
 /** Changes the row, and says when each region saw it. */
 async function change(writer: RegionClient, readers: readonly RegionClient[], value: string) {
-  const begunAt = clock();
+  const startedAt = clock();
   const written = writer.call("write", { keys: [key], value });
   const seen = await Promise.all(
     readers.map(async (client) => {
@@ -48,17 +48,17 @@ async function change(writer: RegionClient, readers: readonly RegionClient[], va
       const way = oneWayMs(writer.region, client.region);
       return [
         client.region,
-        `sees ${value} after ${Math.round(at - begunAt)} ms (light: ${way})`,
+        `sees ${value} after ${Math.round(at - startedAt)} ms (light: ${way})`,
       ] as const;
     }),
   );
   await written;
-  tell(facts(seen));
+  notify(facts(seen));
 }
 
 async function demo(): Promise<void> {
-  tell("Five nodes in three regions: eu (2, home), us (2), ap (1).");
-  tell("Round trips: eu–us 80 ms, us–ap 110 ms, eu–ap 150 ms.");
+  notify("Five nodes in three regions: eu (2, home), us (2), ap (1).");
+  notify("Round trips: eu–us 80 ms, us–ap 110 ms, eu–ap 150 ms.");
   await using world = await RegionCluster.start({ ...layout, basePort });
   await world.settle(home, "region");
   await world.createNamespace();
@@ -73,21 +73,21 @@ async function demo(): Promise<void> {
   title("Everybody reads, and the row changes in eu");
   const reading = Promise.all(all.map(readersOf));
   await change(eu, all, "11 €");
-  tell(facts(await reading));
+  notify(facts(await reading));
 
   title("us is cut off from everybody");
   world.setCut(away, true);
-  tell(facts(await Promise.all(all.map(readersOf))));
+  notify(facts(await Promise.all(all.map(readersOf))));
   await change(eu, [eu, ap], "12 €");
   await world.untilRejecting(us);
   const { times } = await us.call("tryWrites", { count: 50 });
-  tell(facts([["us", `writes are refused, each within ${Math.ceil(quantile(times, 0.99))} ms`]]));
+  notify(facts([["us", `writes are refused, each within ${Math.ceil(quantile(times, 0.99))} ms`]]));
 
   title("us is back");
   const backAt = clock();
   world.setCut(away, false);
   const at = await us.call("awaitValue", { key, value: "12 €" });
-  tell(facts([["us", `sees 12 € after ${Math.round(at - backAt)} ms`]]));
+  notify(facts([["us", `sees 12 € after ${Math.round(at - backAt)} ms`]]));
 
   title("eu, the home region, dies");
   await world.settle(home, "region");
@@ -96,7 +96,7 @@ async function demo(): Promise<void> {
   const again = await us.call("awaitWrites", { keys: ["another"] });
   const kept = await ap.call("count", { keys: [key], value: "12 €" });
   if (kept !== 1) throw new Error("ap has lost the row");
-  tell(
+  notify(
     facts([
       ["us", `writes again after ${Math.round(again - killedAt)} ms`],
       ["ap", "still reads 12 €"],

@@ -35,7 +35,7 @@ const writePauseMs = 5;
 const readPauseMs = 50;
 /** Milliseconds between reads of items that were there before. */
 const itemReadPauseMs = 3;
-const restMs = 2000;
+const pauseMs = 2000;
 /** Load before anything is measured: processes that were just started still compile their code. */
 const warmUpMs = 10_000;
 const stepMsMax = 120_000;
@@ -122,15 +122,19 @@ async function splitHottest(client: CacheClient): Promise<void> {
 }
 
 /** Gives a voter's place to another node and waits until all agree. */
-async function replaceVoter({ admin }: CacheClient, dead: string, heir: string): Promise<void> {
-  await admin.changeVoters({ add: [heir], remove: [dead] }, { timeoutMs: 15_000 });
+async function replaceVoter(
+  { admin }: CacheClient,
+  dead: string,
+  successor: string,
+): Promise<void> {
+  await admin.changeVoters({ add: [successor], remove: [dead] }, { timeoutMs: 15_000 });
   const deadline = performance.now() + stepMsMax;
   for (;;) {
     const { leader, nodes } = await admin.status();
     const address = nodes.find(({ id }) => id === leader)?.address;
     const view = address === undefined ? undefined : await admin.raftStatus(address);
-    if (view?.voters.includes(heir) && !view.voters.includes(dead)) return;
-    if (performance.now() > deadline) throw new Error(`${heir} has no vote`);
+    if (view?.voters.includes(successor) && !view.voters.includes(dead)) return;
+    if (performance.now() > deadline) throw new Error(`${successor} has no vote`);
     await delay(50);
   }
 }
@@ -168,7 +172,7 @@ async function demo(basePort: number, isQuick: boolean) {
   };
   say("warming up");
   await delay(isQuick ? 0 : warmUpMs);
-  await step("at rest", () => delay(isQuick ? restMs / 10 : restMs));
+  await step("at rest", () => delay(isQuick ? pauseMs / 10 : pauseMs));
   const before = meter.take();
   await step("grow 3 to 5 nodes", async () => {
     await cluster.join("n4");

@@ -31,11 +31,11 @@ function statefulSet(installation?: Installation): StatefulSet["spec"] {
 /** What the node of the last of ten pods makes of its flags. */
 function configOf(installation: Installation): NodeConfig {
   const spec = statefulSet(installation);
-  const words = (spec?.template.spec?.containers[0]?.args ?? [])
-    .filter((word) => !word.startsWith("--config"))
-    .map((word) => word.replace("$(POD_NAME)", `${spec?.serviceName}-9`))
-    .map((word) => word.replace("$(NODE_NAME)", "ip-10-0-1-7.eu-west-1.compute.internal"));
-  return readNodeConfig(parseFlags(words, nodeFlags), "/");
+  const args = (spec?.template.spec?.containers[0]?.args ?? [])
+    .filter((arg) => !arg.startsWith("--config"))
+    .map((arg) => arg.replace("$(POD_NAME)", `${spec?.serviceName}-9`))
+    .map((arg) => arg.replace("$(NODE_NAME)", "ip-10-0-1-7.eu-west-1.compute.internal"));
+  return readNodeConfig(parseFlags(args, nodeFlags), "/");
 }
 
 it("keeps in the plain manifest what Kubernetes cannot change in a running StatefulSet", () => {

@@ -35,8 +35,8 @@ export const everything: Installation = {
 };
 
 /** Runs Helm in the checkout, and returns what it prints. @throws {Error} with its complaint */
-export function helm(words: readonly string[]): string {
-  const run = spawnSync(helmProgram, words, { cwd: home, encoding: "utf8" });
+export function helm(args: readonly string[]): string {
+  const run = spawnSync(helmProgram, args, { cwd: home, encoding: "utf8" });
   if (run.status !== 0) throw new Error(`${run.stderr}${run.stdout}`);
   return run.stdout;
 }

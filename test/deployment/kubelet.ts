@@ -48,7 +48,7 @@ export class Kubelet implements AsyncDisposable {
     this.#syncing = this.#sync();
   }
 
-  /** The folder with the present files of a secret, which pods mount. */
+  /** The folder with the current files of a secret, which pods mount. */
   folderOfSecret(name: string): string {
     return this.#filled(`secret-${name}`);
   }
@@ -180,14 +180,14 @@ export class Kubelet implements AsyncDisposable {
   /** Ends a pod: first its preStop, then SIGTERM. */
   async #terminate(pod: Pod): Promise<void> {
     const program = need(pod.program, "container");
-    const begun = performance.now();
+    const startedAt = performance.now();
     const preStop = containerOf(pod).lifecycle?.preStop?.exec?.command;
     // Kubernetes goes on when the hook fails, and ends it with its container.
     const hook = preStop && this.#exec(pod, preStop);
     await Promise.race([hook?.end(), program.end()]).catch(() => undefined);
     await hook?.kill();
     const grace = (pod.spec.terminationGracePeriodSeconds ?? 30) * 1000;
-    await program.stop(grace - (performance.now() - begun)).catch((error: unknown) => {
+    await program.stop(grace - (performance.now() - startedAt)).catch((error: unknown) => {
       if (!removal.test(program.said)) throw error;
     });
   }
@@ -222,10 +222,10 @@ export class Kubelet implements AsyncDisposable {
       return [name, value ?? need(fields[path ?? ""], `value for ${name}`)];
     });
     const filled = Object.fromEntries(values);
-    const words = [...command, ...args].map((word) =>
-      word.replace(/\$\((\w+)\)/g, (_all, name) => need(filled[name], `variable ${name}`)),
+    const argv = [...command, ...args].map((arg) =>
+      arg.replace(/\$\((\w+)\)/g, (_all, name) => need(filled[name], `variable ${name}`)),
     );
-    return new Program(machine, words, { KUBERNETES_API_URL: this.#release.plane.url, ...filled });
+    return new Program(machine, argv, { KUBERNETES_API_URL: this.#release.plane.url, ...filled });
   }
 }
 

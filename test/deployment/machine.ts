@@ -14,7 +14,7 @@ const subnet = "10.99.0";
 /** The files that programs read in /etc. */
 const etcFiles = ["group", "ld.so.cache", "localtime", "nsswitch.conf", "passwd"];
 
-const ip = (...words: string[]): void => void execFileSync("ip", words);
+const ip = (...args: string[]): void => void execFileSync("ip", args);
 
 /** The network between the machines, and the folder with their files. */
 export class Lan {
@@ -124,15 +124,15 @@ export class Machine {
         stdio: ["pipe", "pipe", "inherit"],
       },
     );
-    const [said] = await Promise.race([once(holder.stdout, "data"), once(holder, "exit")]);
-    if (!String(said).startsWith("ready")) throw new Error(`no machine ${name}: ${said}`);
+    const [output] = await Promise.race([once(holder.stdout, "data"), once(holder, "exit")]);
+    if (!String(output).startsWith("ready")) throw new Error(`no machine ${name}: ${output}`);
     const machine = new Machine(lan, holder, address, etc);
     if (lan.isLoopback) return machine;
     const link = `m${address.split(".").at(-1)}`;
     ip("link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", `${holder.pid}`);
     ip("link", "set", link, "master", "lan", "up");
     const inside = ["-t", `${holder.pid}`, "-n", "ip"];
-    const nsenter = (...words: string[]) => void execFileSync("nsenter", [...inside, ...words]);
+    const nsenter = (...args: string[]) => void execFileSync("nsenter", [...inside, ...args]);
     nsenter("address", "add", `${address}/24`, "dev", "eth0");
     nsenter("link", "set", "eth0", "up");
     nsenter("link", "set", "lo", "up");
@@ -141,7 +141,7 @@ export class Machine {
 
   /** Runs a command there as the user of the image. */
   run(
-    words: readonly string[],
+    argv: readonly string[],
     env: Readonly<Record<string, string>>,
     stdio: SpawnOptions["stdio"],
   ): ChildProcess {
@@ -149,7 +149,7 @@ export class Machine {
     const as = ["setpriv", "--reuid", id, "--regid", id, "--clear-groups", "--no-new-privs"];
     const inside = ["-t", `${this.#holder.pid}`, "-n", "-m"];
     const { isLoopback } = this.#lan;
-    const args = isLoopback ? words.map((word) => word.replaceAll("0.0.0.0", this.address)) : words;
+    const args = isLoopback ? argv.map((arg) => arg.replaceAll("0.0.0.0", this.address)) : argv;
     return spawn("nsenter", [...inside, ...as, "--", ...args], {
       cwd: "/",
       // A group of its own, so that it can be ended with all that it has started.

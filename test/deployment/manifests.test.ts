@@ -1,5 +1,5 @@
-// The files of ops/ against the schemas and linters of those who read them. `npm run
-// check:deployment` runs what they say.
+// The files of ops/ against the schemas and linters of their consumers. `npm run check:deployment`
+// runs what they say.
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -33,7 +33,7 @@ it("Kubernetes knows every field of the manifests, and their types", () => {
   try {
     writeFileSync(join(folder, "objects.ts"), lines.join("\n"));
     const compiler = join(home, "node_modules/typescript-native/bin/tsc");
-    const words = [
+    const args = [
       "--ignoreConfig",
       "--noEmit",
       "--strict",
@@ -43,7 +43,7 @@ it("Kubernetes knows every field of the manifests, and their types", () => {
       "--module",
       "nodenext",
     ];
-    const run = spawnSync(process.execPath, [compiler, ...words, "objects.ts"], {
+    const run = spawnSync(process.execPath, [compiler, ...args, "objects.ts"], {
       cwd: folder,
       encoding: "utf8",
     });

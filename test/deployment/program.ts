@@ -13,26 +13,26 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.e
 export class Program {
   readonly #child: ChildProcess;
   readonly #ended: Promise<unknown>;
-  #said = "";
+  #output = "";
 
   constructor(
     machine: Machine,
-    words: readonly string[],
+    args: readonly string[],
     env: Readonly<Record<string, string>> = {},
   ) {
-    this.#child = machine.run(words, env, ["ignore", "pipe", "pipe"]);
+    this.#child = machine.run(args, env, ["ignore", "pipe", "pipe"]);
     this.#ended = once(this.#child, "close");
     running.add(this);
     this.#child.once("exit", () => running.delete(this));
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on("data", (text) => {
-        this.#said = `${this.#said}${text}`.slice(-20_000);
+        this.#output = `${this.#output}${text}`.slice(-20_000);
       });
     }
   }
 
   get said(): string {
-    return this.#said;
+    return this.#output;
   }
 
   get isOver(): boolean {
@@ -42,9 +42,9 @@ export class Program {
   /** Returns what it said. @throws {Error} when it ends with another code than 0 */
   async end(): Promise<string> {
     await this.#ended;
-    if (this.#child.exitCode === 0) return this.#said;
+    if (this.#child.exitCode === 0) return this.#output;
     throw new Error(
-      `it ended with ${this.#child.exitCode ?? this.#child.signalCode}: ${this.#said}`,
+      `it ended with ${this.#child.exitCode ?? this.#child.signalCode}: ${this.#output}`,
     );
   }
 

@@ -62,8 +62,8 @@ class Application {
     };
     const machine = await lan.start("application", folders);
     const mode = tls === undefined ? "open" : "secure";
-    const words = ["node", "/opt/application/application.mjs", endpoints.join(","), mode];
-    const program = new Program(machine, words);
+    const args = ["node", "/opt/application/application.mjs", endpoints.join(","), mode];
+    const program = new Program(machine, args);
     await untilNothing("the application does not begin", async () => {
       if (program.isOver) throw new Error(program.said);
       return program.said.includes("working") ? undefined : program.said;
@@ -73,9 +73,11 @@ class Application {
 
   /** @throws {Error} when any operation failed */
   async stop(isFirst: boolean): Promise<void> {
-    const said = (await this.#program.stop(stopMsMax)).split("\n").find((line) => line[0] === "{");
+    const output = (await this.#program.stop(stopMsMax))
+      .split("\n")
+      .find((line) => line[0] === "{");
     this.#machine.stop();
-    const { operations, errors, foundKept } = JSON.parse(said ?? "{}");
+    const { operations, errors, foundKept } = JSON.parse(output ?? "{}");
     say(`  ${operations} operations, ${errors?.length} errors`);
     if (errors?.length !== 0) throw new Error(errors?.slice(0, 5).join("\n"));
     if (!isFirst && !foundKept) throw new Error("what was written before the stop is gone");
@@ -243,8 +245,8 @@ async function compose(lan: Lan): Promise<void> {
     (node) => services[names[node] ?? ""].hostname,
     (node) => {
       const { entrypoint, command } = services[names[node] ?? ""];
-      const words = [...entrypoint, ...command].map((word: string) => word.replaceAll("$$", "$"));
-      return [...words.slice(0, -1), `${words.at(-1)} --lease-ms ${leaseMs}`];
+      const args = [...entrypoint, ...command].map((arg: string) => arg.replaceAll("$$", "$"));
+      return [...args.slice(0, -1), `${args.at(-1)} --lease-ms ${leaseMs}`];
     },
   );
   await live(hosts, () =>
@@ -272,7 +274,7 @@ async function useFromHost(address: string): Promise<void> {
 async function systemd(lan: Lan, certificates: Certificates): Promise<void> {
   say("ops/systemd");
   const unit = readFileSync(join(home, "ops/systemd/holdfast.service"), "utf8");
-  const words = /^ExecStart=(.*)$/m.exec(unit)?.[1]?.split(" ") ?? [];
+  const args = /^ExecStart=(.*)$/m.exec(unit)?.[1]?.split(" ") ?? [];
   const example = readFileSync(join(home, "ops/systemd/node.json"), "utf8");
   const { voters } = JSON.parse(example) as { voters: { id: string; address: string }[] };
   const hostOf = (node: number) => voters[node]?.address.replace(/:\d+$/, "") ?? "";
@@ -295,7 +297,7 @@ async function systemd(lan: Lan, certificates: Certificates): Promise<void> {
       tlsKey: `node-${id}.key`,
     };
     writeFileSync(join(folder, "node.json"), JSON.stringify(own));
-    return words;
+    return args;
   });
   await live(hosts, () =>
     Application.start(

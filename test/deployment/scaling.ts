@@ -83,15 +83,17 @@ function untilPods(release: Release, count: number, selector?: string): Promise<
 
 /** Scales the StatefulSet, and waits for an even and healthy cluster. */
 async function resize({ release, kubelet, say }: Scene, to: number): Promise<void> {
-  const begun = performance.now();
+  const startedAt = performance.now();
   await release.scale(to);
   await untilPods(release, to);
   if (to === 0) return say("  no replicas");
   let summary = "";
   await untilNothing(`the cluster does not get to ${to} nodes`, async () => {
-    const said = await kubelet.exec(["cachectl", "status", "--json"]).catch(String);
-    if (!said.startsWith("{")) return said;
-    const nodes = (JSON.parse(said) as ClusterStatus).nodes.filter(({ state }) => state !== "GONE");
+    const output = await kubelet.exec(["cachectl", "status", "--json"]).catch(String);
+    if (!output.startsWith("{")) return output;
+    const nodes = (JSON.parse(output) as ClusterStatus).nodes.filter(
+      ({ state }) => state !== "GONE",
+    );
     const held = nodes.map(({ primaries, backups }) => primaries + backups);
     const voters = nodes.filter(({ raftRole }) => raftRole === "follower" || raftRole === "leader");
     summary = `copies ${held.join(" ")}, ${voters.length} voters`;
@@ -99,6 +101,6 @@ async function resize({ release, kubelet, say }: Scene, to: number): Promise<voi
     const isDone = nodes.length === to && isEven && voters.length === (to < 5 ? 3 : 5);
     return isDone ? undefined : `${summary}\n${kubelet.controllerLog}`;
   });
-  const seconds = Math.round((performance.now() - begun) / 1000);
+  const seconds = Math.round((performance.now() - startedAt) / 1000);
   say(`  ${to} replicas in ${seconds} s: ${summary}`);
 }

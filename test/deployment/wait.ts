@@ -2,18 +2,18 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 /** Far above what anything takes, so that no verdict depends on how busy the machine is. */
-const patienceMs = 300_000;
+const timeoutMs = 300_000;
 
 /**
  * Asks until the answer is undefined. @throws {Error} with the last answer when that takes too long
  */
 export async function untilNothing(
   what: string,
-  obstacle: () => Promise<string | undefined>,
+  blocker: () => Promise<string | undefined>,
 ): Promise<void> {
-  const deadline = performance.now() + patienceMs;
+  const deadline = performance.now() + timeoutMs;
   for (;;) {
-    const reason = await obstacle();
+    const reason = await blocker();
     if (reason === undefined) return;
     if (performance.now() > deadline) throw new Error(`${what}: ${reason.trim()}`);
     await delay(2000);

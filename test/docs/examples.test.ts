@@ -20,9 +20,9 @@ const running: Said[] = [];
 
 /** Runs an example. It ends with its test, whatever becomes of that. */
 function start(path: string): Said {
-  const said = launch(example(path), []);
-  running.push(said);
-  return said;
+  const output = launch(example(path), []);
+  running.push(output);
+  return output;
 }
 
 afterEach(() => {

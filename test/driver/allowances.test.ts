@@ -1,24 +1,29 @@
 // The memory that shards may fill while some process is short of it: the least of all who have a
-// copy.
+// replica.
 import { expect, it } from "vitest";
 import { Allowances } from "../../src/compat/allowances.js";
 import { incarnation, nodeId } from "../../src/model/ids.js";
 
-const copies = ["n1", "n2", "n3"].map((id) => ({ node: nodeId(id), incarnation: incarnation(1) }));
-const pair = copies.slice(0, 2);
+const replicas = ["n1", "n2", "n3"].map((id) => ({
+  node: nodeId(id),
+  incarnation: incarnation(1),
+}));
+const pair = replicas.slice(0, 2);
 
 it("are the least of this process and of every peer with a copy", () => {
   const allowances = new Allowances();
-  expect([allowances.areShort, allowances.of(copies)]).toEqual([false, 1]);
+  expect([allowances.areShort, allowances.of(replicas)]).toEqual([false, 1]);
   allowances.learn(nodeId("n2"), 0.5);
   allowances.learn(nodeId("n3"), 0.2);
-  expect([allowances.areShort, allowances.of(pair), allowances.of(copies)]).toEqual([
+  expect([allowances.areShort, allowances.of(pair), allowances.of(replicas)]).toEqual([
     true,
     0.5,
     0.2,
   ]);
   allowances.own = 0.3;
-  expect([allowances.of([]), allowances.of(pair), allowances.of(copies)]).toEqual([0.3, 0.3, 0.2]);
+  expect([allowances.of([]), allowances.of(pair), allowances.of(replicas)]).toEqual([
+    0.3, 0.3, 0.2,
+  ]);
 });
 
 it("are whole again once nobody is short", () => {
@@ -28,5 +33,5 @@ it("are whole again once nobody is short", () => {
   allowances.own = 1;
   expect(allowances.areShort).toBe(true);
   allowances.learn(nodeId("n2"), 1);
-  expect([allowances.areShort, allowances.of(copies)]).toEqual([false, 1]);
+  expect([allowances.areShort, allowances.of(replicas)]).toEqual([false, 1]);
 });

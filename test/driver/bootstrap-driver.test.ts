@@ -1,18 +1,18 @@
-// The founding of a group as a node stores it: what it has promised must outlive its process.
+// The bootstrap of a group as a node stores it: what it has promised must outlive its process.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { BootstrapDriver } from "../../src/driver/raft/bootstrap-driver.js";
 import { nodeId, storeId } from "../../src/model/ids.js";
 import type { StoreBatch } from "../../src/ports/log-store.js";
-import type { FounderWord } from "../../src/raft/bootstrap.js";
+import type { BootstrapStatus } from "../../src/raft/bootstrap.js";
 import { decodeHardState } from "../../src/raft/record-codec.js";
 
 const member = (id: string, store = id) => ({ id: nodeId(id), storeId: storeId(store) });
 const voters = ["n1", "n2"].map((id) => member(id));
 
-function founder() {
+function initialVoter() {
   const writes: { batch: StoreBatch; done: () => void }[] = [];
-  const world = { begun: 0, word: undefined as FounderWord | undefined };
+  const world = { begun: 0, word: undefined as BootstrapStatus | undefined };
   const ports = {
     logStore: {
       write: (batch: StoreBatch, done: () => void) => writes.push({ batch, done }),
@@ -41,18 +41,18 @@ function founder() {
 }
 
 it("takes part only once its disk says that the group has begun", () => {
-  const { driver, world, writes } = founder();
+  const { driver, world, writes } = initialVoter();
   world.word = { kind: "agreed", voters };
   driver.tick(instant(1));
   expect([writes.length, world.begun]).toEqual([1, 0]);
-  // Whoever has a term belongs to a group for ever.
+  // A node with a term belongs to a group permanently.
   expect(decodeHardState(writes[0]?.batch.hardState ?? new Uint8Array()).term).toBe(1);
   writes[0]?.done();
   expect([driver.isOpen, world.begun]).toEqual([false, 1]);
 });
 
 it("goes on waiting when another founder has lost its disk, and promises that on its own", () => {
-  const { driver, world, writes } = founder();
+  const { driver, world, writes } = initialVoter();
   world.word = { kind: "new", self: member("n2", "empty"), names: voters.map(({ id }) => id) };
   driver.tick(instant(1));
   expect(writes).toHaveLength(1);

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import type { ControlState, NamespaceRecord } from "../../src/control/state/control-state.js";
-import { namespaceNews } from "../../src/driver/shard/config-records.js";
+import { namespaceUpdate } from "../../src/driver/shard/config-records.js";
 import { namespaceId } from "../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { backup, primary, self, shard, state } from "./lone-primary.js";
@@ -42,7 +42,7 @@ function running(count: number) {
     edit(after);
     present = { ...present, appliedIndex: present.appliedIndex + 1, namespaces: after };
     const logged = driver.replica.last();
-    const latest = { before, news: namespaceNews(after, before) };
+    const latest = { before, update: namespaceUpdate(after, before) };
     driver.logConfigs(present, instant(1), latest);
     return driver.replica.last() - logged;
   };

@@ -20,7 +20,7 @@ function leaving() {
     peers: [] as { id: string; voter: boolean; storeMatches: boolean; matchIndex: number }[],
     shard,
     states: { n2: "ACTIVE" } as Record<string, string>,
-    heirs: [] as string[],
+    successors: [] as string[],
     isGone: false,
   };
   let next: (() => void) | undefined;
@@ -29,14 +29,14 @@ function leaving() {
     raft: {
       status: () => {
         const { role, peers, leader } = world;
-        return { role, peers, leader, transferee: world.heirs.at(-1) };
+        return { role, peers, leader, transferee: world.successors.at(-1) };
       },
       membership: () => ({
         voters: world.voters.map((id) => ({ id })),
         votersOutgoing: world.isChanging ? [] : undefined,
         learners: [],
       }),
-      transferLeadership: (to: string) => world.heirs.push(to),
+      transferLeadership: (to: string) => world.successors.push(to),
     },
     clock: { now: () => instant(world.now) },
     timers: { after: (_: number, work: () => void) => (next = work) },
@@ -77,7 +77,7 @@ it("waits longer with a shard's last copy, while another node can take it", () =
   world.now = 1500;
   step();
   expect(world.isGone).toBe(false);
-  // Nobody decides where the copy goes.
+  // Nobody decides where the replica goes.
   world.leader = undefined;
   step();
   expect(world.isGone).toBe(true);
@@ -153,11 +153,11 @@ it("hands the control plane to the voter with most of the log, once nobody misse
     { id: "heir", voter: true, storeMatches: true, matchIndex: 7 },
   ];
   step();
-  expect(world.heirs).toEqual([]);
+  expect(world.successors).toEqual([]);
   world.shard = { ...world.shard, inSync: [member("n2")] };
   step();
   step();
-  expect(world.heirs).toEqual(["heir"]);
+  expect(world.successors).toEqual(["heir"]);
   expect(world.isGone).toBe(false);
   world.role = "follower";
   step();

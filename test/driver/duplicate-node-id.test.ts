@@ -8,11 +8,11 @@ import {
 } from "../../src/driver/duplicate-node-id.js";
 import type { CallOutcome } from "../../src/driver/peer-calls.js";
 import { nodeId, type StoreId } from "../../src/model/ids.js";
-import type { Guest, PeerFacts, Reception } from "../../src/ports/peer-transport.js";
+import type { Admission, PeerFacts, PeerProcess } from "../../src/ports/peer-transport.js";
 import { registerOf, threeNodes } from "../control/machine.js";
 
 const [n1, n2] = [nodeId("n1"), nodeId("n2")];
-const guest = (process: string, address = "elsewn2:7401"): Guest => ({
+const guest = (process: string, address = "elsewn2:7401"): PeerProcess => ({
   node: n2,
   process,
   address,
@@ -25,11 +25,11 @@ type Says = { process: string; address: string; holdsLease: boolean };
 /** Node n1 of a cluster in which a process "first" is n2, at n2:7401 on "disk-n2". */
 function nodeOne({ mayLive = true } = {}) {
   const cluster = threeNodes();
-  const sighting = { bootId: "first", address: "n2:7401", storeId: "disk-n2" as StoreId };
-  cluster.must(registerOf("n2", sighting));
+  const observation = { bootId: "first", address: "n2:7401", storeId: "disk-n2" as StoreId };
+  cluster.must(registerOf("n2", observation));
   let now = 0;
-  let receive: (guest: Guest, others: readonly Guest[]) => Reception = () => "welcome";
-  let hear: (by: typeof n1, reception: Reception) => void = () => undefined;
+  let receive: (guest: PeerProcess, others: readonly PeerProcess[]) => Admission = () => "welcome";
+  let hear: (by: typeof n1, admission: Admission) => void = () => undefined;
   let answer: ((outcome: CallOutcome<Says>) => void) | undefined;
   const reached = new Map<string, PeerFacts>();
   const [arrivals, reasons]: string[][] = [[], []];
@@ -37,7 +37,7 @@ function nodeOne({ mayLive = true } = {}) {
     onMeeting: (host: typeof receive) => {
       receive = host;
     },
-    onReception: (listener: typeof hear) => {
+    onAdmission: (listener: typeof hear) => {
       hear = listener;
     },
     factsOf: (node: string) => reached.get(node),
@@ -53,11 +53,11 @@ function nodeOne({ mayLive = true } = {}) {
   };
   const node = { self: { id: n1 }, process: "own", address: "one:1", listen: "0.0.0.0:1" };
   let [holdsLease, isLeaving] = [false, false];
-  const namesakes = new DuplicateNodeIds({
+  const duplicateIds = new DuplicateNodeIds({
     node: { ...node, ports: { transport, clock: { now: () => instant(now) } } },
     calls,
     state: () => cluster.state,
-    isFounding: () => false,
+    isBootstrapping: () => false,
     holdsLease: () => holdsLease,
     isLeaving: () => isLeaving,
     mayLive: () => mayLive,
@@ -66,11 +66,11 @@ function nodeOne({ mayLive = true } = {}) {
   } as unknown as DuplicateNodeIdsOptions);
   return {
     cluster,
-    namesakes,
+    namesakes: duplicateIds,
     arrivals,
     reasons,
-    receives: (one: Guest, ...others: Guest[]) => receive(one, others),
-    isReceived: (by: typeof n1, reception: Reception) => hear(by, reception),
+    receives: (one: PeerProcess, ...others: PeerProcess[]) => receive(one, others),
+    isReceived: (by: typeof n1, admission: Admission) => hear(by, admission),
     answers: (says: Says) => answer?.({ kind: "answered", answer: says }),
     hasLease: () => {
       holdsLease = true;
@@ -80,9 +80,9 @@ function nodeOne({ mayLive = true } = {}) {
     },
     /** What n1 says when it is asked whether it is the node. */
     says: () => {
-      const said: Uint8Array[] = [];
-      asked({ reply: (answer) => said.push(answer) });
-      return said[0]?.at(-1);
+      const output: Uint8Array[] = [];
+      asked({ reply: (answer) => output.push(answer) });
+      return output[0]?.at(-1);
     },
     pass: (ms: number) => {
       now += ms;
@@ -98,7 +98,7 @@ function nodeOne({ mayLive = true } = {}) {
       hear(n2, "welcome");
     },
     register: (more: Partial<Register>) =>
-      namesakes.refusal(
+      duplicateIds.refusal(
         registerOf("n2", { bootId: "second", storeId: "disk-n2" as StoreId, ...more }),
       ),
   };
@@ -180,11 +180,11 @@ it("ends with both addresses when another process is the node, but not while it 
 
 it("takes no part in Raft while a peer looks for another process of its name", () => {
   const node = nodeOne();
-  expect(node.namesakes.isDoubted).toBe(false);
+  expect(node.namesakes.isSuspected).toBe(false);
   node.isReceived(n2, "later");
-  expect(node.namesakes.isDoubted).toBe(true);
+  expect(node.namesakes.isSuspected).toBe(true);
   node.isReceived(n2, "welcome");
-  expect(node.namesakes.isDoubted).toBe(false);
+  expect(node.namesakes.isSuspected).toBe(false);
 });
 
 it("lets nobody register in the place of a process that may live", () => {

@@ -11,7 +11,7 @@ it("sends evictions to the backups before the write that has waited for them", (
   const ignore = (): void => undefined;
   const engine = { isCrowded: true, endCrowding: ignore };
   const victim = { trim: () => events.length === 0 && note("evict") };
-  const memory = { settle: ignore, accounts: { forgetWishes: ignore } };
+  const memory = { settle: ignore, accounts: { forgetRequests: ignore } };
   const drivers = new Map([[shardId(0), victim as never]]);
   const evictor = new Evictor(engine as never, drivers, memory as never, () => note("replicate"));
   const error = new CacheError("OVERLOADED", "no room");

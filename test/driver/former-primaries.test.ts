@@ -1,4 +1,4 @@
-// Who has lately led a slot, as a node learns it from the changes of the map.
+// The recent primaries of a slot, as a node learns them from the changes of the map.
 import { expect, it } from "vitest";
 import type { Instant } from "../../src/base/time.js";
 import { FormerPrimaries } from "../../src/driver/shard/former-primaries.js";

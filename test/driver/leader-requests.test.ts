@@ -14,13 +14,13 @@ const now = instant(0);
 function primary(isTakeoverWaitOver = true) {
   const record = { epoch: 5, configVersion: 20, pendingOp: 11 as number | undefined };
   const done: unknown[] = [];
-  const copy = {
+  const replica = {
     record,
     beginRelease: (operation: number) => done.push(["release", operation]),
     doWithout: (one: unknown) => done.push(["drop", one]),
   } as unknown as ShardDriver;
   const requests = new LeaderRequests({
-    shard: (id) => (id === shard ? copy : undefined),
+    shard: (id) => (id === shard ? replica : undefined),
     isTakeoverWaitOver: () => isTakeoverWaitOver,
   });
   const release = (at: { epoch: number; operation: number }) => {
@@ -40,7 +40,7 @@ it("does without a copy only under the record that the leader meant", () => {
   expect(done).toEqual([]);
   drop(20);
   expect(done).toEqual([["drop", member]]);
-  // The entry that the request rests on is yet to come, and the request is over once it was used.
+  // The entry that the request depends on is yet to come, and the request is over once it was used.
   drop(21);
   expect(done).toHaveLength(1);
   record.configVersion = 21;

@@ -7,7 +7,7 @@ import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import { Origins } from "../../src/control/origin/origins.js";
 import { type ControlState, initialControlState } from "../../src/control/state/control-state.js";
 import { HotKeys } from "../../src/driver/hot-keys/hot-keys.js";
-import { type JournalSurroundings, ShardJournal } from "../../src/driver/journal/shard-journal.js";
+import { type JournalEnvironment, ShardJournal } from "../../src/driver/journal/shard-journal.js";
 import { LongSteps } from "../../src/driver/shard/long-steps.js";
 import { RetainedResults } from "../../src/driver/shard/retained-results.js";
 import { RoomWaits } from "../../src/driver/shard/room-waits.js";
@@ -126,7 +126,7 @@ export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
     state: () => initialControlState,
     journals: {
       // It has no durable namespace, so its journal uses nothing.
-      open: (onChange) => new ShardJournal({} as JournalSurroundings, onChange),
+      open: (onChange) => new ShardJournal({} as JournalEnvironment, onChange),
       now: () => instant(0),
     },
     trustsOutages: false,

@@ -6,7 +6,7 @@ import { epoch, incarnation, nodeId, sequence, shardId, shardTime } from "../../
 import type { Member } from "../../src/model/shard-map.js";
 import { walkEnd } from "../../src/model/shard-store.js";
 import { decodeFrame, type ReplicationFrame } from "../../src/replication/codec.js";
-import type { Ack, Answer, Append } from "../../src/replication/message.js";
+import type { Ack, Append, Result } from "../../src/replication/message.js";
 
 const process = (node: string, number: number): Member => ({
   node: nodeId(node),
@@ -24,7 +24,7 @@ function framesOf(self: Member, version = 3) {
     frames.send();
     return payloads.splice(0).map((payload) => decodeFrame(payload));
   };
-  const acksOf = (from: Member, answer: Answer) => {
+  const acksOf = (from: Member, answer: Result) => {
     const acks: Ack[] = [];
     frames.redeem(from, answer, (ack) => acks.push({ ...ack }));
     return acks;
@@ -86,7 +86,7 @@ describe("an answer", () => {
     frames.owe(sender, 4, undefined, false);
     frames.owe(sender, 5, undefined, false);
     expect(sent()).toEqual([]);
-    frames.answerAll();
+    frames.respondToAll();
     expect(sent().map(({ answer }) => answer)).toEqual([{ first: 4, last: 5, exceptions: [] }]);
     frames.owe(sender, 6, [1], true);
     expect(sent().map(({ answer }) => answer)).toEqual([{ first: 6, last: 6, exceptions: [1] }]);
@@ -135,7 +135,7 @@ function exchange(random: Random, faults: number) {
     for (let left = step < 200 ? random.between(0, 4) : 0; left > 0; left--) {
       here.frames.add(receiver, heartbeat(random.between(0, 3), next++));
     }
-    if (step % 7 === 0) there.frames.answerAll();
+    if (step % 7 === 0) there.frames.respondToAll();
     flights.push(...here.sent(), ...there.sent());
     for (let left = random.between(1, 3); left > 0 && flights.length > 0; left--) {
       const at = random.chance(faults) ? random.between(0, flights.length - 1) : 0;

@@ -38,13 +38,13 @@ function processOf(uniqueId: string, connected = true) {
   });
   const outcomes: CallOutcome<string>[] = [];
   const ask = (text: string, decode: (bytes: Uint8Array) => string = fromUtf8): void => {
-    const question = {
+    const request = {
       to: n2,
       method: "data",
       payload: utf8(text),
       deadline: instant(100),
     } as const;
-    calls.call({ ...question, decode, onResend: () => resent.push(text) }, (outcome) =>
+    calls.call({ ...request, decode, onResend: () => resent.push(text) }, (outcome) =>
       outcomes.push(outcome),
     );
   };
@@ -70,15 +70,15 @@ function payloadOf(sent: Sent | undefined): Uint8Array {
 }
 
 it("answers a question once", () => {
-  const asker = processOf(idOf("a"));
+  const requester = processOf(idOf("a"));
   const server = echo(idOf("b"));
-  asker.ask("hello");
-  server.calls.receiveCall(n1, payloadOf(asker.sent[0]));
+  requester.ask("hello");
+  server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   const answer = payloadOf(server.sent[0]);
-  asker.calls.receiveAnswer(n2, answer);
-  asker.calls.receiveAnswer(n2, answer);
-  asker.pass(200);
-  expect(asker.outcomes).toEqual([{ kind: "answered", answer: "hello" }]);
+  requester.calls.receiveAnswer(n2, answer);
+  requester.calls.receiveAnswer(n2, answer);
+  requester.pass(200);
+  expect(requester.outcomes).toEqual([{ kind: "answered", answer: "hello" }]);
 });
 
 it("does not take the answer to an earlier process's question for its own (I15)", () => {
@@ -95,85 +95,85 @@ it("does not take the answer to an earlier process's question for its own (I15)"
 });
 
 it("takes an answer only from whom it asked", () => {
-  const asker = processOf(idOf("a"));
+  const requester = processOf(idOf("a"));
   const server = echo(idOf("b"));
-  asker.ask("hello");
-  server.calls.receiveCall(n1, payloadOf(asker.sent[0]));
-  asker.calls.receiveAnswer(nodeId("n3"), payloadOf(server.sent[0]));
-  expect(asker.outcomes).toEqual([]);
+  requester.ask("hello");
+  server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
+  requester.calls.receiveAnswer(nodeId("n3"), payloadOf(server.sent[0]));
+  expect(requester.outcomes).toEqual([]);
 });
 
 it("says at once that a question was not sent", () => {
-  const asker = processOf(idOf("a"), false);
-  asker.ask("hello");
-  expect(asker.outcomes).toEqual([{ kind: "unsent" }]);
+  const requester = processOf(idOf("a"), false);
+  requester.ask("hello");
+  expect(requester.outcomes).toEqual([{ kind: "unsent" }]);
 });
 
 it("ends a call whose answer does not decode, and reports it", () => {
-  const asker = processOf(idOf("a"));
+  const requester = processOf(idOf("a"));
   const server = echo(idOf("b"));
-  asker.ask("hello", () => {
+  requester.ask("hello", () => {
     throw new DecodeError("no such answer");
   });
-  server.calls.receiveCall(n1, payloadOf(asker.sent[0]));
-  expect(() => asker.calls.receiveAnswer(n2, payloadOf(server.sent[0]))).toThrow(DecodeError);
-  expect(asker.outcomes).toEqual([{ kind: "timed-out" }]);
+  server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
+  expect(() => requester.calls.receiveAnswer(n2, payloadOf(server.sent[0]))).toThrow(DecodeError);
+  expect(requester.outcomes).toEqual([{ kind: "timed-out" }]);
 });
 
 it("hands an answer that comes too late to whom it concerns, once", () => {
-  const asker = processOf(idOf("a"));
+  const requester = processOf(idOf("a"));
   const server = echo(idOf("b"));
   const [late, outcomes]: [string[], string[]] = [[], []];
-  const question = { to: n2, method: "data", deadline: instant(100), decode: fromUtf8 } as const;
+  const request = { to: n2, method: "data", deadline: instant(100), decode: fromUtf8 } as const;
   const listening = {
-    ...question,
+    ...request,
     payload: utf8("lease"),
     late: (text: string) => late.push(text),
   };
-  asker.calls.call(listening, ({ kind }) => outcomes.push(kind));
-  asker.pass(200);
-  server.calls.receiveCall(n1, payloadOf(asker.sent[0]));
+  requester.calls.call(listening, ({ kind }) => outcomes.push(kind));
+  requester.pass(200);
+  server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   const answer = payloadOf(server.sent[0]);
-  asker.calls.receiveAnswer(nodeId("n3"), answer);
+  requester.calls.receiveAnswer(nodeId("n3"), answer);
   expect(late).toEqual([]);
-  asker.calls.receiveAnswer(n2, answer);
-  asker.calls.receiveAnswer(n2, answer);
+  requester.calls.receiveAnswer(n2, answer);
+  requester.calls.receiveAnswer(n2, answer);
   expect([late, outcomes]).toEqual([["lease"], ["timed-out"]]);
 });
 
 it("reports a lost connection once, and still delivers the answer", () => {
-  const [asker, server] = [processOf(idOf("a")), echo(idOf("b"))];
-  asker.ask("hello");
-  asker.link.lose(nodeId("n3"));
-  expect(asker.resent).toEqual([]);
-  asker.link.lose(n2);
-  asker.link.lose(n2);
-  server.calls.receiveCall(n1, payloadOf(asker.sent[0]));
-  asker.calls.receiveAnswer(n2, payloadOf(server.sent[0]));
-  expect(asker.resent).toEqual(["hello"]);
-  expect(asker.outcomes).toEqual([{ kind: "answered", answer: "hello" }]);
+  const [requester, server] = [processOf(idOf("a")), echo(idOf("b"))];
+  requester.ask("hello");
+  requester.link.lose(nodeId("n3"));
+  expect(requester.resent).toEqual([]);
+  requester.link.lose(n2);
+  requester.link.lose(n2);
+  server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
+  requester.calls.receiveAnswer(n2, payloadOf(server.sent[0]));
+  expect(requester.resent).toEqual(["hello"]);
+  expect(requester.outcomes).toEqual([{ kind: "answered", answer: "hello" }]);
 });
 
 it("reports an answer that the server's queue rejected, and no earlier or later one", () => {
-  const [asker, server] = [processOf(idOf("a")), echo(idOf("b"))];
-  for (const text of ["queued", "dropped", "in flight"]) asker.ask(text);
-  server.calls.receiveCall(n1, payloadOf(asker.sent[0]));
+  const [requester, server] = [processOf(idOf("a")), echo(idOf("b"))];
+  for (const text of ["queued", "dropped", "in flight"]) requester.ask(text);
+  server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   server.link.accepts = false;
-  server.calls.receiveCall(n1, payloadOf(asker.sent[1]));
+  server.calls.receiveCall(n1, payloadOf(requester.sent[1]));
   server.pass(10);
   server.link.accepts = true;
   server.pass(20);
   server.pass(30);
   expect(server.sent).toHaveLength(2);
-  asker.calls.receiveAnswer(n2, payloadOf(server.sent[0]));
-  asker.calls.receiveCall(n2, payloadOf(server.sent[1]));
-  expect(asker.resent).toEqual(["dropped"]);
+  requester.calls.receiveAnswer(n2, payloadOf(server.sent[0]));
+  requester.calls.receiveCall(n2, payloadOf(server.sent[1]));
+  expect(requester.resent).toEqual(["dropped"]);
 });
 
 it("reports a large call whose parts cannot be sent", () => {
-  const asker = processOf(idOf("a"), false);
-  asker.ask("x".repeat(limits.messageBytesMax));
-  expect(asker.resent).toHaveLength(1);
+  const requester = processOf(idOf("a"), false);
+  requester.ask("x".repeat(limits.messageBytesMax));
+  expect(requester.resent).toHaveLength(1);
 });
 
 it("promotes at most 400 bytes per finished call, also after a cold burst", () => {

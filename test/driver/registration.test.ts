@@ -1,4 +1,4 @@
-// A node that was removed from the cluster for good.
+// A node that was removed from the cluster permanently.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import type { NodeOptions } from "../../src/driver/node-options.js";
@@ -101,9 +101,9 @@ it("asks seldom while a registration that stands in the log does not arrive", ()
 it.each([
   ["after", true],
   ["before it hears that", false],
-])("does not end when it is started again %s it was removed, while it votes", (_, hasHeard) => {
+])("does not end when it is started again %s it was removed, while it votes", (_, hasContact) => {
   const cluster = threeNodes();
-  if (hasHeard) cluster.must(cluster.setState("n1", "GONE"));
+  if (hasContact) cluster.must(cluster.setState("n1", "GONE"));
   const reasons: string[] = [];
   const options = {
     self: { id: cluster.member("n1").node },

@@ -35,7 +35,7 @@ it("keeps no ledger for a dead node that was removed, and waits for no answer of
   expect(running.driver.state.nodes.get(dead.id)?.state).toBe("GONE");
   expect(new Set(forget.mock.calls.flat())).toEqual(new Set([dead.id]));
   expect(new Set(forget.mock.contexts).size).toBe(2);
-  // A quiet node ticks its copies only when all are due anyway, and never asks.
+  // A quiet node ticks its replicas only when all are due anyway, and never asks.
   for (const one of cluster.nodes.values()) one.running?.driver.onTick(() => "again");
   isAnswerOwed.mockClear();
   cluster.runFor(3000);

@@ -1,5 +1,5 @@
-// Clusters at rest, for short and long leases and few and many nodes: no single lost message costs
-// a lease or a leader, and a dead node is replaced in time.
+// Idle clusters, for short and long leases and few and many nodes: no single lost message costs a
+// lease or a leader, and a dead node is replaced in time.
 import { describe, expect, it } from "vitest";
 import { missingForLiveness } from "../../jepsen-like/invariants/liveness.js";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";

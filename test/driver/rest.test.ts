@@ -81,9 +81,9 @@ describe("a cluster at rest", () => {
   });
 
   it("looks at its copies twice a second, not with every tick", () => {
-    const copies = nodes.flatMap(({ driver }) => [...driver.copies()]);
+    const replicas = nodes.flatMap(({ driver }) => [...driver.copies()]);
     let visits = 0;
-    for (const { replica } of copies) {
+    for (const { replica } of replicas) {
       for (const name of ["tick", "rest"] as const) {
         const visit = replica[name].bind(replica);
         replica[name] = (now) => {
@@ -93,8 +93,8 @@ describe("a cluster at rest", () => {
       }
     }
     cluster.runFor(seconds * 1000);
-    // Each look is a call of both.
-    expect(visits / seconds / copies.length).toBeCloseTo(4, 0);
+    // Each check is a call of both.
+    expect(visits / seconds / replicas.length).toBeCloseTo(4, 0);
   });
 
   it("leaves the other copies alone while one shard is busy", () => {
@@ -168,7 +168,7 @@ it("waits no longer for a silent copy because it has rested before", () => {
     const { driver, process, clock } = primary;
     const inSyncCount = () => driver.state.shards[0]?.inSync.length ?? 0;
     const before = inSyncCount();
-    // Ever longer after the last look at the copies.
+    // Ever longer after the last check of the replicas.
     cluster.runFor(Math.ceil(500 - (clock.peek() % 500)) + 90 * (round + 1));
     cluster.network.intercept = ({ message }) => message.kind === "replication";
     process.run("client", () => {

@@ -1,4 +1,4 @@
-// One shard's copy as its node drives it: what may be answered, when, and what a retry is told.
+// One shard's replica as its node drives it: what may be answered, when, and what a retry receives.
 import { expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { instant } from "../../src/base/time.js";

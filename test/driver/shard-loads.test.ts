@@ -90,7 +90,7 @@ it("answers a hit at once that nobody has to load anew, and counts each read onc
   item.namespace = namespaceId(2);
   item.point(viewOf(utf8("k")), 0, 1);
   const at = (now: number) => {
-    const isAnswered = driver.row.read(item, out, instant(now), true);
+    const isAnswered = driver.fastPath.read(item, out, instant(now), true);
     if (isAnswered) seen.push(out.isHit ? fromUtf8(out.value) : "miss");
     return isAnswered;
   };
@@ -113,7 +113,7 @@ it("is not at rest while a caller waits, so that his time is looked at", () => {
   const before = marks.count;
   send(load({ waitMs: 60 }), 30);
   expect(marks.count).toBeGreaterThan(before);
-  expect(driver.isAtRest).toBe(false);
+  expect(driver.isIdle).toBe(false);
   driver.tick(instant(91));
   expect(all()).toEqual(["MISS lease", "LOADING"]);
 });

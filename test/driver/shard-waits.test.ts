@@ -15,16 +15,16 @@ const written = { kind: "set", namespace: namespaceId(1), key } as unknown as Da
 /** A shard with a list of so many elements, and callers who take one each. */
 function shard(stepMs = 0) {
   const list = { length: 0 };
-  const answers: string[] = [];
+  const responses: string[] = [];
   const gone = new Set<string>();
   const tries = { count: 0 };
   const run = (request: StepRequest, call: ShardCall): boolean => {
     tries.count++;
     if (list.length === 0 && (request.waitMs ?? 0) > 0) waits.add(request, call, wait);
-    else if (list.length === 0) answers.push(`${request.identity?.clientId} nothing`);
+    else if (list.length === 0) responses.push(`${request.identity?.clientId} nothing`);
     else {
       list.length--;
-      answers.push(`${request.identity?.clientId} takes`);
+      responses.push(`${request.identity?.clientId} takes`);
     }
     return true;
   };
@@ -41,7 +41,7 @@ function shard(stepMs = 0) {
     const identity = { clientId: clientId(name), requestSeq: 1, ackedUpTo: 0 };
     const rest = { isRead: false, writeConcern: undefined, call: key, waitMs: 100, waitedMs };
     const respond: ShardCall["respond"] = (executed) => {
-      if (!executed.ok) answers.push(`${name} ${executed.error.code}`);
+      if (!executed.ok) responses.push(`${name} ${executed.error.code}`);
     };
     const call = { now: instant(10), deadline: instant(500), isWanted: () => !gone.has(name) };
     run({ kind: "step", namespace: "n", key, identity, ...rest }, { ...call, respond });
@@ -51,55 +51,55 @@ function shard(stepMs = 0) {
     waits.noted([written], instant(20));
     waits.serve();
   };
-  return { waits, ask, push, answers, gone, tries };
+  return { waits, ask, push, responses, gone, tries };
 }
 
 it("serves those who have waited longest, wherever that was", () => {
-  const { ask, push, answers, tries } = shard();
+  const { ask, push, responses, tries } = shard();
   ask("new");
   ask("newer");
   ask("moved", 50);
   tries.count = 0;
   push(1);
-  expect(answers).toEqual(["moved takes"]);
+  expect(responses).toEqual(["moved takes"]);
   // The first one that finds nothing answers for all behind it.
   expect(tries.count).toBe(2);
   push(5);
-  expect(answers).toEqual(["moved takes", "new takes", "newer takes"]);
+  expect(responses).toEqual(["moved takes", "new takes", "newer takes"]);
 });
 
 it("gives nothing to callers that have left", () => {
-  const { waits, ask, push, answers, gone } = shard();
+  const { waits, ask, push, responses, gone } = shard();
   for (const name of ["gone", "ended", "last"]) ask(name);
   gone.add("gone");
   waits.end({ clientId: clientId("ended"), requestSeq: 1 });
   push(1);
-  expect(answers.filter((text) => text.endsWith("takes"))).toEqual(["last takes"]);
+  expect(responses.filter((text) => text.endsWith("takes"))).toEqual(["last takes"]);
 });
 
 it("answers when the time is over, and at once when the shard moves", () => {
-  const { waits, ask, answers } = shard();
+  const { waits, ask, responses } = shard();
   ask("a");
   waits.tick(instant(109));
-  expect(answers).toEqual([]);
+  expect(responses).toEqual([]);
   waits.tick(instant(110));
-  expect(answers).toEqual(["a nothing"]);
+  expect(responses).toEqual(["a nothing"]);
   ask("b");
   waits.demote();
-  expect(answers.at(-1)).toBe("b STALE_EPOCH");
+  expect(responses.at(-1)).toBe("b STALE_EPOCH");
   expect(waits.isAwaited).toBe(false);
 });
 
 it("wakes many callers in slices, in their order", () => {
-  const { waits, ask, push, answers } = shard(1);
+  const { waits, ask, push, responses } = shard(1);
   const names = Array.from({ length: 500 }, (_, at) => `c${at}`);
   for (const name of names) ask(name);
   push(250);
   push(250);
-  expect(answers).toHaveLength(25);
+  expect(responses).toHaveLength(25);
   // Their own timeouts have passed by then.
   waits.tick(instant(200));
-  expect(answers).toHaveLength(50);
+  expect(responses).toHaveLength(50);
   for (let tick = 0; tick < 18; tick++) waits.tick(instant(200));
-  expect(answers).toEqual(names.map((name) => `${name} takes`));
+  expect(responses).toEqual(names.map((name) => `${name} takes`));
 });

@@ -15,7 +15,7 @@ function throttled() {
   const applied: MutationRequest[] = [];
   const backups = { replicated: 0, lag: { isSlow: true, isStalled: false, lagMs: 600 } };
   const primary = {
-    replica: { backups, last: () => applied.length, askForAcks: () => undefined } as never,
+    replica: { backups, last: () => applied.length, requestAcks: () => undefined } as never,
     execute: (request: MutationRequest, call: ShardCall): boolean => {
       if (!throttles.holds(primary, request, call, false)) applied.push(request);
       return true;

@@ -1,5 +1,5 @@
-// `npm run fuzz:doors -- --minutes 60 --seed 1`: strangers at the doors of a secure node. Ends with
-// 1 if the node ends or stops serving, or takes more and more memory.
+// `npm run fuzz:doors -- --minutes 60 --seed 1`: malformed requests to the listeners of a secure
+// node. Ends with 1 if the node ends or stops serving, or takes more and more memory.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -23,7 +23,7 @@ const perRound = 2000;
 const growthMax = 96 * 1024 * 1024;
 const warmRounds = 5;
 
-/** The Redis doors of a local cluster's first node, after the base port. */
+/** The Redis listeners of a local cluster's first node, after the base port. */
 const redisOffsets = [50, 150];
 
 /** The token of a new user who has database 1, and nothing else. */
@@ -47,8 +47,8 @@ async function main(): Promise<void> {
   const [cert, key] = [join(folder, "node.pem"), join(folder, "node.key")];
   const [address = ""] = cluster.addresses;
   const ports = redisOffsets.map((offset) => basePort + offset);
-  const doors = { redis: { ports, token: await newStranger(cluster) } };
-  const target = { address, httpAddress: `127.0.0.1:${basePort + 100}`, cert, key, ...doors };
+  const listeners = { redis: { ports, token: await newStranger(cluster) } };
+  const target = { address, httpAddress: `127.0.0.1:${basePort + 100}`, cert, key, ...listeners };
   const { HOLDFAST_CA: ca = "", HOLDFAST_TOKEN: password = "" } = await cluster.environment();
   const tls = { ca: readFileSync(ca) };
   const redis = new Redis(ports[0] ?? 0, "127.0.0.1", { tls, password });

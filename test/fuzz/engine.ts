@@ -26,7 +26,7 @@ function numberOf(name: keyof typeof values): number {
 
 function fuzz(steps: number, firstSeed: number, every: number): boolean {
   const begin = performance.now();
-  let said = begin;
+  let output = begin;
   for (let done = 0, seed = firstSeed; done < steps; seed++) {
     const length = Math.min(episodeSteps, steps - done);
     const failure = new Episode(seed).run(length, every);
@@ -45,8 +45,8 @@ function fuzz(steps: number, firstSeed: number, every: number): boolean {
     }
     done += length;
     const now = performance.now();
-    if (now - said < sayEveryMs && done < steps) continue;
-    said = now;
+    if (now - output < sayEveryMs && done < steps) continue;
+    output = now;
     const rate = Math.round((1000 * done) / (now - begin));
     process.stdout.write(`${done} steps clean, ${rate} a second, seeds ${firstSeed} to ${seed}\n`);
   }

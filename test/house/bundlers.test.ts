@@ -19,8 +19,8 @@ const apps = packages.flatMap((name) => types.map((type) => [name, type] as cons
 let folder = "";
 let cluster: FakeCluster;
 
-const run = async (words: readonly string[], cwd = folder): Promise<string> => {
-  const [program = "", ...rest] = words;
+const run = async (args: readonly string[], cwd = folder): Promise<string> => {
+  const [program = "", ...rest] = args;
   const env = { ...process.env, NEXT_TELEMETRY_DISABLED: "1", CI: "1" };
   const { stdout } = await promisify(execFile)(program, rest, { cwd, env });
   return stdout.trim();
@@ -76,13 +76,13 @@ it.each(["esbuild", "webpack", "rollup"])("works in bundles of %s", async (tool)
     return entry;
   });
   await run([process.execPath, join(home, "test/house/bundlers/bundle.mjs"), tool, ...entries]);
-  const said: Record<string, string> = {};
+  const output: Record<string, string> = {};
   for (const [name, type] of apps) {
     const bundle = `${name}.${tool}.${type}`;
-    said[bundle] = await run([process.execPath, bundle, ...cluster.endpoints]);
+    output[bundle] = await run([process.execPath, bundle, ...cluster.endpoints]);
   }
   const right = apps.map(([name, type]) => [`${name}.${tool}.${type}`, "[7,true]"]);
-  expect(said).toEqual(Object.fromEntries(right));
+  expect(output).toEqual(Object.fromEntries(right));
 });
 
 it("works in routes that Next.js has bundled", async () => {
@@ -98,8 +98,8 @@ it("works in routes that Next.js has bundled", async () => {
   }
   const next = join(home, "node_modules/next/dist/bin/next");
   await run([process.execPath, next, "build"]);
-  const words = [next, "start", "--port", "0", "--hostname", "127.0.0.1"];
-  const server = spawn(process.execPath, words, {
+  const args = [next, "start", "--port", "0", "--hostname", "127.0.0.1"];
+  const server = spawn(process.execPath, args, {
     cwd: folder,
     stdio: ["ignore", "pipe", "inherit"],
   });

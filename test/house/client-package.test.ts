@@ -59,8 +59,8 @@ it("has types for compilers that do not know its exports", () => {
   const flags = "--noEmit --strict --skipLibCheck --target es2022 --module commonjs --types node";
   const old = `${flags} --moduleResolution node10 --ignoreDeprecations 6.0 --typeRoots`;
   const tsc = join(home, "node_modules/typescript/bin/tsc");
-  const words = [tsc, ...old.split(" "), join(home, "node_modules/@types"), "typed.ts"];
-  expect(run(process.execPath, words, folder)).toBe("");
+  const args = [tsc, ...old.split(" "), join(home, "node_modules/@types"), "typed.ts"];
+  expect(run(process.execPath, args, folder)).toBe("");
 });
 
 it("has a client for edge functions that is small and needs nothing", () => {

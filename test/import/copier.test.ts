@@ -15,7 +15,7 @@ function relayTo(old: RedisServer, copier: Copier): Relay {
     old,
     onWritten: () => copier.doubt(),
     beginWrite: (write) => copier.beginWrite(write),
-    heard: () => copier.heard(),
+    caughtUp: () => copier.caughtUp(),
     lives: () => ({ ttlDefaultMs: 0, ttlNegativeMs: 0 }),
   });
   relay.open("old");
@@ -33,10 +33,10 @@ it.skipIf(!hasRedis7())(
     const copier = new Copier({ from, to, isForward: true });
     const relay = relayTo(from, copier);
     const relayed = async (line: string): Promise<void> => {
-      const words = line.split(" ").map((word) => Buffer.from(word));
-      const [, key = Buffer.alloc(0)] = words;
+      const args = line.split(" ").map((arg) => Buffer.from(arg));
+      const [, key = Buffer.alloc(0)] = args;
       const rest = { version: 2, key, isRead: false, watched: [], written: [key] } as const;
-      await relay.answer({ kind: "commands", commands: [words], ...rest }, 60_000);
+      await relay.execute({ kind: "commands", commands: [args], ...rest }, 60_000);
       await copier.drain();
     };
     await copier.listen();
@@ -88,7 +88,7 @@ it("follows 64-bit SCAN cursors, and gives clients short ones", async () => {
   for await (const keys of old.keyPages()) scanned.push(...keys.map(textOf));
   let cursor = 0;
   do {
-    const page = await relay.answer(
+    const page = await relay.execute(
       { kind: "scan", cursor, count: 1, pattern: Buffer.from("*"), type: "" },
       60_000,
     );

@@ -21,10 +21,10 @@ const loading = [...debug, "--dir", folder, "--sanitize-dump-payload", "yes"];
 const servers = redisPrograms().filter(({ major }) => major >= 8);
 let node: RedisNode;
 
-const attempt = (...words: string[]) =>
-  cachectl([...words, "--endpoints", node.endpoint, "--timeout", "60s"]);
-async function run(...words: string[]): Promise<string> {
-  const { code, out, err } = await attempt(...words);
+const attempt = (...args: string[]) =>
+  cachectl([...args, "--endpoints", node.endpoint, "--timeout", "60s"]);
+async function run(...args: string[]): Promise<string> {
+  const { code, out, err } = await attempt(...args);
   expect(code, err + out).toBe(0);
   return out + err;
 }
@@ -144,8 +144,8 @@ it("sends nothing of the namespaces that were not asked for", async () => {
   const driver = node.running.node;
   const slot = homeSlotOf(driver.state.namespaces.get("private")?.id ?? expect.unreachable());
   const bytesOf = (name: string): string => {
-    const question = { slot, session: "", part: 0, clusterVersion: spokenVersions.newest };
-    const { frames } = new ShardExports(driver).next({ ...question, namespaces: [name] });
+    const request = { slot, session: "", part: 0, clusterVersion: spokenVersions.newest };
+    const { frames } = new ShardExports(driver).next({ ...request, namespaces: [name] });
     return Buffer.concat(frames.map(({ body }) => body)).toString("latin1");
   };
   expect(bytesOf("private")).toContain("confidential");
@@ -155,8 +155,8 @@ it("sends nothing of the namespaces that were not asked for", async () => {
 it.each([
   [["-n", "absent"], 'namespace "absent" was not found'],
   [["--from-data", folder], "no usable checkpoint or journal"],
-])("leaves an earlier file alone when it fails with %j", async (words, message) => {
+])("leaves an earlier file alone when it fails with %j", async (args, message) => {
   writeFileSync(file, "earlier");
-  expect((await attempt("export", "rdb", file, ...words)).err).toContain(message);
+  expect((await attempt("export", "rdb", file, ...args)).err).toContain(message);
   expect([readdirSync(folder), readFileSync(file, "utf8")]).toEqual([["dump.rdb"], "earlier"]);
 });

@@ -13,23 +13,24 @@ import { hasRedis7, RedisProcess } from "../support/redis-server.js";
 import { contentsOf, writeSamples } from "./sample-keys.js";
 
 describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or newer)", () => {
-  let door: RedisNode;
+  let listener: RedisNode;
   let cache: CacheClient;
   let ours: Redis;
-  const run = (...words: string[]) => cachectl(["import", ...words, "--endpoints", door.endpoint]);
+  const run = (...args: string[]) =>
+    cachectl(["import", ...args, "--endpoints", listener.endpoint]);
   const cluster = () => clusterOf(cache);
   const follow = (url: string) => Importer.start({ url }, { ...cluster(), isAsked: true });
   /** On a busy machine a turn may be refused, since requests cannot wait for it. */
-  const turn = (...words: string[]) =>
-    eventually(async () => expect(await run(...words)).toMatchObject({ code: 0 }));
+  const turn = (...args: string[]) =>
+    eventually(async () => expect(await run(...args)).toMatchObject({ code: 0 }));
   const status = async () => (await importsOf(cache, "default"))[0]?.status;
   const untilCopied = () =>
     eventually(async () => expect(await status()).toMatchObject({ isComplete: true, pending: 0 }));
 
   beforeAll(async () => {
-    door = await startRedisNode();
-    cache = await connect({ endpoints: [door.endpoint] });
-    ours = door.client({ protocol: 2 });
+    listener = await startRedisNode();
+    cache = await connect({ endpoints: [listener.endpoint] });
+    ours = listener.client({ protocol: 2 });
   });
   afterEach(async () => {
     await run("finish", "--force");
@@ -40,7 +41,7 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
   });
   afterAll(async () => {
     await cache.close();
-    await door[Symbol.asyncDispose]();
+    await listener[Symbol.asyncDispose]();
   });
 
   it("shows each side what the other has written at once, and keeps all of it", async () => {
@@ -60,7 +61,7 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
       expect(await writer.incr("count")).toBe(round + 1);
     }
     await ours.eval("redis.call('HSET', KEYS[1] .. ':unnamed', 'a', 1)", 1, "{job}");
-    expect(await door.client({ protocol: 3 }).hgetall("{job}:unnamed")).toEqual({ a: "1" });
+    expect(await listener.client({ protocol: 3 }).hgetall("{job}:unnamed")).toEqual({ a: "1" });
     expect(await ours.scan(0, "COUNT", 1000, "TYPE", "zset")).toEqual([
       "0",
       expect.toSatisfy((keys: string[]) => keys.sort().join() === "zset:large,zset:small"),
@@ -72,7 +73,7 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
     await turn("switch", "--force");
     await old[Symbol.asyncDispose]();
     expect(await contentsOf(ours)).toEqual(before);
-    expect(await door.client({ db: 5 }).get("k")).toBe("five");
+    expect(await listener.client({ db: 5 }).get("k")).toBe("five");
     expect((await run("status")).out).toMatch(/is no longer read since 20\d\d-/);
   });
 
@@ -82,7 +83,7 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
     await untilCopied();
     const state = { isOver: false, counted: 0, doubtful: 0 };
     const load = [0, 1, 2].map(async () => {
-      const client = door.client();
+      const client = listener.client();
       while (!state.isOver) {
         const count = await client.incr("count").catch(() => void state.doubtful++);
         if (count === undefined) continue;
@@ -90,8 +91,8 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
         expect(Number(await ours.get("count").catch(() => count))).toBeGreaterThanOrEqual(count);
       }
     });
-    const waiting = door.client().blpop("jobs", 0);
-    for (const words of [["switch"], ["back"], ["switch"], ["back"]]) await turn(...words);
+    const waiting = listener.client().blpop("jobs", 0);
+    for (const args of [["switch"], ["back"], ["switch"], ["back"]]) await turn(...args);
     state.isOver = true;
     await Promise.all(load);
     const theirs = old.client();
@@ -130,7 +131,7 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
     await theirs.set("warm", "from Redis", "EX", 100);
     await using _importer = await follow(old.url);
     await untilCopied();
-    await using second = await connect({ endpoints: [door.endpoint] });
+    await using second = await connect({ endpoints: [listener.endpoint] });
     const items = cache.namespace("default", { codec: text });
     const others = second.namespace("default", { codec: text });
     const warm = await items.lookup("warm");
@@ -166,7 +167,7 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
       await using old = await RedisProcess.start();
       await using _importer = await follow(old.url);
       await untilCopied();
-      const [moved, direct] = [door.client({ protocol }), old.client({ protocol })];
+      const [moved, direct] = [listener.client({ protocol }), old.client({ protocol })];
       for (const script of [
         "-- nothing",
         "return false",
@@ -184,7 +185,7 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
         expect(await reply(moved), script).toEqual(await reply(direct));
       }
       const messages: string[] = [];
-      const subscriber = door.client().on("message", (_channel, one) => messages.push(one));
+      const subscriber = listener.client().on("message", (_channel, one) => messages.push(one));
       await subscriber.subscribe("released");
       const publish = "redis.call('publish', 'released', tonumber(ARGV[1]) or ARGV[1])";
       const expected = ["1700000000000001", "long".repeat(1000)] as const;
@@ -222,12 +223,12 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
     await using old = await RedisProcess.start();
     await using _importer = await follow(old.url);
     await eventually(() => ours.set("k", 0));
-    expect(await eventually(() => door.client({ db: 1 }).setnx("lock", "moved"))).toBe(1);
+    expect(await eventually(() => listener.client({ db: 1 }).setnx("lock", "moved"))).toBe(1);
     expect(await old.client({ db: 1 }).setnx("lock", "direct")).toBe(0);
     await old.client({ db: 2 }).set("k", 2);
     await turn("switch", "--force");
-    expect(await door.client({ db: 2 }).get("k")).toBe("2");
-    await door.client({ db: 3 }).set("k", 3);
+    expect(await listener.client({ db: 2 }).get("k")).toBe("2");
+    await listener.client({ db: 3 }).set("k", 3);
     await turn("back");
     expect(await old.client({ db: 3 }).get("k")).toBe("3");
   });
@@ -237,7 +238,7 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
     await old.client().hset("session", "user", "ada");
     await ours.config("SET", "notify-keyspace-events", "KA");
     const events: string[] = [];
-    const subscriber = door.client().on("message", (_channel, event) => events.push(event));
+    const subscriber = listener.client().on("message", (_channel, event) => events.push(event));
     await subscriber.subscribe("__keyspace@0__:session");
     await using _importer = await follow(old.url);
     await untilCopied();
@@ -295,7 +296,7 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
       await ours.eval(script, 1, "index");
       await refusal(cause);
     }
-    await cachectl(["delete", "-n", "imports", "script:default", "--endpoints", door.endpoint]);
+    await cachectl(["delete", "-n", "imports", "script:default", "--endpoints", listener.endpoint]);
     await turn("switch");
     await cache.admin.createNamespace("small", { max_bytes: "64kb" });
     const filler = old.client({ db: 1 });
@@ -336,7 +337,7 @@ describe.skipIf(!hasRedis7())("an import that follows (needs redis-server 7 or n
       flags: hidden.flatMap((one) => ["--rename-command", one, ""]),
     });
     await cache.admin.setNamespace("default", { import: "none" });
-    const options = { cache: door.endpoint, import: old.url };
+    const options = { cache: listener.endpoint, import: old.url };
     const first = await OriginWorker.start(options);
     await untilCopied();
     expect(first.status().imports).toMatchObject([{ deafness: expect.any(String) }]);

@@ -74,9 +74,9 @@ it.skipIf(!hasRedis7()).each(seeds)(
         }
       });
     const turn = async (verb: string) => {
-      const words = ["import", verb, "--endpoints", node.endpoint];
+      const args = ["import", verb, "--endpoints", node.endpoint];
       const turned = eventually(async () =>
-        expect(await cachectl(words)).toMatchObject({ code: 0 }),
+        expect(await cachectl(args)).toMatchObject({ code: 0 }),
       );
       // The writes are spread over the turn, but their number does not depend on its duration.
       await load(node, 200, () =>

@@ -4,7 +4,7 @@ import type { Random } from "../../src/base/random.js";
 
 export type Write = readonly [name: string, ...args: (string | number)[]];
 
-/** Each placeholder is drawn anew: K = key of the type, M = member, N = number, I = stream ID. */
+/** Each placeholder is drawn again: K = key of the type, M = member, N = number, I = stream ID. */
 const templates: Readonly<Record<string, readonly string[]>> = {
   string: ["SET K M", "SET K N EX 7200", "APPEND K M", "SETBIT K N 1", "MSET K M K M", "GETDEL K"],
   counter: ["INCRBY K N", "DECR K"],
@@ -66,10 +66,10 @@ export class RandomWrites {
       NEXT: () => `${++this.#lastId}-1`,
     };
     if (random.chance(0.02)) return [["EVAL", undeclaredWrite, 1, "{hash}", "scripted"]];
-    const [name = "", ...words] = pick(
+    const [name = "", ...args] = pick(
       random.chance(0.05) ? generic : (templates[type] ?? []),
     ).split(" ");
-    const write: Write = [name, ...words.map((word) => draws[word]?.() ?? word)];
+    const write: Write = [name, ...args.map((arg) => draws[arg]?.() ?? arg)];
     // Holdfast and Redis differ in whether an empty read creates the consumer.
     return name === "XREADGROUP"
       ? [["XGROUP", "CREATECONSUMER", write.at(-2) ?? "", "g", "c"], write]

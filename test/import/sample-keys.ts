@@ -64,7 +64,7 @@ export async function contentsOf(redis: Redis): Promise<Record<string, unknown>>
 }
 
 async function contentOf(redis: Redis, key: Buffer): Promise<unknown> {
-  const texts = (words: Buffer[]) => words.map((word) => word.toString("latin1"));
+  const texts = (args: Buffer[]) => args.map((arg) => arg.toString("latin1"));
   switch (await redis.type(key)) {
     case "string":
       return (await redis.getBuffer(key))?.toString("latin1");
@@ -75,10 +75,10 @@ async function contentOf(redis: Redis, key: Buffer): Promise<unknown> {
     case "hash":
       return redis.hgetall(key);
     case "zset": {
-      const words = (await redis.call("ZRANGE", key, 0, -1, "WITHSCORES")) as string[];
-      return words
+      const args = (await redis.call("ZRANGE", key, 0, -1, "WITHSCORES")) as string[];
+      return args
         .flat()
-        .map((word, at) => (at % 2 ? Number(`${word}`.replace("inf", "1e999")) : word));
+        .map((arg, at) => (at % 2 ? Number(`${arg}`.replace("inf", "1e999")) : arg));
     }
     default:
       return streamOf(redis, key);
@@ -87,8 +87,8 @@ async function contentOf(redis: Redis, key: Buffer): Promise<unknown> {
 
 async function streamOf(redis: Redis, key: Buffer): Promise<unknown> {
   const field = (row: unknown, name: string) => {
-    const words = row as unknown[];
-    return words[words.indexOf(name) + 1];
+    const args = row as unknown[];
+    return args[args.indexOf(name) + 1];
   };
   const groups = ((await redis.xinfo("GROUPS", key)) as unknown[]).map(async (group) => {
     const name = String(field(group, "name"));

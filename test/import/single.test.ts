@@ -13,18 +13,18 @@ import { hasRedis7, RedisProcess, redisPrograms } from "../support/redis-server.
 import { contentsOf, writeSamples } from "./sample-keys.js";
 
 describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)", () => {
-  let door: RedisNode;
-  const words = (...more: string[]) => ["import", ...more, "--endpoints", door.endpoint];
-  const run = (...more: string[]) => cachectl(words(...more));
+  let listener: RedisNode;
+  const args = (...more: string[]) => ["import", ...more, "--endpoints", listener.endpoint];
+  const run = (...more: string[]) => cachectl(args(...more));
   const saved = async (old: RedisProcess): Promise<string> => {
     await old.client({ protocol: 2 }).save();
     return join(old.folder, "dump.rdb");
   };
   beforeAll(async () => {
-    door = await startRedisNode();
+    listener = await startRedisNode();
   });
-  beforeEach(() => door.client().flushall());
-  afterAll(() => door[Symbol.asyncDispose]());
+  beforeEach(() => listener.client().flushall());
+  afterAll(() => listener[Symbol.asyncDispose]());
 
   it.each(redisPrograms())(
     "copies every type from $name, and from its file",
@@ -39,16 +39,16 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
       await old.client({ db: 3, protocol: 2 }).set("elsewhere", "three");
       const expected = await contentsOf(client);
       for (const source of [old.url, await saved(old)]) {
-        const { code, json } = await cachectlJson(words(source));
+        const { code, json } = await cachectlJson(args(source));
         const copied = Object.keys(expected).length;
         expect(json).toMatchObject([
           { database: 0, namespace: "default", copied, skippedKeys: [] },
           { database: 3, namespace: "db3", copied: 1 },
         ]);
         expect(code).toBe(0);
-        expect(await contentsOf(door.client({ protocol: 2 }))).toEqual(expected);
-        expect(await door.client({ db: 3 }).get("elsewhere")).toBe("three");
-        await door.client().flushall();
+        expect(await contentsOf(listener.client({ protocol: 2 }))).toEqual(expected);
+        expect(await listener.client({ db: 3 }).get("elsewhere")).toBe("three");
+        await listener.client().flushall();
       }
     },
   );
@@ -99,7 +99,7 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
       gzipSync(Buffer.from(`REDIS0012${values.join("")}\xff${"\0".repeat(8)}`, "latin1")),
     );
     expect(await run(file)).toMatchObject({ code: 0 });
-    const ours = door.client();
+    const ours = listener.client();
     expect(await ours.hgetall("zipmap")).toEqual({ a: "1", b: long });
     for (const key of ["table", "packed"]) {
       expect(await ours.hgetall(key)).toEqual({ a: "1", b: "2" });
@@ -123,9 +123,9 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
       code: 1,
       err: expect.stringMatching(/base of an append-only file.*--allow-incomplete/),
     });
-    expect(await door.client().get("in-base")).toBeNull();
+    expect(await listener.client().get("in-base")).toBeNull();
     expect(await run(join(folder, base), "--allow-incomplete")).toMatchObject({ code: 0 });
-    expect(await door.client().mget("in-base", "later")).toEqual(["1", null]);
+    expect(await listener.client().mget("in-base", "later")).toEqual(["1", null]);
   });
 
   it.each(["+dump", "-dump"])(
@@ -148,9 +148,9 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
       });
       while (!isOver) await theirs.rpoplpush("jobs", "jobs");
       expect(await imported).toMatchObject({ code: 0 });
-      const copy = await door.client().lrange("jobs", 0, -1);
+      const copy = await listener.client().lrange("jobs", 0, -1);
       expect(copy.map(Number).sort((a, b) => a - b)).toEqual(jobs);
-      expect(await door.client({ db: 3 }).mget("text", "empty")).toEqual(["three", ""]);
+      expect(await listener.client({ db: 3 }).mget("text", "empty")).toEqual(["three", ""]);
       await theirs.call("ACL", "SETUSER", "reader", "-select");
       expect(await run(url)).toMatchObject({
         code: 1,
@@ -169,7 +169,7 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
       "small",
       "max_bytes=64kb",
       "--endpoints",
-      door.endpoint,
+      listener.endpoint,
     ]);
     for (const source of [old.url, await saved(old)]) {
       const { code, out, err } = await run(source, "-n", "small");
@@ -184,12 +184,12 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
 
   it("keeps what the cluster has unless told otherwise, and drops what has expired", async () => {
     await using old = await RedisProcess.start();
-    const [theirs, ours] = [old.client(), door.client()];
+    const [theirs, ours] = [old.client(), listener.client()];
     await theirs.multi().set("text", "old").rpush("list", "old").set("brief", 1, "PX", 1000).exec();
     await ours.multi().set("text", "new").rpush("list", "new").exec();
     const file = await saved(old);
     await expect.poll(() => theirs.exists("brief"), { timeout: 300_000 }).toBe(0);
-    expect((await cachectlJson(words(file))).json).toMatchObject([{ copied: 0, kept: 2 }]);
+    expect((await cachectlJson(args(file))).json).toMatchObject([{ copied: 0, kept: 2 }]);
     expect([await ours.get("text"), await ours.lrange("list", 0, -1)]).toEqual(["new", ["new"]]);
     await run(file, "--replace");
     expect([await ours.get("text"), await ours.lrange("list", 0, -1)]).toEqual(["old", ["old"]]);
@@ -202,8 +202,8 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
     for (const source of [old.url, await saved(old)]) {
       const { code, out } = await run(source, "--replace");
       expect(out).toContain('skipped "huge": the value exceeds 8 MiB');
-      expect([code, (await door.client().keys("*")).sort()]).toEqual([1, ["", "fine"]]);
-      expect(await door.client().getdel("")).toBe("1");
+      expect([code, (await listener.client().keys("*")).sort()]).toEqual([1, ["", "fine"]]);
+      expect(await listener.client().getdel("")).toBe("1");
     }
   });
 
@@ -212,10 +212,10 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
     const elements = Array.from({ length: 9000 }, (_, at) => `${at}`.padEnd(200));
     await old.client().rpush("queue", ...elements);
     const create = ["namespace", "create", "tight", "max_bytes=1mb", "redis_db=40"];
-    await cachectl([...create, "--endpoints", door.endpoint]);
+    await cachectl([...create, "--endpoints", listener.endpoint]);
     const { code, out } = await run(old.url, "-n", "tight");
     expect(out).toContain('skipped "queue"');
-    expect([code, await door.client({ db: 40 }).keys("*")]).toEqual([1, []]);
+    expect([code, await listener.client({ db: 40 }).keys("*")]).toEqual([1, []]);
   });
 
   it("skips the value of a module, and reads on behind it", async () => {
@@ -231,7 +231,7 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
     writeFileSync(file, Buffer.concat([Buffer.from("REDIS0011"), ...value, rest]));
     const { code, out } = await run(file);
     expect(out).toContain('skipped "doc": module type ReJSON-RL is not supported');
-    expect([code, await door.client().get("k")]).toEqual([1, "v"]);
+    expect([code, await listener.client().get("k")]).toEqual([1, "v"]);
   });
 
   it("imports nothing of a damaged file, and says what is wrong with it", async () => {
@@ -262,7 +262,7 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
       expect(await run(file)).toMatchObject({ code: 1, err: expect.stringContaining(cause) });
     }
     expect((await run(join(old.folder, "absent.rdb"))).err).toContain("no such file");
-    expect(await door.client().dbsize()).toBe(0);
+    expect(await listener.client().dbsize()).toBe(0);
     for (let at = 0; at < whole.length; at++) {
       writeFileSync(file, whole.with(at, (whole[at] ?? 0) ^ 0xc5));
       await expect(RdbFile.open(file), `byte ${at}`).rejects.toThrow(/^cannot read /);
@@ -297,7 +297,7 @@ describe.skipIf(!hasRedis7())("a single import (needs redis-server 7 or newer)",
     }
     expect((await run(url(":s3%2Fcr%23t"), ...identity)).code).toBe(0);
     const env = { REDISCLI_AUTH: "s3/cr#t" };
-    expect((await cachectl(words(url(""), ...identity), { env })).code).toBe(0);
-    expect(await door.client().get("k")).toBe("v");
+    expect((await cachectl(args(url(""), ...identity), { env })).code).toBe(0);
+    expect(await listener.client().get("k")).toBe("v");
   });
 });

@@ -20,15 +20,15 @@ const saved = join(folder, "saved.rdb");
 let address: string;
 let node: Said | undefined;
 
-const attempt = (...words: string[]) =>
-  cachectl([...words, "--endpoints", address, "--timeout", "60s"]);
-async function run(...words: string[]): Promise<string> {
-  const { code, out, err } = await attempt(...words);
+const attempt = (...args: string[]) =>
+  cachectl([...args, "--endpoints", address, "--timeout", "60s"]);
+async function run(...args: string[]): Promise<string> {
+  const { code, out, err } = await attempt(...args);
   expect(code, err + out).toBe(0);
   return out;
 }
-const shows = (pattern: RegExp, ...words: string[]) =>
-  eventually(async () => expect(await run(...words)).toMatch(pattern), 200);
+const shows = (pattern: RegExp, ...args: string[]) =>
+  eventually(async () => expect(await run(...args)).toMatch(pattern), 200);
 const exported = (data: string, ...more: string[]) =>
   attempt("export", "rdb", saved, "--from-data", join(folder, data), ...more);
 
@@ -36,10 +36,10 @@ async function stop(signal: NodeJS.Signals): Promise<void> {
   if (node?.child.kill(signal)) await once(node.child, "exit");
 }
 
-async function start(...words: string[]): Promise<void> {
+async function start(...args: string[]): Promise<void> {
   await stop("SIGKILL");
   const flags = ["--listen", address, "--shards", "1", "--memory", "128mb", "--lease-ms", "1000"];
-  node = launch(programs.node, [...words, ...flags], folder);
+  node = launch(programs.node, [...args, ...flags], folder);
   await shows(/1 of 1 serving/, "status");
 }
 
@@ -58,13 +58,13 @@ afterAll(async () => {
 it("backs up and restores a cluster as the page says", async () => {
   const page = readFileSync(join(home, "docs/operations/backup-and-recovery.md"), "utf8");
   for (const { line, output } of codeBlocks(page).flatMap(({ code }) => shellCommands(code))) {
-    const [program, ...words] = line.replace(" …", "").split(" ");
+    const [program, ...argv] = line.replace(" …", "").split(" ");
     if (program === "holdfast") {
-      await start(...words);
+      await start(...argv);
       await shows(/^healthy/, "health");
       continue;
     }
-    const args = [programs.cachectl, ...words, "--endpoints", address, "--timeout", "60s"];
+    const args = [programs.cachectl, ...argv, "--endpoints", address, "--timeout", "60s"];
     expect((await promisify(execFile)(process.execPath, args, { cwd: folder })).stdout).toMatch(
       output,
     );

@@ -138,8 +138,8 @@ describe("a budget beyond the nodes' memory", () => {
   });
 
   it("comes out of cachectl as one line and exit 1", async () => {
-    const words = [...cluster.ctl, "namespace", "create", "huge", "max_bytes=100gb"];
-    const { code, out, err } = await cachectl(words);
+    const args = [...cluster.ctl, "namespace", "create", "huge", "max_bytes=100gb"];
+    const { code, out, err } = await cachectl(args);
     expect({ code, out }).toEqual({ code: 1, out: "" });
     expect(err).toMatch(/^cachectl: .+ \[BUDGET_EXCEEDED\]\n$/);
   });

@@ -42,7 +42,7 @@ async function expectRefusesToStart(log: Buffer): Promise<void> {
   const kept = join(cluster().data, "kept");
   cpSync(storeOf(victim), kept, { recursive: true });
   writeFileSync(logFile(), log);
-  // The second time too: LevelDB mends what it is shown, and must not have been shown it.
+  // The second time too: LevelDB repairs what it opens, so it must not have opened it.
   for (const _time of ["first", "second"]) {
     const refused = cluster().restart(victim);
     const end = await endOf(refused);

@@ -79,7 +79,7 @@ describe("an admin request that is sent again", () => {
     const named = (await cluster.client.admin.namespaces()).filter(({ name }) => name === "once");
     expect(named).toMatchObject([{ configVersion: first?.index, generation: 1 }]);
     expect(await rowsOf("namespace-create", "once")).toBe(1);
-    // The same wish under another id is another request, and too late.
+    // The same change under another id is another request, and too late.
     const again = { ...request, requestId: "create-twice" };
     const refusal = await wireOf("n3").refused(admin.createNamespace, again, callMs);
     expect(refusal.code).toBe("NAMESPACE_EXISTS");

@@ -167,11 +167,11 @@ describe("kill -9 during a replay", () => {
     const victim = await pick("follower");
     expect(victim.led.length).toBeGreaterThanOrEqual(4);
     const { appliedIndex } = await cluster.client.admin.status();
-    const words = ["replay", file, "--namespace", "replayed", "--create", "--eviction", "lru"];
+    const args = ["replay", file, "--namespace", "replayed", "--create", "--eviction", "lru"];
     const more = ["--items", "2000", "--value-bytes", "100", "--concurrency", "64"];
-    // No request fails for good, however slow the machine is.
-    const patience = ["--timeout", "5m"];
-    const replay = cachectlJson([...cluster.ctl, ...patience, ...words, ...more]);
+    // No request fails permanently, however slow the machine is.
+    const timeouts = ["--timeout", "5m"];
+    const replay = cachectlJson([...cluster.ctl, ...timeouts, ...args, ...more]);
     await eventually(async () => {
       const metrics = await (await fetch(`http://${cluster.httpOf(victim.id)}/metrics`)).text();
       const held = /holdfast_namespace_items\{namespace="replayed"\} (\d+)/.exec(metrics);

@@ -13,12 +13,12 @@ type Entry = {
   readonly possible: Set<Content>;
 };
 
-/** How many operations are under way at once. */
+/** How many operations are in progress at once. */
 const concurrency = 64;
 /** How long an operation may take until it has failed: far more than it needs. */
-const patienceMs = 300_000;
+const timeoutMs = 300_000;
 
-/** Sets every key, overwrites some, deletes some; remembers what it was told. */
+/** Sets every key, overwrites some, deletes some; remembers the responses. */
 export class LedgerLoad {
   readonly outcomes = new Outcomes();
   readonly #items: NamespaceClient<string>;
@@ -97,7 +97,7 @@ export class LedgerLoad {
     for (const content of steps) {
       entry.possible.add(content);
       const bring = (options: () => CallOptions) => this.#bring(key, content, options());
-      const done = await persist(bring, this.outcomes, patienceMs);
+      const done = await persist(bring, this.outcomes, timeoutMs);
       // Of unknown outcome: it stays possible, and nothing more is built on it.
       if (!done) return;
       entry.possible.delete(content);

@@ -188,8 +188,8 @@ describe("a program that has only an address", () => {
     const folder = mkdtempSync(join(tmpdir(), "holdfast-reflection-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     writeFileSync(join(folder, "set"), descriptorSet(files));
-    const words = [`--descriptor_set_in=${join(folder, "set")}`, `--encode=${message}`];
-    const { status, stderr } = spawnSync("protoc", words, { input: "", encoding: "utf8" });
+    const args = [`--descriptor_set_in=${join(folder, "set")}`, `--encode=${message}`];
+    const { status, stderr } = spawnSync("protoc", args, { input: "", encoding: "utf8" });
     expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
   });
 

@@ -1,5 +1,5 @@
-// A control plane whose voters are lost for good: a new cluster begins with its policies and above
-// its epochs, the old voters are strangers to it, and come back as new nodes.
+// A control plane whose voters are lost permanently: a new cluster begins with its policies and
+// above its epochs, the old voters are unknown to it, and come back as new nodes.
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { text } from "../../src/sdk/index.js";
@@ -33,7 +33,7 @@ describe("raft recover", () => {
     const stranger = cluster.restart("n2");
     const users = cluster.client.namespace("users", { codec: text });
     await eventually(() => users.set("ada", "here", { timeoutMs: 3000 }));
-    // An old voter answers for what it knows until it hears that its cluster was given up.
+    // An old voter answers for what it knows until it learns that its cluster was given up.
     const after = await eventually(async () => {
       const status = await admin.status();
       expect(status.clusterId).not.toBe(before.status.clusterId);
@@ -61,7 +61,7 @@ describe("raft recover", () => {
     });
     expect(await users.get("ada")).toBe("here");
 
-    // A node that is struck off for good ends by itself, too.
+    // A node that is removed exits by itself, too.
     await admin.setNamespace("default", { max_bytes: "8mb" });
     await eventually(() => admin.setNodeState({ node: "n2", state: "GONE" }));
     expect(await endOf(again)).toBe(1);

@@ -13,12 +13,12 @@ let cluster: RealCluster;
 let client: Cluster;
 
 const startUp = (): Cluster => {
-  const doors = ["n1", "n2", "n3"].map((node) => ({
+  const listeners = ["n1", "n2", "n3"].map((node) => ({
     host: "127.0.0.1",
     port: cluster.redisPort(node, "cluster"),
   }));
   const clusterRetryStrategy = () => 100;
-  return new Cluster(doors, { clusterRetryStrategy, slotsRefreshTimeout: 5000 });
+  return new Cluster(listeners, { clusterRetryStrategy, slotsRefreshTimeout: 5000 });
 };
 
 beforeAll(async () => {

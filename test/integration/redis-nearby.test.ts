@@ -50,8 +50,8 @@ afterAll(async () => {
   await cluster?.[Symbol.asyncDispose]();
 });
 
-const ask = async (client: Redis, tag: string, [name = "", ...words]: readonly string[]) =>
-  client.call(name, ...words.map((word) => (/^[THSLZPX]$/.test(word) ? `${tag}${word}` : word)));
+const ask = async (client: Redis, tag: string, [name = "", ...args]: readonly string[]) =>
+  client.call(name, ...args.map((arg) => (/^[THSLZPX]$/.test(arg) ? `${tag}${arg}` : arg)));
 
 it("knows an example of every command on items that only reads", () => {
   const named = new Set(reads.map(([name = ""]) => name.toLowerCase()));

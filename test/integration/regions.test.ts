@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
 import { cacheServiceDefinition } from "../../src/gen/services.js";
 import { type CacheClient, connect, type NamespaceClient, text } from "../../src/sdk/index.js";
-import { askNode, clientOf } from "../../src/server/node/ask-node.js";
+import { clientOf, queryNode } from "../../src/server/node/query-node.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
@@ -143,7 +143,7 @@ it("answers getOrLoad locally for absences and stale values", async () => {
   await home?.set("stale", "old", { ttl: "1ms" });
   const node = clientOf(cluster.endpoints[2] ?? "", undefined);
   const ask = (key: string) =>
-    askNode(node, cacheServiceDefinition.get, { ...asLoader, key: Buffer.from(key) }, 5000);
+    queryNode(node, cacheServiceDefinition.get, { ...asLoader, key: Buffer.from(key) }, 5000);
   const local = { servedBy: { node: "n3" } };
   await eventually(async () => {
     expect(await ask("absent")).toMatchObject({ ...local, status: Status.NEGATIVE });

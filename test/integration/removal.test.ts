@@ -1,4 +1,5 @@
-// Nodes that leave for good, voters among them: whoever stays takes over their shards and votes.
+// Nodes that leave permanently, voters among them: the remaining nodes take over their shards and
+// votes.
 import { expect, it } from "vitest";
 import { text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
@@ -6,7 +7,7 @@ import { clusterOfFile } from "../support/real-cluster.js";
 
 const cluster = clusterOfFile({ flags: ["--shards", "16"] });
 /** Milliseconds between two questions: each is work for a node that has shards to move. */
-const askMs = 100;
+const requestMs = 100;
 
 it("goes on when two of three voters are removed, one right after the other", async () => {
   const { admin } = cluster().client;
@@ -17,19 +18,19 @@ it("goes on when two of three voters are removed, one right after the other", as
   await eventually(async () => {
     const ids = (await admin.nodes()).map(({ id }) => id);
     expect(ids).toEqual(expect.arrayContaining([...joined]));
-  }, askMs);
+  }, requestMs);
   for (const node of ["n1", "n2"]) {
     const { id } = await admin.setNodeState({ node, state: "DRAINING" });
     await eventually(async () => {
       const [drain] = await admin.operations({ ids: [id] });
       expect(drain?.phase).toBe("done");
-    }, askMs);
+    }, requestMs);
     await admin.setNodeState({ node, state: "GONE" });
   }
   await eventually(async () => {
     const { voters } = await admin.raftStatus(cluster().addressOf("n3"));
     expect([...voters].sort()).toEqual(["n3", "n4", "n5"]);
-  }, askMs);
+  }, requestMs);
   expect(await items.get("kept")).toBe("here");
   await items.set("kept", "still", { writeConcern: "insync" });
   expect(await items.get("kept")).toBe("still");

@@ -20,8 +20,8 @@ function groupOf(pid: number): number {
   return Number(/\)\s+\S\s+\d+\s+(\d+)/.exec(stat)?.[1]);
 }
 
-async function ctl(words: readonly string[]): Promise<unknown> {
-  const { code, json, err } = await cachectlJson([...cluster.ctl, ...words]);
+async function ctl(args: readonly string[]): Promise<unknown> {
+  const { code, json, err } = await cachectlJson([...cluster.ctl, ...args]);
   expect(code, err).toBe(0);
   return json;
 }

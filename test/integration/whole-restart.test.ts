@@ -44,7 +44,7 @@ function expectIntact(before: Remembered, after: Remembered): void {
 }
 
 /** The items in memory are gone with all copies: reported by shard, and never half. */
-async function expectEmptyAndTold(before: Remembered, after: Remembered): Promise<void> {
+async function expectEmptyAndReported(before: Remembered, after: Remembered): Promise<void> {
   const fresh = after.losses.slice(before.losses.length);
   const reported = new Set(fresh.filter((loss) => !loss.clean).map((loss) => loss.shard));
   expect(before.records.filter(({ id }) => !reported.has(id))).toEqual([]);
@@ -107,7 +107,7 @@ describe("kill -9 of all nodes", () => {
     await cluster.untilWhole();
     let after = await remembered();
     expectIntact(before, after);
-    await expectEmptyAndTold(before, after);
+    await expectEmptyAndReported(before, after);
 
     before = after;
     for (const node of ["n1", "n2", "n3"]) cluster.signal(node, "SIGKILL");

@@ -101,7 +101,7 @@ function ask(
 }
 
 /** The answer, once it is there; it has at most the wait for an owner and a forward. */
-function answerOf(pending: () => Answered | undefined): Answered {
+function responseOf(pending: () => Answered | undefined): Answered {
   until("answered", 2500, () => pending() !== undefined);
   const answered = pending();
   if (answered === undefined) throw new Error("not answered");
@@ -161,7 +161,7 @@ beforeEach(() => {
 describe("a node whose map is behind", () => {
   it("forwards once, and passes on WRONG_OWNER with the new owner's record", () => {
     const { key, shard, from, to, behind } = disagree();
-    const answer = answerOf(ask(behind, getOf(key), { mayForward: true, epoch: 0 }));
+    const answer = responseOf(ask(behind, getOf(key), { mayForward: true, epoch: 0 }));
     expect(stateOf(behind).shards[shard]?.primary?.node, "still behind").toBe(from);
     const error = errorIn(answer);
     expect(error).toMatchObject({ code: "WRONG_OWNER", outcome: "refused", retryable: true });
@@ -174,7 +174,7 @@ describe("a node whose map is behind", () => {
       configVersion: record?.configVersion,
       slots: record?.slots,
     });
-    // It waited for its own map as long as it may wait for an owner, in vain.
+    // It waited for its own map as long as it may wait for an owner, and timed out.
     expect(answer.elapsedMs).toBeGreaterThan(900);
     expect(answer.elapsedMs).toBeLessThan(1200);
   });
@@ -185,7 +185,7 @@ describe("a node whose map is behind", () => {
     cluster.runFor(300);
     expect(pending()).toBeUndefined();
     cluster.network.mend(to, behind);
-    const answer = answerOf(pending);
+    const answer = responseOf(pending);
     expect(answer.executed).toMatchObject({ ok: true, reply: { kind: "increment", value: 1 } });
     expect(answer.elapsedMs).toBeLessThan(1200);
   });
@@ -195,7 +195,7 @@ describe("a node that was forwarded to", () => {
   it("refuses a second hop at once, reads and writes alike", () => {
     const { key, shard, from, to } = disagree();
     for (const request of [getOf(key), incrementOf(key)]) {
-      const answer = answerOf(ask(from, request, { mayForward: false, epoch: 0 }));
+      const answer = responseOf(ask(from, request, { mayForward: false, epoch: 0 }));
       const error = errorIn(answer);
       expect(error).toMatchObject({ code: "WRONG_OWNER", outcome: "refused" });
       expect(error.details).toMatchObject({ shard, primary: to });
@@ -206,7 +206,7 @@ describe("a node that was forwarded to", () => {
   it("tells a client that routed by the old epoch about the new one", () => {
     const { key, shard, from, to, behind } = disagree();
     const old = stateOf(behind).shards[shard]?.epoch ?? 0;
-    const answer = answerOf(ask(from, getOf(key), { mayForward: true, epoch: old }));
+    const answer = responseOf(ask(from, getOf(key), { mayForward: true, epoch: old }));
     const error = errorIn(answer);
     expect(error).toMatchObject({ code: "STALE_EPOCH", outcome: "refused" });
     expect(error.details).toMatchObject({ shard, primary: to });

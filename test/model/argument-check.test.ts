@@ -1,4 +1,4 @@
-// Every door refuses the same arguments, in the same words.
+// Every listener refuses the same arguments, with the same message.
 import { expect, it } from "vitest";
 import {
   countProblem,

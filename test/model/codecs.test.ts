@@ -8,9 +8,9 @@ import { list } from "../../src/base/shape.js";
 import { checkRecords } from "../../src/cache/write/request-check.js";
 import {
   dataRecord,
-  hasKeptFields,
+  hasOptionalFields,
   itemCopy,
-  keptFields,
+  optionalFields,
   rareFields,
   type SetRecord,
 } from "../../src/model/data-record.js";
@@ -125,10 +125,10 @@ describe("codecs", () => {
   });
 
   it("know every field that only some items keep", () => {
-    const { usual } = keptFields;
-    expect(hasKeptFields(usual)).toBe(false);
+    const { usual } = optionalFields;
+    expect(hasOptionalFields(usual)).toBe(false);
     for (const name of Object.keys(usual)) {
-      expect(hasKeptFields({ ...usual, [name]: 1 }), name).toBe(true);
+      expect(hasOptionalFields({ ...usual, [name]: 1 }), name).toBe(true);
     }
   });
 

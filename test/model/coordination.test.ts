@@ -2,10 +2,10 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
-  type CoordinationQuestion,
+  type CoordinationRequest,
   coordinate,
-  decodeAnswer,
-  encodeQuestion,
+  decodeResponse,
+  encodeRequest,
 } from "../../src/model/coordination/coordinate.js";
 import { decide, free, type LockState } from "../../src/model/coordination/lock-queue.js";
 import { type PassedMarks, take } from "../../src/model/coordination/sliding-window.js";
@@ -65,14 +65,14 @@ describe("a limit", () => {
   });
 });
 
-const wish = { ttlMs: 1000, placeMs: 500, want: "take" } as const;
+const request = { ttlMs: 1000, placeMs: 500, want: "take" } as const;
 
 describe("a lock", () => {
   it("has one holder at a time, in the order of the callers, with growing tokens", () => {
     let state: LockState = free;
     let fence = 0;
     const ask = (owner: string, now: number, want: "take" | "renew" | "leave" = "take") => {
-      const answer = decide(state, { ...wish, owner, want }, { now, nextFence: ++fence });
+      const answer = decide(state, { ...request, owner, want }, { now, nextFence: ++fence });
       state = answer.state ?? state;
       return answer;
     };
@@ -118,20 +118,20 @@ describe("a lock", () => {
           kept = how;
         },
       } as unknown as StepItems;
-      const question: CoordinationQuestion = { kind: "lock", owner: "a", ...wish };
+      const query: CoordinationRequest = { kind: "lock", owner: "a", ...request };
       try {
-        return JSON.stringify(decodeAnswer(coordinate(encodeQuestion(question), items)));
+        return JSON.stringify(decodeResponse(coordinate(encodeRequest(query), items)));
       } catch (error) {
         return String(error);
       }
     };
     expect(outcomeOf({})).toContain('"fenceToken":78');
-    const cure = "cachectl namespace set jobs eviction=none write_concern=insync min_in_sync=2";
-    expect(outcomeOf({ eviction: "lru" })).toContain(`may evict a lock; run: ${cure}`);
+    const fix = "cachectl namespace set jobs eviction=none write_concern=insync min_in_sync=2";
+    expect(outcomeOf({ eviction: "lru" })).toContain(`may evict a lock; run: ${fix}`);
     expect(outcomeOf({ writeConcern: "async" })).toContain("could lose a lock");
-    expect(outcomeOf({ minInSync: 1 })).toContain(cure);
+    expect(outcomeOf({ minInSync: 1 })).toContain(fix);
     expect(outcomeOf({ ttlMaxMs: 500 })).toContain("expire too early; run: cachectl namespace set");
     expect(outcomeOf({ ttlJitterPct: 50 })).toContain('"fenceToken":78');
-    expect(kept).toMatchObject({ ttl: 2 * wish.ttlMs });
+    expect(kept).toMatchObject({ ttl: 2 * request.ttlMs });
   });
 });

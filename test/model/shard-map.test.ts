@@ -9,11 +9,11 @@ import {
   stretched,
 } from "../../src/model/settings.js";
 import {
-  copiesOf,
   expectationOf,
   hasMember,
   type Member,
   memberText,
+  replicasOf,
   type Shard,
   sameMember,
   withoutMember,
@@ -60,8 +60,8 @@ describe("members", () => {
   });
 
   it("of a shard are its primary, backups and joining copies", () => {
-    expect(copiesOf(shard)).toEqual([one, two, reborn]);
-    expect(copiesOf({ ...shard, primary: undefined })).toEqual([two, reborn]);
+    expect(replicasOf(shard)).toEqual([one, two, reborn]);
+    expect(replicasOf({ ...shard, primary: undefined })).toEqual([two, reborn]);
     expect(expectationOf(shard)).toEqual({ shard: 3, epoch: 17, configVersion: 21 });
   });
 });

@@ -63,7 +63,7 @@ describe.skipIf(isMissing)("the fence in a database", () => {
     const mixed = [part(5, put("a", "2")), part(10, put("b", "2"))];
     expect(await first.flush("c", mixed, signal)).toMatchObject({ outdated: [0], refused: [] });
     expect([await count("a"), await count("b")]).toEqual(["1", "1"]);
-    // A new cache counts anew, and wins all the same.
+    // A new cache counts again, and wins all the same.
     expect(await sourceOf("second cache").flush("c", [part(1, put("a", "7"))], signal)).toEqual(
       written,
     );
@@ -107,10 +107,10 @@ it.skipIf(isMissing)("writes what a table takes, whatever it says of other rows"
   const rows = [...good.slice(0, 9), ...bad, given("orphan", 7), nobody, ...good.slice(9)];
   const { signal } = new AbortController();
   const { refused } = await source.flush("m", [{ batch: 1, rows, fence: undefined }], signal);
-  const said = refused
+  const output = refused
     .map(({ row, message }) => [row, message])
     .sort(([a], [b]) => +(a ?? 0) - +(b ?? 0));
-  expect(said).toEqual([
+  expect(output).toEqual([
     [9, "this member is blocked"],
     [10, expect.stringContaining("no error was raised")],
     [11, "division by zero"],
@@ -200,11 +200,11 @@ describe.skipIf(isMissing)("many rows at once", () => {
     const result = await postgres.sql<{ text: string }>(
       "SELECT string_agg(id || place, ' ' ORDER BY id) AS text FROM public.ranks",
     );
-    const isTold = what.includes("told");
-    expect(result).toEqual([{ text: isTold ? "a1 b2 c3 d9 e5" : "a2 b3 c1 d9 e5" }]);
-    expect(refused).toHaveLength(isTold ? 4 : 1);
+    const isReported = what.includes("told");
+    expect(result).toEqual([{ text: isReported ? "a1 b2 c3 d9 e5" : "a2 b3 c1 d9 e5" }]);
+    expect(refused).toHaveLength(isReported ? 4 : 1);
     const reason = "unique conflict on place with b, which conflicts with another row";
-    if (isTold) expect(refused[0]?.message).toContain(reason);
+    if (isReported) expect(refused[0]?.message).toContain(reason);
   });
 
   it("are not refused for good while the table takes none", async () => {
@@ -251,8 +251,8 @@ describe.skipIf(isMissing)("a namespace with write_behind", () => {
     const config = await joined(readNodeConfig(given, "/"));
     second = await startNode(config, (reason) => expect.unreachable(reason));
     // Both nodes and the worker share this process, on a machine that may be busy.
-    const patience = { timeoutMs: 60_000, tryTimeoutMs: 30_000 };
-    cache = await connect({ endpoints: [first.address], ...patience });
+    const timeouts = { timeoutMs: 60_000, tryTimeoutMs: 30_000 };
+    cache = await connect({ endpoints: [first.address], ...timeouts });
     await eventually(async () => {
       const shards = await cache.admin.shards();
       expect(shards.filter(({ record }) => record.inSync.length < 2)).toEqual([]);

@@ -1,7 +1,7 @@
 // Which tables the log has, by the catalogue: the same as PostgreSQL's own view says, which waits
 // for locks.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { pictureOf } from "../../src/origin/catalogue.js";
+import { snapshotOf } from "../../src/origin/catalogue.js";
 import { Database } from "../../src/postgres/database.js";
 import { loadPg } from "../../src/postgres/packages.js";
 import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
@@ -57,19 +57,19 @@ describe.skipIf(isMissing)("the picture of a catalogue", () => {
     await database?.[Symbol.asyncDispose]();
     await postgres?.[Symbol.asyncDispose]();
   });
-  const picture = () => pictureOf(database, { publication: "holdfast", tables });
+  const snapshot = () => snapshotOf(database, { publication: "holdfast", tables });
 
   it("has the tables of every kind of publication", async () => {
     for (const content of isNew ? [...contents, ...newer] : contents) {
       for (const isViaRoot of [false, true]) {
-        const said = `${content} WITH (publish_via_partition_root = ${isViaRoot})`;
-        await postgres.sql(`CREATE PUBLICATION holdfast ${said}`);
+        const output = `${content} WITH (publish_via_partition_root = ${isViaRoot})`;
+        await postgres.sql(`CREATE PUBLICATION holdfast ${output}`);
         const listed = await postgres.sql<Entry>(`
           SELECT c.oid::text AS oid, to_jsonb(t) ->> 'rowfilter' IS NOT NULL AS filtered
           FROM pg_publication_tables t JOIN pg_class c ON c.relname = tablename
           WHERE c.relnamespace = schemaname::regnamespace`);
         const entries = new Map(listed.map(({ oid, filtered }) => [oid, filtered]));
-        const allParts = (await picture()).tables.flatMap(({ parts }) => parts);
+        const allParts = (await snapshot()).tables.flatMap(({ parts }) => parts);
         expect(allParts.length).toBeGreaterThan(tables.length);
         for (const { oid, name, loggedAs, isFiltered } of allParts) {
           const above = await postgres.sql<{ oid: string }>(
@@ -79,7 +79,7 @@ describe.skipIf(isMissing)("the picture of a catalogue", () => {
           const all = [oid, ...above.map((one) => one.oid)];
           const expected = all.findLast((one) => entries.has(one)) ?? null;
           const isPart = expected !== null && entries.get(expected);
-          expect([said, name, loggedAs, isFiltered]).toEqual([said, name, expected, isPart]);
+          expect([output, name, loggedAs, isFiltered]).toEqual([output, name, expected, isPart]);
         }
         await postgres.sql("DROP PUBLICATION holdfast");
       }
@@ -89,10 +89,10 @@ describe.skipIf(isMissing)("the picture of a catalogue", () => {
   it("differs after a schema was out of the publication for a moment", async () => {
     if (!isNew) return;
     await postgres.sql("CREATE PUBLICATION holdfast FOR TABLES IN SCHEMA public, shop");
-    const { text } = await picture();
-    expect((await picture()).text).toBe(text);
+    const { text } = await snapshot();
+    expect((await snapshot()).text).toBe(text);
     await postgres.sql(`ALTER PUBLICATION holdfast DROP TABLES IN SCHEMA public;
       ALTER PUBLICATION holdfast ADD TABLES IN SCHEMA public`);
-    expect((await picture()).text).not.toBe(text);
+    expect((await snapshot()).text).not.toBe(text);
   });
 });

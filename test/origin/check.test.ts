@@ -1,4 +1,4 @@
-// The findings of `holdfast origin check` about a database; its SQL mends them.
+// The findings of `holdfast origin check` about a database; its SQL fixes them.
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -35,9 +35,9 @@ describe.skipIf(isMissing)("the check of an origin", () => {
   };
 
   it("names all that is missing, with SQL that mends it", async () => {
-    const remarks: string[] = [];
-    const first = await checkOrigin(options(), { onRemark: (text) => remarks.push(text) });
-    expect(remarks).toEqual([untried('"public"."users", "shop"."Orders"')]);
+    const notices: string[] = [];
+    const first = await checkOrigin(options(), { onRemark: (text) => notices.push(text) });
+    expect(notices).toEqual([untried('"public"."users", "shop"."Orders"')]);
     expect(first.map(({ problem }) => problem)).toEqual([
       "wal_level is replica, not logical",
       expect.stringContaining("max_slot_wal_keep_size is unlimited"),
@@ -173,7 +173,7 @@ describe.skipIf(isMissing)("the check of an origin", () => {
       { namespace: name, key: "{id}", tags: ["{org_id}"] },
     ]);
     const given = { ...options(), postgres: server.url, tables: Object.fromEntries(mapped) };
-    const mended = async () => {
+    const repaired = async () => {
       for (const { cure } of await checkOrigin(given)) {
         await server.sql(cure);
         for (const name of names) await server.sql(`UPDATE ${name} SET org_id = org_id + 1`);
@@ -181,11 +181,11 @@ describe.skipIf(isMissing)("the check of an origin", () => {
       return (await checkOrigin(given)).map(({ cure }) => cure);
     };
     const left = hasLists ? [expect.stringContaining('-- once "others" publishes all')] : [];
-    expect(await mended()).toEqual(left);
+    expect(await repaired()).toEqual(left);
     await server.sql(`
       DROP PUBLICATION holdfast; ALTER TABLE listed REPLICA IDENTITY DEFAULT;
       CREATE PUBLICATION holdfast FOR TABLE listed ${list}`);
-    expect(await mended()).toEqual(left);
+    expect(await repaired()).toEqual(left);
   });
 
   it("does not wait for a table that somebody locks", async () => {

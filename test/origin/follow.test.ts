@@ -100,9 +100,9 @@ describe.skipIf(isMissing)("a worker", () => {
   it("does not follow a log without its tables, and begins anew once it has them", async () => {
     await postgres.sql("DROP PUBLICATION holdfast");
     await using worker = await OriginWorker.start(options());
-    const says = (trouble: string) =>
+    const says = (problem: string) =>
       eventually(() => {
-        const expected = { state: "failing", trouble: expect.stringContaining(trouble) };
+        const expected = { state: "failing", trouble: expect.stringContaining(problem) };
         expect(worker.status()).toMatchObject(expected);
       });
     await says("publication holdfast does not exist");

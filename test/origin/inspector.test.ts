@@ -1,4 +1,4 @@
-// When a cached value counts as a picture of its row, however a driver has written it.
+// When a cached value counts as a representation of its row, however a driver has written it.
 import { expect, it } from "vitest";
 import { isLike } from "../../src/origin/inspector.js";
 

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { ChangeFeed } from "../../src/changes/change-feed.js";
 import { snapshotOf } from "../../src/changes/log-position.js";
 import type { SchemaSnapshot, StoredPart } from "../../src/changes/schema-snapshot.js";
-import { loggedTables, tellFeed } from "../../src/origin/cdc/log-messages.js";
+import { loggedTables, notifyFeed } from "../../src/origin/cdc/log-messages.js";
 import { originSettings } from "../../src/origin/origin-options.js";
 
 const part = (oid: string, more: Partial<StoredPart> = {}): StoredPart => ({
@@ -12,7 +12,7 @@ const part = (oid: string, more: Partial<StoredPart> = {}): StoredPart => ({
   ...{ identity: null, file: null, joined: null },
   ...more,
 });
-const picture = (parts: readonly StoredPart[]): SchemaSnapshot => ({
+const snapshot = (parts: readonly StoredPart[]): SchemaSnapshot => ({
   ...{ schema: "public", table: "events", oid: "1", columns: ["id", "org", "note"], key: [] },
   ...{ shape: "", labels: [], publication: "1", isComplete: true, parts },
 });
@@ -27,8 +27,8 @@ const relation = { relationOid: 1 } as Pgoutput.MessageRelation;
 function outdatedBy(message: Partial<Pgoutput.Message>, parts: readonly StoredPart[]): string[] {
   const feed = new ChangeFeed({ from: 0n, replicas: 0 });
   feed.begin(7, 10n);
-  const logged = loggedTables(tables, [picture(parts)]);
-  tellFeed(feed, logged, { relation, ...message } as Pgoutput.Message);
+  const logged = loggedTables(tables, [snapshot(parts)]);
+  notifyFeed(feed, logged, { relation, ...message } as Pgoutput.Message);
   feed.commit(11n);
   feed.seen(snapshotOf("8:8:"));
   const [target] = feed.take()?.targets.entries() ?? [];

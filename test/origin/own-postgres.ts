@@ -144,9 +144,9 @@ export class OwnPostgres implements AsyncDisposable {
     });
     // It must not outlive a program that ends without a farewell.
     process.once("exit", this.#kill);
-    let said = "";
+    let output = "";
     this.#server.stderr?.on("data", (text: Buffer) => {
-      said = `${said}${text}`.slice(-4000);
+      output = `${output}${text}`.slice(-4000);
     });
     for (;;) {
       // Until the server listens, whoever else has the port may say nothing.
@@ -158,7 +158,7 @@ export class OwnPostgres implements AsyncDisposable {
         return;
       } catch (error) {
         const { exitCode } = this.#server;
-        if (exitCode !== null) throw new Error(`PostgreSQL ended: ${said}`, { cause: error });
+        if (exitCode !== null) throw new Error(`PostgreSQL ended: ${output}`, { cause: error });
         await new Promise((resolve) => setTimeout(resolve, 20));
       }
     }

@@ -23,7 +23,7 @@ import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { freePort } from "../support/port-block.js";
 import { RealCluster } from "../support/real-cluster.js";
 
-let door: RedisNode;
+let listener: RedisNode;
 let cache: CacheClient;
 let folder = "";
 /** An application whose pages show what is in the cache. */
@@ -34,8 +34,8 @@ const programs: ChildProcess[] = [];
 const workers: PurgeWorker[] = [];
 
 beforeAll(async () => {
-  door = await startRedisNode();
-  cache = await connect({ endpoints: [door.endpoint], shared: false });
+  listener = await startRedisNode();
+  cache = await connect({ endpoints: [listener.endpoint], shared: false });
   folder = mkdtempSync(join(tmpdir(), "holdfast-purge-"));
   // Varnish works as another user.
   chmodSync(folder, 0o755);
@@ -64,13 +64,13 @@ afterAll(async () => {
   pages.closeAllConnections();
   pages.close();
   await cache.close();
-  await door[Symbol.asyncDispose]();
+  await listener[Symbol.asyncDispose]();
   rmSync(folder, { recursive: true, force: true });
 });
 
 async function follow(front: TargetOptions, more: Partial<PurgeOptions> = {}) {
   const lines: string[] = [];
-  const options = { cache: door.endpoint, purge: [front], again: 0, ...more };
+  const options = { cache: listener.endpoint, purge: [front], again: 0, ...more };
   const worker = await PurgeWorker.start(options, {
     onAll: (reason) => lines.push(`all: ${reason}`),
     onFailure: (_name, error) => lines.push(`failed: ${String(error)}`),
@@ -86,18 +86,18 @@ async function follow(front: TargetOptions, more: Partial<PurgeOptions> = {}) {
 }
 
 /** Starts a program that listens on a port, and waits until it answers there. */
-async function run(program: string, words: readonly string[], port: number): Promise<string> {
-  const child = spawn(program, words, { stdio: ["ignore", "pipe", "pipe"] });
-  let said = "";
+async function run(program: string, args: readonly string[], port: number): Promise<string> {
+  const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
+  let output = "";
   for (const stream of [child.stdout, child.stderr]) {
     stream.on("data", (data) => {
-      said += data;
+      output += data;
     });
   }
   programs.push(child);
   const url = `http://127.0.0.1:${port}`;
   await eventually(async () => {
-    if (child.exitCode !== null) throw new Error(`${program} has ended: ${said}`);
+    if (child.exitCode !== null) throw new Error(`${program} has ended: ${output}`);
     await fetch(`${url}/ready`);
   });
   return url;
@@ -145,8 +145,8 @@ describe.skipIf(!existsSync("/usr/sbin/varnishd"))("Varnish", () => {
     const example = readFileSync(`docs/examples/purge/${examples[by]}`, "utf8");
     const vcl = join(folder, examples[by]);
     writeFileSync(vcl, example.replace('.port = "3000"', `.port = "${pagesPort}"`));
-    const words = ["-F", "-a", `127.0.0.1:${port}`, "-f", vcl, "-n", join(folder, `varnish-${by}`)];
-    const url = await run("/usr/sbin/varnishd", [...words, "-s", "malloc,16m", "-T", "none"], port);
+    const args = ["-F", "-a", `127.0.0.1:${port}`, "-f", vcl, "-n", join(folder, `varnish-${by}`)];
+    const url = await run("/usr/sbin/varnishd", [...args, "-s", "malloc,16m", "-T", "none"], port);
     await keepsRight(url, { varnish: url, by });
     const shown = await fetch(`${url}/product:7`);
     for (const name of ["surrogate-key", "xkey"]) expect(shown.headers.get(name)).toBeNull();
@@ -178,7 +178,7 @@ it("runs as a program, which says when it is ready", async () => {
   const config = join(folder, "purge.yaml");
   const pagesOf = join(folder, "no-pages-yet");
   mkdirSync(pagesOf);
-  const lines = [`cache: ${door.endpoint}`, `http: 127.0.0.1:${port}`, "purge:"];
+  const lines = [`cache: ${listener.endpoint}`, `http: 127.0.0.1:${port}`, "purge:"];
   writeFileSync(config, [...lines, `  - nginx: ${pagesOf}`].join("\n"));
   build();
   const program = ["dist/src/server/main.js", "purge", "--config", config];
@@ -214,7 +214,7 @@ async function mock(refusals: { status: number; headers?: Record<string, string>
 }
 
 describe("content delivery networks", () => {
-  const patiently = { wait: "all", timeoutMs: 60_000 } as const;
+  const withRetries = { wait: "all", timeoutMs: 60_000 } as const;
   const many = Array.from({ length: 300 }, (_, at) => `tag:${at}`);
 
   it("asks Fastly in batches of 256 keys, and again when it refuses", async () => {
@@ -228,7 +228,7 @@ describe("content delivery networks", () => {
       path: "/service/SERVICE/purge_all",
       headers: { "fastly-key": "secret" },
     });
-    await cache.namespace("default").invalidateTags(many, patiently);
+    await cache.namespace("default").invalidateTags(many, withRetries);
     const batches = asked.slice(1).map(({ body }) => body as { surrogate_keys: string[] });
     for (const { surrogate_keys: keys } of batches) expect(keys.length).toBeLessThanOrEqual(256);
     expect(new Set(batches.flatMap((one) => one.surrogate_keys))).toEqual(new Set(many));
@@ -286,8 +286,8 @@ describe("content delivery networks", () => {
     await client.namespace("pages").invalidateTags(["page"]);
     await eventually(() => expect(count("page")).toBeGreaterThanOrEqual(2));
     // These keys have primaries on several nodes.
-    await client.namespace("pages").invalidateKeys(many.slice(0, 20), patiently);
-    await client.namespace("default").invalidateTags(["other"], patiently);
+    await client.namespace("pages").invalidateKeys(many.slice(0, 20), withRetries);
+    await client.namespace("default").invalidateTags(["other"], withRetries);
     expect(lines.join()).not.toContain("namespaces is not set");
     await worker.close();
     workers.length = 0;
@@ -307,7 +307,7 @@ describe("content delivery networks", () => {
       headers: { authorization: "Bearer secret" },
       body: { purge_everything: true },
     });
-    await cache.namespace("default").invalidateTags(many, patiently);
+    await cache.namespace("default").invalidateTags(many, withRetries);
     const batches = asked.slice(1).map(({ body }) => (body as { tags: string[] }).tags);
     for (const tags of batches) expect(tags.length).toBeLessThanOrEqual(100);
     expect(new Set(batches.flat())).toEqual(new Set(many));

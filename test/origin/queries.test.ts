@@ -195,24 +195,24 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     await client.connect();
     await client.query("CREATE TABLE a (id int PRIMARY KEY); CREATE TABLE b (id int)");
     const options = { cache: node.address, postgres: url, queries: true };
-    const cures = async () => (await checkOrigin(options)).map(({ cure }) => cure);
-    const first = await cures();
+    const fixes = async () => (await checkOrigin(options)).map(({ cure }) => cure);
+    const first = await fixes();
     expect(first).toEqual([
       'ALTER TABLE "public"."b" REPLICA IDENTITY FULL;',
       'CREATE PUBLICATION "holdfast" FOR TABLE "public"."a", "public"."b" ' +
         "WITH (publish_via_partition_root = true);",
     ]);
-    for (const cure of first) await client.query(cure);
-    expect(await cures()).toEqual([]);
+    for (const fix of first) await client.query(fix);
+    expect(await fixes()).toEqual([]);
     await client.query("DROP PUBLICATION holdfast; CREATE PUBLICATION holdfast FOR TABLE b");
-    expect(await cures()).toEqual(['ALTER PUBLICATION "holdfast" ADD TABLE "public"."a";']);
+    expect(await fixes()).toEqual(['ALTER PUBLICATION "holdfast" ADD TABLE "public"."a";']);
     await client.query(`CREATE TABLE c (id int PRIMARY KEY DEFERRABLE);
       CREATE TABLE d (id int) PARTITION BY LIST (id); CREATE TABLE d1 PARTITION OF d DEFAULT`);
-    for (const cure of await cures()) await client.query(cure);
+    for (const fix of await fixes()) await client.query(fix);
     await client.query(`CREATE TABLE d2 PARTITION OF d FOR VALUES IN (2); CREATE TABLE e (id int);
       UPDATE c SET id = 1; DELETE FROM d; DELETE FROM e; DROP TABLE e;
       ALTER TABLE a ADD org_id int`);
-    expect(await cures()).toEqual([
+    expect(await fixes()).toEqual([
       '-- give "public"."d" a primary key',
       'ALTER TABLE "public"."a" REPLICA IDENTITY FULL;',
     ]);

@@ -1,4 +1,4 @@
-// What the database hears from a worker, byte by byte.
+// What the database receives from a worker, byte by byte.
 import { expect, it } from "vitest";
 import { statusMessages } from "../../src/origin/cdc/standby-status.js";
 

@@ -1,4 +1,4 @@
-// When the watcher of tables invalidates what no stream tells of, without a database.
+// When the watcher of tables invalidates what no stream reports, without a database.
 import { expect, it } from "vitest";
 import type { LogPosition } from "../../src/changes/log-position.js";
 import { snapshotOf } from "../../src/changes/log-position.js";
@@ -35,7 +35,7 @@ it("waits for replicas that have what was committed after the picture, too", asy
       asked.push(position);
       return asked.length > 3;
     },
-    clear: async (doubtful) => void cleared.push([...doubtful.entries()].map(([name]) => name)),
+    clear: async (suspect) => void cleared.push([...suspect.entries()].map(([name]) => name)),
     queried: () => [],
     onSettled: () => undefined,
     onFollowing: () => {

@@ -1,4 +1,4 @@
-// What a log does not tell of: other rows under a table's name, or the same rows in another form.
+// What a log does not report: other rows under a table's name, or the same rows in another form.
 // The worker notices it in a real PostgreSQL, and says when it can no longer follow a table.
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { OriginWorker } from "../../src/origin/index.js";

@@ -142,7 +142,7 @@ describe.skipIf(isMissing)("a table", () => {
   it("has its connections back when somebody locks it", async () => {
     const pg = await loadPg();
     await using database = new Database(pg, postgres.url, 2);
-    // The worker, which reads its own tables now and then, has no part in this.
+    // The worker, which reads its own tables occasionally, has no part in this.
     await postgres.sql("CREATE TABLE locked (id int)");
     const holder = await postgres.connect();
     await holder.query("BEGIN; LOCK TABLE locked");

@@ -10,7 +10,7 @@ const path = join(folder, "mark");
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** The mark as a process that begins now reads it. */
-function readAnew(): number {
+function readAgain(): number {
   const mark = new DurableMark(path);
   const number = mark.read();
   mark.close();
@@ -22,12 +22,12 @@ it("remembers the number that was written last", () => {
   for (const number of [1, 77, 2 ** 40]) {
     mark.write(number);
     expect(mark.read()).toBe(number);
-    expect(readAnew()).toBe(number);
+    expect(readAgain()).toBe(number);
   }
   mark.close();
 });
 
 it("knows nothing when it is torn", () => {
   truncateSync(path, 11);
-  expect(readAnew()).toBe(0);
+  expect(readAgain()).toBe(0);
 });

@@ -1,5 +1,5 @@
 // The Raft log on LevelDB: the port's promises, the identity of its directory, its lock, and that
-// damage of any file is told and never passed over.
+// damage of any file is reported and never ignored.
 import {
   cpSync,
   existsSync,

@@ -66,7 +66,7 @@ describe("where log lines go", () => {
     renameSync(file, `${file}.1`);
     mkdirSync(file);
     for (const line of ["one\n", "two\n"]) {
-      sink.lookAgain();
+      sink.recheck();
       sink.write(line);
       await eventually(() => expect(readFileSync(`${file}.1`, "utf8")).toContain(line));
     }
@@ -79,7 +79,7 @@ describe("where log lines go", () => {
     sink.write("one\n");
     await eventually(() => expect(readFileSync(file, "utf8")).toBe("one\n"));
     renameSync(file, `${file}.1`);
-    sink.lookAgain();
+    sink.recheck();
     sink.write("two\n");
     await eventually(() => expect(readFileSync(file, "utf8")).toBe("two\n"));
     // Nobody has asked this time, so it is found after a second at most.

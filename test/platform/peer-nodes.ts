@@ -17,7 +17,7 @@ import {
 import type { Logger } from "../../src/ports/logger.js";
 import type { Metrics } from "../../src/ports/metrics.js";
 import type { PeerMessage } from "../../src/ports/peer-transport.js";
-import type { Ending, FrameStream } from "../../src/stream/frame-stream.js";
+import type { CloseStatus, FrameStream } from "../../src/stream/frame-stream.js";
 import { acceptCall, withFrames } from "../../src/stream/grpc-stream.js";
 import { eventually } from "../eventually.js";
 
@@ -58,11 +58,14 @@ export const carriers: readonly Carrier[] = ["socket", "grpc"];
 const exchange = withFrames(peerServiceDefinition.exchange);
 const frameBytesMax = 32 * 1024 * 1024;
 
-type Door = { readonly port: number; close(): void };
+type Listener = { readonly port: number; close(): void };
 
-async function socketDoor(accept: (stream: FrameStream) => void, port: number): Promise<Door> {
+async function socketListener(
+  accept: (stream: FrameStream) => void,
+  port: number,
+): Promise<Listener> {
   const handlers = new Map([[exchange.path, accept]]);
-  const door = new FrameListener({
+  const listener = new FrameListener({
     guard: openGuard,
     clusterId: () => "c",
     handlers,
@@ -70,16 +73,19 @@ async function socketDoor(accept: (stream: FrameStream) => void, port: number): 
   });
   const shared = new SharedPort({
     http2: (socket) => socket.destroy(),
-    frames: (socket) => door.accept(socket),
+    frames: (socket) => listener.accept(socket),
   });
   const close = (): void => {
     shared.close();
-    door.destroy();
+    listener.destroy();
   };
   return { port: await shared.listen(`127.0.0.1:${port}`), close };
 }
 
-async function grpcDoor(accept: (stream: FrameStream) => void, port: number): Promise<Door> {
+async function grpcListener(
+  accept: (stream: FrameStream) => void,
+  port: number,
+): Promise<Listener> {
   const server = new Server({ "grpc.max_receive_message_length": frameBytesMax });
   const serve = (call: ServerDuplexStream<Buffer, Buffer>): void => {
     openWindow(call);
@@ -116,14 +122,14 @@ export async function startNode(
   transport.onMessage((from, { kind, payload }) => {
     received.push({ from, message: { kind, payload: Buffer.from(payload) } });
   });
-  const open = carrier === "socket" ? socketDoor : grpcDoor;
+  const open = carrier === "socket" ? socketListener : grpcListener;
   const accepted = new Set<FrameStream>();
-  const door = await open((stream) => transport.accept(counted(stream, accepted)), port);
+  const listener = await open((stream) => transport.accept(counted(stream, accepted)), port);
   const stop = (): void => {
     transport.close();
-    door.close();
+    listener.close();
   };
-  const node = { transport, metrics, received, port: door.port, accepted, stop };
+  const node = { transport, metrics, received, port: listener.port, accepted, stop };
   running.push(node);
   return node;
 }
@@ -133,7 +139,7 @@ function counted(stream: FrameStream, open: Set<FrameStream>): FrameStream {
   open.add(stream);
   return {
     listen: (listener) => {
-      const closed = (ending: Ending): void => {
+      const closed = (ending: CloseStatus): void => {
         open.delete(stream);
         listener.closed(ending);
       };

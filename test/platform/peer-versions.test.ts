@@ -17,7 +17,7 @@ function greeter(self: NodeId, oldest: number, newest: number, version = oldest)
   return made;
 }
 
-const heard = (from: Greeter, to: NodeId) =>
+const onResponse = (from: Greeter, to: NodeId) =>
   factsOf(cache.v1.PeerHello.decode(cache.v1.PeerHello.encode(from.to(to)).finish()));
 
 /** The message of commit 646d712. */
@@ -31,10 +31,10 @@ describe("a node of the first release", () => {
   it("hears its own protocol number until the version is raised", () => {
     const own = greeter(n1, 1, 2);
     expect(own.to(n2).protocol).toBe(1);
-    expect(own.obstacle(n2, factsOf(firstHello))).toBeUndefined();
+    expect(own.blocker(n2, factsOf(firstHello))).toBeUndefined();
     own.version = 2;
     expect(own.to(n2).protocol).toBe(2);
-    expect(own.obstacle(n2, factsOf(firstHello))).toBe(
+    expect(own.blocker(n2, factsOf(firstHello))).toBe(
       "the cluster has version 2, but the release on n2 supports only 1: install a compatible release",
     );
   });
@@ -44,14 +44,14 @@ describe("releases that share a version", () => {
   it("talk to each other whatever each of them knows of the cluster yet", () => {
     const raised = greeter(n1, 1, 2, 2);
     const fresh = greeter(n2, 2, 3);
-    expect(raised.obstacle(n2, heard(fresh, n1))).toBeUndefined();
-    expect(fresh.obstacle(n1, heard(raised, n2))).toBeUndefined();
+    expect(raised.blocker(n2, onResponse(fresh, n1))).toBeUndefined();
+    expect(fresh.blocker(n1, onResponse(raised, n2))).toBeUndefined();
   });
 
   it("part when the cluster has a version that one of them does not speak", () => {
     const raised = greeter(n1, 2, 3, 3);
     const older = greeter(n2, 1, 2, 2);
-    expect(raised.obstacle(n2, heard(older, n1))).toContain("on n2 supports 1 to 2");
-    expect(older.obstacle(n1, heard(raised, n2))).toContain("on n2 supports 1 to 2");
+    expect(raised.blocker(n2, onResponse(older, n1))).toContain("on n2 supports 1 to 2");
+    expect(older.blocker(n1, onResponse(raised, n2))).toContain("on n2 supports 1 to 2");
   });
 });

@@ -392,14 +392,14 @@ it("follows a peer to a new address", async () => {
 it("looks for a peer at every address that it may have, and hears where it is", async () => {
   const a = await startNode(n1);
   const b = await startNode(n2);
-  const heard: string[] = [];
+  const received: string[] = [];
   b.transport.onMeeting(({ node, address }) => {
-    heard.push(`${node} ${address}`);
+    received.push(`${node} ${address}`);
     return "welcome";
   });
   a.transport.setAddress(n2, "127.0.0.1:1", `127.0.0.1:${b.port}`);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
-  expect(new Set(heard)).toEqual(new Set(["n1 n1.example:7401"]));
+  expect(new Set(received)).toEqual(new Set(["n1 n1.example:7401"]));
   // Another place to look at is no reason to leave the peer.
   a.transport.setAddress(n2, "127.0.0.1:1", "127.0.0.1:2", `127.0.0.1:${b.port}`);
   expect(a.transport.isConnected(n2)).toBe(true);

@@ -48,7 +48,7 @@ async function watched(): Promise<TlsMaterial> {
   return material;
 }
 
-const said = (text: string) => lines.filter((line) => line.text === text);
+const output = (text: string) => lines.filter((line) => line.text === text);
 
 it("says what is wrong with the key of an authority that was made elsewhere", async () => {
   await initAuthority(folder, 100);
@@ -75,7 +75,7 @@ it("keeps its certificate until the clocks of all have reached a new one", async
   vi.setSystemTime(now + 2 * 3_600_000);
   await issue(90);
   vi.setSystemTime(now);
-  await eventually(() => expect(said("certificate reload failed")).toHaveLength(1));
+  await eventually(() => expect(output("certificate reload failed")).toHaveLength(1));
   expect(String(lines.at(-1)?.fields["why"])).toMatch(
     /is valid only from .* keeping the previous certificate/,
   );
@@ -93,9 +93,9 @@ it("warns each day before the authority ends, however late after the start", asy
   expect(lines).toEqual([]);
   const warning = "the CA certificate expires soon";
   vi.setSystemTime(now + 10.5 * dayMs);
-  await eventually(() => expect(said(warning)).toMatchObject([{ fields: { days: 9 } }]));
+  await eventually(() => expect(output(warning)).toMatchObject([{ fields: { days: 9 } }]));
   vi.setSystemTime(now + 11.5 * dayMs);
-  await eventually(() => expect(said(warning)).toHaveLength(2));
+  await eventually(() => expect(output(warning)).toHaveLength(2));
   vi.setSystemTime(now + 21 * dayMs);
-  await eventually(() => expect(said("the CA certificate has expired")).toHaveLength(1));
+  await eventually(() => expect(output("the CA certificate has expired")).toHaveLength(1));
 });

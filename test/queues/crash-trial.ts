@@ -20,7 +20,7 @@ const producers = 16;
 /** Jobs that must be acknowledged between two crashes. */
 const jobsPerRound = 300;
 /** Milliseconds without a finished job after which the open ones count as lost. */
-const patienceMs = 45_000;
+const timeoutMs = 45_000;
 
 export async function crashTrial(
   cluster: BenchCluster,
@@ -67,7 +67,7 @@ export async function crashTrial(
     const open = (): number => [...acknowledged].filter((job) => !done.has(job)).length;
     for (let [before, since] = [open(), performance.now()]; open() > 0; await delay(100)) {
       if (open() < before) [before, since] = [open(), performance.now()];
-      if (performance.now() - since > patienceMs) break;
+      if (performance.now() - since > timeoutMs) break;
     }
     const outcomes: Record<string, number> = {};
     for (const { durable } of await cluster.client.admin.losses()) {

@@ -1,11 +1,11 @@
 // npm run check:crashes: BullMQ loses no acknowledged job when all nodes are killed, 20 times.
 
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchResult, type BenchWish, runBench } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench } from "../support/command-line.js";
 import { createQueueDatabase, queueDatabase } from "./all-programs.js";
 import { crashTrial } from "./crash-trial.js";
 
-async function check({ basePort, quick }: BenchWish): Promise<BenchResult> {
+async function check({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const nodes = ["n1", "n2", "n3"];
   await using cluster = await BenchCluster.start({ nodes: nodes.length, basePort });
   await createQueueDatabase(cluster.client, { durable: "true" });

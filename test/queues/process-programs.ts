@@ -22,22 +22,22 @@ function processProgram({ needs, worker, producer, ...described }: Processes): P
   return {
     ...described,
     missing() {
-      const [name, [program, ...words]] = needs;
-      return spawnSync(program, words).status === 0 ? undefined : name;
+      const [name, [program, ...args]] = needs;
+      return spawnSync(program, args).status === 0 ? undefined : name;
     },
     async start({ host, port, db }, reports) {
       const url = `redis://${host}:${port}/${db}`;
       const env = { ...process.env, REDIS_URL: url, PYTHONDONTWRITEBYTECODE: "1" };
       const adding = new Map<number, (isAdded: boolean) => void>();
-      const hear = (line: string): void => {
-        const [, word, job] = /^(done|added|unsure) (\d+)$/.exec(line) ?? [];
-        if (word === "done") reports.done(Number(job));
-        else if (word !== undefined) adding.get(Number(job))?.(word === "added");
+      const receive = (line: string): void => {
+        const [, arg, job] = /^(done|added|unsure) (\d+)$/.exec(line) ?? [];
+        if (arg === "done") reports.done(Number(job));
+        else if (arg !== undefined) adding.get(Number(job))?.(arg === "added");
         else if (/^\S.*error/i.test(line)) reports.error(line);
       };
       let isEnding = false;
-      const launch = ([program, ...words]: CommandLine): ChildProcessWithoutNullStreams => {
-        const child = spawn(program, words, { cwd: folder, env, detached: true });
+      const launch = ([program, ...args]: CommandLine): ChildProcessWithoutNullStreams => {
+        const child = spawn(program, args, { cwd: folder, env, detached: true });
         // Workers have processes of their own, and none of them notices that this one is gone.
         const endGroup = (): void => {
           process.off("exit", endGroup);
@@ -51,7 +51,7 @@ function processProgram({ needs, worker, producer, ...described }: Processes): P
         child.stdin.on("error", (error) => reports.error(error.message));
         child.once("exit", endGroup);
         for (const input of [child.stdout, child.stderr])
-          createInterface({ input }).on("line", hear);
+          createInterface({ input }).on("line", receive);
         return child;
       };
       // RQ's worker ends when a connection does at the wrong moment, and expects a supervisor.

@@ -1,6 +1,6 @@
 // A real program that keeps its jobs or messages in Redis, as the checks of this folder drive it.
 
-/** What a program tells of its work. */
+/** What a program reports about its work. */
 export type Reports = {
   /** A worker has done the job, or a client has received the message. */
   done(job: number): void;
@@ -27,7 +27,7 @@ export type Program = {
   readonly perCut: { readonly lost: number; readonly repeated: number };
   /** Whether it loses none when a server ends its connections in good order. */
   readonly bearsRestarts?: boolean;
-  /** Whether it is told of jobs only while it is connected. */
+  /** Whether it is notified of jobs only while it is connected. */
   readonly isSubscriber?: boolean;
   /** What has to be installed first; undefined = nothing. */
   missing?(): string | undefined;

@@ -12,17 +12,17 @@ import { allPrograms, createQueueDatabase, queueDatabase } from "./all-programs.
 import { JobLedger } from "./job-ledger.js";
 import type { RedisAddress } from "./program.js";
 
-let door: RedisNode;
+let listener: RedisNode;
 let redis: Redis;
 let connection: RedisAddress;
 beforeAll(async () => {
-  door = await startRedisNode();
-  await using sdk = await connect({ endpoints: [door.endpoint], shared: false });
+  listener = await startRedisNode();
+  await using sdk = await connect({ endpoints: [listener.endpoint], shared: false });
   await createQueueDatabase(sdk);
-  connection = { host: "127.0.0.1", port: door.proxy, db: queueDatabase };
-  redis = door.client({ db: queueDatabase });
+  connection = { host: "127.0.0.1", port: listener.proxy, db: queueDatabase };
+  redis = listener.client({ db: queueDatabase });
 });
-afterAll(() => door[Symbol.asyncDispose]());
+afterAll(() => listener[Symbol.asyncDispose]());
 
 describe.concurrent("each program", () => {
   for (const program of allPrograms) {
@@ -67,7 +67,9 @@ describe("scripts in a transaction", () => {
   const push = "return redis.call('RPUSH', KEYS[1], ARGV[1])";
 
   it("are one step, so that a waiting worker sees all their jobs or none", async () => {
-    const taken = door.client({ db: queueDatabase }).call("BLMPOP", 0, 1, "l", "LEFT", "COUNT", 9);
+    const taken = listener
+      .client({ db: queueDatabase })
+      .call("BLMPOP", 0, 1, "l", "LEFT", "COUNT", 9);
     await eventually(async () => expect(await redis.info()).toContain("blocked_clients:1\r"));
     const transaction = redis.multi().eval(push, 1, "l", "a").ping().rpush("l", "b");
     const replies = await transaction.eval(push, 1, "l", "c").exec();
@@ -94,7 +96,7 @@ describe("scripts in a transaction", () => {
     await redis.watch("w");
     expect(await redis.multi().eval(push, 1, "n", "a").exec()).toEqual([[null, 1]]);
     await redis.watch("w");
-    await door.client({ db: queueDatabase }).set("w", "changed");
+    await listener.client({ db: queueDatabase }).set("w", "changed");
     expect(await redis.multi().eval(push, 1, "n", "b").exec()).toBeNull();
     expect(await redis.llen("n")).toBe(1);
   });
@@ -128,5 +130,5 @@ it("lets BullMQ go on when its scripts were forgotten", async () => {
 
 it("tells queues that their database evicts nothing", async () => {
   expect(await redis.info("memory")).toContain("maxmemory_policy:noeviction\r");
-  expect(await door.client().info("memory")).toContain("maxmemory_policy:allkeys-lfu\r");
+  expect(await listener.client().info("memory")).toContain("maxmemory_policy:allkeys-lfu\r");
 });

@@ -6,7 +6,7 @@ import { namespaceId } from "../../src/model/ids.js";
 import { homeSlotOf } from "../../src/model/one-slot.js";
 import { until } from "../eventually.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
 import { allPrograms, createQueueDatabase, queueDatabase } from "./all-programs.js";
 import { Balancer } from "./balancer.js";
 import { type Account, JobLedger } from "./job-ledger.js";
@@ -17,7 +17,7 @@ const pauseMs = 150;
 /** Milliseconds of work before and after a fault. */
 const calmMs = 2000;
 /** Milliseconds without a finished job after which the open ones count as lost. */
-const patienceMs = 45_000;
+const timeoutMs = 45_000;
 
 type Stage = {
   readonly name: string;
@@ -32,7 +32,7 @@ type Row = { readonly stage: Stage; readonly program: Program; readonly account:
 
 const flagOf = ({ name }: Program): string => name.toLowerCase().replace(/^socket\.io, /, "");
 
-async function check({ basePort, only }: BenchWish): Promise<BenchResult> {
+async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
   const programs = allPrograms.filter((program) => only?.has(flagOf(program)) ?? true);
   const missing = programs.flatMap((program) => program.missing?.() ?? []);
   if (missing.length > 0) throw new Error(`install ${missing.join(", ")}, or choose with --only`);
@@ -103,7 +103,7 @@ async function runStage(stage: Stage, ledgers: readonly JobLedger[]): Promise<Ro
   const open = (): number => rows.reduce((sum, { account }) => sum + account.open.size, 0);
   for (let [before, since] = [open(), performance.now()]; open() > 0; await delay(100)) {
     if (open() < before) [before, since] = [open(), performance.now()];
-    if (performance.now() - since > patienceMs) break;
+    if (performance.now() - since > timeoutMs) break;
   }
   for (const row of rows) {
     for (const error of new Set(row.account.errors)) say(`  ${row.program.name}: ${error}`);

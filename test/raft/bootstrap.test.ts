@@ -1,9 +1,9 @@
-// How a group is founded by names (R10): once, by all of them, whatever crashes, is lost or comes
-// late; and never again while a disk is left that took part.
+// How a group is bootstrapped by names (R10): once, by all of them, whatever crashes, is lost or
+// comes late; and never again while a disk is left that took part.
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { type NodeId, nodeId } from "../../src/model/ids.js";
-import { ClusterBootstrap, type FounderWord, type GivenUp } from "../../src/raft/bootstrap.js";
+import { type BootstrapStatus, ClusterBootstrap, type GivenUp } from "../../src/raft/bootstrap.js";
 import type { GroupMember } from "../../src/raft/membership.js";
 import { member } from "./sim-node.js";
 
@@ -24,7 +24,7 @@ type Disk = {
 };
 type Process = { readonly founding: ClusterBootstrap; began: readonly GroupMember[] | undefined };
 
-/** Founders whose disks are lost, processes die, and answers are late or lost, by seed. */
+/** Initial voters whose disks are lost, processes die, and answers are late or lost, by seed. */
 class World {
   readonly #random: Random;
   readonly #disks = new Map<NodeId, Disk>();
@@ -33,7 +33,7 @@ class World {
     to: NodeId;
     by: Process;
     from: NodeId;
-    word: FounderWord;
+    word: BootstrapStatus;
     knew: readonly GroupMember[];
   }[] = [];
   /** The groups that began, by their voters. */
@@ -59,17 +59,17 @@ class World {
     if (random.chance(chances.crash)) this.#processes.delete(id);
     const process = this.#processes.get(id) ?? this.#start(id);
     const other = random.pick(names.filter((name) => name !== id));
-    const word = this.#wordOf(other);
-    this.#processes.get(other)?.founding.asked(id, process.founding.question);
-    if (word === undefined) process.founding.silent(other);
+    const status = this.#wordOf(other);
+    this.#processes.get(other)?.founding.onRequest(id, process.founding.request);
+    if (status === undefined) process.founding.silent(other);
     else if (!random.chance(chances.loss)) {
       const { members: knew } = process.founding;
-      this.#answers.push({ to: id, by: process, from: other, word, knew });
+      this.#answers.push({ to: id, by: process, from: other, word: status, knew });
     }
     const [late] = this.#answers.splice(random.between(0, this.#answers.length), 1);
     // An answer is for the process that asked.
     if (late !== undefined && this.#processes.get(late.to) === late.by) {
-      late.by.founding.hear(late.from, late.word, late.knew);
+      late.by.founding.receive(late.from, late.word, late.knew);
     }
     this.#act(id, process, random.chance(chances.crash));
   }
@@ -106,9 +106,9 @@ class World {
     return disk;
   }
 
-  #wordOf(id: NodeId): FounderWord | undefined {
+  #wordOf(id: NodeId): BootstrapStatus | undefined {
     const process = this.#processes.get(id);
-    if (process?.began === undefined) return process?.founding.word;
+    if (process?.began === undefined) return process?.founding.status;
     const { began: voters } = process;
     const taking = this.#left(voters).filter((one) => this.#disk(one.id).begun !== undefined);
     if (2 * taking.length <= voters.length)
@@ -158,13 +158,13 @@ class World {
 
 describe("R10", () => {
   it("R10 a group begins with what all agreed to, and no other while a disk of it is left", () => {
-    let foundings = 0;
+    let bootstraps = 0;
     for (let seed = 1; seed <= 600; seed++) {
       const world = new World(seed);
       for (let i = 0; i < 150; i++) world.step({ crash: 0.05, disk: 0.02, loss: 0.2 });
-      foundings += world.founded.size;
+      bootstraps += world.founded.size;
     }
-    expect(foundings).toBeGreaterThan(300);
+    expect(bootstraps).toBeGreaterThan(300);
   });
 
   it("R10 all take part in one group once they find each other, whoever died meanwhile", () => {
@@ -196,113 +196,113 @@ describe("R10", () => {
   const pair = [n1.id, n2.id];
 
   it("R10 nodes that were told different voters found nothing, and say so", () => {
-    const founding = new ClusterBootstrap(n1, pair);
-    expect(founding.waitsFor()).toBe("n2");
-    founding.hear(n2.id, { kind: "new", self: n2, names });
-    expect(founding.next()).toBeUndefined();
-    expect(founding.waitsFor()).toBe("n2, which is configured with other voters (n1, n2, n3)");
-    founding.hear(n2.id, { kind: "new", self: n2, names: pair });
-    founding.asked(n2.id, undefined);
-    expect(founding.next()).toEqual({ kind: "agree", voters: [n1, n2] });
+    const bootstrap = new ClusterBootstrap(n1, pair);
+    expect(bootstrap.waitsFor()).toBe("n2");
+    bootstrap.receive(n2.id, { kind: "new", self: n2, names });
+    expect(bootstrap.next()).toBeUndefined();
+    expect(bootstrap.waitsFor()).toBe("n2, which is configured with other voters (n1, n2, n3)");
+    bootstrap.receive(n2.id, { kind: "new", self: n2, names: pair });
+    bootstrap.onRequest(n2.id, undefined);
+    expect(bootstrap.next()).toEqual({ kind: "agree", voters: [n1, n2] });
   });
 
   it("R10 founds nothing until every founder has met all others itself", () => {
     const [n3, other] = [member("n3"), member("n3", "of another cluster")];
-    const founding = new ClusterBootstrap(n1, names);
-    for (const self of [n2, n3]) founding.hear(self.id, { kind: "new", self, names });
-    founding.asked(n3.id, { self: n3, met: [n1, n2] });
-    expect(founding.next()).toBeUndefined();
-    founding.asked(n2.id, { self: n2, met: [n1, other] });
-    expect(founding.next()).toBeUndefined();
-    expect(founding.waitsFor()).toBe("n2, which cannot reach all other voters yet");
-    founding.asked(n2.id, { self: n2, met: [n1, n3] });
-    expect(founding.next()).toEqual({ kind: "agree", voters: [n1, n2, n3] });
+    const bootstrap = new ClusterBootstrap(n1, names);
+    for (const self of [n2, n3]) bootstrap.receive(self.id, { kind: "new", self, names });
+    bootstrap.onRequest(n3.id, { self: n3, met: [n1, n2] });
+    expect(bootstrap.next()).toBeUndefined();
+    bootstrap.onRequest(n2.id, { self: n2, met: [n1, other] });
+    expect(bootstrap.next()).toBeUndefined();
+    expect(bootstrap.waitsFor()).toBe("n2, which cannot reach all other voters yet");
+    bootstrap.onRequest(n2.id, { self: n2, met: [n1, n3] });
+    expect(bootstrap.next()).toEqual({ kind: "agree", voters: [n1, n2, n3] });
   });
 
   const voters = [n1, n2, member("n3")];
-  const ofCluster = (id: string, address = "here:1"): FounderWord => {
+  const ofCluster = (id: string, address = "here:1"): BootstrapStatus => {
     return { kind: "cluster", id, voters, address };
   };
   const empty = () => new ClusterBootstrap(member("n1", "empty"), names, { addresses });
 
   it("R10 who lost its disk follows the group of most founders, without a vote", () => {
-    const founding = empty();
-    founding.hear(n2.id, ofCluster("old"));
-    expect(founding.next()).toBeUndefined();
-    founding.hear(nodeId("n3"), ofCluster("another"));
-    expect(founding.next()).toBeUndefined();
-    founding.hear(nodeId("n3"), ofCluster("old"));
-    expect(founding.next()).toEqual({ kind: "follow", voters });
+    const bootstrap = empty();
+    bootstrap.receive(n2.id, ofCluster("old"));
+    expect(bootstrap.next()).toBeUndefined();
+    bootstrap.receive(nodeId("n3"), ofCluster("another"));
+    expect(bootstrap.next()).toBeUndefined();
+    bootstrap.receive(nodeId("n3"), ofCluster("old"));
+    expect(bootstrap.next()).toEqual({ kind: "follow", voters });
   });
 
   it("R10 one machine that was not emptied draws nobody into its old cluster, and is named", () => {
-    const founding = empty();
+    const bootstrap = empty();
     const n3 = member("n3", "empty");
-    founding.hear(n2.id, ofCluster("old"));
-    founding.hear(n3.id, { kind: "new", self: n3, names });
-    expect(founding.next()).toBeUndefined();
-    expect(founding.waitsFor()).toMatch(
+    bootstrap.receive(n2.id, ofCluster("old"));
+    bootstrap.receive(n3.id, { kind: "new", self: n3, names });
+    expect(bootstrap.next()).toBeUndefined();
+    expect(bootstrap.waitsFor()).toMatch(
       /^n2, which belongs to a cluster: empty its data directory, too, or/,
     );
   });
 
   it("R10 one of two founders follows the only other one", () => {
-    const founding = new ClusterBootstrap(member("n1", "empty"), pair, { addresses });
-    founding.hear(n2.id, ofCluster("old"));
-    expect(founding.next()).toEqual({ kind: "follow", voters });
+    const bootstrap = new ClusterBootstrap(member("n1", "empty"), pair, { addresses });
+    bootstrap.receive(n2.id, ofCluster("old"));
+    expect(bootstrap.next()).toEqual({ kind: "follow", voters });
   });
 
   it("R10 nobody takes the place of another machine of its name", () => {
-    const founding = empty();
-    for (const id of ["n2", "n3"]) founding.hear(nodeId(id), ofCluster("old", "there:1"));
-    expect(founding.next()).toBeUndefined();
-    expect(founding.waitsFor()).toMatch(/^n2, .* where n1 is the node at there:1: .* use --join/);
+    const bootstrap = empty();
+    for (const id of ["n2", "n3"]) bootstrap.receive(nodeId(id), ofCluster("old", "there:1"));
+    expect(bootstrap.next()).toBeUndefined();
+    expect(bootstrap.waitsFor()).toMatch(/^n2, .* where n1 is the node at there:1: .* use --join/);
   });
 
   it("R10 a disk that forgot what it had agreed to takes no part", () => {
-    const founding = new ClusterBootstrap(n1, pair);
-    founding.hear(n2.id, { kind: "member", voters: [n1, n2] });
-    expect(founding.next()).toMatchObject({ kind: "refuse" });
+    const bootstrap = new ClusterBootstrap(n1, pair);
+    bootstrap.receive(n2.id, { kind: "member", voters: [n1, n2] });
+    expect(bootstrap.next()).toMatchObject({ kind: "refuse" });
   });
 
   it("R10 the others give up what they had agreed to when a disk of it is lost", () => {
     const n3 = member("n3");
     const gone = [n1];
-    const founding = new ClusterBootstrap(n2, names, { agreed: [n1, n2, n3] });
+    const bootstrap = new ClusterBootstrap(n2, names, { agreed: [n1, n2, n3] });
     const fresh = member("n1", "empty");
-    founding.hear(n1.id, { kind: "new", self: fresh, names });
-    expect(founding.next(), "an answer from before").toBeUndefined();
-    founding.hear(n1.id, { kind: "new", self: fresh, names }, founding.members);
-    expect(founding.next()).toEqual({ kind: "give-up", agreed: undefined, gone });
-    founding.gaveUp({ agreed: undefined, gone });
+    bootstrap.receive(n1.id, { kind: "new", self: fresh, names });
+    expect(bootstrap.next(), "an answer from before").toBeUndefined();
+    bootstrap.receive(n1.id, { kind: "new", self: fresh, names }, bootstrap.members);
+    expect(bootstrap.next()).toEqual({ kind: "give-up", agreed: undefined, gone });
+    bootstrap.gaveUp({ agreed: undefined, gone });
     // n3 may still begin with the lost one.
     const proposer = new ClusterBootstrap(fresh, names, { gone });
     const { self, names: named } = { self: n2, names };
-    proposer.hear(n2.id, { kind: "anew", self, names: named, gone });
-    proposer.hear(n3.id, { kind: "new", self: n3, names });
-    for (const id of [n2.id, n3.id]) proposer.asked(id, undefined);
+    proposer.receive(n2.id, { kind: "anew", self, names: named, gone });
+    proposer.receive(n3.id, { kind: "new", self: n3, names });
+    for (const id of [n2.id, n3.id]) proposer.onRequest(id, undefined);
     expect(proposer.next()).toBeUndefined();
-    proposer.hear(n3.id, { kind: "anew", self: n3, names, gone });
+    proposer.receive(n3.id, { kind: "anew", self: n3, names, gone });
     expect(proposer.next()).toEqual({ kind: "agree", voters: [fresh, n2, n3] });
   });
 
   it("R10 does not go back to what only a lost disk had begun, whose answer comes late", () => {
-    const founding = new ClusterBootstrap(n2, names, { gone: [n1] });
-    founding.hear(n1.id, { kind: "begun", self: n1, voters });
-    expect(founding.next()).toBeUndefined();
+    const bootstrap = new ClusterBootstrap(n2, names, { gone: [n1] });
+    bootstrap.receive(n1.id, { kind: "begun", self: n1, voters });
+    expect(bootstrap.next()).toBeUndefined();
   });
 
   it("R10 goes back to what it gave up if somebody had begun that, who never gives up", () => {
     const n3 = member("n3");
     const voters = [n1, n2, n3];
-    const founding = new ClusterBootstrap(n2, names, { gone: [n1] });
-    founding.hear(n3.id, { kind: "begun", self: n3, voters });
-    expect(founding.next()).toEqual({ kind: "agree", voters });
-    founding.agreed(voters);
-    expect(founding.next()).toEqual({ kind: "begin", voters });
+    const bootstrap = new ClusterBootstrap(n2, names, { gone: [n1] });
+    bootstrap.receive(n3.id, { kind: "begun", self: n3, voters });
+    expect(bootstrap.next()).toEqual({ kind: "agree", voters });
+    bootstrap.agreed(voters);
+    expect(bootstrap.next()).toEqual({ kind: "begin", voters });
     // The lost one waits, and can say for whom.
     const lost = new ClusterBootstrap(member("n1", "empty"), names);
-    lost.hear(n3.id, { kind: "begun", self: n3, voters });
+    lost.receive(n3.id, { kind: "begun", self: n3, voters });
     expect(lost.next()).toBeUndefined();
     expect(lost.waitsFor()).toContain("n3, which bootstrapped without this data directory");
   });

@@ -113,7 +113,7 @@ export class Cluster {
     }
   }
 
-  /** Delivers until nothing is under way any more. */
+  /** Delivers until nothing is in progress any more. */
   run(): void {
     this.settle();
     for (let guard = 0; this.network.length > 0; guard++) {
@@ -151,7 +151,7 @@ export class Cluster {
     }
   }
 
-  /** Lets time pass for the named nodes; what they send stays under way. */
+  /** Lets time pass for the named nodes; what they send stays in progress. */
   lapse(ms: number, names: readonly string[]): void {
     const end = after(this.now, ms);
     while (this.now < end) {

@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { instant } from "../../src/base/time.js";
 import { logIndex, nodeId } from "../../src/model/ids.js";
-import { timingAtRest } from "../../src/raft/config.js";
+import { idleTimingFor } from "../../src/raft/config.js";
 import { Cluster } from "./cluster.js";
 import { append, heartbeat, LoneNode, only, vote } from "./lone-node.js";
 import { member } from "./sim-node.js";
@@ -85,7 +85,7 @@ describe("heartbeats", () => {
 
   it("come often again once a follower has left one unanswered", () => {
     const node = new LoneNode();
-    node.raft.retime(timingAtRest(1000, false));
+    node.raft.retime(idleTimingFor(1000, false));
     node.lead();
     const whole = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
     for (const from of ["n2", "n3"]) node.receive(from, 1, whole);
@@ -104,31 +104,34 @@ describe("heartbeats", () => {
 });
 
 describe("a member that asks for a read index, and names its term", () => {
-  const asker = (name: string) => member(name);
+  const requester = (name: string) => member(name);
 
   it("needs no others to answer if it and the leader are a majority", () => {
     const node = new LoneNode({ learners: ["n4"] });
     node.lead();
     const { term } = node.status;
-    expect(node.raft.readIndexFor(asker("n2"), term), "nothing is committed yet").toBeUndefined();
+    expect(
+      node.raft.readIndexFor(requester("n2"), term),
+      "nothing is committed yet",
+    ).toBeUndefined();
     node.receive("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(1) });
-    expect(node.raft.readIndexFor(asker("n2"), term)).toBe(1);
-    expect(node.raft.readIndexFor(asker("n2"), (term - 1) as typeof term)).toBeUndefined();
-    expect(node.raft.readIndexFor(asker("n4"), term), "a learner").toBeUndefined();
-    expect(node.raft.readIndexFor(asker("n1"), term), "the leader alone").toBeUndefined();
-    const impostor = { ...asker("n2"), storeId: asker("n3").storeId };
+    expect(node.raft.readIndexFor(requester("n2"), term)).toBe(1);
+    expect(node.raft.readIndexFor(requester("n2"), (term - 1) as typeof term)).toBeUndefined();
+    expect(node.raft.readIndexFor(requester("n4"), term), "a learner").toBeUndefined();
+    expect(node.raft.readIndexFor(requester("n1"), term), "the leader alone").toBeUndefined();
+    const impostor = { ...requester("n2"), storeId: requester("n3").storeId };
     expect(node.raft.readIndexFor(impostor, term), "another store").toBeUndefined();
   });
 
   it("needs them if the two are none, or the node does not lead", () => {
     const node = new LoneNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
-    expect(node.raft.readIndexFor(asker("n2"), node.status.term)).toBeUndefined();
+    expect(node.raft.readIndexFor(requester("n2"), node.status.term)).toBeUndefined();
     node.lead();
     for (const name of ["n2", "n3"]) {
       node.receive(name, 1, { kind: "appendAccepted", matchIndex: logIndex(1) });
     }
     expect(node.status.commitIndex).toBe(1);
-    expect(node.raft.readIndexFor(asker("n2"), node.status.term)).toBeUndefined();
+    expect(node.raft.readIndexFor(requester("n2"), node.status.term)).toBeUndefined();
   });
 });
 

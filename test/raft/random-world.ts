@@ -93,7 +93,7 @@ export class RandomWorld {
     this.#look(node);
   }
 
-  /** Heals everything and lets time pass until the group is at rest. */
+  /** Heals everything and lets time pass until the group is idle. */
   heal(ms: number): void {
     this.#cut.clear();
     for (const node of this.nodes) if (!node.isUp) this.#restart(node);

@@ -31,10 +31,10 @@ export function runScenario(text: string): string {
 class Scenario {
   #cluster = new Cluster();
   #output: string[] = [];
-  /** Heartbeats are told only where they matter. */
+  /** Heartbeats are printed only where they matter. */
   #showHeartbeats = false;
   #lostKinds = new Set<string>();
-  /** Nodes that hear nothing but are heard. */
+  /** Nodes that can send but not receive. */
   #deaf = new Set<string>();
   readonly #roles = new Map<string, string>();
   readonly #reported = new Map<string, { commit: number; reads: number; installs: number }>();
@@ -208,7 +208,7 @@ class Scenario {
     }
   }
 
-  /** Tells what changed at the nodes since the last look. */
+  /** Reports what changed at the nodes since the last check. */
   #look(): void {
     for (const [name, node] of this.#cluster.nodes) {
       if (!node.isUp) continue;

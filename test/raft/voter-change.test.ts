@@ -1,5 +1,5 @@
-// Voters change by joint consensus (§6): both majorities agree while it lasts, whoever leads
-// goes on with it, and what no quorum could carry is refused.
+// Voters change by joint consensus (§6): both majorities agree while it lasts, any leader continues
+// it, and what no quorum could carry is refused.
 import { describe, expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { nodeId } from "../../src/model/ids.js";
@@ -53,12 +53,12 @@ describe("a change of voters", () => {
 });
 
 describe("planVoters", () => {
-  const wish = { add: [], remove: [], force: false };
+  const request = { add: [], remove: [], force: false };
   const plan = (cluster: Cluster, more: Partial<Parameters<typeof planVoters>[2]>) =>
     planVoters(
       cluster.status("n1"),
       nodeId("n1"),
-      { ...wish, ...more },
+      { ...request, ...more },
       instant(cluster.now - 500),
     );
 

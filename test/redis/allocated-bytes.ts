@@ -19,7 +19,7 @@ shard.recordsPerCheck = Number.POSITIVE_INFINITY;
 /** Returns a function that runs the commands in one step, all on the key of the first. */
 function stepOf(given: readonly Command[]): () => void {
   const key = utf8(`${given[0]?.[1]}`);
-  const commands = given.map((words) => words.map((word) => utf8(`${word}`)).with(1, key.slice()));
+  const commands = given.map((args) => args.map((arg) => utf8(`${arg}`)).with(1, key.slice()));
   const work = { kind: "commands", commands } as const;
   const call = new LocalCall({ version: 2, watched: [], isKept: false, work }, 5);
   const rest = { isRead: false, writeConcern: undefined, identity: undefined };

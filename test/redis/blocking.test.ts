@@ -5,16 +5,16 @@ import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: RedisNode;
+let listener: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  door = await startRedisNode();
-  redis = door.client();
+  listener = await startRedisNode();
+  redis = listener.client();
   await eventually(() => {
-    if (door.running.node.state.clusterVersion < 3) throw new Error("not upgraded yet");
+    if (listener.running.node.state.clusterVersion < 3) throw new Error("not upgraded yet");
   });
 });
-afterAll(() => door[Symbol.asyncDispose]());
+afterAll(() => listener[Symbol.asyncDispose]());
 beforeEach(() => redis.flushall());
 
 /** Resolves once so many clients wait. */
@@ -26,7 +26,7 @@ async function waiting(count: number): Promise<void> {
 
 /** A client that has begun to wait behind the others, and the name that it adds to `served`. */
 async function waitBehind(others: number, served: string[], name: string): Promise<void> {
-  const client = door.client();
+  const client = listener.client();
   client.blpop("{q}", 0).then(
     (reply) => served.push(`${name} ${reply?.[1]}`),
     () => undefined,
@@ -46,7 +46,7 @@ it("serves those who came first, each with one element", async () => {
 });
 
 it("gives nothing to clients that have left, or whose wait was ended", async () => {
-  const [gone, ended, last] = [door.client(), door.client(), door.client()];
+  const [gone, ended, last] = [listener.client(), listener.client(), listener.client()];
   gone.brpop("q", 0).catch(() => undefined);
   await waiting(1);
   const id = await ended.client("ID");
@@ -70,7 +70,7 @@ it("never waits in a script, as in Redis 7.4", async () => {
 });
 
 it("passes an element on through several lists, and waits on for another type", async () => {
-  const [first, second] = [door.client(), door.client()];
+  const [first, second] = [listener.client(), listener.client()];
   const moved = first.blmove("{q}a", "{q}b", "LEFT", "RIGHT", 0);
   const taken = second.blpop("{q}b", "{q}c", 0);
   await waiting(2);
@@ -82,7 +82,7 @@ it("passes an element on through several lists, and waits on for another type", 
 });
 
 it("lets a client wait for members of sorted sets, and for some time only", async () => {
-  const client = door.client();
+  const client = listener.client();
   expect(await client.bzpopmin("z", 0.05)).toBeNull();
   const reply = client.bzpopmax("z", 0);
   await waiting(1);
@@ -92,11 +92,11 @@ it("lets a client wait for members of sorted sets, and for some time only", asyn
 });
 
 it("takes the shortest time for a time, and not for none", async () => {
-  expect(await door.client().bzpopmin("z", 0.0001)).toBeNull();
+  expect(await listener.client().bzpopmin("z", 0.0001)).toBeNull();
 });
 
 it("notices that a client has left, whatever it sent behind its wait", async () => {
-  const socket = connect(door.proxy, "127.0.0.1").setNoDelay();
+  const socket = connect(listener.proxy, "127.0.0.1").setNoDelay();
   socket.write("BRPOP q 0\r\n");
   for (let sent = 0; sent < 40; sent++) {
     await waiting(1);

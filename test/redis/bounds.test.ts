@@ -9,32 +9,32 @@ import { type RedisNode, startRedisNode } from "./redis-node.js";
 
 const mib = 2 ** 20;
 
-let door: RedisNode;
+let listener: RedisNode;
 let redis: Redis;
 const sockets: Socket[] = [];
 beforeAll(async () => {
-  door = await startRedisNode();
-  redis = door.client();
+  listener = await startRedisNode();
+  redis = listener.client();
 });
 afterAll(async () => {
   for (const socket of sockets) socket.destroy();
-  await door[Symbol.asyncDispose]();
+  await listener[Symbol.asyncDispose]();
 });
 
 /** A connection without a client, and what came over it. */
-async function stranger(port = door.proxy) {
+async function stranger(port = listener.proxy) {
   const socket = connect(port, "127.0.0.1");
   sockets.push(socket);
-  const said = { text: "", isClosed: false };
+  const output = { text: "", isClosed: false };
   socket.on("data", (data) => {
-    said.text += data.toString("latin1");
+    output.text += data.toString("latin1");
   });
   socket.on("error", () => undefined);
   socket.on("close", () => {
-    said.isClosed = true;
+    output.isClosed = true;
   });
   await new Promise<void>((resolve) => socket.once("connect", resolve));
-  return { socket, said };
+  return { socket, said: output };
 }
 
 async function keptForClients(): Promise<number> {
@@ -72,7 +72,7 @@ it("cuts off a subscriber that does not read, and the others hear everything", a
   socket.write("SUBSCRIBE news\r\n");
   await eventually(() => expect(said.text).toContain("subscribe"));
   socket.pause();
-  const reader = door.client();
+  const reader = listener.client();
   let heard = 0;
   reader.on("message", () => {
     heard++;

@@ -5,26 +5,30 @@ import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: RedisNode;
+let listener: RedisNode;
 beforeAll(async () => {
-  door = await startRedisNode();
+  listener = await startRedisNode();
 });
-afterAll(async () => door[Symbol.asyncDispose]());
+afterAll(async () => listener[Symbol.asyncDispose]());
 
 /** Runs a command on a connection of its own; returns what the next one is to know. */
-async function pastAfter(...words: readonly string[]): Promise<string | null> {
+async function pastAfter(...args: readonly string[]): Promise<string | null> {
   const headers = { authorization: "Bearer any" };
-  const response = await fetch(door.url, { method: "POST", headers, body: JSON.stringify(words) });
+  const response = await fetch(listener.url, {
+    method: "POST",
+    headers,
+    body: JSON.stringify(args),
+  });
   expect(await response.json()).toHaveProperty("result");
   return response.headers.get("upstash-sync-token");
 }
 
 it("has plain writes, and in sessions plain reads, wherever copies may answer", async () => {
   expect(await pastAfter("SET", "key", "value")).toBeNull();
-  await using client = await connect({ endpoints: [door.endpoint] });
+  await using client = await connect({ endpoints: [listener.endpoint] });
   const follow = async (mode: string): Promise<void> => {
     await client.admin.setNamespace("default", { read_mode: mode });
-    const isThere = () => expect(door.running.node.state.namespaces.get("default")?.config);
+    const isThere = () => expect(listener.running.node.state.namespaces.get("default")?.config);
     await eventually(() => isThere().toMatchObject({ readMode: mode }));
   };
   await follow("bounded");

@@ -1,29 +1,29 @@
-// Clients of Redis share with all others: namespaces as databases, keys in pages, and news of
-// what has changed.
+// Clients of Redis share with all others: namespaces as databases, keys in pages, and change
+// notifications.
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type CacheClient, CacheError, connect, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: RedisNode;
+let endpoint: RedisNode;
 let client: CacheClient;
 beforeAll(async () => {
-  door = await startRedisNode();
-  client = await connect({ endpoints: [door.endpoint] });
+  endpoint = await startRedisNode();
+  client = await connect({ endpoints: [endpoint.endpoint] });
   const { admin } = client;
   const { index } = await admin.createNamespace("sessions", { redis_db: "3" });
   await admin.waitEffective("sessions", index, { timeoutMs: 20_000 });
 });
 afterAll(async () => {
   await client.close();
-  await door[Symbol.asyncDispose]();
+  await endpoint[Symbol.asyncDispose]();
 });
 
 it("selects a namespace by its number, and refuses numbers of none", async () => {
-  const redis = door.client({ db: 3 });
+  const redis = endpoint.client({ db: 3 });
   await redis.set("user:1", "Ann");
   expect(await client.namespace("sessions", { codec: text }).get("user:1")).toBe("Ann");
-  expect(await door.client().get("user:1")).toBeNull();
+  expect(await endpoint.client().get("user:1")).toBeNull();
   await expect(redis.select(16)).rejects.toThrow(/out of range/);
   await expect(client.admin.createNamespace("other", { redis_db: "3" })).rejects.toThrow(
     /sessions/,
@@ -31,7 +31,7 @@ it("selects a namespace by its number, and refuses numbers of none", async () =>
 });
 
 it("moves a client to the namespace that its unused database gets later", async () => {
-  const redis = door.client({ db: 9 });
+  const redis = endpoint.client({ db: 9 });
   await redis.ping();
   const { index } = await client.admin.createNamespace("late", { redis_db: "9", max_bytes: "1mb" });
   await client.admin.waitEffective("late", index, { timeoutMs: 20_000 });
@@ -41,7 +41,7 @@ it("moves a client to the namespace that its unused database gets later", async 
 });
 
 it("has sixteen databases that are apart, and cost nothing until they are used", async () => {
-  const [shop, blog, empty] = [0, 1, 2].map((db) => door.client({ db }));
+  const [shop, blog, empty] = [0, 1, 2].map((db) => endpoint.client({ db }));
   if (shop === undefined || blog === undefined || empty === undefined) throw new Error("no client");
   await shop.set("session:1", "of the shop");
   expect([await blog.dbsize(), await blog.keys("*")]).toEqual([0, []]);
@@ -62,12 +62,12 @@ it("has sixteen databases that are apart, and cost nothing until they are used",
   expect(names).toContain("db1");
   expect(names).not.toContain("db2");
   // The first item has to wait for its namespace, and what follows for the item.
-  const third = door.client({ db: 4 });
+  const third = endpoint.client({ db: 4 });
   const replies = await third.pipeline().set("k", "v").del("k").get("k").exec();
   expect(replies?.map(([, reply]) => reply)).toEqual(["OK", 1, null]);
-  // An unused one is there for whoever names it.
+  // An unused one is available on first use.
   await client.admin.createNamespace("carts", { redis_db: "2" });
-  const carts = door.client({ db: 2 });
+  const carts = endpoint.client({ db: 2 });
   await carts.set("cart:1", "full");
   expect(await client.namespace("carts", { codec: text }).get("cart:1")).toBe("full");
 });
@@ -87,7 +87,7 @@ it("lists every key once while shards are split", async () => {
     if (listed.length === 500) await client.admin.splitShard({ shard: 0 });
   }
   expect(listed.sort()).toEqual(keys.sort());
-  const redis = door.client();
+  const redis = endpoint.client();
   const scanned: string[] = [];
   let cursor = "0";
   do {
@@ -99,17 +99,17 @@ it("lists every key once while shards are split", async () => {
 });
 
 it("tells clients of all keys with a beginning what others have changed", async () => {
-  const redis = door.client();
-  // This client hears of it on a channel only in the second version of the protocol.
-  const listener = door.client({ protocol: 2 });
-  const heard: string[] = [];
-  listener.on("message", (_channel, message) => heard.push(String(message)));
+  const redis = endpoint.client();
+  // This client learns of it on a channel only in the second version of the protocol.
+  const listener = endpoint.client({ protocol: 2 });
+  const received: string[] = [];
+  listener.on("message", (_channel, message) => received.push(String(message)));
   const id = String(await listener.client("ID"));
   await listener.subscribe("__redis__:invalidate");
   await redis.call("CLIENT", "TRACKING", "ON", "REDIRECT", id, "BCAST", "PREFIX", "near:");
   await eventually(async () => {
     await client.namespace("default", { codec: text }).set("near:1", "v");
-    expect(heard.join()).toContain("near:1");
+    expect(received.join()).toContain("near:1");
   });
 });
 
@@ -117,7 +117,7 @@ it("lets a blocking pop time out in a database that has too few replicas for wri
   const config = { redis_db: "12", max_bytes: "1mb", write_concern: "insync", min_in_sync: "2" };
   const { index } = await client.admin.createNamespace("degraded", config);
   await client.admin.waitEffective("degraded", index, { timeoutMs: 20_000 });
-  const redis = door.client({ db: 12 });
+  const redis = endpoint.client({ db: 12 });
   await expect(redis.rpush("list", "a")).rejects.toThrow("NOREPLICAS");
   expect(await redis.blpop("list", 0.05)).toBeNull();
 });

@@ -5,15 +5,15 @@ import { build } from "esbuild";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: RedisNode;
+let listener: RedisNode;
 beforeAll(async () => {
-  door = await startRedisNode();
+  listener = await startRedisNode();
 });
-afterAll(async () => door[Symbol.asyncDispose]());
+afterAll(async () => listener[Symbol.asyncDispose]());
 
 /** Runs a program as an edge function, and returns what it exports as `result`. */
 async function atTheEdge(program: string): Promise<unknown> {
-  const url = JSON.stringify(door.url);
+  const url = JSON.stringify(listener.url);
   const { outputFiles } = await build({
     stdin: {
       contents: `const url = ${url};\n${program}\nglobalThis.result = main().then(JSON.stringify);`,

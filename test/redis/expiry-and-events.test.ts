@@ -6,13 +6,13 @@ import { connect, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: RedisNode;
+let endpoint: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  door = await startRedisNode();
-  redis = door.client();
+  endpoint = await startRedisNode();
+  redis = endpoint.client();
 });
-afterAll(() => door[Symbol.asyncDispose]());
+afterAll(() => endpoint[Symbol.asyncDispose]());
 beforeEach(() => redis.flushall());
 
 const names = (count: number, from = 0) =>
@@ -36,7 +36,7 @@ describe("fields that expire", () => {
     expect(((await redis.hrandfield("h", 5000)) as string[]).sort()).toEqual(left);
     const scanned: string[] = [];
     for await (const part of redis.hscanStream("h", { count: 500 })) scanned.push(...part);
-    expect(scanned.filter((word) => word !== "1").sort()).toEqual(left);
+    expect(scanned.filter((arg) => arg !== "1").sort()).toEqual(left);
     expect(await redis.hmget("h", "f0", "f1")).toEqual(["1", null]);
     expect(await redis.call("HTTL", "h", "FIELDS", 2, "f1", "f999")).toEqual([-2, -1]);
     expect([await redis.hdel("h", "f998"), await redis.hsetnx("h", "f997", "new")]).toEqual([0, 1]);
@@ -69,7 +69,7 @@ describe("fields that expire", () => {
   });
 
   it("are forgotten by a client that keeps the hash", async () => {
-    const [reader, listener] = [door.client(), door.client({ protocol: 2 })];
+    const [reader, listener] = [endpoint.client(), endpoint.client({ protocol: 2 })];
     const forgotten: string[] = [];
     listener.on("messageBuffer", (_channel, keys) => forgotten.push(String(keys)));
     const id = await listener.client("ID");
@@ -84,7 +84,7 @@ describe("fields that expire", () => {
 
 describe("keyspace notifications", () => {
   async function listen(letters: string): Promise<string[]> {
-    const subscriber = door.client();
+    const subscriber = endpoint.client();
     const events: string[] = [];
     subscriber.on("pmessage", (_pattern, channel, key) => events.push(`${channel} ${key}`));
     await subscriber.psubscribe("__keyevent@*");
@@ -114,15 +114,15 @@ describe("keyspace notifications", () => {
       "notify-keyspace-events",
       "geE",
     ]);
-    await using cache = await connect({ endpoints: [door.endpoint], shared: false });
+    await using cache = await connect({ endpoints: [endpoint.endpoint], shared: false });
     const items = cache.namespace("default", { codec: text });
     await items.set("a", "1");
     await items.delete("absent");
     await items.delete("a");
-    await door.client({ db: 3 }).pipeline().set("b", "1").del("b").exec();
+    await endpoint.client({ db: 3 }).pipeline().set("b", "1").del("b").exec();
     const config = { redis_db: "20", one_slot: "true", keyspace_events: "Ee", max_bytes: "64kb" };
     await cache.admin.createNamespace("small", config);
-    const small = door.client({ db: 20 });
+    const small = endpoint.client({ db: 20 });
     for (const key of names(40)) await small.set(key, "x".repeat(4000));
     await eventually(() => expect(events[2]).toMatch(/^__keyevent@20__:evicted f\d+$/));
     expect(events.slice(0, 2)).toEqual(["__keyevent@0__:del a", "__keyevent@3__:del b"]);
@@ -144,7 +144,7 @@ describe("SLOWLOG and INFO", () => {
     await redis.sadd("s", ...names(40));
     const entries = (await redis.slowlog("GET")) as [number, number, number, string[]][];
     await redis.config("SET", "slowlog-log-slower-than", 10_000);
-    expect(entries.map(([, , , words]) => words)).toEqual([
+    expect(entries.map(([, , , args]) => args)).toEqual([
       ["sadd", "s", ...names(29), "... (11 more arguments)"],
       ["set", "k", `${"x".repeat(128)}... (2 more bytes)`],
       ["AUTH", "(redacted)"],
@@ -174,7 +174,7 @@ it("counts no flushed keys in INFO keyspace", async () => {
 
 describe("a step with more than max_step_elements", () => {
   beforeAll(async () => {
-    await using sdk = await connect({ endpoints: [door.endpoint] });
+    await using sdk = await connect({ endpoints: [endpoint.endpoint] });
     const { index } = await sdk.admin.setNamespace("default", { max_step_elements: "20000" });
     await sdk.admin.waitEffective("default", index, { timeoutMs: 20_000 });
   });

@@ -12,7 +12,7 @@ import { textOf } from "../../src/redis/types/args.js";
 
 const alone = {
   forSubscriberCounts: () => ({ map: () => ({ nodes: new Map() }), reachable: () => [] }),
-  tell: async () => 0,
+  broadcast: async () => 0,
 } as unknown as Peers;
 
 it("finds every pattern that matches, as patterns come and go", () => {
@@ -33,7 +33,7 @@ it("finds every pattern that matches, as patterns come and go", () => {
 
 it("spreads a large fan-out over several turns, and keeps the order of messages", async () => {
   const pubsub = new PubSub(alone, () => true);
-  const heard = Array.from({ length: 2000 }, () => {
+  const received = Array.from({ length: 2000 }, () => {
     const messages: string[] = [];
     const subscriber: Subscriber = {
       kind: "proxy",
@@ -57,9 +57,9 @@ it("spreads a large fan-out over several turns, and keeps the order of messages"
     return pubsub.deliver([message]);
   });
   await nextTurn();
-  expect(heard.flat().length).toBeLessThan(2000);
+  expect(received.flat().length).toBeLessThan(2000);
   expect(await Promise.all(counts)).toEqual([2000, 2000]);
-  expect(new Set(heard.map(String))).toEqual(new Set(["1,2"]));
+  expect(new Set(received.map(String))).toEqual(new Set(["1,2"]));
 });
 
 it("keeps a loaded script while others that came by EVAL are evicted", async () => {

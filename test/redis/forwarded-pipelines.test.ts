@@ -78,16 +78,16 @@ describe("at a node that forwards", () => {
     const call = calls.call.bind(calls);
     const seen = { sent: 0, open: 0, mostOpen: 0 };
     const requests = countRequests();
-    vi.spyOn(calls, "call").mockImplementation((question, done) => {
-      if (!/^(data|runs)/.test(question.method)) return call(question, done);
+    vi.spyOn(calls, "call").mockImplementation((request, done) => {
+      if (!/^(data|runs)/.test(request.method)) return call(request, done);
       const number = ++seen.sent;
-      let open = question.method === "runs" ? 1 : requests.last;
+      let open = request.method === "runs" ? 1 : requests.last;
       seen.open += open;
       seen.mostOpen = Math.max(seen.mostOpen, seen.open);
-      call(question, (outcome) => {
+      call(request, (outcome) => {
         seen.open -= open;
         open = 0;
-        if (isLost(number)) question.onResend?.("lost");
+        if (isLost(number)) request.onResend?.("lost");
         else done(outcome);
       });
     });
@@ -184,9 +184,9 @@ describe("at a node that forwards", () => {
     const call = calls.call.bind(calls);
     const held: Parameters<typeof call>[] = [];
     const requests = countRequests();
-    const holding = vi.spyOn(calls, "call").mockImplementation((question, done) => {
-      if (/^(data|runs)/.test(question.method)) held.push([question, done]);
-      else call(question, done);
+    const holding = vi.spyOn(calls, "call").mockImplementation((request, done) => {
+      if (/^(data|runs)/.test(request.method)) held.push([request, done]);
+      else call(request, done);
     });
     const lines = times(100, (at) => [
       ["RPUSH", `pair:${at}`, "v"],
@@ -201,7 +201,7 @@ describe("at a node that forwards", () => {
       expect(requests.total).toBeGreaterThan(remote / 2);
     });
     holding.mockRestore();
-    for (const [question, done] of held) call(question, done);
+    for (const [request, done] of held) call(request, done);
     expect(await replies).toEqual(times(100, () => ["1", "v"]).flat());
   });
 
@@ -291,9 +291,9 @@ describe("at a node that forwards", () => {
     await near.flushall();
     const { calls } = other.running.node;
     const call = calls.call.bind(calls);
-    vi.spyOn(calls, "call").mockImplementation((question, done) => {
-      const isLost = question.method === "runs" && random.chance(0.3);
-      call(question, (outcome) => (isLost ? question.onResend?.("lost") : done(outcome)));
+    vi.spyOn(calls, "call").mockImplementation((request, done) => {
+      const isLost = request.method === "runs" && random.chance(0.3);
+      call(request, (outcome) => (isLost ? request.onResend?.("lost") : done(outcome)));
     });
     const sent = vi.spyOn(RunForwarder.prototype, "send");
     const replies: string[] = [];

@@ -52,10 +52,10 @@ const open = (node = proxy) => new PlainClient(dial(node.proxy, "127.0.0.1"));
 function interceptRuns(fateOf: () => "answered" | "lost" | "timed-out") {
   const { calls } = proxy.running.node;
   const call = calls.call.bind(calls);
-  vi.spyOn(calls, "call").mockImplementation((question, done) => {
-    const fate = question.method === "runs" ? fateOf() : "answered";
-    call(question, (outcome) => {
-      if (fate === "lost") question.onResend?.("lost");
+  vi.spyOn(calls, "call").mockImplementation((request, done) => {
+    const fate = request.method === "runs" ? fateOf() : "answered";
+    call(request, (outcome) => {
+      if (fate === "lost") request.onResend?.("lost");
       else done(fate === "answered" ? outcome : { kind: fate });
     });
   });

@@ -5,20 +5,20 @@ import { Redis } from "@upstash/redis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: RedisNode;
+let listener: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  door = await startRedisNode();
-  redis = new Redis({ url: door.url, token: "any", enableTelemetry: false });
+  listener = await startRedisNode();
+  redis = new Redis({ url: listener.url, token: "any", enableTelemetry: false });
 });
-afterAll(async () => door[Symbol.asyncDispose]());
+afterAll(async () => listener[Symbol.asyncDispose]());
 
 const json = { "content-type": "application/json" };
 
 /** A plain request, with the token unless it says otherwise. */
 async function ask(path: string, body?: unknown, headers: Record<string, string> = {}) {
   const isBytes = typeof body === "string" || body instanceof Uint8Array;
-  const response = await fetch(`${door.url}${path}`, {
+  const response = await fetch(`${listener.url}${path}`, {
     method: body === undefined ? "GET" : "POST",
     headers: { authorization: "Bearer any", ...headers },
     ...(body === undefined ? {} : { body: isBytes ? (body as string) : JSON.stringify(body) }),
@@ -64,7 +64,7 @@ describe("@upstash/redis", () => {
       { result: undefined, error: "ERR value is not an integer or out of range" },
       { result: "x", error: undefined },
     ]);
-    const auto = new Redis({ url: door.url, token: "any", enableAutoPipelining: true });
+    const auto = new Redis({ url: listener.url, token: "any", enableAutoPipelining: true });
     const many = Array.from({ length: 300 }, (_, at) => `auto:${at}`);
     await Promise.all(many.map((key) => auto.set(key, key)));
     expect(await Promise.all(many.map((key) => auto.get(key)))).toEqual(many);
@@ -93,7 +93,7 @@ describe("@upstash/redis", () => {
     const large = 'ü"\\\n'.repeat(700_000);
     await redis.set("large", large);
     expect(await redis.get("large")).toBe(large);
-    const plain = new Redis({ url: door.url, token: "any", responseEncoding: false });
+    const plain = new Redis({ url: listener.url, token: "any", responseEncoding: false });
     expect(await plain.get("large")).toBe(large);
   });
 
@@ -113,7 +113,7 @@ describe("@upstash/redis", () => {
   });
 
   it("receives messages as text, although it requests base64", async () => {
-    const encoding = new Redis({ url: door.url, token: "any", responseEncoding: "base64" });
+    const encoding = new Redis({ url: listener.url, token: "any", responseEncoding: "base64" });
     const subscriber = encoding.subscribe("news");
     const heard = new Promise((resolve) => subscriber.on("message", resolve));
     await new Promise((resolve) => subscriber.on("subscribe", resolve));
@@ -141,7 +141,7 @@ describe("plain requests", () => {
     const { text } = await ask("/get/bytes", undefined, { "upstash-encoding": "base64" });
     const { result } = JSON.parse(text) as { result: string };
     expect(Buffer.from(result, "base64")).toEqual(Buffer.from(bytes));
-    const raw = await fetch(`${door.url}/get/bytes`, {
+    const raw = await fetch(`${listener.url}/get/bytes`, {
       headers: { authorization: "Bearer any", "upstash-response-format": "resp2" },
     });
     const answer = Buffer.from(await raw.arrayBuffer());
@@ -181,14 +181,14 @@ describe("plain requests", () => {
 
   it("leaves the other pages as they are", async () => {
     expect((await ask("/livez")).text).toBe("alive\n");
-    expect(await fetch(`${door.url}/favicon.ico`)).toMatchObject({ status: 404 });
+    expect(await fetch(`${listener.url}/favicon.ico`)).toMatchObject({ status: 404 });
   });
 });
 
 /** A request with exactly these headers; `fetch` would not send some of them. */
 function raw(lines: readonly string[], body = ""): Promise<string> {
   return new Promise((resolve, reject) => {
-    const socket = connect(Number(new URL(door.url).port), "127.0.0.1");
+    const socket = connect(Number(new URL(listener.url).port), "127.0.0.1");
     const length = `content-length: ${Buffer.byteLength(body)}`;
     socket.write([...lines, length, "connection: close", "", body].join("\r\n"));
     let text = "";

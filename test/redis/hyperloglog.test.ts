@@ -1,4 +1,4 @@
-// A HyperLogLog that is edited in its stored encoding has the bytes of one that is encoded anew.
+// A HyperLogLog that is edited in its stored encoding has the bytes of one that is encoded again.
 import { expect, it } from "vitest";
 import { bytesEqual, utf8 } from "../../src/base/bytes.js";
 import { Sketch, withElements } from "../../src/redis/types/hyperloglog.js";

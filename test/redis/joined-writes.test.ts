@@ -16,7 +16,7 @@ type Line = readonly [name: string, ...words: (string | number)[]];
 
 async function pipelined(redis: Redis, lines: readonly Line[]): Promise<string[]> {
   const pipeline = redis.pipeline();
-  for (const [name, ...words] of lines) pipeline.call(name, ...words);
+  for (const [name, ...args] of lines) pipeline.call(name, ...args);
   return ((await pipeline.exec()) ?? []).map(([error, reply]) => `${error?.message ?? reply}`);
 }
 
@@ -117,7 +117,7 @@ describe("pipelined writes to one slot", () => {
       await Promise.all(clients.map((client, at) => client.hincrby(keyOf(at), "n", 1)));
     }
     const keyCounts = step.mock.calls.map(([, , { work }]) =>
-      "commands" in work ? new Set(work.commands.map((words) => `${words[1]}`)).size : 0,
+      "commands" in work ? new Set(work.commands.map((args) => `${args[1]}`)).size : 0,
     );
     expect(new Set(keyCounts)).toEqual(new Set([1]));
   });

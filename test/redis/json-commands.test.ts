@@ -4,8 +4,8 @@ import { expect, it } from "vitest";
 import { parseCommands } from "../../src/api/http/json-commands.js";
 import { limits } from "../../src/model/limits.js";
 
-const word = fc.oneof(fc.string({ unit: "binary" }), fc.integer(), fc.boolean());
-const commands = fc.array(fc.array(word, { minLength: 1 }));
+const arg = fc.oneof(fc.string({ unit: "binary" }), fc.integer(), fc.boolean());
+const commands = fc.array(fc.array(arg, { minLength: 1 }));
 
 it("reads lists of commands, and rejects each of their proper prefixes", () => {
   const property = fc.property(commands, fc.nat(2), fc.nat(), (given, indent, cut) => {

@@ -14,8 +14,8 @@ import { stillWorld } from "./step-world.js";
 const steps = createStepProgram(stillWorld());
 
 /** Runs one command as a shard's primary does; returns the reply as the client gets it. */
-function run(shard: LoneShard, ...words: readonly string[]): string {
-  const work = { kind: "commands", commands: [words.map(utf8)] } as const;
+function run(shard: LoneShard, ...args: readonly string[]): string {
+  const work = { kind: "commands", commands: [args.map(utf8)] } as const;
   const call = new PreparedCall({ version: 2, watched: [], isKept: false, work }, 3);
   const rest = { isRead: false, writeConcern: undefined, identity: undefined } as const;
   const evaluation = shard.send({ kind: "step", namespace: "n", key: utf8("{k}"), call, ...rest });
@@ -93,14 +93,14 @@ describe("a collection", () => {
 });
 
 describe("a collection that is read whole", () => {
-  let door: RedisNode;
+  let listener: RedisNode;
   beforeAll(async () => {
-    door = await startRedisNode();
+    listener = await startRedisNode();
   });
-  afterAll(() => door[Symbol.asyncDispose]());
+  afterAll(() => listener[Symbol.asyncDispose]());
 
   it("comes in parts that the client does not see, also while it changes", async () => {
-    const redis = door.client();
+    const redis = listener.client();
     const all = Array.from({ length: 12_000 }, (_, at) => `member:${at}`);
     for (let from = 0; from < all.length; from += 1000) {
       const part = all.slice(from, from + 1000);
@@ -118,7 +118,7 @@ describe("a collection that is read whole", () => {
     expect(scored).toHaveLength(11_002);
     expect(Object.keys(await redis.hgetall("h"))).toHaveLength(12_000);
     let isOver = false;
-    const writer = door.client();
+    const writer = listener.client();
     const writing = (async () => {
       for (let at = 0; !isOver; at++) await writer.rpush("l", `more:${at}`);
     })();
@@ -132,7 +132,7 @@ describe("a collection that is read whole", () => {
   });
 
   it("is scanned page by page, and nothing that stays is missed", async () => {
-    const redis = door.client();
+    const redis = listener.client();
     const scanned = new Set<string>();
     let cursor = "0";
     do {

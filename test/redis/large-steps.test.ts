@@ -4,14 +4,14 @@ import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: RedisNode;
+let listener: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  door = await startRedisNode();
-  redis = door.client();
+  listener = await startRedisNode();
+  redis = listener.client();
 });
 beforeEach(() => redis.flushdb());
-afterAll(() => door[Symbol.asyncDispose]());
+afterAll(() => listener[Symbol.asyncDispose]());
 
 const large = "x".repeat(100_000);
 const times = <T>(length: number, one: (at: number) => T) =>

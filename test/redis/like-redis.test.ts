@@ -1,4 +1,4 @@
-// The Redis door beside Redis itself: the same requests get the same replies. It needs
+// The Redis listener beside Redis itself: the same requests get the same replies. It needs
 // redis-server.
 import { connect as connectTo } from "node:net";
 import { Redis } from "ioredis";
@@ -20,15 +20,15 @@ import { sameWaits } from "./same-waits.js";
 /** A server's answer to these lines. It answers the last one when it has answered all. */
 function ask(port: number, lines: readonly string[]): Promise<string[]> {
   return new Promise((resolve, reject) => {
-    let said = "";
+    let output = "";
     const last = "the last one";
     const request = ["FLUSHALL", ...lines, `PING "${last}"`].map((line) => `${line}\r\n`).join("");
     const socket = connectTo(port, "127.0.0.1", () => socket.write(request));
     socket.on("data", (data) => {
-      said += data.toString("latin1");
-      if (said.includes(`${last}\r\n`)) socket.destroy();
+      output += data.toString("latin1");
+      if (output.includes(`${last}\r\n`)) socket.destroy();
     });
-    socket.on("close", () => resolve(repliesIn(said)));
+    socket.on("close", () => resolve(repliesIn(output)));
     socket.on("error", reject);
   });
 }
@@ -54,17 +54,17 @@ const minor = /^7\.(\d+)/.exec(redisVersion() ?? "")?.[1];
 const redis8 = redisPrograms().find(({ name }) => name.startsWith("Redis 8"));
 
 describe.skipIf(minor === undefined)("beside redis-server", () => {
-  let door: RedisNode;
+  let listener: RedisNode;
   let port = 0;
   let redis: RedisProcess;
   beforeAll(async () => {
     redis = await RedisProcess.start();
     port = redis.port;
-    door = await startRedisNode();
+    listener = await startRedisNode();
   });
   afterAll(async () => {
     await redis[Symbol.asyncDispose]();
-    await door[Symbol.asyncDispose]();
+    await listener[Symbol.asyncDispose]();
   });
 
   it.each(
@@ -79,7 +79,7 @@ describe.skipIf(minor === undefined)("beside redis-server", () => {
     const lines = text.trim().split(/\s*\n\s*/);
     const alike = (reply: string) => withDoubles(withoutPlace(reply));
     const compare = async (): Promise<void> => {
-      const [theirs, ours] = [await ask(port, lines), await ask(door.proxy, lines)];
+      const [theirs, ours] = [await ask(port, lines), await ask(listener.proxy, lines)];
       expect(ours.map(alike)).toEqual(theirs.map(alike));
     };
     // SCAN returns early on a busy machine, and while a flush has not freed its items.
@@ -89,11 +89,11 @@ describe.skipIf(minor === undefined)("beside redis-server", () => {
   it.skipIf(redis8 === undefined)("answers like Redis 8: fields that expire", async () => {
     await using newer = await RedisProcess.start({ program: redis8?.program });
     const lines = sameFieldExpiry.trim().split(/\s*\n\s*/);
-    expect(await ask(door.proxy, lines)).toEqual(await ask(newer.port, lines));
+    expect(await ask(listener.proxy, lines)).toEqual(await ask(newer.port, lines));
   });
 
   it("exchanges HyperLogLogs of every size with it, as strings", async () => {
-    const [ours, theirs] = [door.client(), new Redis(port, "127.0.0.1")];
+    const [ours, theirs] = [listener.client(), new Redis(port, "127.0.0.1")];
     for (const size of [0, 1, 70, 1500, 30_000]) {
       const elements = Array.from({ length: size }, (_, at) => `${"x".repeat(at % 19)}${at}`);
       const counts: number[] = [];
@@ -129,7 +129,7 @@ describe.skipIf(minor === undefined)("beside redis-server", () => {
       lines.push(`GEOSEARCH g FROMLONLAT ${centre} ${area} km ASC WITHDIST WITHHASH`);
       lines.push(`MSET {s}a ${text()} {s}b ${text()}`, "LCS {s}a {s}b", "LCS {s}a {s}b IDX");
     }
-    expect(await ask(door.proxy, lines)).toEqual(await ask(port, lines));
+    expect(await ask(listener.proxy, lines)).toEqual(await ask(port, lines));
   });
 
   it("runs random transactions of several slots and databases alike", async () => {
@@ -150,7 +150,7 @@ describe.skipIf(minor === undefined)("beside redis-server", () => {
       return ["MULTI", ...Array.from({ length: random() * 10 }, () => pick(makers)()), "EXEC"];
     }).flat();
     const alike = (reply: string) => reply.replace(/ script: [0-9a-f]{40}(?:, on @[^.]*\.)?/g, "");
-    const [theirs, ours] = [await ask(port, lines), await ask(door.proxy, lines)];
+    const [theirs, ours] = [await ask(port, lines), await ask(listener.proxy, lines)];
     expect(ours.map(alike)).toEqual(theirs.map(alike));
   });
 
@@ -182,15 +182,15 @@ describe.skipIf(minor === undefined)("beside redis-server", () => {
       subscriber.disconnect();
       return events;
     };
-    expect(await eventsAt(door.proxy)).toEqual(await eventsAt(port));
+    expect(await eventsAt(listener.proxy)).toEqual(await eventsAt(port));
   });
 
   it.each(Object.entries(sameTogether))("answers alike with one slot: %s", async (_name, text) => {
-    await using client = await connect({ endpoints: [door.endpoint], shared: false });
+    await using client = await connect({ endpoints: [listener.endpoint], shared: false });
     const config = { one_slot: "true", redis_db: "9" };
     await client.admin.createNamespace("together", config).catch(() => undefined);
     const lines = ["SELECT 9", ...text.trim().split(/\s*\n\s*/)];
-    const [theirs, ours] = [await ask(port, lines), await ask(door.proxy, lines)];
+    const [theirs, ours] = [await ask(port, lines), await ask(listener.proxy, lines)];
     // The error names the place in the script, and Redis what it called.
     expect(ours.map(withoutPlace)).toEqual(theirs.map(withoutPlace));
   });

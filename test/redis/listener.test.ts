@@ -1,4 +1,4 @@
-// The Redis door as ioredis meets it: every family of commands, with the replies of Redis.
+// The Redis listener as ioredis meets it: every family of commands, with the replies of Redis.
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import type { Redis } from "ioredis";
@@ -7,25 +7,25 @@ import { limits } from "../../src/model/limits.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: RedisNode;
+let listener: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  door = await startRedisNode();
-  redis = door.client();
+  listener = await startRedisNode();
+  redis = listener.client();
 });
-afterAll(() => door[Symbol.asyncDispose]());
+afterAll(() => listener[Symbol.asyncDispose]());
 beforeEach(() => redis.flushall());
 
 /** The server's answer to these bytes until it ends the connection, or has said `wanted`. */
-function raw(bytes: string | Buffer, wanted = "\0", port = door.proxy): Promise<string> {
+function raw(bytes: string | Buffer, wanted = "\0", port = listener.proxy): Promise<string> {
   return new Promise((resolve) => {
-    let said = "";
+    let output = "";
     const socket = connect(port, "127.0.0.1", () => socket.write(bytes));
     socket.on("data", (data) => {
-      said += data.toString("latin1");
-      if (said.includes(wanted)) socket.destroy();
+      output += data.toString("latin1");
+      if (output.includes(wanted)) socket.destroy();
     });
-    socket.on("close", () => resolve(said));
+    socket.on("close", () => resolve(output));
     socket.on("error", () => undefined);
   });
 }
@@ -142,7 +142,7 @@ describe("transactions", () => {
       [null, 2],
       [null, "2"],
     ]);
-    const other = door.client();
+    const other = listener.client();
     await redis.watch("{t}a");
     await other.set("{t}a", "9");
     expect(await redis.multi().set("{t}a", "10").exec()).toBeNull();
@@ -155,7 +155,7 @@ describe("transactions", () => {
     await redis.sadd("{t}from", "a");
     await redis.sadd("{t}to", "a");
     await redis.watch("{t}to");
-    expect(await door.client().smove("{t}from", "{t}to", "a")).toBe(1);
+    expect(await listener.client().smove("{t}from", "{t}to", "a")).toBe(1);
     expect(await redis.multi().scard("{t}to").exec()).toEqual([[null, 1]]);
   });
 
@@ -206,16 +206,16 @@ describe("scripts", () => {
 
 describe("messages", () => {
   it("reach subscribers of channels and patterns", async () => {
-    const subscriber = door.client();
-    const heard: string[] = [];
-    subscriber.on("message", (channel, text) => heard.push(`${channel}: ${text}`));
+    const subscriber = listener.client();
+    const received: string[] = [];
+    subscriber.on("message", (channel, text) => received.push(`${channel}: ${text}`));
     subscriber.on("pmessage", (pattern, channel, text) =>
-      heard.push(`${pattern} ${channel}: ${text}`),
+      received.push(`${pattern} ${channel}: ${text}`),
     );
     await subscriber.subscribe("news");
     await subscriber.psubscribe("n*");
     expect(await redis.publish("news", "hi")).toBe(2);
-    await eventually(() => expect(heard).toEqual(["news: hi", "n* news: hi"]));
+    await eventually(() => expect(received).toEqual(["news: hi", "n* news: hi"]));
     await subscriber.unsubscribe("news");
     expect(await redis.publish("news", "again")).toBe(1);
     expect(await redis.call("PUBSUB", "NUMSUB", "news")).toEqual(["news", 0]);
@@ -235,15 +235,15 @@ describe("the connection", () => {
   it.each(["INCR n", "SET n 1"])(
     "runs all of %s that came before the client's end",
     async (line) => {
-      const words = line.split(" ").map((word) => `$${word.length}\r\n${word}\r\n`);
-      const socket = connect(door.proxy, "127.0.0.1");
-      socket.end(`*${words.length}\r\n${words.join("")}`.repeat(5000));
+      const args = line.split(" ").map((arg) => `$${arg.length}\r\n${arg}\r\n`);
+      const socket = connect(listener.proxy, "127.0.0.1");
+      socket.end(`*${args.length}\r\n${args.join("")}`.repeat(5000));
       expect((await text(socket)).split("\r\n")).toHaveLength(5001);
     },
   );
 
   it("lets nothing wait for a client that has ended", async () => {
-    const socket = connect(door.proxy, "127.0.0.1");
+    const socket = connect(listener.proxy, "127.0.0.1");
     socket.end(`${"INCR n\r\n".repeat(500)}BLPOP list 0\r\n`);
     expect(await text(socket)).toMatch(/:500\r\n$/);
     await redis.rpush("list", "kept");
@@ -251,17 +251,17 @@ describe("the connection", () => {
   });
 
   it("writes each reply in the protocol that was spoken at its request", async () => {
-    const said = await raw("HELLO 3\r\nSUBSCRIBE c\r\nGET none\r\nRESET\r\n", "+RESET");
-    expect(said).toMatch(/>3\r\n\$9\r\nsubscribe.*\r\n_\r\n\+RESET/s);
+    const output = await raw("HELLO 3\r\nSUBSCRIBE c\r\nGET none\r\nRESET\r\n", "+RESET");
+    expect(output).toMatch(/>3\r\n\$9\r\nsubscribe.*\r\n_\r\n\+RESET/s);
   });
 
   it("speaks the third version, and tells clients what to forget", async () => {
-    const said = await raw(
+    const output = await raw(
       "HELLO 3 SETNAME near\r\nCLIENT TRACKING ON\r\nGET k\r\nSET k 1\r\n",
       ">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n",
     );
-    expect(said).toMatch(/^%7\r\n/);
-    expect(said.indexOf("_\r\n")).toBeLessThan(said.indexOf("invalidate"));
+    expect(output).toMatch(/^%7\r\n/);
+    expect(output.indexOf("_\r\n")).toBeLessThan(output.indexOf("invalidate"));
   });
 
   it("names what is not served, and words unknown commands as Redis does", async () => {
@@ -288,7 +288,7 @@ describe("the connection", () => {
   it("lists the keys of a node over its cluster port", async () => {
     await redis.mset({ a: "1", b: "2" });
     // SCAN returns early on a busy machine, so one page may not be all.
-    const direct = redis.duplicate({ port: door.cluster });
+    const direct = redis.duplicate({ port: listener.cluster });
     const pages = await direct.scanStream({ match: "a", count: 1000 }).toArray();
     direct.disconnect();
     expect(pages.flat()).toEqual(["a"]);

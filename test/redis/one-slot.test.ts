@@ -6,22 +6,22 @@ import { type CacheClient, connect, json } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: RedisNode;
+let listener: RedisNode;
 let sdk: CacheClient;
 beforeAll(async () => {
-  door = await startRedisNode();
-  sdk = await connect({ endpoints: [door.endpoint], shared: false });
+  listener = await startRedisNode();
+  sdk = await connect({ endpoints: [listener.endpoint], shared: false });
   await eventually(() => sdk.admin.setNamespace("default", { one_slot: "true" }));
 });
 afterAll(async () => {
   await sdk.close();
-  await door[Symbol.asyncDispose]();
+  await listener[Symbol.asyncDispose]();
 });
-beforeEach(() => door.client().flushall());
+beforeEach(() => listener.client().flushall());
 
 describe("a database that stays together", () => {
   it("sends clients of a cluster to the one node, whatever the key", async () => {
-    const cluster = new Cluster([{ host: "127.0.0.1", port: door.cluster }]);
+    const cluster = new Cluster([{ host: "127.0.0.1", port: listener.cluster }]);
     try {
       await cluster.set("a", "1");
       const script = "redis.call('SET', KEYS[2], redis.call('GET', KEYS[1])) return KEYS[2]";
@@ -35,14 +35,14 @@ describe("a database that stays together", () => {
   });
 
   it("returns each of a few keys from RANDOMKEY", async () => {
-    const redis = door.client();
+    const redis = listener.client();
     await redis.mset("foo", 1, "bar", 2);
     const keys = await Promise.all(Array.from({ length: 100 }, () => redis.randomkey()));
     expect(new Set(keys)).toEqual(new Set(["foo", "bar"]));
   });
 
   it("shows the SDK the same keys, and takes its own", async () => {
-    const redis = door.client();
+    const redis = listener.client();
     const cache = sdk.namespace("default", { codec: json() });
     await redis.set("from-redis", '"one"');
     await cache.set("from-sdk", "two");
@@ -62,7 +62,7 @@ describe("a database that stays together", () => {
   });
 
   it("tells a client that keeps values of changed keys by their names", async () => {
-    const [reader, hearer] = [door.client(), door.client({ protocol: 2 })];
+    const [reader, hearer] = [listener.client(), listener.client({ protocol: 2 })];
     const messages: string[] = [];
     const id = await hearer.client("ID");
     await reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", String(id));
@@ -70,14 +70,14 @@ describe("a database that stays together", () => {
     await hearer.subscribe("__redis__:invalidate");
     await reader.set("seen", "1");
     await reader.get("seen");
-    await door.client().set("seen", "2");
+    await listener.client().set("seen", "2");
     await eventually(() => expect(messages).toEqual(["seen"]));
   });
 
   it("has the whole budget in its one shard", async () => {
     const limits = { one_slot: "true", redis_db: "30", eviction: "none", max_bytes: "1mb" };
     await sdk.admin.createNamespace("small", limits);
-    const redis = door.client({ db: 30 });
+    const redis = listener.client({ db: 30 });
     const value = "x".repeat(100_000);
     for (let at = 0; at < 8; at++) await redis.set(`key:${at}`, value);
     expect(await redis.dbsize()).toBe(8);
@@ -85,10 +85,10 @@ describe("a database that stays together", () => {
   });
 
   it("cannot be changed while it has keys", async () => {
-    await door.client().set("a", "1");
+    await listener.client().set("a", "1");
     const change = () => sdk.admin.setNamespace("default", { one_slot: "false" });
     await expect(change()).rejects.toThrow("has keys, which cannot move to other slots");
-    await door.client().flushall();
+    await listener.client().flushall();
     await change();
     await sdk.admin.setNamespace("default", { one_slot: "true" });
   });

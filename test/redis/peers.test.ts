@@ -1,5 +1,5 @@
-// The Redis doors send clients to the cluster ports of other nodes, but not while a node is being
-// replaced.
+// The Redis listeners send clients to the cluster ports of other nodes, but not while a node is
+// being replaced.
 import { expect, it } from "vitest";
 import { ClusterView } from "../../src/api/resp/cluster-view.js";
 import { Peers } from "../../src/api/resp/peers.js";
@@ -28,9 +28,9 @@ async function stand() {
     map,
     calls: {
       serve: () => undefined,
-      call: (_question: unknown, hear: (outcome: unknown) => void) => {
-        if (state.isFrozen) unanswered.push(hear);
-        else hear({ kind: "answered", answer });
+      call: (_question: unknown, receive: (outcome: unknown) => void) => {
+        if (state.isFrozen) unanswered.push(receive);
+        else receive({ kind: "answered", answer });
       },
     } as never,
     clock: { now: () => state.now, wall: () => 0 },
@@ -69,12 +69,12 @@ it("waits once for a node that has frozen, and again when it answers", async () 
   const bytes = Uint8Array.of(1);
   const message = { kind: "publish", channel: bytes, message: bytes, isSharded: false } as const;
   state.isFrozen = true;
-  const first = peers.tell(message);
+  const first = peers.broadcast(message);
   unanswered.pop()?.({ kind: "timed-out" });
   expect(await first).toBe(0);
-  expect(await peers.tell(message)).toBe(0);
+  expect(await peers.broadcast(message)).toBe(0);
   expect(unanswered, "it is still sent").toHaveLength(1);
   state.isFrozen = false;
   peers.tick(instant(5000));
-  expect(await peers.tell(message)).toBe(1);
+  expect(await peers.broadcast(message)).toBe(1);
 });

@@ -48,7 +48,7 @@ export class PlainClient implements Disposable {
   /** Sends requests in one write. Each must have one reply. */
   pipeline(requests: readonly Request[]): Promise<PlainReply[]> {
     if (this.isClosed) return Promise.resolve(requests.map(() => "-CLOSED"));
-    this.#socket.write(encodeCommands(requests.map((words) => words.map(String))));
+    this.#socket.write(encodeCommands(requests.map((args) => args.map(String))));
     return Promise.all(
       requests.map(() => new Promise<PlainReply>((resolve) => this.#waiting.push(resolve))),
     );

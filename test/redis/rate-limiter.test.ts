@@ -1,4 +1,4 @@
-// The bounds on the requests of one client, as a client of the Redis door meets them.
+// The bounds on the requests of one client, as a client of the Redis listener meets them.
 import type { Redis } from "ioredis";
 import { expect, it } from "vitest";
 import { startRedisNode } from "./redis-node.js";
@@ -14,9 +14,9 @@ async function flood(client: Redis, requests: number): Promise<string[]> {
 }
 
 it("refuses what one client sends above its bound, and serves the others", async () => {
-  await using door = await startRedisNode(flags);
+  await using listener = await startRedisNode(flags);
   const options = { enableReadyCheck: false, disableClientInfo: true };
-  const [greedy, modest] = [door.client(options), door.client(options)];
+  const [greedy, modest] = [listener.client(options), listener.client(options)];
   const refused = await flood(greedy, 2000);
   expect(refused.length).toBeGreaterThan(0);
   expect(new Set(refused.map((text) => text.replace(/\d+/, "N")))).toEqual(

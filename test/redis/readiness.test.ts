@@ -14,8 +14,8 @@ function nodeWith(settings = {}) {
   const readiness = new Readiness(
     node as never,
     new Map([
-      [1, { end, readsCopies: false }],
-      [2, { end, readsCopies: true }],
+      [1, { end, readsReplicas: false }],
+      [2, { end, readsReplicas: true }],
     ]),
   );
   let now = 0;

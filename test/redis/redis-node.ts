@@ -1,4 +1,4 @@
-// A real node with both Redis doors in this process, and clients as applications use them.
+// A real node with both Redis listeners in this process, and clients as applications use them.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -41,7 +41,7 @@ export async function startRedisNode(
     await freePort(),
     await freePort(),
   ];
-  const isFounder = more["join"] === undefined;
+  const isInitialVoter = more["join"] === undefined;
   const flags = {
     id: "n1",
     data,
@@ -52,7 +52,7 @@ export async function startRedisNode(
     log: join(data, "node.log"),
     // The lease is so long that a busy machine cannot end it: the node shares this process with its
     // clients.
-    ...(isFounder ? { shards: "8", "lease-ms": "10000" } : {}),
+    ...(isInitialVoter ? { shards: "8", "lease-ms": "10000" } : {}),
     ...more,
   };
   const config = await joined(readNodeConfig(new Map(Object.entries(flags)), "/"));
@@ -60,7 +60,7 @@ export async function startRedisNode(
     throw new Error(reason);
   });
   await eventually(() => {
-    if (isFounder && running.node.servingShards().length < 8)
+    if (isInitialVoter && running.node.servingShards().length < 8)
       throw new Error("not every shard serves");
     if (running.node.state.clusterVersion < spokenVersions.newest) {
       throw new Error("the cluster is not upgraded yet");

@@ -7,7 +7,7 @@ import { eventually } from "../eventually.js";
 import { PlainClient, type Request } from "./plain-client.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: RedisNode;
+let listener: RedisNode;
 let client: PlainClient;
 const open = (port: number) =>
   new PlainClient(connectTo({ port, host: "127.0.0.1", noDelay: true }));
@@ -77,13 +77,13 @@ const fill: Request[] = [
 const state = () => client.call("MGET", "{a}data", "{b}other");
 
 beforeAll(async () => {
-  door = await startRedisNode();
-  client = open(door.proxy);
-  await using sdk = await connect({ endpoints: [door.endpoint], shared: false });
+  listener = await startRedisNode();
+  client = open(listener.proxy);
+  await using sdk = await connect({ endpoints: [listener.endpoint], shared: false });
   await sdk.admin.setNamespace("default", { max_step_elements: "1000", max_item_bytes: "64kb" });
 });
 beforeEach(() => client.pipeline([...fill, ["SADD", "{a}set", ...many]]));
-afterAll(() => door?.[Symbol.asyncDispose]());
+afterAll(() => listener?.[Symbol.asyncDispose]());
 
 describe("a transaction", () => {
   it.each(Object.entries(knowable))("is aborted as a whole by %s", async (_name, rejected) => {
@@ -203,7 +203,7 @@ describe("a transaction", () => {
   });
 
   it("sends its own messages and those of its scripts in order", async () => {
-    using subscriber = open(door.proxy);
+    using subscriber = open(listener.proxy);
     await subscriber.call("SUBSCRIBE", "c");
     const sending = (n: number, ...keys: string[]) =>
       script(`redis.call('PUBLISH', 'c', '${n}')`, ...keys);
@@ -257,7 +257,7 @@ it.each([
   ["/multi-exec", [["FLUSHDB"], knowable["RENAME"]]],
 ])("runs nothing of an HTTP request that is rejected: %s %j", async (path, body) => {
   const sent = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
-  const response = await fetch(door.url + path, {
+  const response = await fetch(listener.url + path, {
     headers: { authorization: "Bearer x" },
     ...sent,
   });

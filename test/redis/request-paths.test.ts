@@ -7,7 +7,7 @@ import { TurnShare } from "../../src/api/admission/turn-share.js";
 import { Data } from "../../src/api/resp/data.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
-import { ShardAnswers } from "../../src/driver/shard/shard-answers.js";
+import { ShardResponses } from "../../src/driver/shard/shard-responses.js";
 import { slotOf } from "../../src/model/slot.js";
 import { allItemCommands } from "../../src/redis/commands/item-commands.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
@@ -215,8 +215,8 @@ it("publishes only after the connection's earlier writes are acknowledged", asyn
   using subscriber = open(primary);
   using observer = open(primary);
   await subscriber.call("SUBSCRIBE", "changes");
-  const held = vi.spyOn(ShardAnswers.prototype, "hold");
-  const settle = vi.spyOn(ShardAnswers.prototype, "settle").mockReturnValue();
+  const held = vi.spyOn(ShardResponses.prototype, "hold");
+  const settle = vi.spyOn(ShardResponses.prototype, "settle").mockReturnValue();
   const replies = writer.pipeline([
     ["DEL", "price"],
     ["PUBLISH", "changes", "deleted"],
@@ -234,8 +234,8 @@ it("publishes only after the connection's earlier writes are acknowledged", asyn
 
 it("does not let a repeated read see a later write", async () => {
   using client = open(nodesOf("token")[0]);
-  const held = vi.spyOn(ShardAnswers.prototype, "hold");
-  const settle = vi.spyOn(ShardAnswers.prototype, "settle").mockReturnValue();
+  const held = vi.spyOn(ShardResponses.prototype, "hold");
+  const settle = vi.spyOn(ShardResponses.prototype, "settle").mockReturnValue();
   vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
   const replies = client.pipeline([
     ["DEL", "token"],
@@ -244,7 +244,7 @@ it("does not let a repeated read see a later write", async () => {
   ]);
   await eventually(() => expect(held).toHaveBeenCalledTimes(2));
   // As when the shard gets a new epoch.
-  (held.mock.contexts[0] as ShardAnswers).demote();
+  (held.mock.contexts[0] as ShardResponses).demote();
   settle.mockRestore();
   expect(await replies).toEqual([expect.stringMatching(/^-INDETERMINATE/), null, "OK"]);
 });
@@ -273,8 +273,8 @@ it("renames across slots, and keeps the source until the destination is replicat
     ["EXPIRE", "from", 1000],
   ]);
   await observer.call("SUBSCRIBE", "__keyspace@0__:to");
-  const held = vi.spyOn(ShardAnswers.prototype, "hold");
-  const settle = vi.spyOn(ShardAnswers.prototype, "settle").mockReturnValue();
+  const held = vi.spyOn(ShardResponses.prototype, "hold");
+  const settle = vi.spyOn(ShardResponses.prototype, "settle").mockReturnValue();
   const steps = vi.spyOn(Data.prototype, "step");
   const replies = client.pipeline([
     ["RENAME", "from", "to"],

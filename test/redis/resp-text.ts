@@ -1,9 +1,9 @@
 // Reads replies of the Redis protocol as plain text, for comparing two servers.
 
-/** The replies in `said`, each as one line. The last one may be incomplete. */
-export function repliesIn(said: string): string[] {
+/** The replies in `output`, each as one line. The last one may be incomplete. */
+export function repliesIn(output: string): string[] {
   const replies: string[] = [];
-  for (let rest = said; rest.length > 0; ) {
+  for (let rest = output; rest.length > 0; ) {
     const [reply, length] = readOne(rest);
     replies.push(reply);
     rest = rest.slice(length);

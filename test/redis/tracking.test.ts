@@ -1,4 +1,4 @@
-// Clients that keep values in their own process: what they are told to forget, and what not.
+// Client-side caching: which invalidations tracking clients receive.
 import { connect } from "node:net";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
@@ -8,25 +8,25 @@ import { connect as connectSdk } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let door: RedisNode;
+let endpoint: RedisNode;
 let redis: Redis;
 let other: Redis;
 let id = "";
 /** The keys that the clients that redirect to it are told to forget, one text for each message. */
 const heard: string[] = [];
 beforeAll(async () => {
-  door = await startRedisNode();
-  other = door.client();
-  const listener = door.client({ protocol: 2 });
+  endpoint = await startRedisNode();
+  other = endpoint.client();
+  const listener = endpoint.client({ protocol: 2 });
   listener.on("message", (_channel, keys) => heard.push(String(keys)));
   id = String(await listener.client("ID"));
   await listener.subscribe("__redis__:invalidate");
 });
-afterAll(() => door[Symbol.asyncDispose]());
+afterAll(() => endpoint[Symbol.asyncDispose]());
 beforeEach(async () => {
-  // Otherwise the last test's client is told of this, too.
+  // Otherwise the last test's client is notified of this, too.
   await redis?.call("CLIENT", "TRACKING", "OFF");
-  redis = door.client();
+  redis = endpoint.client();
   await other.flushall();
   heard.length = 0;
 });
@@ -114,20 +114,20 @@ it("keeps nothing with OPTIN unless the client asks for it", async () => {
 });
 
 it("tells a client of its own change before it answers", async () => {
-  const socket = connect(door.proxy, "127.0.0.1");
-  let said = "";
+  const socket = connect(endpoint.proxy, "127.0.0.1");
+  let output = "";
   socket.on("data", (data) => {
-    said += data.toString("latin1");
+    output += data.toString("latin1");
   });
   const answered = async (request: string, end: RegExp): Promise<string> => {
-    said = "";
+    output = "";
     socket.write(request);
-    await eventually(() => expect(said).toMatch(end));
-    return said;
+    await eventually(() => expect(output).toMatch(end));
+    return output;
   };
   await answered("HELLO 3\r\n", /modules\r\n\*0\r\n/);
   await answered("CLIENT TRACKING ON\r\n", /\+OK/);
-  const news = "invalidate\r\n*1\r\n$3\r\nown\r\n";
+  const update = "invalidate\r\n*1\r\n$3\r\nown\r\n";
   for (const [change, end] of [
     ["SET own 2", /\+OK/],
     ["DEL own", /:1/],
@@ -136,18 +136,18 @@ it("tells a client of its own change before it answers", async () => {
   ] as const) {
     await answered("GET own\r\nPING\r\n", /PONG/);
     const text = await answered(`${change}\r\nPING last\r\n`, /last/);
-    expect(text.slice(text.indexOf("invalidate")).startsWith(news)).toBe(true);
-    expect(text.search(end)).toBeGreaterThan(text.indexOf(news));
+    expect(text.slice(text.indexOf("invalidate")).startsWith(update)).toBe(true);
+    expect(text.search(end)).toBeGreaterThan(text.indexOf(update));
   }
   socket.destroy();
 });
 
 it.each(["true", "false"])("reports writes and deletion with near_allowed=%s", async (allowed) => {
-  await using client = await connectSdk({ endpoints: [door.endpoint] });
+  await using client = await connectSdk({ endpoints: [endpoint.endpoint] });
   const config = { redis_db: "5", near_allowed: allowed, max_bytes: "1mb" };
   const { index } = await client.admin.createNamespace("tracked", config);
   await client.admin.waitEffective("tracked", index, { timeoutMs: 20_000 });
-  const writer = door.client({ db: 5 });
+  const writer = endpoint.client({ db: 5 });
   await writer.set("k", "1");
   await redis.select(5);
   await track();
@@ -160,7 +160,7 @@ it.each(["true", "false"])("reports writes and deletion with near_allowed=%s", a
 });
 
 it("sends an invalidation to a blocked client, and again after its reply", async () => {
-  const socket = connect(door.proxy, "127.0.0.1");
+  const socket = connect(endpoint.proxy, "127.0.0.1");
   let received = "";
   socket.on("data", (data) => {
     received += data;
@@ -175,7 +175,7 @@ it("sends an invalidation to a blocked client, and again after its reply", async
 });
 
 it("does not track for a client that disconnects during its transaction", async () => {
-  const socket = connect(door.proxy, "127.0.0.1");
+  const socket = connect(endpoint.proxy, "127.0.0.1");
   const commands = `${"FLUSHDB\r\n".repeat(50)}CLIENT TRACKING ON\r\nSET done 1`;
   socket.write(`MULTI\r\n${commands}\r\nEXEC\r\n`);
   socket.once("data", () => socket.resetAndDestroy());
@@ -184,7 +184,7 @@ it("does not track for a client that disconnects during its transaction", async 
 });
 
 it("sends an importer all earlier changes before each of several concurrent PONGs", async () => {
-  await using client = await connectSdk({ endpoints: [door.endpoint] });
+  await using client = await connectSdk({ endpoints: [endpoint.endpoint] });
   const side = clusterSide(clusterOf(client), { namespace: "default", term: 1, configVersion: 0 });
   const changed: string[] = [];
   const watch = await ChangeWatch.begin(side, {

@@ -1,4 +1,4 @@
-// What needs a second node: WAIT counts its copies, and its subscribers hear of keys elsewhere.
+// What needs a second node: WAIT counts its copies, and its subscribers learn of keys elsewhere.
 import { expect, it } from "vitest";
 import { connect } from "../../src/sdk/index.js";
 import { build } from "../built-programs.js";

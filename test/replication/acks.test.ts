@@ -1,4 +1,4 @@
-// When a copy acknowledges: at once what somebody may wait for, and the rest with its next tick.
+// When a replica acknowledges: at once what somebody may wait for, and the rest with its next tick.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import type { Append } from "../../src/replication/message.js";
@@ -57,7 +57,7 @@ it("acknowledges at once when a reply or a hand-over comes to wait", () => {
   const { world, primary, exchange } = pair();
   const written = primary.set("a", "1", world.instant);
   exchange();
-  primary.replica.askForAcks();
+  primary.replica.requestAcks();
   expect(exchange()).toBe(1);
   expect(primary.replica.acked()).toBe(written);
   primary.set("b", "1", world.instant);

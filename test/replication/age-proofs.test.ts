@@ -1,20 +1,20 @@
-// Proofs of age between two nodes: what an answer names, and what it proves to a copy that is
+// Proofs of age between two nodes: what an answer names, and what it proves to a replica that is
 // behind.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { epoch, incarnation, nodeId, sequence, shardId, shardTime } from "../../src/model/ids.js";
-import { AgeAnswers, unserved } from "../../src/replication/age-answers.js";
 import { AgeProofs, ageOf } from "../../src/replication/age-proofs.js";
+import { AgeResponses, unserved } from "../../src/replication/age-responses.js";
 
-const [primary, copy] = [nodeId("n1"), nodeId("n2")];
+const [primary, replica] = [nodeId("n1"), nodeId("n2")];
 
 function at(shard: number, last: number, of = 7) {
   return { shard: shardId(shard), epoch: epoch(of), last: sequence(last), time: shardTime(1000) };
 }
 
-/** Two nodes with a line between them, and the last sequence that the copies have. */
+/** Two nodes with a line between them, and the last sequence that the replicas have. */
 function pair(process = 5) {
-  const answers = new AgeAnswers(incarnation(process));
+  const answers = new AgeResponses(incarnation(process));
   const proofs = new AgeProofs();
   let now = 0;
   let has = 0;
@@ -24,15 +24,15 @@ function pair(process = 5) {
     /** Asks and answers at once; `isLost` = the answer never arrives. */
     exchange(ms: number, positions: ReturnType<typeof at>[], isLost = false) {
       now = ms;
-      const question = proofs.question(primary);
-      const answer = answers.answer(copy, question, positions, instant(now));
+      const request = proofs.nextRequest(primary);
+      const answer = answers.respond(replica, request, positions, instant(now));
       if (!isLost) proofs.take(primary, asked(), answer, instant(now));
       return answer.positions.map(({ shard, last }) => [shard, last]);
     },
     reach: (last: number) => {
       has = last;
     },
-    /** How old the copy of a shard is at most at this time. */
+    /** How old the replica of a shard is at most at this time. */
     age(shard: number, ms: number) {
       now = ms;
       const proof = proofs.of(shardId(shard), (_epoch, last) => last <= has);
@@ -107,11 +107,11 @@ it("takes no answer of an earlier process, nor one that was overtaken", () => {
   proofs.take(primary, moment(20), answer(6, 1, 21), instant(21));
   proofs.take(primary, moment(15), answer(5, 3, 22), instant(22));
   expect(lastOf()).toBe(21);
-  expect(proofs.question(primary)).toEqual({ from: 6, heard: 1 });
+  expect(proofs.nextRequest(primary)).toEqual({ from: 6, heard: 1 });
 });
 
 it("counts the time in which the machine was suspended", () => {
-  const proof = { askedAt: { now: instant(0), wall: 1000 } } as Parameters<typeof ageOf>[0];
+  const proof = { requestedAt: { now: instant(0), wall: 1000 } } as Parameters<typeof ageOf>[0];
   expect(ageOf(proof, { now: instant(50), wall: 1060 }, 20)).toBe(50);
   expect(ageOf(proof, { now: instant(50), wall: 61_000 }, 20)).toBe(59_980);
 });

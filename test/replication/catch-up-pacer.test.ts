@@ -10,10 +10,10 @@ function sent(pacer: CatchUpPacer): number {
   return bytes;
 }
 
-function world(): { pacer: CatchUpPacer; under: (strained: boolean) => number } {
+function world(): { pacer: CatchUpPacer; under: (overloaded: boolean) => number } {
   const pacer = new CatchUpPacer({ first: 1024, most: 4096, least: 128 });
-  const under = (strained: boolean): number => {
-    pacer.refill(strained);
+  const under = (overloaded: boolean): number => {
+    pacer.refill(overloaded);
     return sent(pacer);
   };
   return { pacer, under };

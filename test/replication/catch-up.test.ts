@@ -249,7 +249,7 @@ describe("a copy that lags", () => {
     expectEqual(world, "n3");
     expect(count(world, "snapshot-begun")).toBe(2);
     write(1000);
-    // Backups hear with the next heartbeat what all have.
+    // Backups learn with the next heartbeat what all have.
     world.run(500);
     for (const name of ["n1", "n2", "n3"]) {
       const { logBytes, logRecords } = world.node(name).replica.status();

@@ -1,4 +1,4 @@
-// The wire form of replication messages: what goes in comes out, and garbage is told from it.
+// The wire form of replication messages: what goes in comes out, and garbage is rejected.
 
 import { describe, expect, it } from "vitest";
 import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";

@@ -24,8 +24,8 @@ type Drained = {
   messages: { to: Member; message: ReplicationMessage }[];
 };
 
-/** A process that holds a copy. */
-export class CopyNode {
+/** A process that holds a replica. */
+export class ReplicaNode {
   readonly member: Member;
   readonly engine = createCacheEngine(engineOptions);
   readonly store: ShardStore;

@@ -49,7 +49,7 @@ describe("a message of another epoch", () => {
     expect(behind.epoch()).toBeLessThan(world.shard.epoch);
     world.deaf.clear();
     world.tellAll();
-    // The waiting message asks the copy to resume at once.
+    // The waiting message asks the replica to resume at once.
     world.run(20);
     expect(world.node("n2").valueOf("a")).toBe("1");
   });
@@ -62,7 +62,8 @@ describe("a message of another epoch", () => {
       world.primary.set("a", "lent", world.instant);
       return world;
     };
-    // Records go only to a copy that has resumed in their epoch, so an equal world supplies them.
+    // Records go only to a replica that has resumed in their epoch, so an equal world supplies
+    // them.
     const ahead = begun(false);
     const frames: Uint8Array[] = [];
     ahead.onSend = (from, to, message) => {
@@ -76,17 +77,17 @@ describe("a message of another epoch", () => {
     const world = begun(true);
     world.cutLink("n1", "n2");
     world.clearFlights();
-    const copy = world.node("n2");
-    for (const lent of frames) {
-      for (const message of decodeFrame(lent).messages) {
-        copy.replica.receive(world.primary.member, message, world.instant);
+    const replica = world.node("n2");
+    for (const borrowed of frames) {
+      for (const message of decodeFrame(borrowed).messages) {
+        replica.replica.receive(world.primary.member, message, world.instant);
       }
-      lent.fill(0xee);
+      borrowed.fill(0xee);
     }
-    expect(copy.valueOf("a")).toBeUndefined();
+    expect(replica.valueOf("a")).toBeUndefined();
     world.deaf.clear();
     world.tellAll();
-    expect(copy.valueOf("a")).toBe("lent");
+    expect(replica.valueOf("a")).toBe("lent");
   });
 
   it("keeps only a few that wait", () => {
@@ -154,12 +155,12 @@ describe("a late answer", () => {
     world.run(300);
     expect(world.shard.inSync).toHaveLength(2);
     expect(tables.length).toBeGreaterThan(0);
-    const copy = world.node("n2");
-    const last = copy.replica.last();
-    for (const late of tables) copy.replica.receive(world.primary.member, late, world.instant);
-    expect(copy.replica.last()).toBe(last);
-    expect(copy.valueOf("a")).toBe("1");
-    expect(copy.replica.position()).toMatchObject({ complete: true });
+    const replica = world.node("n2");
+    const last = replica.replica.last();
+    for (const late of tables) replica.replica.receive(world.primary.member, late, world.instant);
+    expect(replica.replica.last()).toBe(last);
+    expect(replica.valueOf("a")).toBe("1");
+    expect(replica.replica.position()).toMatchObject({ complete: true });
   });
 
   /** n2 becomes in-sync without hearing of it; `tables` is what its catch-up was told. */
@@ -179,30 +180,30 @@ describe("a late answer", () => {
 
   it("cannot empty a copy that asked for nothing since, even when it lags behind the map", () => {
     const { world, tables } = unawareInSync();
-    const copy = world.node("n2");
-    copy.replica.receive(world.primary.member, tables, world.instant);
-    expect(copy.valueOf("a")).toBe("1");
+    const replica = world.node("n2");
+    replica.replica.receive(world.primary.member, tables, world.instant);
+    expect(replica.valueOf("a")).toBe("1");
   });
 
   it("of an earlier round cannot empty a copy that asks anew", () => {
     const { world, tables } = unawareInSync();
-    const copy = world.node("n2");
+    const replica = world.node("n2");
     world.onSend = (_from, to, message) => to.node !== "n2" || message.kind !== "append";
     world.primary.set("b", "1", world.instant);
     world.run(50);
     world.onSend = (from) => from.node !== "n2";
     world.run(500);
-    expect(copy.replica.status().activity).toBe("resuming");
-    copy.replica.receive(world.primary.member, tables, world.instant);
-    expect(copy.valueOf("a")).toBe("1");
+    expect(replica.replica.status().activity).toBe("resuming");
+    replica.replica.receive(world.primary.member, tables, world.instant);
+    expect(replica.valueOf("a")).toBe("1");
     world.onSend = undefined;
     world.run(500);
-    expect(copy.valueOf("b")).toBe("1");
+    expect(replica.valueOf("b")).toBe("1");
   });
 
   it("cannot empty a copy that knows itself to be in-sync, whatever it asked for", () => {
     const { world, tables } = unawareInSync();
-    const copy = world.node("n2");
+    const replica = world.node("n2");
     world.deaf.clear();
     world.tellAll();
     let round = 0;
@@ -214,8 +215,8 @@ describe("a late answer", () => {
     world.primary.set("b", "1", world.instant);
     world.run(300);
     expect(round).toBeGreaterThan(tables.round);
-    copy.replica.receive(world.primary.member, { ...tables, round }, world.instant);
-    expect(copy.valueOf("a")).toBe("1");
+    replica.replica.receive(world.primary.member, { ...tables, round }, world.instant);
+    expect(replica.valueOf("a")).toBe("1");
   });
 
   it("is refused from anyone but the primary", () => {
@@ -246,7 +247,7 @@ it("asserts that one sequence names one record (I9)", () => {
     record: { kind: "epoch", epoch: epoch(99) } as const,
   }));
   const forged = { ...append, records };
-  const copy = world.node("n2").replica;
-  expect(() => copy.receive(world.primary.member, forged, world.instant)).toThrow("I9");
-  expect(() => copy.receive(world.primary.member, append, world.instant)).not.toThrow();
+  const replica = world.node("n2").replica;
+  expect(() => replica.receive(world.primary.member, forged, world.instant)).toThrow("I9");
+  expect(() => replica.receive(world.primary.member, append, world.instant)).not.toThrow();
 });

@@ -9,7 +9,7 @@ describe("an addition", () => {
     world.start("n2");
     world.join("n2");
     const { replica } = world.primary;
-    // Writes go on, so the copy lacks something when it begins to count; there the link breaks.
+    // Writes go on, so the replica lacks something when it begins to count; there the link breaks.
     for (let i = 0; replica.status().copies[0]?.state !== "streaming"; i++) {
       world.step();
       world.primary.set(`k${i}`, "1", world.instant);
@@ -21,7 +21,7 @@ describe("an addition", () => {
     world.run(300);
     expect(world.proposals).toHaveLength(0);
     expect(replica.acked()).toBeLessThan(written);
-    // A candidate that was never proposed holds nothing up for ever.
+    // A candidate that was never proposed holds nothing up forever.
     world.run(400);
     expect(replica.acked()).toBe(written);
     expect(world.shard.inSync).toHaveLength(1);
@@ -60,13 +60,13 @@ describe("an addition", () => {
     const [proposal] = world.proposals;
     world.cutLink("n1", "n2");
     const written = world.primary.set("a", "1", world.instant);
-    // Neither time nor the same record told once more resolves it.
+    // Neither time nor the same record delivered once more resolves it.
     for (let i = 0; i < 10; i++) {
       world.run(500);
       world.tellAll();
       expect(world.primary.replica.acked()).toBeLessThan(written);
     }
-    // The first proposal may still be what commits: it does, and the copy counts on.
+    // The first proposal may still be what commits: it does, and the replica counts on.
     expect(proposal && world.tryCommit(proposal)).toBe(true);
     world.step();
     expect(world.primary.replica.acked()).toBeLessThan(written);
@@ -105,7 +105,7 @@ describe("an addition", () => {
     world.primary.replica.shrink(world.node("n2").member, world.instant);
     world.run(100);
     expect(world.shard.inSync).toHaveLength(2);
-    // Before n2's copy is dropped n3 is lost: the leader does not ask any more, nor drop.
+    // Before n2's replica is dropped n3 is lost: the leader does not ask any more, nor drop.
     world.commit({
       backups: world.shard.backups.filter(({ node }) => node !== "n3"),
       inSync: world.shard.inSync.filter(({ node }) => node !== "n3"),

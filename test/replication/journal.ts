@@ -1,5 +1,5 @@
-// All records ever appended to the shard, by sequence: the truth against which every copy is
-// compared. A copy's state must be that of an empty store that replayed its lineage's records.
+// All records ever appended to the shard, by sequence: the truth against which every replica is
+// compared. A replica's state must be that of an empty store that replayed its lineage's records.
 import { Reader, Writer } from "../../src/base/binary.js";
 import { crc32c } from "../../src/base/checksum.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
@@ -20,7 +20,7 @@ type Row = {
 /** Few buckets, so that tables are cheap to hash. */
 const limits = { keyStampBuckets: 64 };
 
-/** Copies soon have more tags than they may remember. */
+/** Replicas soon have more tags than they may remember. */
 export const engineOptions = { limits: { ...limits, tagStampsMax: 5, tagsRememberedMax: 3 } };
 
 /** All records, of surviving and of lost histories. */
@@ -41,7 +41,7 @@ export class Journal {
     return this.#begun.has(epoch);
   }
 
-  /** Takes a record that some copy applied. @throws when the sequence names another one (I9) */
+  /** Takes a record that some replica applied. @throws when the sequence names another one (I9) */
   note(sequence: Sequence, record: DataRecord, time: ShardTime): void {
     const writer = new Writer();
     encodeDataRecord(writer, record);

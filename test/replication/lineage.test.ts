@@ -52,10 +52,10 @@ describe("the last common sequence", () => {
       for (const { lineage, records } of histories) {
         for (const read of records) {
           const of = epochOfSequence(lineage, sequence(read)) ?? epoch(0);
-          for (const copy of histories) {
-            const hasEpoch = copy.lineage.some((entry) => entry.epoch === of);
-            const shared = records.findLast((one) => one <= read && copy.records.includes(one));
-            const actual = sharedWithReader(pointOf(copy), of, sequence(read));
+          for (const replica of histories) {
+            const hasEpoch = replica.lineage.some((entry) => entry.epoch === of);
+            const shared = records.findLast((one) => one <= read && replica.records.includes(one));
+            const actual = sharedWithReader(pointOf(replica), of, sequence(read));
             if (actual !== (hasEpoch ? shared : undefined)) {
               throw new Error(`seed ${seed}: ${actual} is not ${shared}, epoch ${of}`);
             }

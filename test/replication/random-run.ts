@@ -4,11 +4,11 @@ import { utf8 } from "../../src/base/bytes.js";
 import type { InvalidateShardRequest } from "../../src/model/data-request.js";
 import type { Sequence } from "../../src/model/ids.js";
 import { epoch as epochOf, shardTime, slot } from "../../src/model/ids.js";
-import { copiesOf, hasMember, sameMember, withoutMember } from "../../src/model/shard-map.js";
-import { type CopyNode, setRequest, theNamespace } from "./copy-node.js";
+import { hasMember, replicasOf, sameMember, withoutMember } from "../../src/model/shard-map.js";
+import { type ReplicaNode, setRequest, theNamespace } from "./copy-node.js";
 import { fairWeather, World } from "./world.js";
 
-type Write = { readonly node: CopyNode; readonly epoch: number; readonly sequence: Sequence };
+type Write = { readonly node: ReplicaNode; readonly epoch: number; readonly sequence: Sequence };
 
 const names = ["n1", "n2", "n3"];
 const tags = ["t1", "t2", "t3", "t4", "t5", "t6", "t7", "t8"];
@@ -82,7 +82,7 @@ class RandomRun {
     if (random.chance(0.02)) this.#partition();
     if (random.chance(0.02)) this.world.heal();
     if (random.chance(0.015)) this.world.deaf.add(random.pick(names));
-    if (random.chance(0.03)) this.#hear();
+    if (random.chance(0.03)) this.#receive();
     if (random.chance(0.015)) this.#failOver();
     if (random.chance(0.004)) this.#restart(random.pick(names));
     if (random.chance(0.008)) this.#handOver();
@@ -125,7 +125,7 @@ class RandomRun {
   }
 
   /** Where the load began that this write ends, if it is one. */
-  #loadStamp(node: CopyNode): Sequence | undefined {
+  #loadStamp(node: ReplicaNode): Sequence | undefined {
     const { random } = this.world;
     if (random.chance(0.5)) this.#loads.push(node.replica.last());
     if (this.#loads.length > 20) this.#loads.shift();
@@ -145,8 +145,8 @@ class RandomRun {
     else this.world.cutLink(random.pick(names), random.pick(names));
   }
 
-  /** A node that heard nothing hears the present record. */
-  #hear(): void {
+  /** A node that missed all updates receives the current record. */
+  #receive(): void {
     const [name] = this.world.deaf;
     if (name === undefined) return;
     this.world.deaf.delete(name);
@@ -181,12 +181,12 @@ class RandomRun {
     });
     this.#count("restart");
     if (!wasPrimary) return;
-    const heir = inSync[0];
-    if (heir !== undefined) world.install(heir.node);
+    const successor = inSync[0];
+    if (successor !== undefined) world.install(successor.node);
     else {
       this.#acked = [];
       this.#waiting = [];
-      world.install(world.random.pick(copiesOf(world.shard)).node, { cold: true });
+      world.install(world.random.pick(replicasOf(world.shard)).node, { cold: true });
       this.#count("cold");
     }
   }
@@ -250,14 +250,14 @@ class RandomRun {
     this.#checkState(node);
   }
 
-  /** The copy's store is the replay of its history, for items and tables. */
-  #checkState(node: CopyNode): void {
+  /** The replica's store is the replay of its history, for items and tables. */
+  #checkState(node: ReplicaNode): void {
     const expected = this.world.journal.replay(node.replica.last()).digest(shardTime(0));
     if (node.digest() !== expected) throw new Error(`I21: ${node.member.node} is no replay`);
     node.store.checkInvariants();
   }
 
-  /** Everything heals: one primary, all copies in sync and equal (I22). */
+  /** Everything heals: one primary, all replicas in sync and equal (I22). */
   #settle(): void {
     const { world } = this;
     world.weather = fairWeather;

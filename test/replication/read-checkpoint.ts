@@ -3,7 +3,7 @@ import { Reader } from "../../src/base/binary.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import { type ItemCopy, walkEnd } from "../../src/model/shard-store.js";
 import { openCheckpoints } from "../../src/platform/checkpoint-file.js";
-import { CopyReader } from "../../src/replication/copy-reader.js";
+import { CheckpointReader } from "../../src/replication/checkpoint-reader.js";
 import { decodeStreamRecord } from "../../src/replication/stream-record.js";
 
 export type Checkpoint = {
@@ -17,7 +17,7 @@ export type Checkpoint = {
 export async function readCheckpoint(directory: string): Promise<Checkpoint> {
   const checkpoint: Checkpoint = { items: [], dropped: 0, droppedFromLog: 0 };
   const engine = createCacheEngine();
-  const reader = new CopyReader(
+  const reader = new CheckpointReader(
     (shard) => engine.open(shard),
     (store, { dropped, log }) => {
       checkpoint.dropped += dropped;

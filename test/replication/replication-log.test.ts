@@ -58,16 +58,16 @@ describe("the window of the log", () => {
     const log = logOf({ floor: 100 });
     for (let i = 101; i <= 109; i++) log.push(record(i), named(i - 1));
     const follow = (max: number): ReplicationLog => {
-      const heir = logOf();
-      heir.follow(log, max);
-      return heir;
+      const successor = logOf();
+      successor.follow(log, max);
+      return successor;
     };
     const some = follow(4);
     expect([some.floor, some.last, some.length]).toEqual([105, 109, 4]);
     expect([...some.after(sequence(105))].map(({ sequence: s }) => s)).toEqual([
       106, 107, 108, 109,
     ]);
-    // A copy that has no more than this lacks 105: it must not be fed from here.
+    // A replica that has no more than this lacks 105: it must not be fed from here.
     expect(some.indexAfter(sequence(104))).toBeUndefined();
     expect(some.indexAfter(sequence(100))).toBeUndefined();
     for (const max of [9, 50]) {

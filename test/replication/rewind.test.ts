@@ -1,14 +1,14 @@
-// Rewind by key: what a copy does with records that the surviving lineage lacks, step by step.
+// Rewind by key: what a replica does with records that the surviving lineage lacks, step by step.
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { shardTime } from "../../src/model/ids.js";
 import type { ReplicationMessage } from "../../src/replication/message.js";
 import type { ReplicaEvent } from "../../src/replication/ready.js";
-import { type CopyNode, setRequest, theNamespace } from "./copy-node.js";
+import { type ReplicaNode, setRequest, theNamespace } from "./copy-node.js";
 import { World } from "./world.js";
 
-/** n1 is primary and alone with what `diverge` does; then n2 takes over, unheard by n1. */
-function split(world: World, diverge: (deposed: CopyNode) => void): CopyNode {
+/** n1 is primary and alone with what `diverge` does; then n2 takes over, unnoticed by n1. */
+function split(world: World, diverge: (deposed: ReplicaNode) => void): ReplicaNode {
   const deposed = world.primary;
   world.isolate("n1");
   diverge(deposed);
@@ -23,8 +23,8 @@ function rewinds(world: World): Extract<ReplicaEvent, { kind: "rewound" }>[] {
   return rewinds;
 }
 
-/** Every copy equals the replay of the primary's history. */
-function expectEqualCopies(world: World, names = [...world.nodes.keys()]): void {
+/** Every replica equals the replay of the primary's history. */
+function expectEqualReplicas(world: World, names = [...world.nodes.keys()]): void {
   const last = world.primary.replica.last();
   const truth = world.journal.replay(last).digest(shardTime(0));
   for (const node of names.map((name) => world.node(name))) {
@@ -55,7 +55,7 @@ describe("after an isolated primary with 10,000 un-replicated keys returns", () 
     expect(world.losses[0]).toMatchObject({ lostCount: 10_000, toEpoch: world.shard.epoch });
     expect(world.node("n1").valueOf("new77")).toBeUndefined();
     expect(world.node("n1").valueOf("old77")).toBe("kept");
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
     expect(world.shard.inSync).toHaveLength(2);
   });
 });
@@ -77,7 +77,7 @@ describe("a copy that has yet to hear that it must rewind", () => {
     world.run(600);
     expect(rewinds(world)).toHaveLength(1);
     expect(world.node("n1").valueOf("a")).toBe("1");
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 });
 
@@ -97,7 +97,7 @@ describe("the loss report", () => {
     expect(world.losses).toMatchObject([{ lostCount: 2 }]);
     expect(rewinds(world)).toMatchObject([{ keysFetched: 3 }]);
     expect(world.node("n1").valueOf("c")).toBe("1");
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 
   it("is the deposed primary's to make, not that of a backup that had followed it", () => {
@@ -117,7 +117,7 @@ describe("the loss report", () => {
     world.heal();
     world.run(400);
     expect(world.losses).toMatchObject([{ lostCount: 1 }]);
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 
   it("makes the new primary invalidate what was overwritten only there", () => {
@@ -136,7 +136,7 @@ describe("the loss report", () => {
     expect(
       world.events.filter(({ event }) => event.kind === "lost-keys-invalidated"),
     ).toMatchObject([{ event: { count: 1 } }]);
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 
   it("leaves alone what was written since, also under a primary that is gone by now", () => {
@@ -154,7 +154,7 @@ describe("the loss report", () => {
     world.run(600);
     expect(world.primary.valueOf("a")).toBeUndefined();
     expect(world.primary.valueOf("b")).toBe("newer");
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 
   it("leaves alone what was overwritten or deleted there without being acknowledged", () => {
@@ -171,7 +171,7 @@ describe("the loss report", () => {
     expect(world.primary.valueOf("a")).toBe("acked");
     expect(world.primary.valueOf("b")).toBe("acked");
     expect(world.losses).toMatchObject([{ lostCount: 2 }]);
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 });
 
@@ -189,7 +189,7 @@ describe("a deposed primary that lost nothing", () => {
     const toEpoch = world.shard.epoch;
     const of = world.node("n1").member;
     expect(world.losses).toEqual([{ fromEpoch, toEpoch, lostCount: 0, of }]);
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 
   it("says so too when it is too far behind to follow, and never of what it no longer holds", () => {
@@ -211,7 +211,7 @@ describe("a deposed primary that lost nothing", () => {
     world.heal();
     world.run(900);
     expect(world.losses).toHaveLength(1);
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 });
 
@@ -237,15 +237,15 @@ describe("until the switch, the copy", () => {
 
   it("answers with its old position, acks nothing of the epoch and throws nothing away", () => {
     const world = rewinding(isKind("tables"));
-    const copy = world.node("n2");
-    expect(copy.replica.position()).toMatchObject({ staged: true, complete: true });
-    expect(copy.replica.position().epoch).toBeLessThan(world.shard.epoch);
-    expect(copy.valueOf("a")).toBe("suffix");
+    const replica = world.node("n2");
+    expect(replica.replica.position()).toMatchObject({ staged: true, complete: true });
+    expect(replica.replica.position().epoch).toBeLessThan(world.shard.epoch);
+    expect(replica.valueOf("a")).toBe("suffix");
     expect(world.primary.replica.acked()).toBe(0);
     world.onSend = undefined;
     world.run(300);
-    expect(copy.replica.position()).toMatchObject({ staged: false, epoch: world.shard.epoch });
-    expect(copy.valueOf("a")).toBeUndefined();
+    expect(replica.replica.position()).toMatchObject({ staged: false, epoch: world.shard.epoch });
+    expect(replica.valueOf("a")).toBeUndefined();
     expect(world.primary.replica.acked()).toBe(world.primary.replica.last());
   });
 
@@ -259,20 +259,20 @@ describe("until the switch, the copy", () => {
     world.run(800);
     for (const { lostCount } of world.losses) expect(lostCount).toBe(0);
     for (const node of world.nodes.values()) expect(node.valueOf("a")).toBe("suffix");
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 
   it("does not switch before the stream reaches what the answers show", () => {
     const world = rewinding(isKind("append"));
     world.primary.set("later", "1", world.instant);
     world.run(100);
-    const copy = world.node("n2");
-    expect(copy.replica.position()).toMatchObject({ staged: true });
-    expect(copy.valueOf("a")).toBe("suffix");
+    const replica = world.node("n2");
+    expect(replica.replica.position()).toMatchObject({ staged: true });
+    expect(replica.valueOf("a")).toBe("suffix");
     world.onSend = undefined;
     world.run(500);
-    expect(copy.valueOf("later")).toBe("1");
-    expectEqualCopies(world, ["n2", "n3"]);
+    expect(replica.valueOf("later")).toBe("1");
+    expectEqualReplicas(world, ["n2", "n3"]);
   });
 
   it("goes on asking when the word that it diverged is lost after a gap", () => {
@@ -288,7 +288,7 @@ describe("until the switch, the copy", () => {
     world.run(400);
     expect(lost).toBeGreaterThan(0);
     world.run(1000);
-    expectEqualCopies(world, ["n2", "n3"]);
+    expectEqualReplicas(world, ["n2", "n3"]);
   });
 
   it("loses no write of the new epoch that falls between the answers", () => {
@@ -301,10 +301,10 @@ describe("until the switch, the copy", () => {
       return true;
     };
     world.run(400);
-    const copy = world.node("n2");
-    expect(copy.valueOf("a")).toBe("newer");
-    expect(copy.valueOf("kept")).toBe("2");
-    expectEqualCopies(world, ["n2"]);
+    const replica = world.node("n2");
+    expect(replica.valueOf("a")).toBe("newer");
+    expect(replica.valueOf("kept")).toBe("2");
+    expectEqualReplicas(world, ["n2"]);
   });
 });
 
@@ -325,7 +325,7 @@ it("a switch that fails half-way leaves nothing that could be promoted", () => {
   deposed.store.importTables = importTables;
   world.onSend = undefined;
   world.run(800);
-  expectEqualCopies(world);
+  expectEqualReplicas(world);
 });
 
 it("a hand-over lets an in-sync copy rewind first", () => {
@@ -340,7 +340,7 @@ it("a hand-over lets an in-sync copy rewind first", () => {
   world.run(400);
   expect(world.primary.replica.released()).toBeDefined();
   expect(world.shard.inSync).toHaveLength(2);
-  expectEqualCopies(world);
+  expectEqualReplicas(world);
 });
 
 describe("what no key names", () => {
@@ -357,7 +357,7 @@ describe("what no key names", () => {
     world.heal();
     world.run(600);
     expect(world.node("n1").valueOf("a")).toBe("1");
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 
   it("gives back what a lost TIME record killed", () => {
@@ -384,7 +384,7 @@ describe("what no key names", () => {
     expect(rewinds(world)).toMatchObject([{ keysFetched: 0 }]);
     expect(world.losses).toMatchObject([{ lostCount: 0 }]);
     expect(world.node("n1").valueOf("e0")).toBe("1");
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 });
 
@@ -409,20 +409,20 @@ describe("a copy that cannot rewind", () => {
     world.install("n3", { lost: "n1" });
     world.cut.clear();
     world.run(1000);
-    const copy = world.node("n2");
+    const replica = world.node("n2");
     expect(tablesSent).toBe(0);
     const proposed = world.proposals.findLast(({ expect }) => expect.epoch === world.shard.epoch);
     expect(proposed?.inSync).toEqual([world.primary.member]);
-    expect(copy.valueOf("s3")).toBe("suffix");
+    expect(replica.valueOf("s3")).toBe("suffix");
     world.committing = true;
     world.run(800);
     expect(world.events.filter(({ event }) => event.kind === "needs-full")).not.toHaveLength(0);
     world.heal();
     world.run(800);
-    expect(copy.valueOf("s3")).toBeUndefined();
+    expect(replica.valueOf("s3")).toBeUndefined();
     // n1, which led, lost more than its log can tell.
     expect(world.events.some(({ event }) => event.kind === "loss-uncounted")).toBe(true);
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 
   it("does so as well when too much would be set aside, and still counts the loss", () => {
@@ -437,7 +437,7 @@ describe("a copy that cannot rewind", () => {
     world.run(900);
     expect(world.events.some(({ event }) => event.kind === "rewound")).toBe(false);
     expect(world.losses).toMatchObject([{ lostCount: 20 }]);
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
   });
 
   it("is one whose lost records dropped a namespace: they name no key", () => {
@@ -451,7 +451,7 @@ describe("a copy that cannot rewind", () => {
     world.heal();
     world.run(900);
     expect(world.node("n1").valueOf("a")).toBe("1");
-    expectEqualCopies(world);
+    expectEqualReplicas(world);
     expect(rewinds(world)).toHaveLength(0);
     const reasons = world.events.map(({ event }) => event.kind === "needs-full" && event.reason);
     expect(reasons).toContain("log-too-short");

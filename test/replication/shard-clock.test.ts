@@ -1,4 +1,4 @@
-// A copy's estimate of its shard's time.
+// A replica's estimate of its shard's time.
 import { describe, expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { shardTime } from "../../src/model/ids.js";
@@ -34,7 +34,7 @@ describe("a shard's time", () => {
 
   it("does not run ahead by a difference of clock rates, however long the copy lives", () => {
     const clock = new ShardClock();
-    // Ten days of heartbeats; this copy's clock is faster by one part in ten thousand.
+    // Ten days of heartbeats; this replica's clock is faster by one part in ten thousand.
     for (let second = 0; second < 864_000; second += 100) {
       clock.receive(shardTime(second * 1000), instant(second * 1000.1));
     }

@@ -5,10 +5,10 @@ import { Random } from "../../src/base/random.js";
 import { type Instant, instant } from "../../src/base/time.js";
 import { configVersion, epoch, incarnation, nodeId, shardId, slot } from "../../src/model/ids.js";
 import {
-  copiesOf,
   hasMember,
   type Member,
   memberText,
+  replicasOf,
   type Shard,
   sameMember,
   withoutMember,
@@ -24,7 +24,7 @@ import type {
   ReplicaReady,
 } from "../../src/replication/ready.js";
 import type { ReplicationSettings } from "../../src/replication/replica.js";
-import { CopyNode } from "./copy-node.js";
+import { ReplicaNode } from "./copy-node.js";
 import { Journal } from "./journal.js";
 
 /** The network's faults for a message, each a probability. */
@@ -50,7 +50,7 @@ export const theShard = shardId(3);
 export class World {
   readonly random: Random;
   readonly journal = new Journal();
-  readonly nodes = new Map<string, CopyNode>();
+  readonly nodes = new Map<string, ReplicaNode>();
   readonly events: { readonly of: Member; readonly event: ReplicaEvent }[] = [];
   readonly losses: (LossReport & { readonly of: Member })[] = [];
   readonly releases: Release[] = [];
@@ -64,7 +64,7 @@ export class World {
   /** Nodes that get no new records of the shard. */
   readonly deaf = new Set<string>();
   readonly cut = new Set<string>();
-  /** The cluster's, which nodes hear of with the shard's record. */
+  /** The cluster's, which nodes learn of with the shard's record. */
   clusterVersion = 2;
   now = 1000;
   #index = 10;
@@ -107,9 +107,9 @@ export class World {
   }
 
   /** Starts a process of a node. */
-  start(name: string): CopyNode {
+  start(name: string): ReplicaNode {
     const member = { node: nodeId(name), incarnation: incarnation(++this.#index) };
-    const node = new CopyNode(
+    const node = new ReplicaNode(
       member,
       this.journal,
       this.#settings,
@@ -119,14 +119,14 @@ export class World {
     return node;
   }
 
-  node(name: string): CopyNode {
+  node(name: string): ReplicaNode {
     const node = this.nodes.get(name);
     if (node === undefined) throw new RangeError(`no node ${name}`);
     return node;
   }
 
   /** The node that the shard's record names as primary. */
-  get primary(): CopyNode {
+  get primary(): ReplicaNode {
     if (this.#shard.primary === undefined) throw new RangeError("the shard has no primary");
     return this.node(this.#shard.primary.node);
   }
@@ -138,7 +138,7 @@ export class World {
     this.tellAll();
   }
 
-  /** Tells every node that listens the present record. */
+  /** Tells every node that listens the current record. */
   tellAll(): void {
     for (const [name, node] of this.nodes) {
       if (this.deaf.has(name)) continue;
@@ -152,7 +152,7 @@ export class World {
   install(name: string, how: { readonly cold?: boolean; readonly lost?: string } = {}): void {
     const to = this.node(name).member;
     const old = this.#shard.primary;
-    const others = [...copiesOf(this.#shard)].filter((one) => !sameMember(one, to));
+    const others = [...replicasOf(this.#shard)].filter((one) => !sameMember(one, to));
     const lost = how.lost === undefined ? undefined : this.node(how.lost).member;
     const kept = how.cold ? [] : this.#shard.inSync;
     const inSync = lost === undefined ? kept : withoutMember(kept, lost);
@@ -172,7 +172,7 @@ export class World {
     });
   }
 
-  /** Adds a copy that joins. */
+  /** Adds a replica that joins. */
   join(name: string): void {
     this.commit({ joining: [...this.#shard.joining, this.node(name).member] });
   }
@@ -238,7 +238,7 @@ export class World {
     this.tellAll();
   }
 
-  #take(node: CopyNode, ready: ReplicaReady): void {
+  #take(node: ReplicaNode, ready: ReplicaReady): void {
     for (const event of ready.events) this.events.push({ of: node.member, event });
     for (const loss of ready.lossReports) this.losses.push({ ...loss, of: node.member });
     for (const { reason } of ready.dropped) this.dropped.push(reason);
@@ -253,9 +253,9 @@ export class World {
   tryCommit({ expect, inSync }: InSyncProposal): boolean {
     const { epoch: at, configVersion: version, primary, backups, joining } = this.#shard;
     if (expect.epoch !== at || expect.configVersion !== version) return false;
-    const copies = copiesOf(this.#shard);
+    const replicas = replicasOf(this.#shard);
     if (primary === undefined || !hasMember(inSync, primary)) return false;
-    if (!inSync.every((member) => hasMember(copies, member))) return false;
+    if (!inSync.every((member) => hasMember(replicas, member))) return false;
     const joined = joining.filter((member) => hasMember(inSync, member));
     this.commit({
       inSync,
@@ -284,11 +284,11 @@ export class World {
 
   #arrive({ from, to, payload }: Flight): void {
     const node = this.nodes.get(to.node);
-    const lent = payload.slice();
-    const frame = decodeFrame(lent);
+    const borrowed = payload.slice();
+    const frame = decodeFrame(borrowed);
     if (node === undefined || frame.to !== node.member.incarnation) return;
     for (const message of frame.messages) node.replica.receive(from, message, this.instant);
-    lent.fill(0xee);
+    borrowed.fill(0xee);
   }
 
   /** For a failure's message. */

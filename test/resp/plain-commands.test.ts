@@ -8,8 +8,8 @@ import { PlainItem } from "../../src/model/plain-item.js";
 import { PlainCommands } from "../../src/resp/plain-commands.js";
 import { RequestParser } from "../../src/resp/request-parser.js";
 
-const command = (...words: string[]) =>
-  utf8(`*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`);
+const command = (...args: string[]) =>
+  utf8(`*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join("")}`);
 
 function sighted(bytes: Uint8Array, limit = bytes.length) {
   const [commands, item] = [new PlainCommands(), new PlainItem()];
@@ -23,8 +23,8 @@ it.each([
   [["sEt", "k", ""], { isSet: true, ttl: "default" }],
   [["SET", "k", "v", "ex", "10"], { ttl: 10_000 }],
   [["SET", "k", "v", "PX", "99999999"], { ttl: 99_999_999 }],
-])("knows %j once all of it has arrived", (words, fields) => {
-  const bytes = command(...words);
+])("knows %j once all of it has arrived", (args, fields) => {
+  const bytes = command(...args);
   expect(sighted(bytes)).toMatchObject({ ...fields, key: utf8("k"), end: bytes.length });
   for (let limit = 0; limit < bytes.length; limit++) expect(sighted(bytes, limit)).toBeUndefined();
 });
@@ -40,8 +40,8 @@ it.each([
   ["SET", "k", "v", "EX", "01"],
   ["SET", "k", "v", "EX", "-1"],
   ["SET", "k", "v", "EX", "123456789"],
-])("leaves %s %s %s %s %s to the parser", (...words) => {
-  expect(sighted(command(...words.filter((word) => typeof word === "string")))).toBeUndefined();
+])("leaves %s %s %s %s %s to the parser", (...args) => {
+  expect(sighted(command(...args.filter((arg) => typeof arg === "string")))).toBeUndefined();
 });
 
 it("sees in damaged bytes only what the parser finds there", () => {
@@ -54,8 +54,8 @@ it("sees in damaged bytes only what the parser finds there", () => {
       const parser = new RequestParser();
       parser.push(bytes);
       expect([parser.next(), parser.unreadAt]).toEqual([true, seen.end]);
-      const [name, key, value, unit, time] = parser.words();
-      const textOf = (word = utf8("")) => fromUtf8(word).toLowerCase();
+      const [name, key, value, unit, time] = parser.args();
+      const textOf = (arg = utf8("")) => fromUtf8(arg).toLowerCase();
       expect([textOf(name), key, value]).toEqual([
         seen.isSet ? "set" : "get",
         seen.key,
@@ -71,13 +71,13 @@ it("sees in damaged bytes only what the parser finds there", () => {
 it("keeps what it has not read of borrowed bytes", () => {
   const parser = new RequestParser();
   const whole = command("ECHO", "hello");
-  const lent = new Uint8Array(64);
+  const borrowed = new Uint8Array(64);
   for (const part of [whole.subarray(0, 9), whole.subarray(9)]) {
-    lent.set(part);
-    if (parser.isEmpty) parser.borrow(lent, part.length);
+    borrowed.set(part);
+    if (parser.isEmpty) parser.borrow(borrowed, part.length);
     else parser.push(part);
     parser.rest();
-    lent.fill(0);
+    borrowed.fill(0);
   }
-  expect([parser.next(), parser.words().map(fromUtf8)]).toEqual([true, ["ECHO", "hello"]]);
+  expect([parser.next(), parser.args().map(fromUtf8)]).toEqual([true, ["ECHO", "hello"]]);
 });

@@ -6,21 +6,20 @@ import { concatBytes, fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { limits } from "../../src/model/limits.js";
 import { ProtocolError, RequestParser } from "../../src/resp/request-parser.js";
 
-function encoded(words: readonly Uint8Array[]): Uint8Array {
-  const parts = words.flatMap((word) => [utf8(`$${word.length}\r\n`), word, utf8("\r\n")]);
-  return concatBytes([utf8(`*${words.length}\r\n`), ...parts]);
+function encoded(args: readonly Uint8Array[]): Uint8Array {
+  const parts = args.flatMap((arg) => [utf8(`$${arg.length}\r\n`), arg, utf8("\r\n")]);
+  return concatBytes([utf8(`*${args.length}\r\n`), ...parts]);
 }
 
 /** All requests in the chunks, and what stopped the parser. */
 function read(chunks: readonly Uint8Array[]): { parsed: string[][]; error?: string } {
   const parser = new RequestParser();
   const kept: Uint8Array[][] = [];
-  const parsed = () =>
-    kept.map((words) => words.map((word) => Buffer.from(word).toString("latin1")));
+  const parsed = () => kept.map((args) => args.map((arg) => Buffer.from(arg).toString("latin1")));
   try {
     for (const chunk of chunks) {
       parser.push(chunk.slice());
-      while (parser.next()) kept.push(parser.words());
+      while (parser.next()) kept.push(parser.args());
     }
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
@@ -41,14 +40,14 @@ const one = (text: string) => read([utf8(text)]);
 
 describe("the parser of requests", () => {
   it("finds the same requests however the bytes are cut", () => {
-    const word = fc.uint8Array({ maxLength: 40 });
-    const requests = fc.array(fc.array(word, { minLength: 1, maxLength: 6 }), { maxLength: 8 });
+    const arg = fc.uint8Array({ maxLength: 40 });
+    const requests = fc.array(fc.array(arg, { minLength: 1, maxLength: 6 }), { maxLength: 8 });
     fc.assert(
       fc.property(requests, fc.array(fc.nat(), { maxLength: 20 }), (sent, offsets) => {
         const { parsed, error } = read(cut(concatBytes(sent.map(encoded)), offsets));
         expect(error).toBeUndefined();
         expect(parsed).toEqual(
-          sent.map((words) => words.map((part) => Buffer.from(part).toString("latin1"))),
+          sent.map((args) => args.map((part) => Buffer.from(part).toString("latin1"))),
         );
       }),
       { numRuns: 500 },
@@ -98,7 +97,7 @@ describe("the parser of requests", () => {
     expect(parser.next()).toBe(true);
     expect(parser.refusal).toBe(`ERR an argument exceeds the limit of ${long - 1} bytes`);
     expect(parser.next()).toBe(true);
-    expect([parser.refusal, parser.words().map(fromUtf8)]).toEqual([undefined, ["PING"]]);
+    expect([parser.refusal, parser.args().map(fromUtf8)]).toEqual([undefined, ["PING"]]);
   });
 
   it("takes only short requests of clients that have not signed in", () => {
@@ -123,14 +122,14 @@ describe("the parser of requests", () => {
     expect(parser.heldBytes).toBeGreaterThan(0);
     parser.push(utf8("HO\r\n"));
     expect(parser.next()).toBe(true);
-    expect(fromUtf8(parser.word(0))).toBe("ECHO");
+    expect(fromUtf8(parser.arg(0))).toBe("ECHO");
     parser.rest();
     expect([parser.heldBytes, parser.bytes.length]).toEqual([0, 0]);
   });
 
   it("needs time in proportion to a large request that arrives in small pieces", () => {
-    const words = Array.from({ length: 20_000 }, (_, i) => utf8(`word ${i}`));
-    const bytes = encoded(words);
+    const args = Array.from({ length: 20_000 }, (_, i) => utf8(`word ${i}`));
+    const bytes = encoded(args);
     const parser = new RequestParser();
     let tries = 0;
     for (let at = 0; at < bytes.length; at += 64) {
@@ -138,7 +137,7 @@ describe("the parser of requests", () => {
       if (parser.next()) tries++;
     }
     expect(tries).toBe(1);
-    expect(fromUtf8(parser.word(19_999))).toBe("word 19999");
+    expect(fromUtf8(parser.arg(19_999))).toBe("word 19999");
     expect(parser.heldBytes).toBe(0);
   });
 });

@@ -127,9 +127,9 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
     const soon = items.getOrLoad("k", ({ notFound }) => notFound({ ttl: "soon" }));
     await expect(soon).rejects.toThrow(/^ttl must be milliseconds .*, not "soon"/);
     await refused(items.get("k", { maxStalenessMs: 0.5 }), "INVALID_ARGUMENT", /whole numbers/);
-    const word = "now" as unknown as object;
+    const arg = "now" as unknown as object;
     await refused(
-      items.getOrLoad("k", never, word),
+      items.getOrLoad("k", never, arg),
       "INVALID_ARGUMENT",
       /^options must be an object/,
     );
@@ -145,9 +145,9 @@ it("refuses operators' arguments that would arrive as something else", async () 
   const { admin } = client;
   const calls = (): number => cluster.nodes.flatMap((node) => node.calls).length;
   const before = calls();
-  const word = { shard: "three" as unknown as number };
-  await expect(admin.failover(word)).rejects.toThrow(/^invalid value for shard: "three"/);
-  await expect(admin.failover({} as typeof word)).rejects.toThrow(
+  const arg = { shard: "three" as unknown as number };
+  await expect(admin.failover(arg)).rejects.toThrow(/^invalid value for shard: "three"/);
+  await expect(admin.failover({} as typeof arg)).rejects.toThrow(
     /^invalid value for shard: undefined/,
   );
   await expect(admin.splitShard({ shard: 1.5 })).rejects.toThrow(/^invalid value for shard: 1.5/);

@@ -13,16 +13,16 @@ import { FakeCluster } from "./fake-cluster.js";
 
 const sdk = JSON.stringify(join(home, "dist/src/sdk/index.js"));
 
-function run(text: string, words: readonly string[] = []): ChildProcess {
+function run(text: string, args: readonly string[] = []): ChildProcess {
   const flags = ["--input-type=module", "-e", text];
-  return spawn(process.execPath, [...flags, ...words], { stdio: ["pipe", "pipe", "inherit"] });
+  return spawn(process.execPath, [...flags, ...args], { stdio: ["pipe", "pipe", "inherit"] });
 }
 
 async function* linesOf({ stdout }: ChildProcess): AsyncGenerator<string, undefined> {
   if (stdout !== null) yield* createInterface(stdout);
 }
 
-/** Listens, and stops for ever. */
+/** Listens, and stops forever. */
 const listener = `
   import { createServer } from "node:net";
   const server = createServer().listen({ port: 0, host: "127.0.0.1", backlog: 1 }, () => {
@@ -84,16 +84,19 @@ it("ends at once, with dead addresses and calls under way", async () => {
   await using dead = await vanished();
   const child = run(application, [dead.address, ...cluster.endpoints]);
   const ended = once(child, "exit");
-  const said: string[] = [];
+  const output: string[] = [];
   for await (const line of linesOf(child)) {
-    said.push(line);
+    output.push(line);
     if (line !== "connected") continue;
     cluster.node("n1").hung = true;
     child.stdin?.write("go\n");
   }
   const [code] = await ended;
   const closed = Array.from({ length: 5 }, () => "SHUTTING_DOWN").join();
-  expect({ said, code }).toEqual({ said: ["DEADLINE_EXCEEDED", "connected", closed], code: 0 });
+  expect({ said: output, code }).toEqual({
+    said: ["DEADLINE_EXCEEDED", "connected", closed],
+    code: 0,
+  });
 });
 
 it("waits for the writes that nobody has waited for", async () => {
@@ -123,7 +126,7 @@ it("shares one client among modules that are loaded again, until all have closed
   await first?.set("a", "1");
   expect(await others[1]?.get("a")).toBe("1");
   expect(cluster.node("n1").watchers).toBe(1);
-  // Those that have left hear of nothing any more.
+  // Those that have left receive no more events.
   expect(heard.map(({ mock }) => mock.calls.length)).toEqual([0, 0, 2]);
   await clients[2]?.close();
   await expect(others[1]?.get("a")).rejects.toMatchObject({ code: "SHUTTING_DOWN" });

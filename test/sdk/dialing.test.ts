@@ -7,7 +7,7 @@ import { adminServiceDefinition } from "../../src/gen/services.js";
 import { CacheClient } from "../../src/sdk/cache-client.js";
 import { channelTo } from "../../src/sdk/call/channel-pool.js";
 import { connect } from "../../src/sdk/index.js";
-import { askNode, clientOf } from "../../src/server/node/ask-node.js";
+import { clientOf, queryNode } from "../../src/server/node/query-node.js";
 import { dialFailure } from "../../src/wire/dialing.js";
 import { eventually } from "../eventually.js";
 import { FakeCluster } from "./fake-cluster.js";
@@ -69,7 +69,7 @@ it("says in the same words each time that a port is not for gRPC", async () => {
   const { getStatus } = adminServiceDefinition;
   const ask = async () => {
     const client = clientOf(address);
-    const answer = await askNode(client, getStatus, {}, 2000);
+    const answer = await queryNode(client, getStatus, {}, 2000);
     client.close();
     return answer;
   };

@@ -160,7 +160,7 @@ describe("a node that hangs", () => {
   it("leaves no clock behind for each of its pauses", async () => {
     const items = client.namespace("default");
     const keys = cluster.nodes.flatMap(({ id }) => cluster.keysOn(id, 20));
-    /** The most at once within 200 ms: now and then all have just run out. */
+    /** The most at once within 200 ms: occasionally all have just run out. */
     const clocks = async (): Promise<number> => {
       let most = 0;
       for (let look = 0; look < 40; look++) {

@@ -17,7 +17,7 @@ export class FakeAdmin {
     this.#node = node;
     this.#cluster = cluster;
     /** A read of the control state. */
-    const dated = <Request, Answer>(answer: (request: Request) => Answer) => {
+    const dated = <Request, Reply>(answer: (request: Request) => Reply) => {
       return (request: Request) => ({ ...answer(request), asOf: this.#asOf() });
     };
     this.handlers = {

@@ -31,7 +31,7 @@ export class FakeCluster implements AsyncDisposable {
   /** First outcomes by "client/sequence", as the at-most-once rule keeps them. */
   readonly outcomes = new Map<string, number>();
   readonly namespaces = new Map<string, FakeNamespace>();
-  /** Keys that somebody loads: who would load them too is told so, or kept waiting. */
+  /** Keys being loaded: other loaders are refused or kept waiting. */
   readonly loading = new Set<string>();
   readonly history: cache.v1.HistoryRow.$Properties[] = [];
   readonly losses: cache.v1.Loss.$Properties[] = [];
@@ -45,9 +45,9 @@ export class FakeCluster implements AsyncDisposable {
   leader: string | undefined = "n1";
   /** Whether all is as it was asked to be: what would change nothing is refused, as nodes do. */
   settled = false;
-  /** Nodes that left for good. */
+  /** Nodes that left permanently. */
   readonly removed = new Set<string>();
-  /** Nodes that the leader does not hear. */
+  /** Nodes that the leader cannot reach. */
   readonly fenced = new Set<string>();
   /** The cluster's version as nodes tell it; those of the first release tell none. */
   version: Partial<cache.v1.GetStatusResponse.$Properties> = {};

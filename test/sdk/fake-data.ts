@@ -126,7 +126,7 @@ export class FakeData {
   }
 
   #invalidate(request: cache.v1.InvalidateRequest) {
-    this.#refuseIfTold("invalidate", request);
+    this.#refuseIfReported("invalidate", request);
     const { items, shards, mapVersion } = this.#cluster;
     const prefix = `${request.namespace}/`;
     const keys = new Set(request.keys.map((key) => nameOf({ ...request, key })));
@@ -154,7 +154,7 @@ export class FakeData {
 
   /** Refuses as a real node would: by order of the test, by ownership, by epoch. */
   #admit(kind: string, request: Routed): void {
-    this.#refuseIfTold(kind, request);
+    this.#refuseIfReported(kind, request);
     if (!this.#cluster.namespaces.has(request.namespace ?? "")) {
       throw new Refusal("UNKNOWN_NAMESPACE", `no namespace ${request.namespace}`);
     }
@@ -169,7 +169,7 @@ export class FakeData {
     if (!owner.alive || owner.hung) throw new Refusal("NO_PRIMARY", "the owner is away", shard);
   }
 
-  #refuseIfTold(kind: string, request: object): void {
+  #refuseIfReported(kind: string, request: object): void {
     const refusal = this.#node.intercept(kind, request);
     if (refusal !== undefined) throw refusal;
   }

@@ -8,13 +8,13 @@ import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { freePort } from "../support/port-block.js";
 
-let door: RedisNode;
+let listener: RedisNode;
 beforeAll(async () => {
-  door = await startRedisNode();
+  listener = await startRedisNode();
 });
-afterAll(async () => door[Symbol.asyncDispose]());
+afterAll(async () => listener[Symbol.asyncDispose]());
 
-const here = (more: Partial<FetchOptions> = {}) => connect({ endpoints: [door.url], ...more });
+const here = (more: Partial<FetchOptions> = {}) => connect({ endpoints: [listener.url], ...more });
 
 describe("conformance", () => clientConformance(() => here({ timeoutMs: 60_000 }), { json, text }));
 
@@ -25,7 +25,7 @@ it("reads and writes what the SDK does", async () => {
   expect(await items.get("a")).toBe("grüße");
   expect(await items.set("a", "b", { ifAbsent: true })).toMatchObject({ stored: false });
   expect(await items.set("a", "c", { ifVersion: first.version })).toMatchObject({ stored: true });
-  await using full = await connectFully({ endpoints: [door.endpoint], shared: false });
+  await using full = await connectFully({ endpoints: [listener.endpoint], shared: false });
   expect(await full.namespace("default", { codec: text }).lookup("a")).toMatchObject({
     value: "c",
     version: expect.any(Number),
@@ -81,7 +81,7 @@ it("answers with the old value while the new one is loaded behind the answer", a
 
 it("asks the next node when one is gone, and the origin when all are", async () => {
   const gone = `http://127.0.0.1:${await freePort()}`;
-  const items = connect({ endpoints: [gone, door.url] }).namespace("default", { codec: text });
+  const items = connect({ endpoints: [gone, listener.url] }).namespace("default", { codec: text });
   await items.set("b", "1");
   expect(await items.get("b")).toBe("1");
   const lost = connect({ endpoints: [gone], timeoutMs: 100 }).namespace("default", { codec: text });
@@ -110,10 +110,10 @@ it("gives nobody the value of a load that began before an invalidation", async (
 it("fails over from an endpoint that does not respond, and later clients avoid it", async () => {
   const hung: (() => void)[] = [];
   const send: typeof fetch = (url, request) =>
-    `${url}`.startsWith(door.url)
+    `${url}`.startsWith(listener.url)
       ? fetch(url, request)
       : new Promise((_, reject) => hung.push(reject));
-  const options = { endpoints: ["http://127.0.0.1/silent", door.url], fetch: send };
+  const options = { endpoints: ["http://127.0.0.1/silent", listener.url], fetch: send };
   const items = () =>
     connect({ ...options, timeoutMs: 60_000 }).namespace("default", { codec: text });
   await Promise.all([items().set("s1", "1"), items().getOrLoad("s2", () => "2", { strict: true })]);
@@ -145,9 +145,9 @@ it("releases the lease when the node rejects the loaded value", async () => {
 it("leaves a proxy whose node is gone, and takes no other page for an answer", async () => {
   const behind = (status: number): typeof fetch => {
     return async (url, request) =>
-      `${url}`.startsWith(door.url) ? fetch(url, request) : new Response("<html>", { status });
+      `${url}`.startsWith(listener.url) ? fetch(url, request) : new Response("<html>", { status });
   };
-  const endpoints = ["http://127.0.0.1/proxy", door.url];
+  const endpoints = ["http://127.0.0.1/proxy", listener.url];
   const get = (status: number) =>
     connect({ endpoints, fetch: behind(status) })
       .namespace("default")

@@ -20,9 +20,9 @@ it("keeps what each call was given, whatever its caller and later calls do", () 
     fc.property(fc.array(fc.tuple(keys, values), { maxLength: 60, size: "max" }), (calls) => {
       const made = calls.map(([key, value]) => {
         const wanted = cache.v1.SetRequest.encode({ key: Buffer.from(key), value }).finish();
-        const lent = Buffer.from(value);
-        const item = itemBytes(key, lent);
-        lent.fill(255);
+        const borrowed = Buffer.from(value);
+        const item = itemBytes(key, borrowed);
+        borrowed.fill(255);
         return { item, wanted, slot: slotOf(Buffer.from(key)) };
       });
       for (const { item, wanted, slot } of made) {

@@ -73,7 +73,7 @@ it("who asks after an invalidation is not given what was read before it", async 
   const before = items.getOrLoad("k", () => "new");
   await delay(5);
   way = Promise.resolve();
-  // The row changes; its key is invalidated for good, and that is acknowledged.
+  // The row changes; its key is invalidated permanently, and that is acknowledged.
   await items.invalidateKeys(["k"]);
   const after = items.getOrLoad("k", () => "new");
   await delay(5);

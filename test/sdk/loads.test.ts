@@ -1,4 +1,4 @@
-// `getOrLoad` in trouble: a cache that cannot be had, loaders that are late or bring too much, and
+// `getOrLoad` under failures: an unavailable cache, loaders that are late or bring too much, and
 // callers that give up.
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, it, vi } from "vitest";

@@ -50,7 +50,8 @@ it("takes no text for a list, nor a word for options", async () => {
 it("warns once of options that it ignores, and of seconds given as milliseconds", async () => {
   // Another test of this process may have been warned already.
   vi.resetModules();
-  // Later files load the interpreter of scripts anew, and Lua would keep the limits of the old one.
+  // Later files load the interpreter of scripts again, and Lua would keep the limits of the old
+  // one.
   const { cache } = createRequire(import.meta.url);
   for (const file of Object.keys(cache)) if (file.includes("fengari")) delete cache[file];
   const fresh = await import("../../src/sdk/index.js");
@@ -132,10 +133,10 @@ it("removes the old value with `orDelete` only if a new one can be had at any ti
   }
   const why = /at most 8388608 are allowed$/;
   const removed = /are allowed; the old value was removed$/;
-  const kept = /are allowed; the old value was kept, since the cache may have the only copy$/;
+  const cached = /are allowed; the old value was kept, since the cache may have the only copy$/;
   expect(results).toEqual({
     default: [expect.stringMatching(why), "old", expect.stringMatching(removed), undefined],
-    carts: [expect.stringMatching(why), "old", expect.stringMatching(kept), "old"],
+    carts: [expect.stringMatching(why), "old", expect.stringMatching(cached), "old"],
   });
 });
 

@@ -19,8 +19,8 @@ function followed(): NearCache {
     now: () => 0,
   });
   const shard = near.table.shard(shardId(0), slots);
-  const news = { epoch: epoch(1), sequence: sequence(1), slots, gap: false, events: [] };
-  near.table.apply(shard, news);
+  const updates = { epoch: epoch(1), sequence: sequence(1), slots, gap: false, events: [] };
+  near.table.apply(shard, updates);
   shard.freshUntil = 5000;
   return near;
 }

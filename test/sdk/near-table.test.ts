@@ -1,4 +1,4 @@
-// The contents of a near cache, by forged news of shards: an invalidation wins whether it comes
+// The contents of a near cache, by forged updates of shards: an invalidation wins whether it comes
 // before or after the value that it concerns.
 import { beforeEach, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
@@ -7,7 +7,7 @@ import { firstSequence } from "../../src/model/sequence.js";
 import { slotOf } from "../../src/model/slot.js";
 import type { NearNamespace } from "../../src/near/near-namespace.js";
 import type { NearShard } from "../../src/near/near-shard.js";
-import { type NearNews, type NearRead, NearTable } from "../../src/near/near-table.js";
+import { type NearRead, NearTable, type NearUpdate } from "../../src/near/near-table.js";
 
 const allSlots = { lo: slot(0), hi: slot(16_383) };
 const codec = {};
@@ -16,7 +16,11 @@ let users: NearNamespace;
 let shard: NearShard;
 
 /** Lets the shard's stream tell something. */
-function tell(at: number, events: NearNews["events"] = [], more: Partial<NearNews> = {}): void {
+function notify(
+  at: number,
+  events: NearUpdate["events"] = [],
+  more: Partial<NearUpdate> = {},
+): void {
   const position = { epoch: epoch(5), sequence: sequence(at), slots: undefined, gap: false };
   table.apply(shard, { ...position, events, ...more });
 }
@@ -25,7 +29,7 @@ beforeEach(() => {
   table = new NearTable(100_000);
   users = table.namespace("users");
   shard = table.shard(shardId(0), allSlots);
-  tell(10, [], { slots: allSlots });
+  notify(10, [], { slots: allSlots });
   shard.freshUntil = 1000;
 });
 
@@ -48,19 +52,19 @@ const tagEvent = (tag: string, at: number) =>
 it("forgets a key at its event, and keeps the value that the event is about", () => {
   keep("a", 9);
   keep("b", 12);
-  tell(12, [keyEvent("a", 11), keyEvent("b", 12)]);
+  notify(12, [keyEvent("a", 11), keyEvent("b", 12)]);
   expect(valueAt("a")).toBeUndefined();
   expect(valueAt("b")).toBe(12);
 });
 
 it("keeps no value that an event overtook", () => {
   const [byKey, newer, byTag, byAll] = ["a", "b", "c", "d"].map(begin);
-  tell(12, [keyEvent("a", 11), keyEvent("b", 12), tagEvent("red", 12)]);
+  notify(12, [keyEvent("a", 11), keyEvent("b", 12), tagEvent("red", 12)]);
   end(byKey, 9);
   end(newer, 12);
   end(byTag, 9, ["red"]);
   expect([valueAt("a"), valueAt("b"), valueAt("c")]).toEqual([undefined, 12, undefined]);
-  tell(13, [{ kind: "namespace", namespace: "users", sequence: 13 }]);
+  notify(13, [{ kind: "namespace", namespace: "users", sequence: 13 }]);
   end(byAll, 9);
   expect([valueAt("b"), valueAt("d")]).toEqual([undefined, undefined]);
   keep("d", 9);
@@ -71,9 +75,9 @@ it("forgets by tag what has the tag, and nothing else", () => {
   keep("a", 9, ["red", "blue"]);
   keep("b", 9, ["blue"]);
   keep("c", 9);
-  tell(11, [tagEvent("red", 11)]);
+  notify(11, [tagEvent("red", 11)]);
   expect([valueAt("a"), valueAt("b"), valueAt("c")]).toEqual([undefined, 9, 9]);
-  for (let i = 0; i < 20_000; i++) tell(12 + i, [tagEvent(`t${i}`, 12 + i)]);
+  for (let i = 0; i < 20_000; i++) notify(12 + i, [tagEvent(`t${i}`, 12 + i)]);
   expect([valueAt("b"), valueAt("c")]).toEqual([undefined, 9]);
 });
 
@@ -88,7 +92,7 @@ it("uses nothing of a shard that it has not heard of lately, and all of it after
 it("treats everything as stale after a gap, also what is under way", () => {
   keep("a", 9);
   const late = begin("b");
-  tell(50, [], { gap: true });
+  notify(50, [], { gap: true });
   end(late, 9);
   expect([valueAt("a"), valueAt("b")]).toEqual([undefined, undefined]);
   keep("a", 9);
@@ -99,7 +103,7 @@ it("drops what was read of writes that a failover lost", () => {
   keep("kept", 9);
   keep("lost", 15);
   const late = begin("late");
-  tell(100, [{ kind: "lost", after: 10, sequence: 100 }], { epoch: epoch(8) });
+  notify(100, [{ kind: "lost", after: 10, sequence: 100 }], { epoch: epoch(8) });
   end(late, 14);
   expect([valueAt("kept"), valueAt("lost"), valueAt("late")]).toEqual([9, undefined, undefined]);
 });
@@ -109,13 +113,13 @@ it("takes slots that leave a shard along to the next one", () => {
     (key) => slotOf(utf8(key)) > 10_000,
   );
   keep(high ?? "", 9);
-  tell(20, [], { slots: { lo: slot(0), hi: slot(9999) }, epoch: epoch(8) });
+  notify(20, [], { slots: { lo: slot(0), hi: slot(9999) }, epoch: epoch(8) });
   expect(valueAt(high ?? "")).toBeUndefined();
   const slots = { lo: slot(10_000), hi: slot(16_383) };
   const child = table.shard(shardId(1), slots);
   expect(child).toMatchObject({ epoch: 5, sequence: 10 });
-  const news = { epoch: epoch(8), sequence: sequence(20), slots, gap: false, events: [] };
-  table.apply(child, news);
+  const updates = { epoch: epoch(8), sequence: sequence(20), slots, gap: false, events: [] };
+  table.apply(child, updates);
   child.freshUntil = 1000;
   expect(valueAt(high ?? "")).toBe(9);
 });
@@ -140,17 +144,17 @@ it("keeps nothing under a key that other bytes could stand for", () => {
 
 it("keeps values of a cluster that was made anew at the same addresses", () => {
   const old = firstSequence(3) + 10;
-  tell(old, [keyEvent("a", old)]);
+  notify(old, [keyEvent("a", old)]);
   keep("a", old);
   expect(valueAt("a")).toBe(old);
   table.forgetAll();
   // The new one's shard has been through fewer epochs: all of its sequences are lower.
-  const anew = firstSequence(1) + 1000;
-  tell(anew, [], { slots: allSlots });
+  const again = firstSequence(1) + 1000;
+  notify(again, [], { slots: allSlots });
   shard.freshUntil = 1000;
   expect(valueAt("a")).toBeUndefined();
-  keep("a", anew - 5);
-  expect(valueAt("a")).toBe(anew - 5);
+  keep("a", again - 5);
+  expect(valueAt("a")).toBe(again - 5);
 });
 
 it("serves the slots of a shard that is split off, merged, and split off again", () => {
@@ -161,12 +165,12 @@ it("serves the slots of a shard that is split off, merged, and split off again",
   ];
   const half = table.shard(shardId(1), upper);
   const split = (at: number): void => {
-    tell(at, [], { slots: lower });
-    const news = { epoch: epoch(at), sequence: sequence(at), gap: true, events: [] };
-    table.apply(half, { ...news, slots: upper });
+    notify(at, [], { slots: lower });
+    const updates = { epoch: epoch(at), sequence: sequence(at), gap: true, events: [] };
+    table.apply(half, { ...updates, slots: upper });
   };
   split(20);
-  tell(30, [], { slots: allSlots, gap: true });
+  notify(30, [], { slots: allSlots, gap: true });
   split(40);
   half.freshUntil = 1000;
   keep("k", 40);

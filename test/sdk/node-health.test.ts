@@ -26,7 +26,7 @@ it("lets one request try a node out, and the others follow its answer", () => {
   health.onSuspect = (address) => void suspects.push(address);
   health.silent("a", 0, 500);
   expect([health.admits("a", 1000), health.admits("a", 1000)]).toEqual([true, false]);
-  // Not answered: the node is avoided as before, and nobody is told again.
+  // Not answered: the node is avoided as before, and no event is repeated.
   health.silent("a", 1000, 1400);
   expect([health.admits("a", 1899), health.admits("a", 1900)]).toEqual([false, true]);
   // The call that tried it has gone: another may try.

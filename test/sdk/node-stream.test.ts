@@ -69,7 +69,7 @@ it("encodes no more than the connection may hold, and goes on when it takes some
     kind: "set",
     slot: slot(1),
     requestSeq: 1,
-    anyCopy: false,
+    anyReplica: false,
     write: (frame: { bytes(key: number, value: Uint8Array): void }) => {
       encoded++;
       frame.bytes(0x0a, value);
@@ -98,7 +98,7 @@ it("gives a large operation time for all that is before it, and then repeats it 
     kind: "set",
     slot: slot(1),
     requestSeq: 1,
-    anyCopy: false,
+    anyReplica: false,
     isLarge: true,
     write: (frame: { bytes(key: number, value: Uint8Array): void }) => {
       written++;
@@ -110,8 +110,8 @@ it("gives a large operation time for all that is before it, and then repeats it 
   const overdue: number[] = [];
   const route = { address: "a:1", epoch: 1, settled: true };
   for (let n = 0; n < 10; n++) {
-    const hears = { overdue: () => void overdue.push(n), isOvertaken: () => false };
-    const owner = { deadline: 1e12, over: false, ...hears } as unknown as Attempt["owner"];
+    const reaches = { overdue: () => void overdue.push(n), isOvertaken: () => false };
+    const owner = { deadline: 1e12, over: false, ...reaches } as unknown as Attempt["owner"];
     stream.submit(new Attempt(owner, operation, route, 0, 600));
   }
   await eventually(() => expect(written).toBe(10));
@@ -133,12 +133,12 @@ it("gives a node few operations at first, more as it answers, and repetitions at
     kind: "delete",
     slot: slot(1),
     requestSeq: 1,
-    anyCopy: false,
+    anyReplica: false,
     write,
     read: () => undefined,
   } as const;
-  const hears = { answered: () => {}, failed: () => {} };
-  const owner = { deadline: 1e12, over: false, ...hears } as unknown as Attempt["owner"];
+  const reaches = { answered: () => {}, failed: () => {} };
+  const owner = { deadline: 1e12, over: false, ...reaches } as unknown as Attempt["owner"];
   const route = { address: "a:1", epoch: 1, settled: true };
   const attempt = () => new Attempt(owner, operation, route, 0, 1e12);
   for (let n = 0; n < 5000; n++) stream.submit(attempt());
@@ -159,7 +159,7 @@ it("counts callers who wait for a load until the node has taken them in", async 
     kind: "get",
     slot: slot(1),
     requestSeq: 0,
-    anyCopy: false,
+    anyReplica: false,
     waitMs: 10_000,
     write,
     read: () => undefined,

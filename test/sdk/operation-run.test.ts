@@ -37,7 +37,7 @@ it("sends nothing once its caller was told that it is refused", async () => {
     kind: "set",
     slot: slot(1),
     requestSeq: 1,
-    anyCopy: false,
+    anyReplica: false,
     write: () => undefined,
     read: () => undefined,
   } as const;

@@ -46,7 +46,7 @@ class SlowNode {
       kind,
       slot: slot(1),
       requestSeq: 0,
-      anyCopy: false,
+      anyReplica: false,
       write: (to, { tag }) => writeWhole(to, { tag, [kind]: {} }),
       read: () => undefined,
     };

@@ -132,12 +132,12 @@ export type World = {
   map: ClusterMap;
 };
 
-/** One application process that reads something now and then. */
+/** One application process that reads something occasionally. */
 export class SimulatedClient {
   readonly #world: World;
   readonly #parts: RunParts;
   readonly #pool: ChannelPool;
-  /** Reads that failed, and those under way. */
+  /** Reads that failed, and those in progress. */
   failures = 0;
   waiting = 0;
 
@@ -179,7 +179,7 @@ export class SimulatedClient {
       kind: "get",
       slot: slot(this.#world.random.between(0, slotCount - 1)),
       requestSeq: 0,
-      anyCopy: false,
+      anyReplica: false,
       write: () => undefined,
       read: () => undefined,
     };

@@ -36,7 +36,7 @@ const { ReadMode: Mode } = cache.v1;
 const member = (id: string) => ({ node: nodeId(id), incarnation: incarnation(1) });
 
 type Asked = { readonly at: string; readonly operation: cache.v1.SessionOperation };
-type Answer = cache.v1.SessionResult.$Properties | "cut off" | "silent";
+type Reply = cache.v1.SessionResult.$Properties | "cut off" | "silent";
 
 const askAny = async () => undefined;
 
@@ -46,7 +46,7 @@ class World {
   readonly health = new NodeHealth();
   readonly router = new Router(["eu1:1"], this.health, { region: "us", zone: "" });
   readonly fallback = new Fallback();
-  answer: (asked: Asked) => Answer = () => ({ get: { status: Status.MISS, loadStamp: 5 } });
+  answer: (asked: Asked) => Reply = () => ({ get: { status: Status.MISS, loadStamp: 5 } });
   now = 1000;
   /** Whether a silent primary answers when it is asked whether it is there. */
   isBack = false;
@@ -107,7 +107,7 @@ class World {
     });
   }
 
-  /** Where the requests went since the last look. */
+  /** Where the requests went since the last check. */
   destinations(): string[] {
     return this.asked.splice(0).map(({ at }) => at);
   }
@@ -316,7 +316,7 @@ it("takes the way round for rare calls and for reads, when its own region is cut
     await world.items.set("k", "v");
     expect(world.destinations()).toEqual(["us1:1", "ap1:1", "ap1:1"]);
   }
-  // The link is back, and only reads near by follow. Then the whole region is cut off.
+  // The link is back, and only reads nearby follow. Then the whole region is cut off.
   [world.isBack, world.reachable, world.answer] = [true, [], () => hit("v")];
   world.now += 30_000;
   await world.items.get("k");
@@ -348,11 +348,11 @@ it("sends no read abroad once all nodes of its region have said that it is cut o
 it("expects no answer to a read abroad once its region is known to be cut off", () => {
   const { router } = new World("bounded");
   const reachability = { entry: undefined as string | undefined };
-  const inVain = (address: string, anyCopy: boolean) => {
+  const inVain = (address: string, anyReplica: boolean) => {
     const parts = { router, reachability, settings: { timeoutMs: 5000 }, now: () => 0 };
     const silent = () => undefined;
-    const run = new OperationRun(parts as never, { anyCopy } as never, {}, silent, silent);
-    return run.isInVain({ address } as Attempt);
+    const run = new OperationRun(parts as never, { anyReplica } as never, {}, silent, silent);
+    return run.isUnreachable({ address } as Attempt);
   };
   expect(inVain("eu1:1", true)).toBe(false);
   reachability.entry = "us1:1";
@@ -388,7 +388,7 @@ it("sends reads of a hot key to the copy near by, not to a neighbour that must a
     settings: { timeoutMs: 5000, tryTimeoutMs: 600, attemptsMax: 100 },
     now: () => now,
   };
-  const operation = { kind: "get", slot: slot(0), requestSeq: 0, anyCopy: true, spreads: true };
+  const operation = { kind: "get", slot: slot(0), requestSeq: 0, anyReplica: true, spreads: true };
   const silent = () => undefined;
   for (let read = 0; read < 8; read++) {
     new OperationRun(parts as never, operation as never, {}, silent, silent).begin();

@@ -21,10 +21,10 @@ describe("backoff", () => {
   });
 
   it("gives no further attempt when they are used up or the deadline comes first", () => {
-    const question = { attempt: 1, attemptsMax: 3, now: 0, deadline: 10 };
-    expect(nextDelay(question, backoff)).toBe(3.75);
-    expect(nextDelay({ ...question, attempt: 3 }, backoff)).toBeUndefined();
-    expect(nextDelay({ ...question, deadline: 3 }, backoff)).toBeUndefined();
+    const input = { attempt: 1, attemptsMax: 3, now: 0, deadline: 10 };
+    expect(nextDelay(input, backoff)).toBe(3.75);
+    expect(nextDelay({ ...input, attempt: 3 }, backoff)).toBeUndefined();
+    expect(nextDelay({ ...input, deadline: 3 }, backoff)).toBeUndefined();
   });
 
   it("grants slow nodes more time with every attempt, up to four times as much", () => {

@@ -86,8 +86,8 @@ describe("an origin that fails while an old value is at hand", () => {
 
   it.each(["one key", "many keys"])("is asked once a second at most: %s", async (how) => {
     const { cache, items } = fake();
-    const troubles: ClientEvents["loadTrouble"][] = [];
-    cache.on("loadTrouble", (trouble) => void troubles.push(trouble));
+    const problems: ClientEvents["loadTrouble"][] = [];
+    cache.on("loadTrouble", (problem) => void problems.push(problem));
     await items.set("k", "old", { ttl: 10, graceMs: 3_600_000 });
     cache.advance(10);
     const fail = vi.fn((): Promise<never> => Promise.reject(new Error("origin is down")));
@@ -105,7 +105,7 @@ describe("an origin that fails while an old value is at hand", () => {
     cache.advance(501);
     for (let call = 0; call < 20; call++) await ask();
     expect(fail).toHaveBeenCalledTimes(3);
-    expect(troubles).toHaveLength(3);
+    expect(problems).toHaveLength(3);
     cache.advance(1000);
     expect(await items.getOrLoad("k", () => "new", { ...options, softTimeout: "5s" })).toBe("new");
   });

@@ -50,8 +50,8 @@ it("ends every operation by its deadline, once, and in doubt only where there is
     const kills = random.chance(0.5);
     if (kills) await node.stop();
     else node.hung = true;
-    const [heir] = cluster.nodes.filter((one) => one !== node);
-    if (heir !== undefined && random.chance(0.6)) cluster.failOver(node.id, heir.id);
+    const [successor] = cluster.nodes.filter((one) => one !== node);
+    if (successor !== undefined && random.chance(0.6)) cluster.failOver(node.id, successor.id);
     await new Promise((resolve) => setTimeout(resolve, random.between(20, 250)));
     if (kills) await node.start();
     node.hung = false;

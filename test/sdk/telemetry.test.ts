@@ -187,19 +187,19 @@ it("counts hits and misses, and measures how long calls take", async () => {
 
 it("tells listeners of each call, without OpenTelemetry", async () => {
   await using plain = await connect({ endpoints: cluster.endpoints });
-  const heard: ClientEvents["call"][] = [];
+  const received: ClientEvents["call"][] = [];
   const users = plain.namespace("default", { codec: text });
   await users.get("a");
-  const stop = plain.on("call", (event) => heard.push(event));
+  const stop = plain.on("call", (event) => received.push(event));
   await users.set("a", "1");
   await users.getMany(["a", "b"]);
-  await eventually(() => expect(heard).toHaveLength(2));
+  await eventually(() => expect(received).toHaveLength(2));
   stop();
   await users.get("a");
-  expect(heard).toMatchObject([
+  expect(received).toMatchObject([
     { operation: "set", namespace: "default", hits: undefined, error: undefined },
     { operation: "getMany", keys: 2, hits: 1 },
   ]);
-  expect(heard.every(({ durationMs }) => durationMs > 0)).toBe(true);
+  expect(received.every(({ durationMs }) => durationMs > 0)).toBe(true);
   expect(cluster.nodes.flatMap((node) => node.traces)).toEqual([]);
 });

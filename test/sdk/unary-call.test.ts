@@ -16,11 +16,11 @@ it("ends what is under way when the client is closed", async () => {
   const asked = new Promise((resolve) => node.addService({ invalidate }, { invalidate: resolve }));
   const bind = promisify(node.bindAsync.bind(node));
   const address = `127.0.0.1:${await bind("127.0.0.1:0", ServerCredentials.createInsecure())}`;
-  const began = performance.now();
+  const startedAt = performance.now();
   const call = callUnary(invalidate, {}, { pool, address, timeoutMs: 5000 });
   await asked;
   pool.close();
   await expect(call).rejects.toMatchObject({ code: "SHUTTING_DOWN", outcome: "indeterminate" });
-  expect(performance.now() - began).toBeLessThan(1000);
+  expect(performance.now() - startedAt).toBeLessThan(1000);
   node.forceShutdown();
 });

@@ -13,7 +13,7 @@ const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(
 
 describe("holdfast cert", () => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-cert-"));
-  const cert = (...words: string[]) => runCertificates([...words, "--dir", folder]);
+  const cert = (...args: string[]) => runCertificates([...args, "--dir", folder]);
   afterAll(() => rmSync(folder, { recursive: true }));
 
   it("makes an authority and certificates, whose keys only their owner can read", async () => {
@@ -36,7 +36,7 @@ describe("holdfast cert", () => {
 
   it("ends no certificate after its authority", async () => {
     const short = mkdtempSync(join(tmpdir(), "holdfast-cert-"));
-    const make = (...words: string[]) => runCertificates([...words, "--dir", short]);
+    const make = (...args: string[]) => runCertificates([...args, "--dir", short]);
     await make("init", "--days", "3");
     await make("node", "n1");
     const [ca, node] = ["ca.pem", "node-n1.pem"].map((file) => {
@@ -66,8 +66,8 @@ describe("holdfast cert", () => {
 describe("cachectl", () => {
   let secure: SecureNode;
   let home: string;
-  const run = (words: string, input = ""): Promise<Run> =>
-    cachectl(words.split(" "), { env: { XDG_CONFIG_HOME: home }, input });
+  const run = (args: string, input = ""): Promise<Run> =>
+    cachectl(args.split(" "), { env: { XDG_CONFIG_HOME: home }, input });
 
   beforeAll(async () => {
     secure = await startSecureNode();

@@ -52,17 +52,17 @@ const rounds = 8;
 describe.each(Object.entries(loads))("%s", (method, load) => {
   it("gives a reader what is cached, and reports what it cannot store", async () => {
     await using user = await userWith("reader", "default");
-    const troubles: unknown[] = [];
-    user.client.on("loadTrouble", (event) => void troubles.push(event));
+    const problems: unknown[] = [];
+    user.client.on("loadTrouble", (event) => void problems.push(event));
     for (let round = 0; round < rounds; round++) {
       expect(await load(user.items, "missing")).toBe("loaded");
       expect(await load(user.items, "cached")).toBe("from the cache");
     }
-    const trouble = { what: "not-stored", error: { code: "PERMISSION_DENIED" } };
-    expect(troubles).toMatchObject(Array.from({ length: rounds }, () => trouble));
+    const problem = { what: "not-stored", error: { code: "PERMISSION_DENIED" } };
+    expect(problems).toMatchObject(Array.from({ length: rounds }, () => problem));
     expect(user.warnings).toEqual([expect.stringMatching(/cannot store .* default.*writer/)]);
     expect(await load(user.items, "cached", true)).toBe("from the cache");
-    await expect(load(user.items, "missing", true)).rejects.toMatchObject(trouble.error);
+    await expect(load(user.items, "missing", true)).rejects.toMatchObject(problem.error);
   });
 
   it("stores again once the reader is a writer", async () => {

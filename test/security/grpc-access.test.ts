@@ -1,4 +1,4 @@
-// All doors of a node against callers of every kind, as docs/operations/security.md says.
+// All listeners of a node against callers of every kind, as docs/operations/security.md says.
 import { readFileSync } from "node:fs";
 import {
   type Client,
@@ -39,7 +39,7 @@ const { "grpc.health.v1.Health": health } = loadSync(healthProto);
 for (const method of Object.values(health as ServiceDefinition)) methods.set(method.path, method);
 
 /** The rows of the page, and what belongs to each. */
-const doors: Readonly<Record<string, readonly string[]>> = {
+const listeners: Readonly<Record<string, readonly string[]>> = {
   "health checks, `/livez`, `/readyz`, `/readyz/copies`": [
     "Health/Check",
     "Health/Watch",
@@ -109,7 +109,7 @@ const pathOf = (name: string): string => {
   return `/cache.v1.${name.includes("/") ? name : `AdminService/${name}`}`;
 };
 
-/** The page's table: for each door, who gets through. */
+/** The page's table: for each listener, who gets through. */
 function documented(): { door: string; allowed: Record<string, boolean> }[] {
   const page = readFileSync(new URL("../../docs/operations/security.md", import.meta.url), "utf8");
   const lines = page.split("\n");
@@ -260,13 +260,13 @@ it("commands over HTTP are allowed as everywhere else", async () => {
 it("a report on memory shows keys only to readers, and namespaces only to who sees them", async () => {
   const { node, authority, admin } = secure;
   await admin.namespace("orders").set("order:4711", utf8("1"), { tags: ["customer"] });
-  const ask = async (name: string, question: { namespace?: string; prefix?: string }) => {
+  const ask = async (name: string, request: { namespace?: string; prefix?: string }) => {
     const shown: Shown = callers.get(name)?.shown ?? {};
     const tls = { ca: authority.ca };
     await using client = await connect({ endpoints: [node.address], tls, token: shown.token });
-    const path = `/console/memory?${new URLSearchParams(question)}`;
+    const path = `/console/memory?${new URLSearchParams(request)}`;
     const page = await pageAs(node.httpAddress, authority.ca, path, shown);
-    const report = await client.admin.memory.report(question).catch(() => undefined);
+    const report = await client.admin.memory.report(request).catch(() => undefined);
     expect(page.status).toBe(report === undefined ? 403 : 200);
     const orders = report?.namespaces.find(({ namespace }) => namespace === "orders");
     const { prefixes = [], tags = [], largest = [] } = orders?.contents ?? {};
@@ -276,8 +276,8 @@ it("a report on memory shows keys only to readers, and namespaces only to who se
     expect(page.text.includes("orders")).toBe(orders !== undefined);
     return showsKeys ? "keys" : orders === undefined ? "nothing" : "sizes";
   };
-  const questions = [{}, { namespace: "orders" }, { namespace: "orders", prefix: "order" }];
-  const answers = (name: string) => Promise.all(questions.map((one) => ask(name, one)));
+  const requests = [{}, { namespace: "orders" }, { namespace: "orders", prefix: "order" }];
+  const answers = (name: string) => Promise.all(requests.map((one) => ask(name, one)));
   await eventually(async () => expect(await answers("reader")).toEqual(["keys", "keys", "keys"]));
   expect(await answers("operator")).toEqual(["sizes", "sizes", "refused"]);
   expect(await answers("other reader")).toEqual(["nothing", "refused", "refused"]);
@@ -285,13 +285,13 @@ it("a report on memory shows keys only to readers, and namespaces only to who se
 
 describe("every gRPC method", () => {
   it("has a rule, and a row on the page", () => {
-    const listed = Object.values(doors).flat().map(pathOf);
+    const listed = Object.values(listeners).flat().map(pathOf);
     expect([...methods.keys()].filter((path) => !listed.includes(path))).toEqual([]);
     expect(listed.filter((path) => accessRuleOf(path) === undefined)).toEqual([]);
   });
 
   it.each(documented())("lets only the right callers through: $door", async ({ door, allowed }) => {
-    const paths = (doors[door] ?? []).map(pathOf).filter((path) => methods.has(path));
+    const paths = (listeners[door] ?? []).map(pathOf).filter((path) => methods.has(path));
     expect(paths.length).toBeGreaterThan(0);
     const results: string[] = [];
     for (const [name, { column, shown }] of callers) {
@@ -312,7 +312,7 @@ it("plain frames let the same callers through as gRPC, and only to the two strea
   const rows = documented();
   for (const name of ["CacheService/Session", "PeerService/Exchange", "CacheService/Get"]) {
     const method = methods.get(pathOf(name)) as Method;
-    const row = rows.find(({ door }) => doors[door]?.includes(name));
+    const row = rows.find(({ door }) => listeners[door]?.includes(name));
     for (const [caller, { column, shown }] of callers) {
       const isAllowed = method.requestStream && row?.allowed[column];
       expect([name, caller, await passesAsFrames(shown, method)]).toEqual([

@@ -170,7 +170,7 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
 describe("over HTTP", () => {
   /** Those that need a connection are rejected for that, and SELECT rejects its whole pipeline. */
   const carried = cases.filter(({ name, command }) => {
-    const needsConnection = isClientCommand(command) && (command.tells || command.isImmediate);
+    const needsConnection = isClientCommand(command) && (command.pushes || command.isImmediate);
     return (
       !needsConnection &&
       !["hello", "auth", "client|reply", "monitor", "unwatch", "select"].includes(name)
@@ -295,7 +295,7 @@ it("shows and changes nothing of one team through any command of another", async
     for (const port of ["proxy", "cluster"] as const) {
       using client = await cluster.redis(tokens.get(who), 0, port);
       const usual = cases.filter(
-        ({ command }) => !(isClientCommand(command) && (command.tells || command.isImmediate)),
+        ({ command }) => !(isClientCommand(command) && (command.pushes || command.isImmediate)),
       );
       const replies = await client.pipeline([...usual.map(({ words }) => words), ...pointed]);
       expect(JSON.stringify(replies)).not.toMatch(/secret-of-shop|db20:/);

@@ -18,16 +18,16 @@ beforeAll(async () => {
 afterAll(() => secure?.[Symbol.asyncDispose]());
 
 /** The first word of each answer, which is one line for every error and status. */
-async function answersTo(words: readonly string[][]): Promise<string[]> {
+async function answersTo(args: readonly string[][]): Promise<string[]> {
   const ca = readFileSync(secure.authority.ca);
   const socket = connect({ port, host: "127.0.0.1", servername: "localhost", ca });
   let text = "";
   socket.on("data", (chunk) => {
     text += chunk;
-    if (text.split("\r\n").length > words.length) socket.end();
+    if (text.split("\r\n").length > args.length) socket.end();
   });
-  for (const one of words) {
-    const parts = one.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`);
+  for (const one of args) {
+    const parts = one.map((arg) => `$${Buffer.byteLength(arg)}\r\n${arg}\r\n`);
     socket.write(`*${one.length}\r\n${parts.join("")}`);
   }
   await once(socket, "close");

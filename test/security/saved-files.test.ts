@@ -1,5 +1,5 @@
 // Certificates, keys and tokens in the forms in which people save them: each is read, or refused
-// with a sentence that names the file and the cure.
+// with a sentence that names the file and the fix.
 import { createPrivateKey, generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -115,16 +115,16 @@ describe("a node refuses", () => {
 describe("a node knows that no other could connect", () => {
   it("with a certificate that is for one direction only", async () => {
     using whole = await TlsMaterial.open(pair);
-    expect(whole.flaw).toBeUndefined();
+    expect(whole.defect).toBeUndefined();
     const own = await authority.issue({ kind: "user", name: "ann" });
     using material = await TlsMaterial.open({ ...pair, ...own });
-    expect(material.flaw).toContain(`${own.cert} lacks the extended key usage serverAuth`);
+    expect(material.defect).toContain(`${own.cert} lacks the extended key usage serverAuth`);
   });
 
   it("with an authority's file that does not reach up to the root", async () => {
     // A certificate that is its own last authority, but was signed by another.
     using material = await TlsMaterial.open({ ...pair, ca: pair.cert });
-    expect(material.flaw).toContain(`${pair.cert} has only an intermediate CA`);
+    expect(material.defect).toContain(`${pair.cert} has only an intermediate CA`);
   });
 });
 

@@ -179,8 +179,8 @@ it("accepts only writes that replicas and the checkpoint reader can decode", asy
 });
 
 it("rejects invalid tags of HOLDFAST.SET with their cause, and keeps the old value", async () => {
-  await using door = await startRedisNode();
-  const redis = door.client();
+  await using listener = await startRedisNode();
+  const redis = listener.client();
   const set = (tags: string[]) => redis.call("HOLDFAST.SET", "key", "new", "TAGS", ...tags);
   await redis.set("key", "old");
   await expect(set(numbered(17))).rejects.toThrow("tags has 17 entries; at most 16");

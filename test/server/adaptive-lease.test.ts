@@ -11,12 +11,12 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** A leader at rest, whose clock the test moves. */
+/** An idle leader, whose clock the test moves. */
 function leader(settings = defaultSettings) {
   let now = 1000;
-  let hear = (_now: Instant, _lateMs: Duration): void => undefined;
-  const onTick = (listener: typeof hear): void => {
-    hear = listener;
+  let receive = (_now: Instant, _lateMs: Duration): void => undefined;
+  const onTick = (listener: typeof receive): void => {
+    receive = listener;
   };
   const node = { self: "n1", leader: "n1", state: { settings, clusterVersion: 3 }, onTick };
   const change = vi.fn();
@@ -28,7 +28,7 @@ function leader(settings = defaultSettings) {
     vi.advanceTimersByTime(50);
     now += 50 + lateMs;
     vi.advanceTimersByTime(50);
-    hear(now as Instant, lateMs);
+    receive(now as Instant, lateMs);
   };
   const rest = (ms: number): void => {
     for (let passed = 0; passed < ms; passed += 100) tick();

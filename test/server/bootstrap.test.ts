@@ -1,4 +1,4 @@
-// Real nodes that are told the same text, the names and addresses of the first voters, and nothing
+// Real nodes that are given the same text, the names and addresses of the first voters, and nothing
 // of each other's data directories: how a StatefulSet begins.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

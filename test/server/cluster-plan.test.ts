@@ -1,4 +1,4 @@
-// The starter's files, and its answer to wishes that come too late.
+// The starter's files, and its answer to options that come too late.
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { openLogStore } from "../../src/platform/level-log-store.js";
 import { banner, deathNotice } from "../../src/server/local/banner.js";
 import {
-  type ClusterWish,
+  type ClusterSpec,
   planCluster,
   prepareCluster,
 } from "../../src/server/local/cluster-plan.js";
@@ -17,7 +17,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(data, { recursive: true, force: true }));
 
-const wish = (more: Partial<ClusterWish> = {}): ClusterWish => ({
+const request = (more: Partial<ClusterSpec> = {}): ClusterSpec => ({
   nodes: 1,
   shards: undefined,
   data,
@@ -27,8 +27,8 @@ const wish = (more: Partial<ClusterWish> = {}): ClusterWish => ({
   ...more,
 });
 
-async function prepared(more: Partial<ClusterWish>) {
-  const asked = wish(more);
+async function prepared(more: Partial<ClusterSpec>) {
+  const asked = request(more);
   const ignored = await prepareCluster(asked, planCluster(asked));
   const read = (id: string) => JSON.parse(readFileSync(join(data, id, "config.json"), "utf8"));
   return { ignored, read };
@@ -36,7 +36,7 @@ async function prepared(more: Partial<ClusterWish>) {
 
 it("what is decided when a cluster is made stays, and a flag that comes too late is told so", async () => {
   expect(existsSync(join(data, "n1"))).toBe(false);
-  planCluster(wish());
+  planCluster(request());
   expect(existsSync(join(data, "n1"))).toBe(false);
   const first = await prepared({ shards: 8, leaseMs: 2000 });
   expect(first.ignored).toEqual([]);
@@ -81,7 +81,7 @@ it("the files of a cluster that runs stay as they are", async () => {
 });
 
 it("the banner counts the nodes that are alive", () => {
-  const nodes = planCluster(wish({ nodes: 3 }));
+  const nodes = planCluster(request({ nodes: 3 }));
   const facts = { shards: 64, seconds: 1, data, basePort: 15_101, started: 3 };
   expect(banner({ ...facts, nodes })).toContain("3 nodes, 64 shards");
   const living = banner({ ...facts, nodes: nodes.slice(0, 2) });
@@ -90,7 +90,7 @@ it("the banner counts the nodes that are alive", () => {
 });
 
 it("a node that died is started again; one whose store is damaged gets an empty one first", () => {
-  const [node] = planCluster(wish());
+  const [node] = planCluster(request());
   if (node === undefined) throw new Error("no node was planned");
   const start = `npx holdfast --config ${node.config}`;
   expect(deathNotice(node, "killed by SIGKILL", false)).toContain(

@@ -106,7 +106,7 @@ function nodeFlagsOf(data: string, base: number) {
     "tls-ca": join(data, "ca.pem"),
     "tls-optional": true,
   });
-  const founder: Flags = {
+  const initialVoter: Flags = {
     ...{ id: "n1", data: join(data, "n1"), listen: local(base), advertise: local(base) },
     ...{ http: local(base + 100), redis: local(base + 50), "redis-proxy": local(base + 150) },
     ...{ voters: `n1@${local(base)}`, peers: `n2=${local(base + 1)}`, nodes: "1", shards: "4" },
@@ -120,7 +120,7 @@ function nodeFlagsOf(data: string, base: number) {
     ...{ join: local(base), rejoin: true, witness: true, "stop-timeout": "3s" },
     ...{ insecure: true, "insecure-listen": true, ...certificate("n2") },
   };
-  return { founder, joiner };
+  return { founder: initialVoter, joiner };
 }
 
 /** The same settings in a configuration file. */

@@ -1,7 +1,7 @@
-// The guard of a node's doors: who gets in, until when, and how often one may try.
+// The guard of a node's listeners: who gets in, until when, and how often one may try.
 import { createHash } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
-import { type Credentials, type Demand, Guard } from "../../src/api/admission/guard.js";
+import { type AuthRequirement, type Credentials, Guard } from "../../src/api/admission/guard.js";
 import { instant } from "../../src/base/time.js";
 import { newUser, type User } from "../../src/model/user.js";
 
@@ -29,7 +29,7 @@ beforeEach(() => {
   [counts, logged] = [[], []];
 });
 
-function guardOf(demand: Demand = "all"): Guard {
+function guardOf(demand: AuthRequirement = "all"): Guard {
   const note = (message: string, fields: unknown) => logged.push(message + JSON.stringify(fields));
   return new Guard({
     demand,

@@ -1,4 +1,4 @@
-// A hot key on a real node: what operators and clients are told of it.
+// A hot key on a real node: what operators and clients are notified of it.
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type CacheClient, type ClientEvents, connect, text } from "../../src/sdk/index.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";

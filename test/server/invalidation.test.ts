@@ -97,12 +97,12 @@ it("waits for a silent near cache until it may not answer any more, or names it"
   });
   silent.write({ client_id: "silent", positions: [{ shard: 0 }] });
   let probe = 0;
-  /** From when on it may use what it was told, for a second. */
+  /** From when on it may use what it received, for a second. */
   const probed = async (): Promise<number> => {
-    const began = performance.now();
+    const startedAt = performance.now();
     silent.write({ probe: ++probe });
     await eventually(() => expect(answers).toBe(probe));
-    return began;
+    return startedAt;
   };
   // A busy machine may take the whole second for the question alone: then it is asked again.
   await eventually(async () => {

@@ -57,17 +57,17 @@ describe("--join", () => {
 
   it("says what it waits for, and changes nothing where another process is at work", async () => {
     const config = await configOf("n3", `127.0.0.1:${await freePort()}`);
-    const said: string[] = [];
+    const output: string[] = [];
     // The wait ends once it has been reported, however slow the machine is.
     const timeoutMs = { silent: Number.POSITIVE_INFINITY, leaderless: 0 };
-    const say = (line: string): void => {
-      said.push(line);
+    const print = (line: string): void => {
+      output.push(line);
       timeoutMs.silent = 0;
     };
-    await expect(joined(config, say, timeoutMs)).rejects.toThrow(
+    await expect(joined(config, print, timeoutMs)).rejects.toThrow(
       /^cannot join a cluster at --join 127.0.0.1:\d+: .*ECONNREFUSED/,
     );
-    expect(said).toEqual([expect.stringMatching(/^n3 is waiting to join: 127.0.0.1:\d+: /)]);
+    expect(output).toEqual([expect.stringMatching(/^n3 is waiting to join: 127.0.0.1:\d+: /)]);
     const running = await openLogStore(config.data);
     const there = { ...config, join: first.address };
     await expect(joined(there)).rejects.toThrow(/is in use by another process/);

@@ -4,11 +4,11 @@ import { SessionFastPath } from "../../src/api/grpc/session/fast-path.js";
 import { FrameReader } from "../../src/wire/frame-reader.js";
 import { FrameWriter } from "../../src/wire/frame-writer.js";
 import { ItemFrame } from "../../src/wire/request-frames.js";
-import { door } from "../service/fast-path-client.js";
+import { listener } from "../service/fast-path-client.js";
 
-/** A door whose process stands still once it has looked at the clock. */
+/** A listener whose process stands still once it has looked at the clock. */
 function pausing() {
-  const { plain, node } = door();
+  const { plain, node } = listener();
   const times = [10, 2000];
   node.clock.now = () => times.shift() ?? 2000;
   return plain;
@@ -24,7 +24,7 @@ it("refuses every operation of a request stream's batch", () => {
     out: { results } as never,
     connection: undefined as never,
     refuse: (tag, { code }) => refused.push([tag, code]),
-    awaitCopies: () => undefined,
+    awaitReplicas: () => undefined,
   });
   reader.open(Buffer.from("kvc"));
   const ranges = { keyEnd: 1, valueAt: 1, valueEnd: 2, clientIdAt: 2, clientIdEnd: 3 };

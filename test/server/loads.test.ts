@@ -63,7 +63,7 @@ it("takes loads and fills in batches", async () => {
   });
 });
 
-/** A Session and what it was told, by tag. */
+/** A Session and what it received, by tag. */
 function session(): { call: ClientDuplexStream<Message, Message>; results: Map<unknown, Message> } {
   const call = node.duplex("CacheService.Session");
   const byTag = new Map<unknown, Message>();

@@ -32,10 +32,10 @@ afterEach(async () => {
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 });
 
-function run(program: string, words: readonly string[]): Said {
-  const said = launch(program, words);
-  started.push(said.child);
-  return said;
+function run(program: string, args: readonly string[]): Said {
+  const output = launch(program, args);
+  started.push(output.child);
+  return output;
 }
 
 function scratch(): string {
@@ -49,8 +49,8 @@ let portsTaken = 0;
 const basePort = (): number => ports.base + nodesMax * portsTaken++;
 
 function startCluster(data: string, port: number, more: readonly string[] = []): Said {
-  const words = ["--data", data, "--base-port", String(port), "--shards", "8"];
-  return run(programs.starter, [...words, ...more]);
+  const args = ["--data", data, "--base-port", String(port), "--shards", "8"];
+  return run(programs.starter, [...args, ...more]);
 }
 
 const untilUp = (cluster: Said): Promise<unknown> =>
@@ -127,7 +127,7 @@ describe("the starter", () => {
   it("stops when its parent dies", async () => {
     const data = scratch();
     const port = basePort();
-    const words = [programs.starter, "--data", data, "--base-port", String(port)];
+    const args = [programs.starter, "--data", data, "--base-port", String(port)];
     const more = ["--nodes", "1", "--shards", "8"];
     const parent = spawn(
       process.execPath,
@@ -135,7 +135,7 @@ describe("the starter", () => {
         "-e",
         "require('node:child_process').spawn(process.execPath, process.argv.slice(1))",
         "--",
-        ...words,
+        ...args,
         ...more,
       ],
       { cwd: home, stdio: "ignore" },
@@ -187,24 +187,24 @@ describe("one node", () => {
   it("waits for a leader where it joins, says so, and ends when it is asked to", async () => {
     const voters = ["n1", "n2", "n3"].map((id, at) => `${id}=${String(at).repeat(32)}@127.0.0.1:9`);
     const [port, other] = [basePort(), basePort()];
-    const words = (id: string, listen: number) => {
+    const args = (id: string, listen: number) => {
       const listens = ["--listen", `127.0.0.1:${listen}`, "--http", "none"];
       return ["--id", id, "--data", join(scratch(), id), ...listens];
     };
-    run(programs.node, [...words("n1", port), "--voters", voters.join(",")]);
-    const joining = run(programs.node, [...words("j1", other), "--join", `127.0.0.1:${port}`]);
+    run(programs.node, [...args("n1", port), "--voters", voters.join(",")]);
+    const joining = run(programs.node, [...args("j1", other), "--join", `127.0.0.1:${port}`]);
     const lacks = "its cluster has no Raft leader; it needs a majority of its voters n1, n2, n3";
-    const said = `j1 is waiting to join: n1 at 127.0.0.1:${port} answers, but ${lacks}\n`;
-    await eventually(() => expect(joining.errors()).toContain(said));
+    const output = `j1 is waiting to join: n1 at 127.0.0.1:${port} answers, but ${lacks}\n`;
+    await eventually(() => expect(joining.errors()).toContain(output));
     joining.child.kill("SIGTERM");
     // As the first process of a container it would go on if it did not take the signal itself.
     expect(await endOf(joining)).toBe(0);
   });
 
   it("ends by itself when its starter died while it started", async () => {
-    const words = ["--id", "n1", "--data", scratch(), "--http", "none", "--shards", "4"];
+    const args = ["--id", "n1", "--data", scratch(), "--http", "none", "--shards", "4"];
     const listen = ["--listen", `127.0.0.1:${basePort()}`];
-    const child = fork(programs.node, [...words, ...listen], {
+    const child = fork(programs.node, [...args, ...listen], {
       stdio: ["ignore", "ignore", "ignore", "ipc"],
     });
     started.push(child);
@@ -216,16 +216,16 @@ describe("one node", () => {
   it("says in one line that its directory is in use or damaged", async () => {
     const data = scratch();
     const port = basePort();
-    const words = ["--id", "n1", "--data", data, "--http", "none", "--shards", "4", "--listen"];
-    const first = run(programs.node, [...words, `127.0.0.1:${port}`]);
+    const args = ["--id", "n1", "--data", data, "--http", "none", "--shards", "4", "--listen"];
+    const first = run(programs.node, [...args, `127.0.0.1:${port}`]);
     await eventually(() => expect(first.output()).toContain("node started"));
-    const second = run(programs.node, [...words, `127.0.0.1:${port + 1}`]);
+    const second = run(programs.node, [...args, `127.0.0.1:${port + 1}`]);
     expect(await endOf(second)).toBe(1);
     expect(second.errors()).toBe(`holdfast: ${data} is in use by another process\n`);
     first.child.kill("SIGTERM");
     expect(await endOf(first)).toBe(0);
     writeFileSync(join(data, "raft", "CURRENT"), "nonsense");
-    const third = run(programs.node, [...words, `127.0.0.1:${port}`]);
+    const third = run(programs.node, [...args, `127.0.0.1:${port}`]);
     expect(await endOf(third)).toBe(1);
     expect(third.errors()).toMatch(/^holdfast: .*CURRENT is damaged: .*\n$/);
   });
@@ -235,14 +235,14 @@ describe("one node", () => {
     const port = basePort();
     const other = createServer().listen(port, "127.0.0.1");
     await once(other, "listening");
-    const words = ["--id", "n1", "--http", "none", "--listen", `127.0.0.1:${port}`, "--data"];
-    const first = run(programs.node, [...words, data]);
+    const args = ["--id", "n1", "--http", "none", "--listen", `127.0.0.1:${port}`, "--data"];
+    const first = run(programs.node, [...args, data]);
     expect(await endOf(first)).toBe(1);
-    const said = `cannot listen on 127.0.0.1:${port}: in use, or not a local address`;
-    expect(first.errors()).toBe(`holdfast: ${said}\n`);
+    const output = `cannot listen on 127.0.0.1:${port}: in use, or not a local address`;
+    expect(first.errors()).toBe(`holdfast: ${output}\n`);
     other.close();
     writeFileSync(join(data, "file"), "");
-    const second = run(programs.node, [...words, join(data, "file", "below")]);
+    const second = run(programs.node, [...args, join(data, "file", "below")]);
     expect(await endOf(second)).toBe(2);
     expect(second.errors()).toMatch(/^holdfast: cannot create .*below: .*\n$/);
   });

@@ -26,7 +26,7 @@ afterAll(async () => {
   await node[Symbol.asyncDispose]();
 });
 
-const memory = (...words: string[]) => cachectl(["--endpoints", node.address, "memory", ...words]);
+const memory = (...args: string[]) => cachectl(["--endpoints", node.address, "memory", ...args]);
 const times = (count: number, work: (at: number) => Promise<unknown>) =>
   Promise.all(Array.from({ length: count }, (_, at) => work(at)));
 
@@ -127,19 +127,19 @@ it("moves memory by itself in small steps, among those that allow it and have no
   const balanced = { balance: "auto", balance_min_bytes: "1kb" };
   await create("spare", { max_bytes: "200kb", ...balanced });
   await create("queue", { max_bytes: "8mb", eviction: "none", ...balanced });
-  const hungry = await create("hungry", { max_bytes: "64kb", ...balanced });
+  const undersampled = await create("hungry", { max_bytes: "64kb", ...balanced });
   const random = new Random(2);
   for (let round = 0; round < 60; round++) {
     await times(20, async () => {
       const key = `k${Math.floor(random.float() * 300)}`;
-      if ((await hungry.get(key)) === undefined) await hungry.set(key, "x".repeat(460));
+      if ((await undersampled.get(key)) === undefined) await undersampled.set(key, "x".repeat(460));
     });
   }
   // Beside the node's own, which waits for minutes.
   const { node: driver } = node.running;
   const admin = new AdminService({ node: driver, pid: process.pid });
   const reports = new MemoryReports({ node: driver, admin });
-  new MemoryBalancer({ node: driver, admin, memory: reports, lookMs: 100, settledMs: 100 });
+  new MemoryBalancer({ node: driver, admin, memory: reports, pollMs: 100, settledMs: 100 });
   const sizes = () =>
     ["spare", "queue", "hungry"].map((name) => driver.state.namespaces.get(name)?.config.maxBytes);
   await eventually(() => expect(sizes()).toEqual([180 * 1024, 2 ** 23, 84 * 1024]));

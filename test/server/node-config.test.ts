@@ -11,8 +11,8 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const store = "0123456789abcdef0123456789abcdef";
 
-function read(words: string): NodeConfig {
-  return readNodeConfig(parseFlags(words.split(" "), nodeFlags), folder);
+function read(args: string): NodeConfig {
+  return readNodeConfig(parseFlags(args.split(" "), nodeFlags), folder);
 }
 
 function file(content: unknown): string {
@@ -173,8 +173,8 @@ describe("one clear line for", () => {
     [`${given} --voters n1@0.0.0.0:1`, /n1 is "0.0.0.0:1", a wildcard address/],
     ["--config missing.json", /cannot read .*missing.json: ENOENT/],
   ];
-  it.each(cases)("%s", (words, text) => {
-    expect(mistake(() => read(words))).toMatch(text);
+  it.each(cases)("%s", (args, text) => {
+    expect(mistake(() => read(args))).toMatch(text);
   });
 
   const files: [name: string, content: unknown, text: RegExp][] = [

@@ -12,8 +12,8 @@ import { endOf, launch, programs } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { PortBlock } from "../support/port-block.js";
 
-function planned(processes: number, ...words: string[]): string[] {
-  const flags = parseFlags(["--id", "a", "--data", "/d", ...words], nodeFlags);
+function planned(processes: number, ...args: string[]): string[] {
+  const flags = parseFlags(["--id", "a", "--data", "/d", ...args], nodeFlags);
   return planProcesses(flags, readNodeConfig(flags, "/"), processes, (path) =>
     path.includes("node-"),
   ).map((each) => [...each].map(([name, value]) => `${name}=${value}`).join(" "));
@@ -62,9 +62,9 @@ it("runs two nodes of one cluster, starts one that dies again, and ends both on 
   const folder = mkdtempSync(join(tmpdir(), "holdfast-processes-"));
   const ports = await PortBlock.reserve(2);
   const [listen, http] = [`127.0.0.1:${ports.base}`, `127.0.0.1:${ports.base + 100}`];
-  const words = ["--id", "a", "--data", folder, "--listen", listen, "--http", http];
+  const args = ["--id", "a", "--data", folder, "--listen", listen, "--http", http];
   const more = ["--processes", "2", "--shards", "4", "--memory", "64mb"];
-  const group = launch(programs.node, [...words, ...more]);
+  const group = launch(programs.node, [...args, ...more]);
   const client = new CacheClient({ endpoints: [listen] });
   try {
     const whole = async (without?: number | null): Promise<number | null | undefined> => {

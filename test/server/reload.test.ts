@@ -24,8 +24,8 @@ it("takes a new log level at once, names what needs a restart, and keeps all on 
     expect(node.output()).toBe("");
 
     configure({ logLevel: "info", memory: "32mb" });
-    const words = ["--endpoints", address, "node", "reload", "a"];
-    const asked = launch(programs.cachectl, words);
+    const args = ["--endpoints", address, "node", "reload", "a"];
+    const asked = launch(programs.cachectl, args);
     expect([await endOf(asked), asked.errors()]).toEqual([0, ""]);
     expect(asked.output()).toBe("a: applied logLevel; restart required for memory\n");
     await eventually(() => expect(node.output()).toContain('"msg":"configuration reloaded"'));

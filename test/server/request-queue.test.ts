@@ -11,7 +11,7 @@ afterEach(() => void vi.restoreAllMocks());
 /** Runs 1,000 turns of 10 ms, each with time for one request. Counts the timely responses. */
 function goodput(arrivals: (turn: number) => number, timeoutMs: number, isStated: boolean): number {
   const turns: (() => void)[] = [];
-  const share = { isSpent: true, await: (goOn: () => void) => void turns.push(goOn) };
+  const share = { isSpent: true, await: (resume: () => void) => void turns.push(resume) };
   let [now, timely] = [0, 0];
   const clock = { now: () => instant(now) };
   const queue = new RequestQueue({ share, clock, delays: new DelayMeter() });

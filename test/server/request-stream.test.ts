@@ -16,7 +16,7 @@ afterAll(async () => {
 
 type Result = Message & { readonly tag: number };
 
-/** One stream and all that it was told. */
+/** One stream and all that it received. */
 class Stream {
   readonly results: Result[] = [];
   readonly envelopes: Message[] = [];

@@ -14,7 +14,7 @@ afterAll(async () => {
 });
 
 type Event = Message & { readonly sequence: number };
-type News = Message & {
+type Update = Message & {
   readonly shard: number;
   readonly epoch: number;
   readonly sequence: number;
@@ -22,7 +22,7 @@ type News = Message & {
   readonly gap: boolean;
 };
 
-/** One stream, and what it was told of one shard. */
+/** One stream, and what it received for one shard. */
 class Follower {
   readonly responses: Message[] = [];
   readonly #call: ClientDuplexStream<Message, Message>;
@@ -40,8 +40,8 @@ class Follower {
     this.#call.write(first);
   }
 
-  get news(): News[] {
-    const all = this.responses.flatMap(({ shards }) => shards as News[]);
+  get news(): Update[] {
+    const all = this.responses.flatMap(({ shards }) => shards as Update[]);
     return all.filter(({ shard }) => shard === this.#shard);
   }
 
@@ -49,7 +49,7 @@ class Follower {
     return this.news.flatMap(({ events }) => events);
   }
 
-  /** Asks for a proof that everything was told, and waits for it. */
+  /** Asks for a proof that everything was delivered, and waits for it. */
   async probe(number: number): Promise<void> {
     this.#call.write({ probe: number });
     await this.until(() => this.responses.some(({ answers }) => answers === number));
@@ -104,7 +104,7 @@ it("goes on after a position, and says when it cannot", async () => {
   const first = new Follower(shard, start(shard));
   await written("{b}2");
   await first.until(() => first.events.length > 0);
-  const { epoch, sequence } = first.news.at(-1) as News;
+  const { epoch, sequence } = first.news.at(-1) as Update;
   first.close();
   await written("{b}3");
   const next = new Follower(shard, { positions: [{ shard, epoch, sequence }] });

@@ -23,15 +23,15 @@ it("gives the same bytes to all who were told the same, whenever they were", () 
   const updates = new TopologyUpdates();
   const [first, second, third] = ["a", "b", "c"].map((name) => create(machine, name));
   if (first === undefined || second === undefined || third === undefined) throw new Error();
-  const news = (sent: Topology | undefined) => {
+  const update = (sent: Topology | undefined) => {
     const bytes = updates.between(sent, third);
     expect(updates.between(sent && { ...sent }, { ...third })).toBe(bytes);
     const { full, namespaces } = cache.v1.WatchTopologyResponse.decode(bytes ?? Buffer.alloc(0));
     return { full, names: namespaces.map(({ name }) => name) };
   };
-  expect(news(second)).toEqual({ full: false, names: ["c"] });
-  expect(news(first)).toEqual({ full: false, names: ["b", "c"] });
-  expect(news(undefined)).toEqual({ full: true, names: ["a", "b", "c", "default"] });
+  expect(update(second)).toEqual({ full: false, names: ["c"] });
+  expect(update(first)).toEqual({ full: false, names: ["b", "c"] });
+  expect(update(undefined)).toEqual({ full: true, names: ["a", "b", "c", "default"] });
   expect(updates.between(third, third)).toBeUndefined();
   expect(updates.between(first, second)).not.toBe(updates.between(first, third));
 });

@@ -23,7 +23,7 @@ import { FanOut } from "../../src/service/invalidation/fan-out.js";
 
 const shardCount = 8;
 const slotsEach = 16_384 / shardCount;
-const [asker, ...others] = ["n1", "n2", "n3"].map(nodeId);
+const [requester, ...others] = ["n1", "n2", "n3"].map(nodeId);
 
 /** Shards of n2 and n3 in turns. */
 const shards = Array.from({ length: shardCount }, (_, at): Shard => {
@@ -64,7 +64,7 @@ function stand(refused: number, clusterVersion: number) {
   const sent: string[] = [];
   const alone: number[] = [];
   const all = new Map<string, PeerCalls>();
-  for (const self of [asker, ...others]) {
+  for (const self of [requester, ...others]) {
     if (self === undefined) continue;
     const calls: PeerCalls = new PeerCalls({
       clock: { now: () => now, wall: () => 0 },
@@ -120,7 +120,7 @@ it.each([3, 4, 5])(
   "asks each node once, and retries failed shards (version %i)",
   async (version) => {
     const { fanOut, sent, alone, pass } = stand(4, version);
-    const heard: number[] = [];
+    const received: number[] = [];
     fanOut.execute(shared, { deadline: instant(5000), maySkip: false }, (parts) => {
       for (const { shard, ...part } of parts) {
         const { slots } = shards[shard] ?? {};
@@ -131,7 +131,7 @@ it.each([3, 4, 5])(
           achieved: 1,
           isDelivered: false,
         });
-        heard.push(shard);
+        received.push(shard);
       }
     });
     expect(sent).toEqual(["n2", "n3"]);
@@ -140,6 +140,6 @@ it.each([3, 4, 5])(
     expect(alone).toEqual([4]);
     await pass(version < 5 ? 1000 : 5000);
     expect(alone).toEqual([4, 1, 3, 5, 7]);
-    expect(heard.toSorted()).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
+    expect(received.toSorted()).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
   },
 );

@@ -1,4 +1,4 @@
-// The short cut for plain requests at a lone primary, with a lease that the test ends.
+// The fast path for plain requests at a lone primary, with a lease that the test ends.
 
 import { viewOf } from "../../src/base/byte-ranges.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
@@ -7,9 +7,9 @@ import { FastPath, type FastPathRoute } from "../../src/service/fast-path.js";
 import { RequestMeter } from "../../src/service/traffic/request-meter.js";
 import { primary, state } from "../driver/lone-primary.js";
 
-export function door() {
+export function listener() {
   const { driver } = primary();
-  const shards = { row: () => driver.row };
+  const shards = { fastPath: () => driver.fastPath };
   const node = {
     now: 10,
     leaseEnd: 1000,

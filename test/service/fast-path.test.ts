@@ -1,13 +1,13 @@
-// The short cut for plain gets and sets: what it answers, what it declines, and when the lease
+// The fast path for plain gets and sets: what it answers, what it declines, and when the lease
 // counts.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { epoch } from "../../src/model/ids.js";
 import { backup, self, shard, state } from "../driver/lone-primary.js";
-import { door } from "./fast-path-client.js";
+import { listener } from "./fast-path-client.js";
 
 it("answers a batch in order, and counts it", () => {
-  const { plain, get, set, meter } = door();
+  const { plain, get, set, meter } = listener();
   expect(plain.begin()).toBe(true);
   expect([get(), set("a"), get(), set("b"), set("long"), get()].join()).toBe(
     "miss,true,a,true,true,long",
@@ -20,7 +20,7 @@ it("answers a batch in order, and counts it", () => {
 });
 
 it("lets no answer leave when the lease has ended during the batch", () => {
-  const { plain, node, get } = door();
+  const { plain, node, get } = listener();
   plain.begin();
   expect(get()).toBe("miss");
   node.now = 1000;
@@ -28,19 +28,19 @@ it("lets no answer leave when the lease has ended during the batch", () => {
 });
 
 it("begins no batch at the very end of a lease", () => {
-  const { plain, node } = door();
+  const { plain, node } = listener();
   node.now = 998;
   expect(plain.begin()).toBe(false);
 });
 
 it("declines a caller who knows another epoch", () => {
-  const { plain, get } = door();
+  const { plain, get } = listener();
   plain.begin();
   expect([4, 5, 6].map((at) => get("loose", at))).toEqual([undefined, "miss", undefined]);
 });
 
 it.each(["release", "new primary", "seal"])("serves no more after a %s", (change) => {
-  const { plain, driver, get, set } = door();
+  const { plain, driver, get, set } = listener();
   plain.begin();
   expect(set("a")).toBe(true);
   const next = shard(9, [backup], { epoch: epoch(9), ordinal: 2, primary: backup });
@@ -51,13 +51,13 @@ it.each(["release", "new primary", "seal"])("serves no more after a %s", (change
 });
 
 it("neither answers nor shows an insync set before the copies have it", () => {
-  const { plain, driver, get, set } = door();
+  const { plain, driver, get, set } = listener();
   const answers: object[] = [];
   plain.begin();
   const before = driver.replica.last();
   expect([set("a", "strict"), driver.replica.last()]).toEqual([false, before]);
   expect(set("a", "strict", true)).toBe(true);
-  driver.row.awaitCopies(plain.item, instant(99), {
+  driver.fastPath.awaitReplicas(plain.item, instant(99), {
     release: (version) => answers.push({ version }),
     fail: (error) => answers.push({ error }),
   });
@@ -76,7 +76,7 @@ it.each([
   [{ writePolicy: "write_through" }, "a", false],
   [{ origin: "read_through" }, "a", true],
 ] as const)("follows a namespace that becomes %j", (config, read, isWritten) => {
-  const { plain, configure, get, set } = door();
+  const { plain, configure, get, set } = listener();
   plain.begin();
   set("a");
   plain.end();
@@ -86,7 +86,7 @@ it.each([
 });
 
 it("leaves a miss to the origin", () => {
-  const { plain, configure, get } = door();
+  const { plain, configure, get } = listener();
   configure({ origin: "read_through" });
   plain.begin();
   expect(get()).toBeUndefined();

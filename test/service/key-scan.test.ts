@@ -57,14 +57,14 @@ class Shards {
     });
   }
 
-  /** Splits the shard of a random slot. This node hears of it later, or never. */
+  /** Splits the shard of a random slot. This node learns of it later, or never. */
   split(): void {
     const cut = this.random.between(1, slotCount - 1);
     this.#starts = [...new Set([...this.#starts, cut])].sort((a, b) => a - b);
     if (!this.random.chance(0.5)) this.learn();
   }
 
-  /** Merges two random neighbours. This node hears of it now, or at the next change. */
+  /** Merges two random neighbours. This node learns of it now, or at the next change. */
   merge(): void {
     if (this.#starts.length === 1) return;
     const at = this.random.between(1, this.#starts.length - 1);

@@ -87,7 +87,7 @@ describe("the balance", () => {
         return { ...contender(name, sizes[name] ?? 0, readMib, observedMs), keptBytes: 100 * mib };
       });
       const now = (minute * minuteMs) as Instant;
-      const step = balancer.look(all, now);
+      const step = balancer.check(all, now);
       if (step === undefined) continue;
       balancer.moved(step, now);
       steps.push({ ...step, minute, fromMib: sizes[step.from] ?? 0 });
@@ -145,12 +145,12 @@ describe("paced work", () => {
       }
       return "done";
     }
-    const ask = (question: string): unknown => {
+    const ask = (request: string): unknown => {
       let answer: unknown;
       const respond = (result: unknown): void => {
         answer = result;
       };
-      world.timers.push(() => work.run(question, steps(), respond));
+      world.timers.push(() => work.run(request, steps(), respond));
       for (let turn = world.timers.shift(); turn !== undefined; turn = world.timers.shift()) {
         const began = world.now;
         turn();

@@ -24,7 +24,7 @@ function mergesIn(situation: Situation): number[] {
     const loads = [0, 1, 2].map((id): LoadedShard => {
       const slots = { lo: slot(100 * id), hi: slot(100 * id + 99) };
       const shard = { id: shardId(id), slots, ...(id === 2 ? marks : {}) };
-      return { shard, isStrained: false, bytes: 0, requestsPerSecond: 0, ...load?.(hour) };
+      return { shard, isOverloaded: false, bytes: 0, requestsPerSecond: 0, ...load?.(hour) };
     });
     const choice = policy.next(
       { loads, memories: [1024 * mb], isAutomatic },

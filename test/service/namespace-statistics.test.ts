@@ -1,4 +1,4 @@
-// Statistics cost as much as there are namespaces, not times the copies of shards.
+// Statistics cost as much as there are namespaces, not times the replicas of shards.
 import { expect, it } from "vitest";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import type { NodeDriver } from "../../src/driver/node.js";
@@ -8,10 +8,10 @@ import { configRecord, emptyResult, firstEpoch } from "../cache/requests.js";
 
 const namespaces = 20;
 
-/** A node that leads every other of so many copies, as far as counting goes. */
-function node(copies: number) {
+/** A node that leads every other of so many replicas, as far as counting goes. */
+function node(replicas: number) {
   const engine = createCacheEngine();
-  const stores = Array.from({ length: copies }, (_, id) => engine.open(shardId(id)));
+  const stores = Array.from({ length: replicas }, (_, id) => engine.open(shardId(id)));
   for (let at = 0; at < namespaces; at++) {
     const record = configRecord({ id: 10 + at, name: `n${at}`, shareBytes: 100 });
     for (const store of stores) store.apply(sequence(firstEpoch + at), record, shardTime(1));
@@ -28,12 +28,12 @@ function node(copies: number) {
   return { stores, driver: driver as unknown as NodeDriver };
 }
 
-it.each([10, 100])("adds up unused namespaces once for all of %i copies", (copies) => {
-  const { stores, driver } = node(copies);
+it.each([10, 100])("adds up unused namespaces once for all of %i copies", (replicas) => {
+  const { stores, driver } = node(replicas);
   const rows = [...countedByRole(driver)];
   expect(rows).toHaveLength(2 * namespaces);
   const shares = rows.map(({ stats, times }) => stats.shareBytes * times);
-  expect(new Set(shares)).toEqual(new Set([(100 * copies) / 2]));
+  expect(new Set(shares)).toEqual(new Set([(100 * replicas) / 2]));
   // One that was read has counts of its own.
   stores[0]?.read(namespaceId(10), Buffer.from("k"), shardTime(1), emptyResult());
   const after = [...countedByRole(driver)];

@@ -1,4 +1,4 @@
-// Questions to a copy on another node of the region.
+// Questions to a replica on another node of the region.
 import { expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { instant } from "../../src/base/time.js";
@@ -7,9 +7,9 @@ import { shardMapOf } from "../../src/control/state/shard-map-view.js";
 import type { GetReply, GetRequest } from "../../src/model/data-request.js";
 import { epoch, mapVersion, nodeId, shardId } from "../../src/model/ids.js";
 import { CacheService } from "../../src/service/cache-service.js";
-import type { CopyReads } from "../../src/service/copy-reads.js";
 import type { DataNode } from "../../src/service/data-node.js";
 import { NearbyReads } from "../../src/service/nearby-reads.js";
+import type { ReplicaReads } from "../../src/service/replica-reads.js";
 import { backup, self, shard } from "../driver/lone-primary.js";
 
 const old: GetReply = {
@@ -25,12 +25,12 @@ const old: GetReply = {
 };
 
 type Call = { readonly payload: Uint8Array; readonly decode: (bytes: Uint8Array) => unknown };
-type Question = {
+type Query = {
   readonly payload: Uint8Array;
   readonly reply: (bytes: Uint8Array) => void;
 };
 
-/** Two nodes of a region. The second one has a copy, of which it answers what it may. */
+/** Two nodes of a region. The second one has a replica, of which it answers what it may. */
 function region() {
   const map = shardMapOf({
     ...initialControlState,
@@ -38,19 +38,19 @@ function region() {
     mapVersion: mapVersion(5),
   });
   const cutOff = { asking: false, asked: false };
-  let answer = (_question: Question): void => undefined;
+  let answer = (_question: Query): void => undefined;
   const node = (who: keyof typeof cutOff, calls: object): DataNode => {
     const clock = { now: () => instant(0) };
     return { clock, calls, map: () => map, isCutOff: () => cutOff[who], copyReads: 0 } as never;
   };
-  const copies = { read: () => undefined, readStale: () => old } as unknown as CopyReads;
+  const replicas = { read: () => undefined, readStale: () => old } as unknown as ReplicaReads;
   const serve = (_method: string, handler: typeof answer): void => {
     answer = handler;
   };
-  new NearbyReads(node("asked", { serve }), copies);
+  new NearbyReads(node("asked", { serve }), replicas);
   const call = ({ payload, decode }: Call, done: (outcome: object) => void) =>
     answer({ payload, reply: (bytes) => done({ kind: "answered", answer: decode(bytes) }) });
-  const asking = new NearbyReads(node("asking", { serve: () => undefined, call }), copies);
+  const asking = new NearbyReads(node("asking", { serve: () => undefined, call }), replicas);
   const request: GetRequest = { kind: "get", namespace: "n", key: utf8("k"), readMode: "bounded" };
   const ask = (): string | undefined => {
     let answered: GetReply | undefined;
@@ -90,7 +90,7 @@ it("asks another neighbour while the first one is silent", () => {
       call: (_call: Call, done: (outcome: object) => void) => done({ kind: "timed-out" }),
     },
   };
-  const reads = new NearbyReads(node as never, {} as CopyReads);
+  const reads = new NearbyReads(node as never, {} as ReplicaReads);
   const request: GetRequest = { kind: "get", namespace: "n", key: utf8("k"), readMode: "any" };
   expect(reads.neighbourFor(request, held)).toBe("n1");
   reads.ask(first.node, request, instant(100), () => undefined);

@@ -22,7 +22,7 @@ import type { Shard } from "../../src/model/shard-map.js";
 import type { PeerMessage } from "../../src/ports/peer-transport.js";
 import { CacheService } from "../../src/service/cache-service.js";
 import type { DataNode } from "../../src/service/data-node.js";
-import { forwardAnswer } from "../../src/service/forward.js";
+import { forwardResponse } from "../../src/service/forward.js";
 import { Caller } from "../../src/service/request-context.js";
 
 const owner = { node: nodeId("n2"), incarnation: incarnation(2) };
@@ -61,7 +61,7 @@ function stand() {
         line.calls++;
         if (!line.isUp) return false;
         const error = new CacheError("UNKNOWN_NAMESPACE", "the owner has answered");
-        const answer = forwardAnswer.encode({ ok: false, error, shard: undefined });
+        const answer = forwardResponse.encode({ ok: false, error, shard: undefined });
         const id = new Reader(payload).varint();
         queueMicrotask(() => {
           calls.receiveAnswer(to, new Writer().varint(id).raw(answer).finish());

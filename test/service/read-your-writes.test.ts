@@ -1,4 +1,4 @@
-// What one connection has written, as copies near by must know it.
+// What one connection has written, as replicas nearby must know it.
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import type { DataReply, DataRequest } from "../../src/model/data-request.js";
@@ -15,45 +15,49 @@ const slotOfKey = (key: string): Slot => slotOf(utf8(key));
 
 describe("the past of a connection", () => {
   it("is what it wrote in a slot, and nothing of what it read there", () => {
-    const past = new ReadYourWrites();
-    past.answered(write("a"), reply(7));
-    past.answered(write("a"), reply(5));
-    past.answered(read("a"), reply(99));
-    expect(past.of(slotOfKey("a"))).toBe(7);
-    expect(past.of(slotOfKey("b"))).toBe(0);
+    const readYourWrites = new ReadYourWrites();
+    readYourWrites.answered(write("a"), reply(7));
+    readYourWrites.answered(write("a"), reply(5));
+    readYourWrites.answered(read("a"), reply(99));
+    expect(readYourWrites.of(slotOfKey("a"))).toBe(7);
+    expect(readYourWrites.of(slotOfKey("b"))).toBe(0);
   });
 
   it("contains invalidations of all slots that they hit", () => {
-    const past = new ReadYourWrites();
+    const readYourWrites = new ReadYourWrites();
     const slots = { lo: 0 as Slot, hi: 8191 as Slot };
-    past.noteAll([{ slots, sequence: 12 }]);
-    expect([past.of(0 as Slot), past.of(8191 as Slot), past.of(8192 as Slot)]).toEqual([12, 12, 0]);
+    readYourWrites.recordAll([{ slots, sequence: 12 }]);
+    expect([
+      readYourWrites.of(0 as Slot),
+      readYourWrites.of(8191 as Slot),
+      readYourWrites.of(8192 as Slot),
+    ]).toEqual([12, 12, 0]);
   });
 
   it("never forgets a write, however many there are", () => {
-    const past = new ReadYourWrites();
-    for (let at = 1; at <= 2000; at++) past.answered(write(`key-${at}`), reply(at));
+    const readYourWrites = new ReadYourWrites();
+    for (let at = 1; at <= 2000; at++) readYourWrites.answered(write(`key-${at}`), reply(at));
     for (let at = 1; at <= 2000; at++) {
-      expect(past.of(slotOfKey(`key-${at}`))).toBeGreaterThanOrEqual(at);
+      expect(readYourWrites.of(slotOfKey(`key-${at}`))).toBeGreaterThanOrEqual(at);
     }
   });
 
   it("keeps an invalidation of a whole shard, whatever fails or happens in its slots later", () => {
-    const past = new ReadYourWrites();
+    const readYourWrites = new ReadYourWrites();
     const all = { lo: 0 as Slot, hi: 8191 as Slot };
     const one = { lo: 0 as Slot, hi: 0 as Slot };
-    past.noteAll([{ slots: all, sequence: 12 }]);
-    past.noteAll([{ slots: one, sequence: 13 }]);
-    past.noteAll([{ slots: all, sequence: 0 }]);
-    expect([past.of(0 as Slot), past.of(5000 as Slot)]).toEqual([13, 12]);
+    readYourWrites.recordAll([{ slots: all, sequence: 12 }]);
+    readYourWrites.recordAll([{ slots: one, sequence: 13 }]);
+    readYourWrites.recordAll([{ slots: all, sequence: 0 }]);
+    expect([readYourWrites.of(0 as Slot), readYourWrites.of(5000 as Slot)]).toEqual([13, 12]);
   });
 
   it("is told apart by shard, however much was written", () => {
-    const past = new ReadYourWrites();
+    const readYourWrites = new ReadYourWrites();
     for (let slot = 0; slot < 8192; slot++) {
       const slots = { lo: slot as Slot, hi: slot as Slot };
-      past.noteAll([{ slots, sequence: 1000 + slot }]);
+      readYourWrites.recordAll([{ slots, sequence: 1000 + slot }]);
     }
-    expect(past.of(8192 as Slot)).toBe(0);
+    expect(readYourWrites.of(8192 as Slot)).toBe(0);
   });
 });

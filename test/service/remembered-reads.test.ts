@@ -1,4 +1,4 @@
-// A node without a copy remembers the primary's answers for some reads.
+// A node without a replica remembers the primary's answers for some reads.
 import { beforeEach, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import type { Instant } from "../../src/base/time.js";
@@ -41,7 +41,7 @@ function replyOf(more: Partial<GetReply> = {}): GetReply {
 }
 
 function note(request = read(), reply = replyOf()): void {
-  reads.note(request, reply, { askedAt: now as Instant, askedWall: wall });
+  reads.note(request, reply, { requestedAt: now as Instant, askedWall: wall });
 }
 
 it("answers as long as the reader's bound and the item's time to live allow", () => {

@@ -7,25 +7,25 @@ const mb = 1024 ** 2;
 const slots = 16_384;
 
 type Situation = {
-  /** The load of the slots from `lo` to `hi` at a look. */
-  readonly load: (lo: number, hi: number, look: number) => Partial<Load>;
+  /** The load of the slots from `lo` to `hi` at a check. */
+  readonly load: (lo: number, hi: number, sample: number) => Partial<Load>;
   readonly nodes?: number;
-  readonly isStrained?: boolean;
+  readonly isOverloaded?: boolean;
   readonly isAutomatic?: boolean;
   readonly above?: number;
 };
 
 /** Lets a cluster of 64 shards on nodes of 1 GB follow the policy; returns the splits. */
 function splitsIn(situation: Situation): { readonly look: number; readonly shard: number }[] {
-  const { load, nodes = 3, isStrained = true, isAutomatic = true, above } = situation;
+  const { load, nodes = 3, isOverloaded = true, isAutomatic = true, above } = situation;
   const policy = new SplitPolicy({ above });
   const ranges = Array.from({ length: 64 }, (_, id) => ({ lo: id * 256, hi: id * 256 + 255 }));
   const memories = Array.from({ length: nodes }, () => 1024 * mb);
   const splits = [];
-  for (let look = 0; look < 600; look++) {
+  for (let sample = 0; sample < 600; sample++) {
     const loads = ranges.map(({ lo, hi }, id): LoadedShard => {
       const shard = { id: id as ShardId, slots: { lo: lo as Slot, hi: hi as Slot } };
-      return { shard, isStrained, bytes: 0, requestsPerSecond: 0, ...load(lo, hi, look) };
+      return { shard, isOverloaded, bytes: 0, requestsPerSecond: 0, ...load(lo, hi, sample) };
     });
     const { shard } = policy.next({ loads, memories, isAutomatic }) ?? {};
     const range = ranges[shard ?? -1];
@@ -33,7 +33,7 @@ function splitsIn(situation: Situation): { readonly look: number; readonly shard
     const at = Math.ceil((range.lo + range.hi + 1) / 2);
     ranges.push({ lo: at, hi: range.hi });
     range.hi = at - 1;
-    splits.push({ look, shard });
+    splits.push({ look: sample, shard });
   }
   return splits;
 }
@@ -69,13 +69,14 @@ it("splits evenly busy shards until a grown cluster has four for each node", () 
   const load: Situation["load"] = (lo, hi) => ({ requestsPerSecond: (hi - lo + 1) * 20 });
   expect(splitsIn({ load, nodes: 20 })).toHaveLength(4 * 20 - 64);
   expect(splitsIn({ load, nodes: 16 })).toEqual([]);
-  expect(splitsIn({ load, nodes: 20, isStrained: false })).toEqual([]);
+  expect(splitsIn({ load, nodes: 20, isOverloaded: false })).toEqual([]);
 });
 
 it("does not split for bursts, for an idle node, or with auto_split=off", () => {
-  const bursts: Situation["load"] = (lo, hi, look) => (look % 3 ? hotRange(lo, hi, look) : {});
+  const bursts: Situation["load"] = (lo, hi, sample) =>
+    sample % 3 ? hotRange(lo, hi, sample) : {};
   expect(splitsIn({ load: bursts })).toEqual([]);
-  expect(splitsIn({ load: hotRange, isStrained: false })).toEqual([]);
+  expect(splitsIn({ load: hotRange, isOverloaded: false })).toEqual([]);
   expect(splitsIn({ load: hotRange, isAutomatic: false })).toEqual([]);
 });
 
@@ -84,16 +85,16 @@ it("gives up after one split when all requests are for one slot", () => {
 });
 
 it("stays within its bound while a hot spot wanders", () => {
-  const load: Situation["load"] = (lo, hi, look) => {
-    const spot = (Math.floor(look / 4) * 1999) % slots;
-    return { requestsPerSecond: lo <= spot && spot <= hi ? 9_000_000 / (look + 100) : 10 };
+  const load: Situation["load"] = (lo, hi, sample) => {
+    const spot = (Math.floor(sample / 4) * 1999) % slots;
+    return { requestsPerSecond: lo <= spot && spot <= hi ? 9_000_000 / (sample + 100) : 10 };
   };
   expect(splitsIn({ load }).length).toBeLessThanOrEqual(64);
   expect(splitsIn({ load: evenly(500_000 * mb) })).toHaveLength(64);
 });
 
 it("obeys --split-above without the setting, but not for small loads", () => {
-  const flag = { above: 3, isAutomatic: false, isStrained: false };
+  const flag = { above: 3, isAutomatic: false, isOverloaded: false };
   expect(splitsIn({ ...flag, load: hotRange })[0]).toEqual({ look: 2, shard: 0 });
   const small: Situation["load"] = (lo) => (lo ? {} : { bytes: 60 * mb, requestsPerSecond: 1900 });
   expect(splitsIn({ ...flag, load: small })).toEqual([]);

@@ -1,5 +1,5 @@
 // Subscribers to a node's invalidations: slow subscribers, changes of hands, proofs that need a
-// lease. The shard is a real copy on a real engine; only the node around it is the test's.
+// lease. The shard is a real replica on a real engine; only the node around it is the test's.
 import { beforeEach, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { type Instant, instant } from "../../src/base/time.js";
@@ -20,8 +20,8 @@ import { limits } from "../../src/model/limits.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import type { Member, Shard } from "../../src/model/shard-map.js";
 import type { DataNode } from "../../src/service/data-node.js";
-import type { ShardNews } from "../../src/service/invalidation/shard-news.js";
-import type { Telling } from "../../src/service/invalidation/subscription.js";
+import type { ShardUpdate } from "../../src/service/invalidation/shard-updates.js";
+import type { Notification } from "../../src/service/invalidation/subscription.js";
 import { Subscriptions } from "../../src/service/invalidation/subscriptions.js";
 import { textSteps } from "../cache/text-steps.js";
 import { loneDriver } from "../driver/lone-primary.js";
@@ -120,18 +120,18 @@ function follow(
   from = { epoch: epoch(0), sequence: sequence(0) },
   namespaces?: ReadonlySet<string>,
 ) {
-  const updates: Telling[] = [];
+  const updates: Notification[] = [];
   const reader = { hasRoom: true };
   const subscribed = subscriptions.open({
     name: "near",
     namespaces,
-    tell: (telling) => {
-      updates.push(telling);
+    send: (notification) => {
+      updates.push(notification);
       return reader.hasRoom;
     },
   });
   subscribed.follow([{ shard: id, ...from }], 1);
-  const news = (): ShardNews[] => updates.flatMap(({ shards }) => shards);
+  const news = (): ShardUpdate[] => updates.flatMap(({ shards }) => shards);
   const events = () => news().flatMap((one) => one.events);
   const keys = (): string[] =>
     events().map((event) => (event.kind === "key" ? fromUtf8(event.key) : event.kind));
@@ -231,7 +231,7 @@ it.each([5, 50])(
     progress();
     clockReads = 0;
     for (let turn = 0; turn < 100; turn++) progress();
-    // A look at what is due to a subscriber asks for the time.
+    // A check of what is due to a subscriber asks for the time.
     expect(clockReads).toBe(0);
     write("a");
     progress();

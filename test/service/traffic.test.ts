@@ -31,11 +31,11 @@ describe("latencies", () => {
 it("counts requests of unknown namespaces together, however many names callers make up", () => {
   const namespaces = new Set(["a", "b"]);
   const meter = new RequestMeter((name) => namespaces.has(name));
-  const door = meter.door("session");
-  door.of("get", "a").add(1, undefined);
-  door.of("get", "a").add(1, "STALE_EPOCH");
+  const listener = meter.door("session");
+  listener.of("get", "a").add(1, undefined);
+  listener.of("get", "a").add(1, "STALE_EPOCH");
   for (let i = 0; i < 2 * limits.meteredRequestsMax; i++)
-    door.of("get", `x${i}`).add(1, "NO_PRIMARY");
+    listener.of("get", `x${i}`).add(1, "NO_PRIMARY");
   const rows = () => [...meter.rows()].map(({ namespace, failures }) => [namespace, failures]);
   expect(rows()).toEqual([
     ["a", 0],

@@ -7,7 +7,7 @@ import { shardsReadFor } from "../../src/api/grpc/admin/operation-messages.js";
 import { after } from "../../src/base/time.js";
 import type { ControlState } from "../../src/control/state/control-state.js";
 import type { ShardId } from "../../src/model/ids.js";
-import { copiesOf } from "../../src/model/shard-map.js";
+import { replicasOf } from "../../src/model/shard-map.js";
 
 it("asks for the shards of the wanted moves only, and only their primaries", () => {
   const knobs = { ...directedKnobs(5), shards: 12, nodes: 4 };
@@ -16,13 +16,13 @@ it("asks for the shards of the wanted moves only, and only their primaries", () 
   cluster.bootAll();
   cluster.runFor(8000);
   expect(missingForLiveness(cluster)).toBeUndefined();
-  const door = cluster.leader()?.running ?? expect.fail("no leader");
-  const { driver, resharding } = door;
-  const deadline = () => after(door.clock.now(), 2000);
+  const listener = cluster.leader()?.running ?? expect.fail("no leader");
+  const { driver, resharding } = listener;
+  const deadline = () => after(listener.clock.now(), 2000);
   const shard = driver.state.shards.find((one) => one.primary?.node === driver.self);
-  const holders = copiesOf(shard ?? expect.fail("it leads no shard")).map(({ node }) => node);
+  const holders = replicasOf(shard ?? expect.fail("it leads no shard")).map(({ node }) => node);
   const to = [...cluster.nodes.keys()].find((node) => !holders.includes(node)) ?? "";
-  door.process.run("client", () => {
+  listener.process.run("client", () => {
     const terms = { requestId: "", basisIndex: 0, deadline: deadline() };
     resharding.moveShard({ shard: shard?.id ?? 0, from: "", to, reason: "" }, terms, () => {});
   });
@@ -46,7 +46,7 @@ it("asks for the shards of the wanted moves only, and only their primaries", () 
       if (message.kind === "call" && from === driver.self) asked.add(to);
       return false;
     };
-    door.process.run("client", () => {
+    listener.process.run("client", () => {
       const take = (_: unknown, reports: ReadonlyMap<ShardId, unknown>) => {
         shards = [...reports.keys()];
       };
@@ -59,7 +59,7 @@ it("asks for the shards of the wanted moves only, and only their primaries", () 
     shards: [shard?.id],
     asked: [to],
   });
-  const underWay = ask((state) => shardsReadFor({ ids: [], ended: false }, state));
-  expect(underWay).toEqual({ shards: [], asked: [] });
+  const inFlight = ask((state) => shardsReadFor({ ids: [], ended: false }, state));
+  expect(inFlight).toEqual({ shards: [], asked: [] });
   expect(ask().shards).toHaveLength(12);
 });

@@ -5,13 +5,13 @@ import type { DataRequest, SetRequest } from "../../src/model/data-request.js";
 import { OriginWorkers } from "../../src/service/origin/origin-workers.js";
 import { WriteThrough } from "../../src/service/origin/write-through.js";
 
-/** A node's door for writes, on a clock that the test moves. */
-function doorWith() {
+/** A node's listener for writes, on a clock that the test moves. */
+function listenerWith() {
   let now = instant(1000);
   let tick = (_now: Instant): void => undefined;
   const clock = { now: () => now } as ConstructorParameters<typeof OriginWorkers>[0];
-  const workers = new OriginWorkers(clock, (hear) => {
-    tick = hear;
+  const workers = new OriginWorkers(clock, (receive) => {
+    tick = receive;
   });
   const asked: DataRequest["kind"][] = [];
   const answers: unknown[] = [];
@@ -30,7 +30,7 @@ function doorWith() {
 }
 
 it("refuses a write that no worker can do, and leaves the item as it is", () => {
-  const { asked, answers, pass } = doorWith();
+  const { asked, answers, pass } = listenerWith();
   pass(300);
   expect(answers).toEqual([]);
   pass(200);
@@ -40,7 +40,7 @@ it("refuses a write that no worker can do, and leaves the item as it is", () => 
 });
 
 it("begins a write once a worker has come that can do it", () => {
-  const { workers, asked, answers, pass } = doorWith();
+  const { workers, asked, answers, pass } = listenerWith();
   const worker = workers.join(() => undefined);
   worker.show({ name: "starting", loadsFor: ["users"], writesFor: [], flushesFor: [] });
   pass(300);

@@ -1,5 +1,5 @@
 // Requests of operators that meet another state than they began from: repeated under their id, over
-// another node, after their effect, they are told what they came to; overtaken, they go on.
+// another node, after their effect, they return their original results; overtaken, they go on.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";

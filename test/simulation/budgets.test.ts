@@ -39,7 +39,7 @@ function handOver(stage: Stage, shard: number, to: SimNode): void {
   stage.runFor(500);
 }
 
-/** A lone node with one full shard begins to read its copies. */
+/** A lone node with one full shard begins to read its replicas. */
 function restarting(partMs: number, more: Record<string, string> = {}) {
   const stage = booted(1);
   limit(stage, { max_bytes: "16mb", trusted_outage: "1h", ...more });

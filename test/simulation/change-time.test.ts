@@ -6,12 +6,12 @@ import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { rareFields, type SetRecord } from "../../src/model/data-record.js";
 import type { ShardId } from "../../src/model/ids.js";
-import { copiesOf } from "../../src/model/shard-map.js";
+import { replicasOf } from "../../src/model/shard-map.js";
 
 /** Less than the time between two ticks of a node. */
 const tickMs = 25;
 
-/** A whole cluster with two copies of each shard, short ways and fast disks. */
+/** A whole cluster with two replicas of each shard, short network delays and fast disks. */
 function whole(seed: number, shards: number): Stage {
   const { settings, network, disk, ...others } = directedKnobs(seed);
   const knobs = {
@@ -116,7 +116,7 @@ it.each([
     if (from === undefined || to === undefined) throw new Error("the cluster has three nodes");
     const moved = stage.cluster.control.newest.shards
       .filter(({ primary }) => primary?.node === from.id)
-      .filter((shard) => copiesOf(shard).every(({ node }) => node !== to.id))
+      .filter((shard) => replicasOf(shard).every(({ node }) => node !== to.id))
       .map(({ id }) => id);
     expect(moved.length).toBeGreaterThan(8);
     if (items > 0) fill(stage, moved, items);

@@ -20,7 +20,7 @@ import { configVersion, epoch, incarnation, nodeId, shardId, slot } from "../../
 type Line = {
   readonly action: AdminAction;
   readonly at: readonly [begin: number, end: number];
-  /** Indexes of the log that attempts were told; none = nobody knows. */
+  /** Indexes of the log that attempts returned; none = nobody knows. */
   readonly replies?: readonly number[];
   /** The rest of their answers: for a hand-over its id. */
   readonly value?: number;

@@ -1,7 +1,7 @@
 // The checkers of members, counters and asynchronous writes: forged histories that are illegal are
 // found, and legal ones are not.
 import { describe, expect, it } from "vitest";
-import { type Action, type Answer, History, type Operation } from "../../jepsen-like/history.js";
+import { type Action, History, type Operation, type Result } from "../../jepsen-like/history.js";
 import {
   checkAsyncLosses,
   checkEpochs,
@@ -17,7 +17,7 @@ type Line = {
   readonly action: Action;
   readonly at: readonly [begin: number, end: number];
   readonly ending?: Operation["ending"];
-  readonly answer?: Partial<Answer>;
+  readonly answer?: Partial<Result>;
   readonly attempts?: number;
 };
 
@@ -44,16 +44,16 @@ function operations(lines: readonly Line[]): readonly Operation[] {
   return history.operations;
 }
 
-const add = (delta: number, at: Line["at"], answer?: Partial<Answer>): Line =>
+const add = (delta: number, at: Line["at"], answer?: Partial<Result>): Line =>
   answer === undefined
     ? { action: { f: "increment", delta }, at: [at[0], never], ending: "info" }
     : { action: { f: "increment", delta }, at, answer };
-const get = (value: string | undefined, at: Line["at"], answer: Partial<Answer> = {}): Line => ({
+const get = (value: string | undefined, at: Line["at"], answer: Partial<Result> = {}): Line => ({
   action: { f: "get" },
   at,
   answer: { value, ...answer },
 });
-const set = (value: string, at: Line["at"], answer: Partial<Answer>): Line => ({
+const set = (value: string, at: Line["at"], answer: Partial<Result>): Line => ({
   action: { f: "set", value },
   at,
   answer: { stored: true, ...answer },

@@ -1,7 +1,7 @@
 // The checkers can fail: forged histories that are illegal are found, and legal ones are not.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type Action, type Answer, History, type Operation } from "../../jepsen-like/history.js";
+import { type Action, History, type Operation, type Result } from "../../jepsen-like/history.js";
 import { checkHistory } from "../../jepsen-like/invariants/history-checks.js";
 import { checkLinearizable, type Timed } from "../../jepsen-like/invariants/linearizability.js";
 import {
@@ -22,7 +22,7 @@ type Line = {
   readonly action: Action;
   readonly at: readonly [begin: number, end: number];
   readonly ending?: Operation["ending"];
-  readonly answer?: Partial<Answer>;
+  readonly answer?: Partial<Result>;
   readonly key?: string;
   readonly attempts?: number;
 };
@@ -310,7 +310,7 @@ describe("the checks of a whole history", () => {
     ];
     expect(() => checkHistory(historyOf(lines([0, 1])), tagged, facts)).toThrow(/I23/);
     expect(() => checkHistory(historyOf(lines([0, 4.5])), tagged, facts)).not.toThrow();
-    // Written anew: its shard was started empty, and a late attempt came.
+    // Written again: its shard was started empty, and a late attempt came.
     expect(() => checkHistory(historyOf(lines([0, 1], 8)), tagged, facts)).not.toThrow();
   });
 });

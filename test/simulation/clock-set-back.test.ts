@@ -1,4 +1,4 @@
-// A node whose wall clock is behind that of its kept copies counts the outage as endless. The
+// A node whose wall clock is behind that of its kept replicas counts the outage as endless. The
 // checkers forgive the stale items of the shards that it then leads first, and nothing else.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
@@ -115,10 +115,10 @@ it("keeps them, too, if the shard changes hands before that node's report arrive
   });
   node.boot();
   stage.until("its report", () => reports.seen > 0);
-  const [heir] = stage.others(node, stage.primary(1));
-  if (heir === undefined) throw new Error("unreachable: there are three nodes");
-  stage.handOver(1, heir);
-  stage.until("the next epoch", () => stage.serves(heir, 1));
+  const [successor] = stage.others(node, stage.primary(1));
+  if (successor === undefined) throw new Error("unreachable: there are three nodes");
+  stage.handOver(1, successor);
+  stage.until("the next epoch", () => stage.serves(successor, 1));
   stage.runFor(100);
   reports.stop();
   stage.eventually("a whole cluster", () => stage.isWhole());

@@ -1,10 +1,10 @@
 // Seeds of the simulated world under faults of disks, and under load as a nemesis; every invariant
 // is checked.
 import { expect, it } from "vitest";
-import { demandClean, families } from "./seeds.js";
+import { families, requireClean } from "./seeds.js";
 
 it('keeps every invariant over 6 seeds of the family "disk"', () => {
-  const reports = demandClean(4009, 6, { only: families.disk });
+  const reports = requireClean(4009, 6, { only: families.disk });
   const bitten = (key: "diskFailure" | "lostTail" | "tornTail" | "refusedStore"): boolean =>
     reports.some(({ coverage }) => coverage[key] > 0);
   expect(bitten("diskFailure")).toBe(true);
@@ -14,7 +14,7 @@ it('keeps every invariant over 6 seeds of the family "disk"', () => {
 });
 
 it('keeps every invariant over 12 seeds of the family "load"', () => {
-  const reports = demandClean(5000, 12, { only: families.load });
+  const reports = requireClean(5000, 12, { only: families.load });
   expect(reports.some(({ coverage }) => coverage.eviction > 0)).toBe(true);
   expect(reports.some(({ coverage }) => coverage.outOfMemory > 0)).toBe(true);
 });

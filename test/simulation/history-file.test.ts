@@ -1,20 +1,20 @@
 // Histories survive their files, in lines that other checkers understand; lines that make no sense
 // are named.
 import { describe, expect, it } from "vitest";
-import { type Action, type Answer, History, type Operation } from "../../jepsen-like/history.js";
+import { type Action, History, type Operation, type Result } from "../../jepsen-like/history.js";
 import { historyText, readHistory } from "../../jepsen-like/history-file.js";
 import { impliedIn } from "../../jepsen-like/implied.js";
 import { checkHistory } from "../../jepsen-like/invariants/history-checks.js";
 import type { RunEvent } from "../../jepsen-like/run-events.js";
 
-const usualAnswer: Answer = { version: 5, sequence: 6, shard: 1, epoch: 7 };
+const usualAnswer: Result = { version: 5, sequence: 6, shard: 1, epoch: 7 };
 
 type Given = {
   readonly client?: number;
   readonly action: Action;
   readonly at: readonly [number, number];
   readonly ending?: Operation["ending"];
-  readonly answer?: Partial<Answer>;
+  readonly answer?: Partial<Result>;
 };
 
 function historyOf(operations: readonly Given[]): History {

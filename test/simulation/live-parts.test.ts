@@ -101,16 +101,16 @@ describe("a proxy", () => {
     socket.write("one");
     expect(String((await once(socket, "data"))[0])).toBe("one");
     proxy.setShape({ kind: "blackhole" });
-    const heard: string[] = [];
-    socket.on("data", (bytes: Buffer) => heard.push(String(bytes)));
+    const received: string[] = [];
+    socket.on("data", (bytes: Buffer) => received.push(String(bytes)));
     socket.write("two");
     // A later message through an open link is answered first.
     const other = connect(ports.node(0), "127.0.0.1");
     other.write("direct");
     await once(other, "data");
-    expect(heard).toEqual([]);
+    expect(received).toEqual([]);
     proxy.setShape({ kind: "open" });
-    await expect.poll(() => heard.join("")).toBe("two");
+    await expect.poll(() => received.join("")).toBe("two");
     socket.destroy();
     other.destroy();
   });
@@ -131,10 +131,10 @@ describe("a proxy", () => {
   it("delays, and lets no more pass in a second than it is told", async () => {
     proxy.setShape({ kind: "delay", delayMs: 100 });
     const socket = await open();
-    const beganAt = performance.now();
+    const startedAt = performance.now();
     socket.write("one");
     await once(socket, "data");
-    expect(performance.now() - beganAt).toBeGreaterThan(190);
+    expect(performance.now() - startedAt).toBeGreaterThan(190);
     proxy.setShape({ kind: "throttle", bytesPerSecond: 10 });
     socket.write("two");
     await once(socket, "data");

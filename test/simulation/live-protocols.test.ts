@@ -37,18 +37,23 @@ it.concurrent.for(seeds)("finds exactly the expected failures in seed %i", async
     }
   }
   const lines = [`seed ${seed}`];
-  const hear = (line: string): number => lines.push(line);
+  const receive = (line: string): number => lines.push(line);
   for (let clusters = 1; ; clusters++) {
     try {
-      for await (const round of runProtocols({ ...plan, faults: faults() }, { basePort, hear })) {
+      for await (const round of runProtocols(
+        { ...plan, faults: faults() },
+        { basePort, hear: receive },
+      )) {
         const failures = failuresOf(round);
-        hear(`        ${failures.map(({ check, status }) => `${check} (${status})`).join(", ")}`);
+        receive(
+          `        ${failures.map(({ check, status }) => `${check} (${status})`).join(", ")}`,
+        );
         if (round.isComplete) tally.add(round.fault, failures);
       }
       break;
     } catch (error) {
       if (clusters === clustersMax) throw error;
-      hear(String(error));
+      receive(String(error));
     }
   }
   console.info(`${lines.join("\n")}\nundecided: ${tally.undecided().join() || "nothing"}`);

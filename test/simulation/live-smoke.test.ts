@@ -9,8 +9,8 @@ const seed = 3;
 
 it("survives a kill, a pause and a partition of real processes", async () => {
   const lines: string[] = [];
-  const hear = (line: string): number => lines.push(line);
-  const report = await runLive({ scenario: "smoke", seconds, seed, hear });
+  const receive = (line: string): number => lines.push(line);
+  const report = await runLive({ scenario: "smoke", seconds, seed, hear: receive });
   const { failures, faults, operations, availability, coverage } = report;
   console.info(
     `seed ${seed}\n${lines.join("\n")}\n${JSON.stringify({ operations, availability })}`,

@@ -81,7 +81,7 @@ function runSeed(seed: number, overrides: PlanOverrides = {}): SeedReport {
 }
 
 /** Runs seeds and demands that none fails; returns their reports. */
-export function demandClean(
+export function requireClean(
   first: number,
   count: number,
   overrides: PlanOverrides = {},

@@ -6,9 +6,9 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
 import { cacheServiceDefinition } from "../../src/gen/services.js";
-import { errorOfEnding } from "../../src/sdk/call/call-failure.js";
+import { errorOfCloseStatus } from "../../src/sdk/call/call-failure.js";
 import { ChannelPool } from "../../src/sdk/call/channel-pool.js";
-import type { Ending } from "../../src/stream/frame-stream.js";
+import type { CloseStatus } from "../../src/stream/frame-stream.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
 
 let node: OneNode;
@@ -52,7 +52,7 @@ async function gateway(meetFrames?: (socket: Socket) => void) {
 const get = { namespace: "default", key: Buffer.from("k") };
 
 /** The tags that the node answers to one operation, or how the session ends. */
-function ask(address: string): Promise<readonly number[] | Ending> {
+function ask(address: string): Promise<readonly number[] | CloseStatus> {
   const pool = new ChannelPool({ socket: () => ({ tls: undefined }) });
   cleanUps.push(() => pool.close());
   const stream = pool.requestStream(address);
@@ -103,7 +103,7 @@ it("knows that nothing was sent to an address where nobody listens", async () =>
   const server = createServer();
   const address = await addressOf(server);
   await once(server.close(), "close");
-  const error = errorOfEnding((await ask(address)) as Ending, address);
+  const error = errorOfCloseStatus((await ask(address)) as CloseStatus, address);
   expect(error).toMatchObject({ outcome: "refused", details: { kind: "unreachable" } });
 });
 

@@ -23,8 +23,8 @@ const application = `
 
 it("lets a client write and read small and large values with plain sockets", async () => {
   await using node = await startOneNode();
-  const words = ["--input-type=module", "--eval", application, node.address];
+  const args = ["--input-type=module", "--eval", application, node.address];
   const options = { cwd: home, timeout: 60_000 };
-  const { stdout } = await promisify(execFile)(process.execPath, words, options);
+  const { stdout } = await promisify(execFile)(process.execPath, args, options);
   expect(JSON.parse(stdout)).toEqual({ isNode: false, same: [true, true, true] });
 });

@@ -2,9 +2,9 @@
 import { expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import {
-  decodeEnding,
+  decodeCloseStatus,
   decodeOpening,
-  encodeEnding,
+  encodeCloseStatus,
   encodeOpening,
   PacketReader,
   preface,
@@ -77,7 +77,7 @@ it("keeps the bytes of openings and endings, and skips fields of later releases"
   });
   expect(decodeOpening(opening.subarray(0, 9))).toBeUndefined();
   const ending = { code: 16, details: "no", error: Buffer.of(1) };
-  expect(encodeEnding(ending).toString("hex")).toBe("081012026e6f1a0101");
-  expect(decodeEnding(encodeEnding(ending))).toEqual(ending);
-  expect(decodeEnding(Buffer.of(0x08))).toBeUndefined();
+  expect(encodeCloseStatus(ending).toString("hex")).toBe("081012026e6f1a0101");
+  expect(decodeCloseStatus(encodeCloseStatus(ending))).toEqual(ending);
+  expect(decodeCloseStatus(Buffer.of(0x08))).toBeUndefined();
 });

@@ -4,8 +4,8 @@ import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import type { Ending } from "../../src/stream/frame-stream.js";
-import { type Patience, SocketStream } from "../../src/stream/socket-stream.js";
+import type { CloseStatus } from "../../src/stream/frame-stream.js";
+import { SocketStream, type Timeouts } from "../../src/stream/socket-stream.js";
 
 /** One end of a connection. Like TCP, it takes nothing more while the other end does not read. */
 class End extends Duplex {
@@ -43,11 +43,11 @@ class Side {
   readonly stream: SocketStream;
   readonly end: End;
   readonly frames: Buffer[] = [];
-  ending: Ending | undefined;
+  ending: CloseStatus | undefined;
 
-  constructor(end: End, patience: Patience) {
+  constructor(end: End, timeouts: Timeouts) {
     this.end = end;
-    this.stream = new SocketStream(end as unknown as Socket, patience, 1 << 20);
+    this.stream = new SocketStream(end as unknown as Socket, timeouts, 1 << 20);
     this.stream.listen({
       frame: (bytes) => void this.frames.push(bytes),
       closed: (ending) => {

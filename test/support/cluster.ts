@@ -36,7 +36,7 @@ export type BenchClusterOptions = {
 
 /** Milliseconds until a cluster must be whole, on a machine that is busy with other things. */
 const wholeMsMax = 180_000;
-const lookMs = 25;
+const pollMs = 25;
 
 /** A running cluster and a client of it. */
 export class BenchCluster implements AsyncDisposable {
@@ -55,10 +55,12 @@ export class BenchCluster implements AsyncDisposable {
     const { nodes, basePort, leaseMs, zones = [], memory = "256mb", shards, secure } = options;
     const launcher = new ClusterLauncher({ nodes, basePort });
     const { data } = launcher;
-    await launcher.configure(({ directory, doors }, at) => {
+    await launcher.configure(({ directory, redisAddresses }, at) => {
       const { cert: tlsCert, key: tlsKey, ca: tlsCa } = tlsPathsOf(data, directory);
       const tls = secure && { tlsCert, tlsKey, tlsCa };
-      const redis = options.redisClusterPorts ? doors : { redisProxy: doors?.redisProxy };
+      const redis = options.redisClusterPorts
+        ? redisAddresses
+        : { redisProxy: redisAddresses?.redisProxy };
       return { leaseMs, memory, shards, zone: zones[at], ...redis, ...tls };
     });
     if (secure) await prepareCredentials(data, launcher.planned);
@@ -84,7 +86,7 @@ export class BenchCluster implements AsyncDisposable {
   /** The environment of a program that uses a secure cluster. */
   async environment(): Promise<Record<string, string>> {
     const { users } = this.client.admin;
-    const { token } = await patiently(
+    const { token } = await withRetries(
       () => true,
       () => users.newToken("admin"),
     );
@@ -126,11 +128,11 @@ export class BenchCluster implements AsyncDisposable {
         // A copy that left the in-sync set a moment ago comes back.
         if (one.status === "rejected" && !(one.reason instanceof CacheError)) throw one.reason;
       }
-      await delay(lookMs);
+      await delay(pollMs);
     }
   }
 
-  /** Shards that the node lacks and could lead at once, from those who lead the most. */
+  /** Shards that the node lacks and could lead at once, from the nodes that lead the most. */
   async #donorsFor(id: string, count: number): Promise<number[]> {
     const shards = (await this.client.admin.shards()).map(({ record }) => record);
     const load = new Map<string, number>();
@@ -170,13 +172,13 @@ async function connectTo(
       return await connect({ endpoints, ...security });
     } catch (error) {
       if (performance.now() > deadline) throw error;
-      await delay(lookMs);
+      await delay(pollMs);
     }
   }
 }
 
 /** Tries again while it may: a failover on an overloaded machine is not the end of a run. */
-export async function patiently<T>(mayTry: () => boolean, act: () => Promise<T>): Promise<T> {
+export async function withRetries<T>(mayTry: () => boolean, act: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
       return await act();

@@ -9,7 +9,7 @@ import { type Machine, machineFacts, machineText } from "./machine.js";
 import { rounded } from "./samples.js";
 
 /** The options of the command line. */
-export type BenchWish = {
+export type BenchOptions = {
   readonly quick: boolean;
   readonly json: boolean;
   /** The first of some 200 ports that the benchmark may use on loopback. */
@@ -58,7 +58,7 @@ const defaultBasePort = 9401;
  */
 export function runBench(
   name: string,
-  bench: (wish: BenchWish, budget: TimeBudget) => Promise<BenchResult>,
+  bench: (request: BenchOptions, budget: TimeBudget) => Promise<BenchResult>,
   parts: readonly string[] = [],
 ): void {
   runMain(name, () => run(name, benchOptions(parts), bench));
@@ -114,30 +114,30 @@ export function chosenParts(only: string, parts: readonly string[]): Set<string>
 
 async function run(
   name: string,
-  wish: BenchWish,
-  bench: (wish: BenchWish, budget: TimeBudget) => Promise<BenchResult>,
+  request: BenchOptions,
+  bench: (request: BenchOptions, budget: TimeBudget) => Promise<BenchResult>,
 ): Promise<void> {
   const machine = machineFacts();
   const startedAt = performance.now();
-  const result = await bench(wish, new TimeBudget(wish.quick ? quickMs : fullMs));
+  const result = await bench(request, new TimeBudget(request.quick ? quickMs : fullMs));
   const seconds = Math.round((performance.now() - startedAt) / 1000);
   const { versions, text, record } = result;
   const named = Object.entries(versions).map(([what, version]) => `${what} ${version}`);
   const loadAfter = rounded(loadavg()[0] ?? 0);
   const lines = [
-    `${name}${wish.quick ? " --quick" : ""}: ${named.join(", ")}; ${seconds} s`,
+    `${name}${request.quick ? " --quick" : ""}: ${named.join(", ")}; ${seconds} s`,
     `${machineText(machine)}, ${loadAfter} after`,
     "",
     text,
     "",
   ];
   process.stdout.write(`${lines.join("\n")}\n`);
-  if (!wish.json) return;
+  if (!request.json) return;
   const whole: { machine: Machine } & Record<string, unknown> = {
     machine,
     loadAfter,
     versions,
-    quick: wish.quick,
+    quick: request.quick,
     seconds,
     ...record,
   };
@@ -161,7 +161,7 @@ export function say(text: string): void {
   process.stderr.write(`  ${text}\n`);
 }
 
-function benchOptions(parts: readonly string[]): BenchWish {
+function benchOptions(parts: readonly string[]): BenchOptions {
   const flags = readFlags({
     quick: false,
     json: false,

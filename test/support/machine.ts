@@ -65,10 +65,10 @@ export function holdfastVersion(): string {
 }
 
 /** The first line that a program prints, or undefined when it is not installed or fails. */
-export function firstLineOf(program: string, words: readonly string[]): string | undefined {
+export function firstLineOf(program: string, args: readonly string[]): string | undefined {
   try {
     const stdio: ["ignore", "pipe", "ignore"] = ["ignore", "pipe", "ignore"];
-    return execFileSync(program, words, { encoding: "utf8", stdio }).split("\n")[0];
+    return execFileSync(program, args, { encoding: "utf8", stdio }).split("\n")[0];
   } catch {
     return undefined;
   }

@@ -45,7 +45,7 @@ export class RealCluster implements AsyncDisposable {
     const cluster = new RealCluster(await PortBlock.reserve(nodes), nodes, flags);
     try {
       await cluster.untilWhole();
-      await cluster.#untilSaid("Holdfast is up");
+      await cluster.#untilPrinted("Holdfast is up");
       return cluster;
     } catch (error) {
       const { output, errors } = cluster.starter;
@@ -59,7 +59,7 @@ export class RealCluster implements AsyncDisposable {
     return this.#starter;
   }
 
-  /** A client that knows all nodes; the same one until the cluster is started anew. */
+  /** A client that knows all nodes; the same one until the cluster is started again. */
   get client(): CacheClient {
     if (this.#client === undefined) throw new Error("the cluster is not whole yet");
     return this.#client;
@@ -128,11 +128,11 @@ export class RealCluster implements AsyncDisposable {
   }
 
   #launchNode(node: string, flags: readonly string[], folder: string): Said {
-    const said = launch(programs.node, flags, folder);
-    this.#nodes.push(said);
-    const { pid } = said.child;
+    const output = launch(programs.node, flags, folder);
+    this.#nodes.push(output);
+    const { pid } = output.child;
     if (pid !== undefined) this.#pids.set(node, pid);
-    return said;
+    return output;
   }
 
   /** Starts the starter again on the same data, once all its processes have ended. */
@@ -140,12 +140,12 @@ export class RealCluster implements AsyncDisposable {
     await this.#client?.close();
     this.#client = undefined;
     this.#starter = launch(programs.starter, this.#flags);
-    await this.#untilSaid("Holdfast is up");
+    await this.#untilPrinted("Holdfast is up");
     return this.untilWhole();
   }
 
   /** The starter looks by itself: what it has not said yet, it may not know yet. */
-  #untilSaid(text: string): Promise<void> {
+  #untilPrinted(text: string): Promise<void> {
     return eventually(() => expect(this.#starter.output()).toContain(text));
   }
 

@@ -17,7 +17,7 @@ export type LoadVerdict = {
 
 /** Milliseconds until every shard must take writes again. */
 const servedMsMax = 30_000;
-const lookMs = 5;
+const pollMs = 5;
 
 /** Writes, and perhaps reads, some shards of a cluster until it is stopped. */
 export class ShardLoad {
@@ -92,7 +92,7 @@ export class ShardLoad {
         const ids = waiting.map((writer) => writer.shard).join(", ");
         throw new Error(`not every shard ${what} within ${servedMsMax} ms: ${ids}`);
       }
-      await delay(lookMs);
+      await delay(pollMs);
     }
   }
 }

@@ -38,7 +38,7 @@ export class ShardWriter {
   stale = 0;
   reads = 0;
   writes = 0;
-  /** Since when nothing is acknowledged though a write is under way, or failed. */
+  /** Since when nothing is acknowledged though a write is in flight, or failed. */
   #waitingSince: number | undefined;
   readonly #options: ShardLoadOptions;
   readonly #keys: readonly string[];
@@ -78,7 +78,7 @@ export class ShardWriter {
   }
 
   /**
-   * The longest time that a write waited for its acknowledgement, of those under way within the
+   * The longest time that a write waited for its acknowledgement, of those in flight within the
    * window. A pause of the shard may have begun up to `writePauseMs` earlier, when nobody wrote.
    */
   longestPause(window: { readonly from: number; readonly to: number }): number {

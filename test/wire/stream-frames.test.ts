@@ -134,8 +134,8 @@ describe("operations", () => {
         }
         const wanted = SessionRequest.encode({ operations }).finish();
         // Fields are in another order, and lengths may take more bytes than they need.
-        const said = SessionRequest.encode(SessionRequest.decode(writer.written)).finish();
-        expect(Buffer.compare(said, wanted)).toBe(0);
+        const output = SessionRequest.encode(SessionRequest.decode(writer.written)).finish();
+        expect(Buffer.compare(output, wanted)).toBe(0);
       }),
     );
   });

@@ -36,8 +36,8 @@ export async function prepareDemand(round: Round, options: DemandOptions): Promi
     const end = round.clock.now() + seconds * 1000;
     const calls: Call[] = [];
     const request = async (_: unknown, turn: number): Promise<void> => {
-      const words = [command, nth(keys, turn), ...(command === "SET" ? [value] : [])];
-      const call = await round.pooled({ protocol, node, namespace }, (one) => one.call(...words));
+      const args = [command, nth(keys, turn), ...(command === "SET" ? [value] : [])];
+      const call = await round.pooled({ protocol, node, namespace }, (one) => one.call(...args));
       if (call.endedAt > end - measuredSeconds * 1000 && call.endedAt <= end) calls.push(call);
     };
     round.atRate(Number.POSITIVE_INFINITY, request, burstSeconds * capacityPerSecond);

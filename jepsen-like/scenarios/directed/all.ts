@@ -3,12 +3,11 @@
 
 import { awaitedReturnScenarios } from "./awaited-returns.js";
 import { batchedCommandScenarios } from "./batched-commands.js";
-import { foundingScenarios } from "./bootstraps.js";
+import { bootstrapScenarios } from "./bootstraps.js";
 import { configScenarios } from "./config-scenarios.js";
 import { coordinationScenarios } from "./coordination.js";
-import { copyReadScenarios } from "./copy-reads.js";
 import type { Directed } from "./directed.js";
-import { namesakeScenarios } from "./duplicate-node-id.js";
+import { duplicateIdScenarios } from "./duplicate-node-id.js";
 import { durableRecoveryScenarios } from "./durable-recoveries.js";
 import { failoverScenarios } from "./failover-takeover.js";
 import { fanOutScenarios } from "./fan-outs.js";
@@ -40,8 +39,9 @@ import { redisScenarios } from "./redis.js";
 import { regionFailoverScenarios } from "./region-failover.js";
 import { regionScenarios } from "./regions.js";
 import { removalScenarios } from "./removals.js";
-import { copyScenarios } from "./replication-copies.js";
+import { replicaReadScenarios } from "./replica-reads.js";
 import { inSyncScenarios } from "./replication-in-sync.js";
+import { replicaScenarios } from "./replication-metadata.js";
 import { rewindScenarios } from "./replication-rewind.js";
 import { streamScenarios } from "./replication-stream.js";
 import { unackedScenarios } from "./replication-unacked.js";
@@ -67,7 +67,7 @@ export const directedScenarios: readonly Directed[] = [
   ...unackedScenarios,
   ...streamScenarios,
   ...rewindScenarios,
-  ...copyScenarios,
+  ...replicaScenarios,
   ...failoverScenarios,
   ...handOverScenarios,
   ...moveScenarios,
@@ -76,7 +76,7 @@ export const directedScenarios: readonly Directed[] = [
   ...splitScenarios,
   ...mergeScenarios,
   ...serviceScenarios,
-  ...copyReadScenarios,
+  ...replicaReadScenarios,
   ...fanOutScenarios,
   ...nearScenarios,
   ...hotKeyScenarios,
@@ -88,8 +88,8 @@ export const directedScenarios: readonly Directed[] = [
   ...slowBackupScenarios,
   ...removalScenarios,
   ...movedNodeScenarios,
-  ...namesakeScenarios,
-  ...foundingScenarios,
+  ...duplicateIdScenarios,
+  ...bootstrapScenarios,
   ...voterCareScenarios,
   ...tagScenarios,
   ...tagSkipScenarios,

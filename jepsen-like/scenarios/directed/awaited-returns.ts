@@ -2,7 +2,7 @@
 // them instead of rebuilding their replicas, but only for a limited time, and only where that is
 // safe.
 
-import { copiesOf } from "../../../src/model/shard-map.js";
+import { replicasOf } from "../../../src/model/shard-map.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import type { Stage } from "./stage.js";
@@ -19,7 +19,7 @@ function begin(stage: Stage): void {
   stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   stage.changeSettings({ copies: 2, returnWaitMs: waitMs });
   stage.eventually("two copies of each shard", () => {
-    return stage.cluster.control.newest.shards.every((shard) => copiesOf(shard).length === 2);
+    return stage.cluster.control.newest.shards.every((shard) => replicasOf(shard).length === 2);
   });
 }
 
@@ -28,10 +28,10 @@ function leave(stage: Stage, node: SimNode): void {
   stage.until(`the end of ${node.id}`, () => node.running === undefined);
 }
 
-/** Shards with a copy on the node, by the newest state. */
+/** Shards with a replica on the node, by the newest state. */
 function rolesOf(stage: Stage, node: SimNode): number[] {
   return stage.cluster.control.newest.shards
-    .filter((shard) => copiesOf(shard).some((one) => one.node === node.id))
+    .filter((shard) => replicasOf(shard).some((one) => one.node === node.id))
     .map(({ id }) => id);
 }
 
@@ -57,7 +57,7 @@ const awaited: Directed = {
     stage.demand(`${rolesOf(stage, node)}` === `${roles}`, "I22", "its places were given away");
     const { shards } = stage.cluster.control.newest;
     stage.demand(
-      shards.every((shard) => copiesOf(shard).length === 2),
+      shards.every((shard) => replicasOf(shard).length === 2),
       "I22",
       "copies were made although it comes back",
     );
@@ -126,7 +126,7 @@ const secondAbsence: Directed = {
   },
 };
 
-/** Two nodes with both copies of a shard are stopped at the same time. */
+/** Two nodes with both replicas of a shard are stopped at the same time. */
 const closeStops: Directed = {
   name: "return-of-two-at-once",
   rule: "§12 a copy on a node that ends is no other copy",
@@ -158,7 +158,7 @@ const stoppedTogether: Directed = {
     begin(stage);
     stage.changeSettings({ copies: 1, returnWaitMs: 120_000 });
     stage.until("one copy of each shard", () => {
-      return stage.cluster.control.newest.shards.every((shard) => copiesOf(shard).length === 1);
+      return stage.cluster.control.newest.shards.every((shard) => replicasOf(shard).length === 1);
     });
     const late = [guest(stage), guest(stage, 4)];
     const { shards, appliedIndex } = stage.cluster.control.newest;

@@ -141,7 +141,7 @@ const losesADisk: Directed = {
   },
 };
 
-export const foundingScenarios: readonly Directed[] = [
+export const bootstrapScenarios: readonly Directed[] = [
   lostDisk,
   follows,
   wiped("founding-on-a-wiped-machine", true),

@@ -3,9 +3,9 @@
 
 import { utf8 } from "../../../src/base/bytes.js";
 import {
-  type CoordinationAnswer,
+  type CoordinationResponse,
   coordinationStep,
-  decodeAnswer,
+  decodeResponse,
 } from "../../../src/model/coordination/coordinate.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
@@ -43,13 +43,13 @@ const forLocks = { eviction: "none", write_concern: "insync", min_in_sync: "2" }
 type Want = "take" | "renew" | "leave";
 
 function lockRequest(key: string, owner: string, want: Want): DataRequest {
-  const question = { kind: "lock", owner, want, ttlMs, placeMs: 0 } as const;
-  return coordinationStep({ namespace, key: utf8(key) }, question);
+  const request = { kind: "lock", owner, want, ttlMs, placeMs: 0 } as const;
+  return coordinationStep({ namespace, key: utf8(key) }, request);
 }
 
-function answerOf({ answer }: Asking): CoordinationAnswer | undefined {
+function responseOf({ answer }: Asking): CoordinationResponse | undefined {
   const reply = answer?.kind === "reply" ? answer.reply : undefined;
-  return reply?.kind === "step" ? decodeAnswer(reply.result) : undefined;
+  return reply?.kind === "step" ? decodeResponse(reply.result) : undefined;
 }
 
 /** Asks until there is an answer. Returns the fencing token; 0 = the caller has no lock. */
@@ -60,7 +60,7 @@ function lock(
   owner: string,
   want: Want = "take",
 ): number {
-  const answer = answerOf({ answer: call(stage, node, lockRequest(key, owner, want)) });
+  const answer = responseOf({ answer: call(stage, node, lockRequest(key, owner, want)) });
   stage.assume(answer?.kind === "lock", `${owner} is answered about the lock`);
   return answer?.kind === "lock" ? answer.fenceToken : 0;
 }
@@ -86,14 +86,14 @@ const fences: Directed = {
     let fence = passFence(stage, primary, key, 0);
     fence = passFence(stage, primary, key, fence);
     let lost: Asking = { answer: undefined };
-    // These records reach no copy, so nobody may hear of their tokens.
+    // These records reach no replica, so no client may receive their tokens.
     const next = depose(stage, cast, () => {
       for (let at = 0; at < 20; at++) {
         const request = lockRequest(`${key}`, `lost-${at}`, at % 2 === 0 ? "take" : "leave");
         lost = send(stage, primary, { kind: "data", request, epoch: 0 }, 300);
       }
     });
-    const isHeard = answerOf(lost) !== undefined;
+    const isHeard = responseOf(lost) !== undefined;
     stage.demand(
       !isHeard,
       "I11",
@@ -132,18 +132,22 @@ const coldStart: Directed = {
     const { shard, primary } = castOf(stage);
     const key = stage.keyIn(shard, "lock");
     settle(stage);
-    const askedAt = stage.now;
+    const requestedAt = stage.now;
     const fence = lock(stage, primary, key, "first");
     stage.assume(fence > 0, "the lock is free");
     for (const node of stage.others()) stage.kill(node);
     stage.cluster.bootAll();
     stage.eventually("a whole cluster", () => stage.isWhole());
     let next = 0;
-    while (next === 0 && stage.now < askedAt + ttlMs + 15_000) {
+    while (next === 0 && stage.now < requestedAt + ttlMs + 15_000) {
       stage.runFor(5000);
       next = lock(stage, stage.primary(shard), key, "second");
     }
-    stage.demand(stage.now >= askedAt + ttlMs, "I32", `${fence} and ${next} both hold the lock`);
+    stage.demand(
+      stage.now >= requestedAt + ttlMs,
+      "I32",
+      `${fence} and ${next} both hold the lock`,
+    );
     stage.demand(next > fence, "I22", `after the wait, the token is ${next}; it was ${fence}`);
   },
 };
@@ -154,9 +158,9 @@ const max = 5;
 function passed(stage: Stage, node: SimNode, key: string): number {
   let count = 0;
   for (let at = 0; at < 3 * max; at++) {
-    const question = { kind: "limit", max, periodMs: ttlMs, cost: 1 } as const;
-    const request = coordinationStep({ namespace, key: utf8(key) }, question);
-    const answer = answerOf({ answer: call(stage, node, request) });
+    const query = { kind: "limit", max, periodMs: ttlMs, cost: 1 } as const;
+    const request = coordinationStep({ namespace, key: utf8(key) }, query);
+    const answer = responseOf({ answer: call(stage, node, request) });
     if (answer?.kind === "limit" && answer.allowed) count++;
   }
   return count;

@@ -21,8 +21,8 @@ export type Directed = {
 };
 
 /**
- * The cluster for a script: three voters and shards, a copy of every shard on every node, a lease
- * of a second, and no random losses or delays. The seed decides delays and clock rates.
+ * The cluster for a script: three voters and shards, a replica of every shard on every node, a
+ * lease of a second, and no random losses or delays. The seed decides delays and clock rates.
  */
 export function directedKnobs(seed: number): ClusterKnobs {
   const random = new Random(seed ^ 0xd1ec);

@@ -36,7 +36,7 @@ function cutEnd(stage: Stage, end: string, other: SimNode): void {
 
 /**
  * A node that has just started knows neither process yet, so it receives the copy and passes its
- * registration on. The leader still hears the first.
+ * registration on. The leader still reaches the first.
  */
 const behind: Directed = {
   name: "namesake-behind-another-node",
@@ -56,8 +56,8 @@ const behind: Directed = {
 };
 
 /**
- * The cluster is cut in two, with a process of n3 on either side. The copy also reaches n2, which
- * hears the original: it must not vote.
+ * The cluster is cut in two, with a process of n3 on either side. The duplicate also reaches n2,
+ * which is connected to the original: it must not vote.
  */
 const votes: Directed = {
   name: "namesake-does-not-vote",
@@ -71,7 +71,7 @@ const votes: Directed = {
   },
 };
 
-export const namesakeScenarios: readonly Directed[] = [
+export const duplicateIdScenarios: readonly Directed[] = [
   behind,
   votes,
   copied("namesake-copied-files", "files"),

@@ -138,7 +138,7 @@ export function crashAll(stage: Stage, { power, survivor }: Crash = {}): Outcome
   return reopened(stage, index);
 }
 
-export function demandOutcome(stage: Stage, outcome: Outcome, expected: Outcome): void {
+export function requireOutcome(stage: Stage, outcome: Outcome, expected: Outcome): void {
   const invariant = expected === "exact" ? "I45" : "I44";
   stage.demand(outcome === expected, invariant, `the recovery is ${outcome}, not ${expected}`);
 }

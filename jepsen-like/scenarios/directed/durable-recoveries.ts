@@ -10,7 +10,6 @@ import {
   beginPut,
   crashAll,
   createDurable,
-  demandOutcome,
   indexOf,
   insist,
   isStored,
@@ -19,6 +18,7 @@ import {
   prepare,
   read,
   reopened,
+  requireOutcome,
   Written,
 } from "./durable-parts.js";
 import {
@@ -57,7 +57,7 @@ const killed: Directed = {
     const index = indexOf(stage);
     for (const node of stage.others()) stage.kill(node);
     for (const node of stage.others(stage.node(3))) node.boot();
-    demandOutcome(stage, reopened(stage, index, 45_000), "exact");
+    requireOutcome(stage, reopened(stage, index, 45_000), "exact");
     const isUnconfirmed = stage.cluster.control.newest.losses.at(-1)?.isUnconfirmed === true;
     stage.demand(isUnconfirmed, "I45", "a recovery without one member counts as confirmed");
     written.check();
@@ -89,7 +89,7 @@ const awaited: Directed = {
     stage.eventually("its offer", () => stage.shard(0).recovery?.offers.length === 5);
     // The interim primary keeps its lease for a while, without learning of the restore.
     if (interim !== stage.leader()) stage.cut([interim], stage.others(interim));
-    demandOutcome(stage, reopened(stage, index), "exact");
+    requireOutcome(stage, reopened(stage, index), "exact");
     member.disk.journal.delayMsMax = 4;
     stage.runFor(1500);
     stage.mend([interim], stage.others(interim));
@@ -124,7 +124,7 @@ const crowded: Directed = {
     fill("bulk", 160);
     stage.assume(isClosed(stage), "the cache is full before the replay");
     source.disk.journal.delayMsMax = 4;
-    demandOutcome(stage, reopened(stage, index, 30_000), "exact");
+    requireOutcome(stage, reopened(stage, index, 30_000), "exact");
     written.check();
   },
 };
@@ -139,13 +139,13 @@ const abandoned: Directed = {
     stage.kill(member);
     awaitInterim(stage);
     endWait(stage);
-    demandOutcome(stage, reopened(stage, index), "lost");
+    requireOutcome(stage, reopened(stage, index), "lost");
     const written = new Written(stage).fill(1);
     written.values.set("key-1", undefined);
     member.boot();
     awaitWhole(stage);
     written.check();
-    demandOutcome(stage, crashAll(stage), "exact");
+    requireOutcome(stage, crashAll(stage), "exact");
     written.check();
   },
 };
@@ -175,7 +175,7 @@ function lagging(journal: JournalMode): Directed {
       stage.runFor(4000);
       const waits = journal !== "off";
       stage.demand(isClosed(stage) === waits, "I45", `journal=${journal} waits: ${!waits}`);
-      demandOutcome(stage, reopened(stage, index), "lossy");
+      requireOutcome(stage, reopened(stage, index), "lossy");
       written.check();
       const session = read(stage, "session", "sessions");
       stage.demand(session === undefined, "I44", "on_loss=empty restored an item");
@@ -224,7 +224,7 @@ const resharded: Directed = {
     stage.demand(stage.cluster.shardCount === 2, "I44", "closed shards were merged");
     for (const { id } of stage.cluster.control.newest.underWay.values()) stage.cancel(id);
     member.boot();
-    demandOutcome(stage, reopened(stage, index), "exact");
+    requireOutcome(stage, reopened(stage, index), "exact");
     written.check();
   },
 };

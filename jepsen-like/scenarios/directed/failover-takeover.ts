@@ -14,7 +14,7 @@ import {
   successor,
 } from "./parts.js";
 
-/** The leader survives every fault and has no copy of some shard. */
+/** The leader survives every fault and has no replica of some shard. */
 const quietLeader = { nodes: 4, voters: 1, shards: 8 };
 
 const replaced: Directed = {
@@ -96,7 +96,7 @@ const cold: Directed = {
   },
 };
 
-const awaitsCopies: Directed = {
+const awaitsReplicas: Directed = {
   name: "failover-awaits-copies",
   rule: "§6.7 a copy that may come back is awaited before a shard is started empty",
   knobs: quietLeader,
@@ -122,7 +122,7 @@ const longestCopy: Directed = {
     const { shard, primary, backups } = castWithoutLeader(stage);
     const loose = { namespace: "loose", key: stage.keyIn(shard) };
     settle(stage);
-    // The choice is random, so that no tie-breaking rule can find the longer copy by chance.
+    // The choice is random, so that no tie-breaking rule can find the longer replica by chance.
     const longer = stage.cluster.random.pick(backups);
     for (const to of backups.filter((node) => node !== longer)) {
       stage.drop({ from: primary, to, replication: recordsOf(shard) });
@@ -142,6 +142,6 @@ export const failoverScenarios: readonly Directed[] = [
   duringHandOver,
   losesAsync,
   cold,
-  awaitsCopies,
+  awaitsReplicas,
   longestCopy,
 ];

@@ -35,8 +35,8 @@ export function beginInvalidation(
   process.run("client", () => {
     const deadline = instant(clock.now() + timeoutMs);
     const what = { namespace: "strict", keys: [], tags: [], wholeNamespace: true, soft: false };
-    const wish: Invalidation = { ...what, wait: "IN_SYNC", deadline, ...more };
-    invalidation.invalidate(wish, (result) => results.push(result));
+    const options: Invalidation = { ...what, wait: "IN_SYNC", deadline, ...more };
+    invalidation.invalidate(options, (result) => results.push(result));
   });
   return results;
 }
@@ -56,13 +56,13 @@ const lateAnswers: Directed = {
   script(stage) {
     settle(stage);
     const leader = stage.leader();
-    const [heir] = stage.others(leader);
-    stage.assume(heir !== undefined, "there is another node");
+    const [successor] = stage.others(leader);
+    stage.assume(successor !== undefined, "there is another node");
     // The node that is asked serves no shard itself: its own success would hide the other failures.
     for (const { id, primary } of stage.cluster.control.newest.shards) {
-      if (heir === undefined || primary?.node !== leader.id) continue;
-      stage.handOver(id, heir);
-      stage.eventually("a hand-over", () => stage.serves(heir, id));
+      if (successor === undefined || primary?.node !== leader.id) continue;
+      stage.handOver(id, successor);
+      stage.eventually("a hand-over", () => stage.serves(successor, id));
     }
     const late = stage.others(leader).map((from) => {
       return stage.drop({ from, to: leader, kind: "answer" });
@@ -134,11 +134,11 @@ const refusedFirst: Directed = {
     const at = stage.primary(1);
     const set = call(stage, at, setRequest(key, "old", { namespace }));
     stage.assume(answerText(set) === "STORED", `the value is stored, not ${answerText(set)}`);
-    // Shard 0 has only its primary left, and refuses at once requests that need two copies.
+    // Shard 0 has only its primary left, and refuses at once requests that need two replicas.
     const alone = stage.drop({ replication: aboutShard(0, "ack", "resume") });
     stage.until("a lonely primary", () => stage.shard(0).inSync.length === 1);
     stage.runFor(50);
-    // Shard 1 applies the invalidation, but receives no acks from its copies.
+    // Shard 1 applies the invalidation, but receives no acks from its replicas.
     const acks = stage.drop({ replication: aboutShard(1, "ack") });
     const results = beginInvalidation(stage, leader, 400, { namespace });
     stage.eventually("an answer to an invalidation", () => results.length > 0, 1000);
@@ -165,7 +165,7 @@ const tracesInTheWay: Directed = {
     const [behind] = stage.others(stage.primary(0));
     stage.assume(behind !== undefined, "there is another copy");
     if (behind === undefined) return;
-    // One copy of shard 0 lags for a while, like one that is catching up.
+    // One replica of shard 0 lags for a while, like one that is catching up.
     const lag = stage.drop({ from: behind, replication: aboutShard(0, "ack", "resume") });
     stage.until("a copy that lags", () => stage.shard(0).inSync.length === 2);
     const traced: Invalidated[][] = [];
@@ -178,7 +178,7 @@ const tracesInTheWay: Directed = {
       traced.every(([firstTrace]) => firstTrace?.ok === true),
       "they were acknowledged",
     );
-    // Shard 1 has all its copies.
+    // Shard 1 has all its replicas.
     const began = stage.now;
     const keys = [utf8(stage.keyIn(1))];
     const last = beginInvalidation(stage, leader, 3000, {
@@ -252,7 +252,7 @@ const splitWhileOneLags: Directed = {
     const results = beginInvalidation(stage, primary, 10_000, what);
     stage.runFor(200);
     stage.assume(results.length === 0, "it waits for the copy that lags");
-    // The new shard's copy catches up later than the old one's, as if it had more items.
+    // The new shard's replica catches up later than the old one's, as if it had more items.
     const part = stage.cluster.control.newest.shards.length;
     const later = stage.drop({ to: behind, replication: aboutShard(part) }, "strip");
     stage.split(shard);
@@ -282,8 +282,8 @@ const twoKeysOfOneShard: Directed = {
     const [first, last] = [stage.keyIn(shard, "first"), stage.keyIn(shard, "last")];
     for (const key of [first, last]) stage.set(key);
     stage.runFor(100);
-    // One copy gets everything but the message with the last key. Another node forwards the keys,
-    // and there are too many for one batch, so the first is replicated in an earlier message.
+    // One replica gets everything but the message with the last key. Another node forwards the
+    // keys, and there are too many for one batch, so the first is replicated in an earlier message.
     const between = Array.from({ length: 300 }, (_, at) => utf8(`{${first}}${at}`));
     const bytes = utf8(last);
     const lag = stage.drop({

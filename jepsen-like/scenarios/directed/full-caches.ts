@@ -3,7 +3,7 @@
 
 import { shardId } from "../../../src/model/ids.js";
 import { settingsForLease } from "../../../src/model/settings.js";
-import { copiesOf } from "../../../src/model/shard-map.js";
+import { replicasOf } from "../../../src/model/shard-map.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { castOf } from "./parts.js";
@@ -14,7 +14,7 @@ const mib = 1024 ** 2;
 const valueBytes = 16_000;
 /** So many values fit a node of 1 MiB. */
 const perMib = 56;
-const twoCopies = { ...settingsForLease(1000), copies: 2 };
+const twoReplicas = { ...settingsForLease(1000), copies: 2 };
 const pool = { max_bytes: "auto", eviction: "lru" };
 
 type Batch = {
@@ -72,7 +72,7 @@ function isWithinMemory(stage: Stage): true {
   return true;
 }
 
-function demandKept(stage: Stage, namespace: string, keys: readonly string[], lostMax = 0): void {
+function requireKept(stage: Stage, namespace: string, keys: readonly string[], lostMax = 0): void {
   const at = [...stage.cluster.nodes.values()].filter(({ running }) => running !== undefined);
   const lost = keys.filter((key) => stage.get(key, { namespace, at }) === undefined).length;
   stage.demand(
@@ -84,7 +84,7 @@ function demandKept(stage: Stage, namespace: string, keys: readonly string[], lo
 
 function shardsOn(stage: Stage, node: SimNode, isThere = true): number[] {
   return stage.cluster.control.newest.shards
-    .filter((shard) => copiesOf(shard).some((member) => member.node === node.id) === isThere)
+    .filter((shard) => replicasOf(shard).some((member) => member.node === node.id) === isThere)
     .map(({ id }) => id);
 }
 
@@ -160,13 +160,13 @@ const reservations: Directed = {
     create(stage, "fixed", { max_bytes: "1mb", eviction: "lru" });
     create(stage, "pages", pool);
     create(stage, "jobs", { ...pool, eviction: "none" });
-    demandKept(stage, "pages", write(stage, { namespace: "pages", count: 40 }));
+    requireKept(stage, "pages", write(stage, { namespace: "pages", count: 40 }));
     const fixed = write(stage, { namespace: "fixed", count: 18 });
     write(stage, { namespace: "pages", count: perMib });
     const jobs = tryToWrite(stage, { namespace: "jobs", count: perMib });
     fixed.push(...write(stage, { namespace: "fixed", count: 9 }));
-    demandKept(stage, "fixed", fixed);
-    demandKept(stage, "jobs", jobs);
+    requireKept(stage, "fixed", fixed);
+    requireKept(stage, "jobs", jobs);
   },
 };
 
@@ -182,7 +182,7 @@ const hotBesideFlood: Directed = {
     const hot: string[] = [];
     for (let round = 0; round < 15; round++) {
       hot.push(...write(stage, { namespace: "shop", count: 4, shards: [0] }));
-      demandKept(stage, "shop", hot.slice(-4));
+      requireKept(stage, "shop", hot.slice(-4));
       stage.runFor(300);
     }
     for (let round = 0; round < 6; round++) {
@@ -190,14 +190,14 @@ const hotBesideFlood: Directed = {
       stage.runFor(300);
     }
     // Its new items look cold until they are read, and LRU then evicts an old one.
-    demandKept(stage, "shop", hot, 3);
+    requireKept(stage, "shop", hot, 3);
   },
 };
 
 const smallAmongLarge: Directed = {
   name: "small-node-among-large",
   rule: "§C2 a full node evicts nothing from shards whose nodes have room",
-  knobs: { shards: 12, settings: twoCopies, lastNodeBytes: mib },
+  knobs: { shards: 12, settings: twoReplicas, lastNodeBytes: mib },
   script(stage) {
     create(stage, "pages", pool);
     const small = stage.node(3);
@@ -207,19 +207,19 @@ const smallAmongLarge: Directed = {
       shards: shardsOn(stage, small, false),
     });
     write(stage, { namespace: "pages", count: 2 * perMib, shards: shardsOn(stage, small) });
-    demandKept(stage, "pages", old);
+    requireKept(stage, "pages", old);
   },
 };
 
 const replacement: Directed = {
   name: "replica-joins-a-full-node",
   rule: "§C2 a replica is filled once its node has made room",
-  knobs: { shards: 6, settings: { ...twoCopies, returnWaitMs: 3000 }, nodeBytes: mib },
+  knobs: { shards: 6, settings: { ...twoReplicas, returnWaitMs: 3000 }, nodeBytes: mib },
   script(stage) {
     create(stage, "pages", pool);
     write(stage, { namespace: "pages", count: 2 * perMib });
     const hot = write(stage, { namespace: "pages", count: 12 });
-    demandKept(stage, "pages", hot);
+    requireKept(stage, "pages", hot);
     stage.runFor(600);
     const lost = stage.others(stage.leader())[0] ?? stage.node(3);
     stage.kill(lost);
@@ -228,14 +228,14 @@ const replacement: Directed = {
         ({ inSync }) => inSync.filter(({ node }) => node !== lost.id).length === 2,
       );
     stage.eventually("all replicas", () => isWithinMemory(stage) && isRestored(), 60_000);
-    demandKept(stage, "pages", hot);
+    requireKept(stage, "pages", hot);
   },
 };
 
-const hopeless: Directed = {
+const cannotSucceed: Directed = {
   name: "replica-can-never-fit",
   rule: "§C2 nothing is evicted for a replica whose unevictable items do not fit",
-  knobs: { shards: 6, settings: twoCopies, lastNodeBytes: mib },
+  knobs: { shards: 6, settings: twoReplicas, lastNodeBytes: mib },
   script(stage) {
     create(stage, "pages", pool);
     create(stage, "jobs", { max_bytes: "64mb", eviction: "none" });
@@ -253,7 +253,7 @@ const hopeless: Directed = {
       stage.runFor(300);
     }
     pages.push(...write(stage, { namespace: "pages", count: 8, shards: shardsOn(stage, small) }));
-    demandKept(stage, "pages", pages);
+    requireKept(stage, "pages", pages);
     const others = shardsOn(stage, small).filter((one) => one !== shard);
     tryToWrite(stage, { namespace: "jobs", count: perMib + 8, shards: others });
     write(stage, { namespace: "jobs", count: 8, shards: [shard] });
@@ -287,23 +287,23 @@ const onlyWithTtl: Directed = {
   script(stage) {
     const namespace = "tags";
     create(stage, namespace, { max_bytes: "512kb", eviction: "lru" });
-    const lasting = write(stage, { namespace, count: 30 });
+    const persistent = write(stage, { namespace, count: 30 });
     stage.admin(stage.leader(), "the policy", (admin, options, done) => {
       const config = { eviction: "volatile-lfu" };
       admin.setNamespace({ name: namespace, config, expectVersion: 0 }, options, done);
     });
     stage.runFor(stage.settings.leaseMs);
     write(stage, { namespace, count: 16, ttlMs: 600_000 });
-    lasting.push(...tryToWrite(stage, { namespace, count: 8 }));
-    stage.demand(lasting.length === 31, "I42", `${lasting.length} items without a TTL fit`);
-    demandKept(stage, namespace, lasting);
+    persistent.push(...tryToWrite(stage, { namespace, count: 8 }));
+    stage.demand(persistent.length === 31, "I42", `${persistent.length} items without a TTL fit`);
+    requireKept(stage, namespace, persistent);
   },
 };
 
 const moveOffFullNode: Directed = {
   name: "move-off-a-full-node",
   rule: "§7 a removed replica is dropped at once if its node is short of memory",
-  knobs: { nodes: 4, voters: 3, shards: 4, settings: twoCopies, lastNodeBytes: mib },
+  knobs: { nodes: 4, voters: 3, shards: 4, settings: twoReplicas, lastNodeBytes: mib },
   script(stage) {
     create(stage, "pages", pool);
     const small = stage.node(4);
@@ -334,7 +334,7 @@ function isRebuilt(stage: Stage, shard: number, without: SimNode): boolean {
 const shortAbsence: Directed = {
   name: "full-cache-outlasts-an-absence",
   rule: "§6.8 a rebuild that would evict waits for the absent node",
-  knobs: { shards: 6, settings: twoCopies, nodeBytes: mib },
+  knobs: { shards: 6, settings: twoReplicas, nodeBytes: mib },
   script(stage) {
     create(stage, "pages", pool);
     write(stage, { namespace: "pages", count: 2 * perMib });
@@ -354,7 +354,7 @@ const shortAbsence: Directed = {
 const urgentRebuild: Directed = {
   name: "full-cache-with-sessions",
   rule: "§6.8 a shard with unevictable items is rebuilt at once",
-  knobs: { shards: 6, settings: twoCopies, nodeBytes: mib },
+  knobs: { shards: 6, settings: twoReplicas, nodeBytes: mib },
   script(stage) {
     create(stage, "pages", pool);
     create(stage, "sessions", { ...pool, eviction: "none", write_concern: "insync" });
@@ -370,7 +370,7 @@ const urgentRebuild: Directed = {
 const stalledSessions: Directed = {
   name: "last-replica-of-sessions-stalls",
   rule: "§6.7 a shard that may hold unevictable items waits for recovery_timeout",
-  knobs: { settings: { ...twoCopies, copies: 1, coldAfterMs: 1000, recoveryTimeoutMs: 8000 } },
+  knobs: { settings: { ...twoReplicas, copies: 1, coldAfterMs: 1000, recoveryTimeoutMs: 8000 } },
   script(stage) {
     create(stage, "sessions", { ...pool, eviction: "none" });
     const { id } = stage.shardOffLeader();
@@ -380,7 +380,7 @@ const stalledSessions: Directed = {
     stage.runFor(6000);
     stage.resume(holder);
     stage.eventually("a whole cluster", () => stage.isWhole());
-    demandKept(stage, "sessions", sessions);
+    requireKept(stage, "sessions", sessions);
     stage.kill(holder);
     stage.eventually("a cold start", () =>
       stage.others(holder).some((one) => stage.serves(one, id)),
@@ -396,7 +396,7 @@ const idleNamespace: Directed = {
     create(stage, "old", pool);
     create(stage, "pages", pool);
     write(stage, { namespace: "old", count: 2 * perMib });
-    demandKept(stage, "pages", write(stage, { namespace: "pages", count: 72 }));
+    requireKept(stage, "pages", write(stage, { namespace: "pages", count: 72 }));
   },
 };
 
@@ -413,7 +413,7 @@ export const fullCacheScenarios: readonly Directed[] = [
   hotBesideFlood,
   smallAmongLarge,
   replacement,
-  hopeless,
+  cannotSucceed,
   shedFollower,
   onlyWithTtl,
 ];

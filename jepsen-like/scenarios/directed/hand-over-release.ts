@@ -212,8 +212,8 @@ const whileWaiting: Directed = {
     stage.assume(target !== undefined, "a third copy is in sync");
     // Other changes of the shard may come in between: a conflicting request is repeated.
     for (let attempt = 0; attempt < 10 && stage.primary(shard) === next; attempt++) {
-      const isUnderWay = stage.shard(shard).pendingOp !== undefined;
-      if (target !== undefined && !isUnderWay) stage.handOver(shard, target);
+      const isInProgress = stage.shard(shard).pendingOp !== undefined;
+      if (target !== undefined && !isInProgress) stage.handOver(shard, target);
       stage.runFor(30);
     }
     stage.runFor(1200);
@@ -252,15 +252,15 @@ const dropsLate: Directed = {
     stage.until("a shrink", () => !isInSync(stage, shard, removed));
     stage.until("another copy", () => stage.shard(shard).inSync.length === 3);
     stage.mend([removed], stage.others(removed));
-    const copy = () => stage.running(removed).driver.shard(shard as never);
-    stage.until("the removal of a copy", () => copy()?.replica.role() === "none", 10_000);
-    // The node may soon get the shard again: that would be another copy.
-    const kept = copy();
+    const replica = () => stage.running(removed).driver.shard(shard as never);
+    stage.until("the removal of a copy", () => replica()?.replica.role() === "none", 10_000);
+    // The node may soon get the shard again: that would be another replica.
+    const kept = replica();
     const value = stage.set(key);
     const answer = stage.get(key, { linearizable: false, at: [removed] });
     stage.demand(answer === value, "I14", `a removed copy answered ${answer}, not ${value}`);
     stage.runFor(stage.settings.leaseMs);
-    stage.demand(copy() === kept, "I14", "a copy was dropped within two leases");
+    stage.demand(replica() === kept, "I14", "a copy was dropped within two leases");
   },
 };
 

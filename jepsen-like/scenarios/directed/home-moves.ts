@@ -21,13 +21,13 @@ const twoRegions: NonNullable<Directed["knobs"]> = {
   },
 };
 
-/** Who votes, as the leader knows it; empty while there is none. */
+/** The voters known to the leader; empty while there is none. */
 function votersOf(stage: Stage): readonly string[] {
   const status = stage.cluster.leader()?.running?.driver.raftStatus();
   return status?.membership.voters.map(({ id }) => id) ?? [];
 }
 
-/** Why the votes do not suit the present home. */
+/** Why the votes do not suit the current home. */
 function problem(stage: Stage): string | undefined {
   const { newest } = stage.cluster.control;
   const voters = votersOf(stage) as readonly NodeId[];

@@ -50,7 +50,7 @@ function sum(clients: readonly SimHot[], count: "nearReads" | "nodeReads"): numb
   return clients.reduce((all, client) => all + client[count], 0);
 }
 
-const lasting: Directed = {
+const persistent: Directed = {
   name: "hot-key-lasts",
   rule: "§15 what near caches answer counts, or a treated key looks cold and flaps",
   knobs,
@@ -156,7 +156,7 @@ const strict: Directed = {
     untilHot(stage, shard, key);
     stage.runFor(1000);
     stage.assume(client !== undefined && client.nearReads > 0, `${old} is near`);
-    // It hears nothing of the change, and its kept value may be used for almost a second more.
+    // It misses the change, and its cached value may be used for almost a second more.
     if (client !== undefined) client.isStill = true;
     const value = stage.set(key);
     let seen: string | undefined;
@@ -169,7 +169,7 @@ const strict: Directed = {
   },
 };
 
-/** The maximum age of a bounded read at a node without a copy. */
+/** The maximum age of a bounded read at a node without a replica. */
 const maxStalenessMs = 400;
 
 function readAt(stage: Stage, node: SimNode, key: string) {
@@ -209,7 +209,7 @@ const remembered: Directed = {
 };
 
 export const hotKeyScenarios: readonly Directed[] = [
-  lasting,
+  persistent,
   moving,
   rewritten,
   orphaned,

@@ -10,7 +10,6 @@ import {
   beginPut,
   crashAll,
   createDurable,
-  demandOutcome,
   indexOf,
   insist,
   isStored,
@@ -18,6 +17,7 @@ import {
   knobsWith,
   prepare,
   reopened,
+  requireOutcome,
   Written,
 } from "./durable-parts.js";
 import { castOfShard } from "./parts.js";
@@ -28,7 +28,7 @@ function killAll(stage: Stage): number {
   return indexOf(stage);
 }
 
-function demandSetAside(stage: Stage, { id, disk }: SimNode, files: readonly Uint8Array[]): void {
+function requireSetAside(stage: Stage, { id, disk }: SimNode, files: readonly Uint8Array[]): void {
   awaitWhole(stage);
   stage.runFor(2000);
   const kept = Array.from(disk.journal.setAside.values(), byteText);
@@ -52,9 +52,9 @@ const truncated: Directed = {
     const damage = recoveringNamespaces(stage.cluster.control.newest)[0]?.damage.join() ?? "";
     stage.demand(/journal is truncated at byte \d/.test(damage), "I44", "it is not reported");
     acceptDamage(stage.cluster);
-    demandOutcome(stage, reopened(stage, index), "lossy");
+    requireOutcome(stage, reopened(stage, index), "lossy");
     written.check();
-    demandSetAside(stage, node, files);
+    requireSetAside(stage, node, files);
   },
 };
 
@@ -73,7 +73,7 @@ const outdated: Directed = {
     stage.eventually("a closed shard", () => stage.shard(0).recovery !== undefined);
     stage.runFor(3000);
     primary.boot();
-    demandOutcome(stage, reopened(stage, index), "exact");
+    requireOutcome(stage, reopened(stage, index), "exact");
     written.check();
     awaitWhole(stage);
     const isTidy = stage.others().every(({ disk }) => disk.journal.setAside.size === 0);
@@ -102,16 +102,16 @@ const late: Directed = {
     stage.merge(0, 1);
     stage.eventually("one shard", () => stage.cluster.shardCount === 1);
     primary.boot();
-    demandSetAside(stage, primary, files);
+    requireSetAside(stage, primary, files);
   },
 };
 
 /** The seed chooses the kinds and the offsets. */
-function damagedAnywhere(copies: number): Directed {
+function damagedAnywhere(replicas: number): Directed {
   return {
-    name: `disk-damages-anything-with-${copies}-copies`,
+    name: `disk-damages-anything-with-${replicas}-copies`,
     rule: "§21 damage anywhere yields all data, or a recorded loss and the damaged file",
-    knobs: knobsWith(copies),
+    knobs: knobsWith(replicas),
     script(stage) {
       const { cluster } = stage;
       const { random } = cluster;
@@ -136,7 +136,7 @@ function damagedAnywhere(copies: number): Directed {
         const isLossy = cluster.control.newest.losses.some(({ toEpoch, durable }) => {
           return toEpoch > index && (durable === "lossy" || durable === "lost");
         });
-        if (isLossy) demandSetAside(stage, node, files);
+        if (isLossy) requireSetAside(stage, node, files);
         else written.check();
       }
     },
@@ -150,7 +150,7 @@ const powerCut: Directed = {
   script(stage) {
     createDurable(stage, jobs, { on_loss: "empty" });
     const written = new Written(stage).fill(4);
-    demandOutcome(stage, crashAll(stage, { power: "lost" }), "exact");
+    requireOutcome(stage, crashAll(stage, { power: "lost" }), "exact");
     written.check();
   },
 };
@@ -205,7 +205,7 @@ const full: Directed = {
       stage.demand(!isStored(asking), "I22", "a nearly full disk took more data");
       insist(stage, { kind: "delete", namespace: jobs, key: utf8(key) });
       written.values.set(key, undefined);
-      demandOutcome(stage, crashAll(stage), "exact");
+      requireOutcome(stage, crashAll(stage), "exact");
       written.check();
     }
     journal.capacity = Number.POSITIVE_INFINITY;
@@ -230,7 +230,7 @@ const fullEverywhere: Directed = {
     for (const { disk } of stage.others()) disk.journal.capacity = Number.POSITIVE_INFINITY;
     written.put("resumed");
     awaitWhole(stage);
-    demandOutcome(stage, crashAll(stage), "exact");
+    requireOutcome(stage, crashAll(stage), "exact");
     written.check();
   },
 };
@@ -253,7 +253,7 @@ const enabled: Directed = {
       const record = stage.cluster.control.newest.namespaces.get(jobs);
       return record?.effectiveVersion === record?.version;
     });
-    demandOutcome(stage, crashAll(stage), "exact");
+    requireOutcome(stage, crashAll(stage), "exact");
     written.check();
   },
 };

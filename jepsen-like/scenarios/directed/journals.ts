@@ -9,13 +9,13 @@ import {
   beginPut,
   crashAll,
   createDurable,
-  demandOutcome,
   insist,
   isStored,
   jobs,
   knobsWith,
   prepare,
   read,
+  requireOutcome,
   Written,
 } from "./durable-parts.js";
 import {
@@ -51,7 +51,7 @@ const synced: Directed = {
       beginPut(stage, primary, "after the gap", "");
       stage.runFor(150);
       if (isStored(asking)) written.values.set(role, "late");
-      demandOutcome(stage, crashAll(stage, { power: "lost", survivor }), "exact");
+      requireOutcome(stage, crashAll(stage, { power: "lost", survivor }), "exact");
       written.check();
     }
   },
@@ -67,7 +67,7 @@ const refilled: Directed = {
     stage.kill(survivor);
     written.put("missed");
     restart(stage, 0, survivor);
-    demandOutcome(stage, crashAll(stage, { survivor }), "exact");
+    requireOutcome(stage, crashAll(stage, { survivor }), "exact");
     written.check();
 
     awaitWhole(stage);
@@ -79,7 +79,7 @@ const refilled: Directed = {
     comeBack(stage, cast, next);
     stage.eventually("its return", () => isInSync(stage, 0, cast.primary));
     written.values.set("diverged", read(stage, "diverged"));
-    demandOutcome(stage, crashAll(stage, { survivor: cast.primary }), "exact");
+    requireOutcome(stage, crashAll(stage, { survivor: cast.primary }), "exact");
     written.check();
   },
 };
@@ -96,7 +96,7 @@ const restarted: Directed = {
     node.boot();
     stage.eventually("a new segment beside the old one", () => node.disk.journal.fileCount > 1);
     stage.runFor(50);
-    demandOutcome(stage, crashAll(stage), "exact");
+    requireOutcome(stage, crashAll(stage), "exact");
     written.check();
   },
 };
@@ -120,7 +120,7 @@ const enabled: Directed = {
     makeDurable(stage);
     stage.runFor(30);
     written.put("first");
-    demandOutcome(stage, crashAll(stage), "exact");
+    requireOutcome(stage, crashAll(stage), "exact");
     written.check();
   },
 };
@@ -136,7 +136,7 @@ const beside: Directed = {
     const written = new Written(stage, "sessions").fill(4);
     stage.runFor(1500);
     makeDurable(stage);
-    demandOutcome(stage, crashAll(stage), "lossy");
+    requireOutcome(stage, crashAll(stage), "lossy");
     written.check();
   },
 };
@@ -172,7 +172,7 @@ const compacted: Directed = {
         written.put(`key-${at % 24}`);
       }
       for (let at = 0; at < 4 * round; at++) written.put(`key-${at}`);
-      demandOutcome(stage, crashAll(stage, { power: "random" }), "exact");
+      requireOutcome(stage, crashAll(stage, { power: "random" }), "exact");
       written.check();
       stage.assume(stage.primary(0).disk.journal === journal, "the only journal is the source");
     }
@@ -215,7 +215,7 @@ const powerCut: Directed = {
       // The end of the old segment is not synced, and a part of the new one may be on disk.
       while (journal.fileCount === 1) churn.put("churn");
       stage.runFor(30);
-      demandOutcome(stage, crashAll(stage, { power: "random" }), "lossy");
+      requireOutcome(stage, crashAll(stage, { power: "random" }), "lossy");
       written.check();
     }
   },
@@ -255,7 +255,7 @@ const resharded: Directed = {
       const key = `key-${shards}`;
       insist(stage, { kind: "delete", namespace: jobs, key: utf8(key) });
       written.values.set(key, undefined);
-      demandOutcome(stage, crashAll(stage), "exact");
+      requireOutcome(stage, crashAll(stage), "exact");
       written.check();
       let items = 0;
       for (const { id } of stage.cluster.control.newest.shards) {
@@ -279,11 +279,11 @@ const damaged: Directed = {
     written.values.set("damaged", undefined);
     journal.flipBit(100);
     acceptDamage(stage.cluster);
-    demandOutcome(stage, crashAll(stage), "lossy");
+    requireOutcome(stage, crashAll(stage), "lossy");
     written.check();
     awaitWhole(stage);
     const [other] = stage.others(stage.primary(0));
-    demandOutcome(stage, crashAll(stage, other && { survivor: other }), "lost");
+    requireOutcome(stage, crashAll(stage, other && { survivor: other }), "lost");
     new Written(stage).fill(1).check();
   },
 };
@@ -299,7 +299,7 @@ const unreadable: Directed = {
     stage.cluster.scheduler.after(4000, () => {
       journal.fault = undefined;
     });
-    demandOutcome(stage, crashAll(stage), "exact");
+    requireOutcome(stage, crashAll(stage), "exact");
     written.check();
   },
 };
@@ -317,7 +317,7 @@ const fullPrimary: Directed = {
     stage.demand(isMember === false, "I44", `${primary.id} is still in the recovery set`);
     primary.disk.journal.fault = undefined;
     awaitWhole(stage);
-    demandOutcome(stage, crashAll(stage, { survivor: primary }), "exact");
+    requireOutcome(stage, crashAll(stage, { survivor: primary }), "exact");
     written.check();
   },
 };
@@ -342,7 +342,7 @@ const fullLast: Directed = {
       node.disk.journal.fault = undefined;
       written.put(fault);
     }
-    demandOutcome(stage, crashAll(stage), "exact");
+    requireOutcome(stage, crashAll(stage), "exact");
     written.check();
   },
 };

@@ -34,7 +34,7 @@ function cutFromLeader(stage: Stage): void {
   stage.assume(reads.length > 0, "reads at the old primary");
 }
 
-/** A write waits for its copies; when they have it, the lease is over. */
+/** A write waits for its replicas; when they have it, the lease is over. */
 function heldReply(stage: Stage): void {
   const { shard, primary } = castShard(stage);
   const key = stage.keyIn(shard);
@@ -118,8 +118,8 @@ function givesUp(stage: Stage): void {
 }
 
 /**
- * It gave up and was confirmed again, since no other copy could follow. Now one can, and its last
- * message still says that it gave up.
+ * It gave up and was confirmed again, since no other replica could follow. Now one can, and its
+ * last message still says that it gave up.
  */
 function gaveUpBefore(stage: Stage): void {
   const { shard, primary, backup } = castLone(stage);

@@ -60,7 +60,7 @@ export function moveTo(stage: Stage, shard: Shard["id"], to: SimNode): void {
   stage.runFor(300);
 }
 
-/** A shard of two copies, none of them on the leader. */
+/** A shard of two replicas, none of them on the leader. */
 export function castLone(stage: Stage): {
   readonly shard: Shard["id"];
   readonly primary: SimNode;
@@ -90,7 +90,7 @@ export function stateOf(stage: Stage, node: SimNode): string | undefined {
 
 /**
  * Stops a process during two consecutive samples of its event loop. A write waits there for its
- * copies: a node at rest ticks so seldom that it would not notice.
+ * replicas: an idle node ticks so seldom that it would not notice.
  */
 export function lagTwice(stage: Stage, node: SimNode, shard: number): void {
   const acks = stage.hold({ to: node, kind: "replication" });

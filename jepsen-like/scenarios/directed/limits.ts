@@ -43,11 +43,11 @@ function splitBrain(stage: Stage): void {
   }
   stage.assume(written > 20, "another was served long enough");
   const shards = new Map([[shard, epoch]]);
-  demandSilence(stage, { node: primary.id, shards, from, to: stage.now, leaseMs, probes });
+  requireSilence(stage, { node: primary.id, shards, from, to: stage.now, leaseMs, probes });
   stage.mend([primary], [leader]);
 }
 
-function demandSilence(stage: Stage, cutOff: CutOff): void {
+function requireSilence(stage: Stage, cutOff: CutOff): void {
   const { history } = stage.cluster;
   const { from, shards } = cutOff;
   const within = history.operations.filter(
@@ -58,7 +58,7 @@ function demandSilence(stage: Stage, cutOff: CutOff): void {
   checkCutOff(history, [cutOff]);
 }
 
-/** A primary acknowledges an asynchronous write and dies before any copy has it. */
+/** A primary acknowledges an asynchronous write and dies before any replica has it. */
 function asyncLoss(stage: Stage): void {
   const { shard, primary } = castOf(stage);
   const key = stage.keyIn(shard);
@@ -82,21 +82,23 @@ function asyncLoss(stage: Stage): void {
     of === shard && keptThrough < version;
   const isRecorded = stage.cluster.control.newest.losses.some(covers);
   stage.demand(isRecorded, "I20", "the loss is recorded");
-  demandFound(stage, "async", { losses: [] });
+  requireFound(stage, "async", { losses: [] });
 }
 
-/** Every process dies at once: all copies were in memory, so even in-sync writes are gone. */
-function allCopiesLost(stage: Stage): void {
+/** Every process dies at once: all replicas were in memory, so even in-sync writes are gone. */
+function allReplicasLost(stage: Stage): void {
   const { shard } = castOf(stage);
   const key = stage.keyIn(shard);
   stage.set(key);
   const nodes = [...stage.cluster.nodes.values()];
   for (const node of nodes) stage.kill(node);
   for (const node of nodes) node.boot();
-  demandGone(stage, shard, key);
+  requireGone(stage, shard, key);
 }
 
-/** The primary is the last in-sync copy and dies: another copy is alive, but may not follow. */
+/**
+ * The primary is the last in-sync replica and dies: another replica is alive, but may not follow.
+ */
 function lastInSyncLost(stage: Stage): void {
   const { shard, primary, backups } = castWithoutLeader(stage);
   const key = stage.keyIn(shard);
@@ -108,10 +110,10 @@ function lastInSyncLost(stage: Stage): void {
   stage.kill(primary);
   stage.mend([primary], backups);
   primary.boot();
-  demandGone(stage, shard, key);
+  requireGone(stage, shard, key);
 }
 
-function demandGone(stage: Stage, shard: number, key: string): void {
+function requireGone(stage: Stage, shard: number, key: string): void {
   stage.eventually("the shard is served again", () => {
     const next = stage.cluster.primaryOf(shard);
     return next !== undefined && stage.serves(next, shard);
@@ -124,11 +126,11 @@ function demandGone(stage: Stage, shard: number, key: string): void {
     (loss) => loss.shard === shard && !loss.clean && loss.keptThrough === 0,
   );
   stage.demand(isRecorded, "I20", "the loss is recorded as not clean");
-  demandFound(stage, "linearizability", { coldStarts: [] });
+  requireFound(stage, "linearizability", { coldStarts: [] });
 }
 
 /** Without an explanation for the loss, the checkers must report it. */
-function demandFound(
+function requireFound(
   stage: Stage,
   by: Violation["invariant"],
   without: { readonly losses?: readonly LossRecord[]; readonly coldStarts?: readonly number[] },
@@ -153,7 +155,7 @@ function demandFound(
 export const limitScenarios: readonly Directed[] = [
   { name: "split-brain", rule: "§4 a primary that is cut off", script: splitBrain },
   { name: "async-loss", rule: "§5 async", script: asyncLoss },
-  { name: "all-copies-lost", rule: "§10 I10, not promised", script: allCopiesLost },
+  { name: "all-copies-lost", rule: "§10 I10, not promised", script: allReplicasLost },
   {
     name: "last-in-sync-lost",
     rule: "§10 I10, not promised",

@@ -17,7 +17,7 @@ const smallLogs = {
 const everywhere = { by: "key", wait: "ALL" } as const;
 const ttlMaxMs = 4000;
 
-function demandKept(links: LinkStage, at: Region, key: string): void {
+function requireKept(links: LinkStage, at: Region, key: string): void {
   links.region(0).stage.demand(links.statusOf(at, key) === "HIT", "I51", `${at.name} lost ${key}`);
 }
 
@@ -49,7 +49,7 @@ export const linkStateScenarios: readonly Directed[] = [
         links.changed(links.region(0), "changed", { by: "delete" });
       };
       const { links, target } = pair(stage, {}, { prepare });
-      demandKept(links, target, "warm");
+      requireKept(links, target, "warm");
       links.finish({ allowsGaps: false });
     },
   },
@@ -73,7 +73,7 @@ export const linkStateScenarios: readonly Directed[] = [
       stage.eventually("a split", () => stage.cluster.shardCount > 2 && stage.isWhole());
       worker.start();
       links.settle();
-      demandKept(links, target, "warm");
+      requireKept(links, target, "warm");
       links.finish({ allowsGaps: false });
     },
   },
@@ -129,7 +129,7 @@ export const linkStateScenarios: readonly Directed[] = [
       worker.start();
       links.settle();
       stage.demand(worker.gaps > 0, "I50", "dropped entries were no gap");
-      demandKept(links, target, key);
+      requireKept(links, target, key);
       links.finish({ allowsGaps: true });
     },
   },
@@ -147,7 +147,7 @@ export const linkStateScenarios: readonly Directed[] = [
       stage.cluster.bootAll();
       stage.eventually("a whole cluster", () => stage.isWhole());
       links.settle();
-      demandKept(links, target, "cart");
+      requireKept(links, target, "cart");
       links.cache(target, key);
       worker.destroy();
       links.changed(source, key, { by: "delete" });
@@ -155,7 +155,7 @@ export const linkStateScenarios: readonly Directed[] = [
       worker.start();
       links.settle();
       links.renew(target, "cart", 60_000);
-      demandKept(links, target, "cart");
+      requireKept(links, target, "cart");
       links.finish({ allowsGaps: true });
     },
   },

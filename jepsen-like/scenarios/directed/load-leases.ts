@@ -157,26 +157,26 @@ const namespaceFreed: Directed = {
   },
 };
 
-/** A clean hand-over to a copy that caught up from nothing, while a load is under way. */
+/** A clean hand-over to a replica that caught up from nothing, while a load is in progress. */
 const handedOver: Directed = {
   name: "load-during-hand-over",
   rule: "PROTOCOL §C4 a clean hand-over carries the leases, and what ended them",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
-    const [heir] = backups;
+    const [successor] = backups;
     const kept = { namespace: "loose", key: stage.keyIn(shard, "kept") };
     const changed = { namespace: "loose", key: stage.keyIn(shard, "changed") };
     const good = lease(stage, primary, kept);
     const late = lease(stage, primary, changed);
-    stage.kill(heir);
+    stage.kill(successor);
     stage.runFor(50);
-    heir.boot();
-    stage.eventually("a caught-up copy", () => isInSync(stage, shard, heir));
+    successor.boot();
+    stage.eventually("a caught-up copy", () => isInSync(stage, shard, successor));
     call(stage, primary, setRequest(changed.key, "new", { namespace: changed.namespace }));
-    stage.handOver(shard, heir);
-    stage.eventually("a hand-over", () => stage.serves(heir, shard));
-    endTooLate(stage, heir, changed, late);
-    const answer = answerText(call(stage, heir, { ...fillRequest(kept, good), tags: [] }));
+    stage.handOver(shard, successor);
+    stage.eventually("a hand-over", () => stage.serves(successor, shard));
+    endTooLate(stage, successor, changed, late);
+    const answer = answerText(call(stage, successor, { ...fillRequest(kept, good), tags: [] }));
     stage.demand(answer === "STORED", "load", `a lease from before the hand-over: ${answer}`);
   },
 };
@@ -228,7 +228,7 @@ const unacked: Directed = {
   },
 };
 
-/** Both readers use a copy that was a backup when the items became stale. */
+/** Both readers use a replica that was a backup when the items became stale. */
 const softened: Directed = {
   name: "load-after-soft-invalidation",
   rule: "PROTOCOL §C3 a softly invalidated item is stale: a value for getOrLoad, a miss for others",

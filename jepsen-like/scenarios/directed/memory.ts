@@ -13,7 +13,7 @@ const rounds = 40;
 /** Writes at once, so that a run does not take long. */
 const writesPerRound = 16;
 const valueBytes = 2000;
-const restMs = 25;
+const pauseMs = 25;
 
 /** Writes more than the budget, a little at a time. */
 function fill(stage: Stage): void {
@@ -30,11 +30,11 @@ function fill(stage: Stage): void {
     const refused = writes.find(({ operation }) => operation.ending !== "ok");
     const why = refused?.operation.error;
     stage.demand(refused === undefined, "I22", `a write that has room elsewhere ended ${why}`);
-    stage.runFor(restMs);
+    stage.runFor(pauseMs);
   }
 }
 
-/** One node has memory for a third of what all others hold, and a copy of everything. */
+/** One node has memory for a third of what all others hold, and a replica of everything. */
 const oneNodeShort: Directed = {
   name: "one-node-short-of-memory",
   rule: "§8 budgets: copies keep up with their shards on nodes that are short of memory",
@@ -51,7 +51,7 @@ const oneNodeShort: Directed = {
     stage.eventually("all copies in sync", () =>
       stage.cluster.control.newest.shards.every(({ inSync }) => inSync.length === copies),
     );
-    // The copies must also stay in sync.
+    // The replicas must also stay in sync.
     fill(stage);
     const behind = stage.cluster.control.newest.shards.find(({ inSync }) => inSync.length < copies);
     stage.demand(behind === undefined, "I22", `shard ${behind?.id} has lost a copy`);
@@ -83,17 +83,17 @@ const evictionInHandOver: Directed = {
         stage.set(stage.keyIn(id, stage.value()), { namespace, insync: false, at: [primary] });
       }
     };
-    const copy = () => stage.running(primary).driver.shard(shard as never)?.replica;
+    const replica = () => stage.running(primary).driver.shard(shard as never)?.replica;
     // The release cannot end while the backups lack these records.
     const lost = backups.map((to) =>
       stage.drop({ from: primary, to, replication: recordsOf(shard) }),
     );
     write(shard, 4);
     stage.handOver(shard, backups[0]);
-    stage.until("the release begins", () => copy()?.releasing() === true);
+    stage.until("the release begins", () => replica()?.releasing() === true);
     write(other.id, 16);
     for (const rule of lost) rule.release();
-    stage.eventually("the hand-over", () => copy()?.role() !== "primary");
+    stage.eventually("the hand-over", () => replica()?.role() !== "primary");
     write(other.id, 16);
   },
 };

@@ -4,7 +4,7 @@
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { mergeOf, movesByShard } from "../../../src/control/state/operation.js";
-import { coordinationStep, decodeAnswer } from "../../../src/model/coordination/coordinate.js";
+import { coordinationStep, decodeResponse } from "../../../src/model/coordination/coordinate.js";
 import type { DataRequest, GetReply } from "../../../src/model/data-request.js";
 import { epoch, type Sequence, sequence, shardId } from "../../../src/model/ids.js";
 import { settingsForLease } from "../../../src/model/settings.js";
@@ -43,7 +43,7 @@ function fill(stage: Stage): Values {
   return new Map(parts.map((id) => stage.keyIn(id)).map((key) => [key, stage.set(key)]));
 }
 
-function demandAll(stage: Stage, values: Values): void {
+function requireAll(stage: Stage, values: Values): void {
   for (const [key, value] of values) {
     const answer = stage.get(key);
     stage.demand(answer === value, "I10", `${key} is ${answer} after a merge, not ${value}`);
@@ -124,14 +124,14 @@ const carriesAll: Directed = {
     const versions = () => [...requests, ...reads].map((one) => versionOf(stage, one)).join();
     const before = versions();
     merge(stage);
-    demandAll(stage, values);
+    requireAll(stage, values);
     const after = versions();
     stage.demand(after === before, "I16", `the versions ${before} have become ${after}`);
     for (const key of values.keys()) stage.set(key);
   },
 };
 
-const singleCopies: Directed = {
+const singleReplicas: Directed = {
   name: "merge-of-single-copies",
   rule: "§7 shards are brought to the same nodes before they are merged",
   knobs: { shards: 4, settings: { ...settingsForLease(1000), copies: 1 } },
@@ -141,7 +141,7 @@ const singleCopies: Directed = {
     if (stage.primary(1) === stage.primary(0)) stage.move(1, apart);
     stage.eventually("two nodes", () => stage.primary(1) !== stage.primary(0) && stage.isWhole());
     merge(stage);
-    demandAll(stage, values);
+    requireAll(stage, values);
   },
 };
 
@@ -164,8 +164,8 @@ const staysDead: Directed = {
       const answer = stage.get(key, { namespace: "tagged" });
       stage.demand(answer === undefined, "I23", `${key} is back after a merge: ${answer}`);
       const late = setRequest(key, "late", { namespace: "tagged", loadStamp: stamps[at] });
-      const said = answerText(call(stage, stage.leader(), late));
-      stage.demand(said === "CONDITION_NOT_MET", "I23", `a late fill of ${key} was ${said}`);
+      const output = answerText(call(stage, stage.leader(), late));
+      stage.demand(output === "CONDITION_NOT_MET", "I23", `a late fill of ${key} was ${output}`);
     });
     for (const key of blue) {
       const answer = stage.get(key, { namespace: "tagged" });
@@ -195,7 +195,7 @@ const clocks: Directed = {
     const passes = (): boolean => {
       const attempt = call(stage, at, step);
       const reply = attempt.kind === "reply" ? attempt.reply : undefined;
-      const answer = reply?.kind === "step" ? decodeAnswer(reply.result) : undefined;
+      const answer = reply?.kind === "step" ? decodeResponse(reply.result) : undefined;
       return answer?.kind === "limit" && answer.allowed;
     };
     const writtenAt = stage.now;
@@ -237,8 +237,8 @@ const sessions: Directed = {
           sessionRead(stage, key, lost, at),
           sessionRead(stage, other, kept, at),
         ];
-        const said = `${when}, ${at.id} says ${own} of the lost write, ${others} of the other`;
-        stage.demand(own === "WRITE_LOST" && others === "HIT", "I18", said);
+        const output = `${when}, ${at.id} says ${own} of the lost write, ${others} of the other`;
+        stage.demand(own === "WRITE_LOST" && others === "HIT", "I18", output);
       }
     };
     merge(stage);
@@ -273,9 +273,9 @@ const waiting: Directed = {
     stage.runFor(20);
     late.release();
     stage.eventually("all answers", () => asked.every(({ answer }) => answer !== undefined));
-    const said = asked.map(({ answer }) => answerText(answer));
-    const isStored = said.every((one) => one === "STORED");
-    stage.demand(isStored, "I22", `sets during a merge ended ${said}`);
+    const output = asked.map(({ answer }) => answerText(answer));
+    const isStored = output.every((one) => one === "STORED");
+    stage.demand(isStored, "I22", `sets during a merge ended ${output}`);
   },
 };
 
@@ -328,8 +328,8 @@ const idReturns: Directed = {
       stage.until("a primary", () => stage.serves(stage.primary(id), id));
       // A near cache that had never heard of the id may have values of its slots, too.
       const position = { shard: shardId(id), epoch: epoch(0), sequence: sequence(0) };
-      const [news] = process.observe(() => invalidation.polls.read([position]));
-      stage.demand(news?.gap === true, "I23", `values of shard ${id} count on after a merge`);
+      const [update] = process.observe(() => invalidation.polls.read([position]));
+      stage.demand(update?.gap === true, "I23", `values of shard ${id} count on after a merge`);
     }
   },
 };
@@ -346,7 +346,7 @@ const restarted: Directed = {
     stage.runFor(500);
     stage.cluster.bootAll();
     stage.eventually("a whole cluster", () => stage.isWhole());
-    demandAll(stage, values);
+    requireAll(stage, values);
   },
 };
 
@@ -381,7 +381,7 @@ const byItself: Directed = {
     stage.runFor(3000);
     const begins = stage.cluster.control.newest.shards.map(({ slots }) => slots.lo).join();
     stage.demand(begins === "0,5461,10922,13653", "I12", `shards begin at ${begins}`);
-    demandAll(stage, new Map([[key, value]]));
+    requireAll(stage, new Map([[key, value]]));
   },
 };
 
@@ -389,8 +389,8 @@ const phases: Readonly<Record<string, (stage: Stage) => boolean>> = {
   moving: (stage) => movesByShard(stage.cluster.control.newest.underWay).size > 0,
   pausing: isPausing,
   released: (stage) => {
-    const copy = stage.running(stage.primary(0)).driver.shard(shardId(0));
-    return copy?.replica.released() !== undefined;
+    const replica = stage.running(stage.primary(0)).driver.shard(shardId(0));
+    return replica?.replica.released() !== undefined;
   },
   committed: (stage) => operationOf(stage) === undefined,
 };
@@ -414,14 +414,14 @@ function struck(phase: string, strike: string): Directed {
       stage.until(`a merge that is ${phase}`, () => phases[phase]?.(stage) === true);
       strikes[strike]?.(stage);
       stage.eventually("an end of the merge", () => operationOf(stage) === undefined, 30_000);
-      demandAll(stage, values);
+      requireAll(stage, values);
     },
   };
 }
 
 export const mergeScenarios: readonly Directed[] = [
   carriesAll,
-  singleCopies,
+  singleReplicas,
   staysDead,
   clocks,
   sessions,

@@ -1,8 +1,12 @@
 // Scenarios for replica moves (PROTOCOL §7). In each phase a node crashes or pauses, or the
 // operator cancels. The replica must end up on one of the nodes, with no acknowledged write lost.
 
-import { isUnderWay, type MoveRecord, movesByShard } from "../../../src/control/state/operation.js";
-import { copiesOf, type Shard } from "../../../src/model/shard-map.js";
+import {
+  isInProgress,
+  type MoveRecord,
+  movesByShard,
+} from "../../../src/control/state/operation.js";
+import { replicasOf, type Shard } from "../../../src/model/shard-map.js";
 import type { ReplicationMessage } from "../../../src/replication/message.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
@@ -10,16 +14,16 @@ import { aboutShard, type Cast, castOf, isInSync } from "./parts.js";
 import type { Stage } from "./stage.js";
 import type { Rule } from "./wire.js";
 
-/** The nodes in a move of the primary's copy. */
+/** The nodes in a move of the primary's replica. */
 type MoveCast = Cast & { readonly target: SimNode; readonly key: string; readonly value: string };
 
 const knobs = { nodes: 5, voters: 3, shards: 4 } as const;
 
-/** Writes a value and begins to move the primary's copy to a node that has none. */
+/** Writes a value and begins to move the primary's replica to a node that has none. */
 function begin(stage: Stage): MoveCast {
   const cast = castOf(stage);
   const { shard, leader } = cast;
-  const holders = copiesOf(stage.shard(shard)).map(({ node }) => node);
+  const holders = replicasOf(stage.shard(shard)).map(({ node }) => node);
   const target = stage.others(leader).find(({ id }) => !holders.includes(id));
   if (target === undefined) throw new Error(`every node has a copy of shard ${shard}`);
   const key = stage.keyIn(shard);
@@ -136,7 +140,7 @@ const carriesAll: Directed = {
     stage.until("a move", () => moveOf(stage, cast) !== undefined);
     settled(stage, cast);
     stage.demand(stage.serves(target, shard), "I22", "the target of a move does not serve");
-    const isGone = !copiesOf(stage.shard(shard)).some(({ node }) => node === primary.id);
+    const isGone = !replicasOf(stage.shard(shard)).some(({ node }) => node === primary.id);
     stage.demand(isGone, "I22", "the source of a move still has its copy");
     stage.demand(isInSync(stage, shard, target), "I22", "the target of a move is not in sync");
     demandItems();
@@ -164,8 +168,8 @@ const chunkIsLost: Directed = {
   },
 };
 
-/** The log often reaches the new copy before it reaches the primary. */
-const copyIsEarly: Directed = {
+/** The log often reaches the new replica before it reaches the primary. */
+const replicaIsEarly: Directed = {
   name: "move-copy-reports-early",
   rule: "§7 a copy that reports before its primary knows it need not report again",
   knobs,
@@ -173,14 +177,14 @@ const copyIsEarly: Directed = {
     const cast = begin(stage);
     const { shard, primary, target } = cast;
     const report = { from: target, to: primary, replication: aboutShard(shard, "resume") };
-    const news = stage.hold({ to: primary, kind: "raft" });
+    const update = stage.hold({ to: primary, kind: "raft" });
     const reports = stage.watch(report);
     stage.move(shard, target);
     stage.until("a report", () => reports.seen > 0);
     stage.runFor(20);
     stage.assume(reports.seen === 1, "the report is not repeated yet");
     const repeated = stage.drop(report, "strip");
-    news.release();
+    update.release();
     stage.eventually("the copy in sync", () => isInSync(stage, shard, target));
     repeated.stop();
     settled(stage, cast);
@@ -204,8 +208,10 @@ const handsOverAtOnce: Directed = {
   },
 };
 
-/** Moves the primary's copy while the shard has no other: the target serves, the source stays. */
-function moveTheOnlyCopy(stage: Stage): MoveCast {
+/**
+ * Moves the primary's replica while the shard has no other: the target serves, the source stays.
+ */
+function moveTheOnlyReplica(stage: Stage): MoveCast {
   const cast = begin(stage);
   const { shard, primary: from, target: to, backups } = cast;
   const held = stage.hold({ from, to, replication: aboutShard(shard, "chunk") });
@@ -226,7 +232,7 @@ const targetDiesAlone: Directed = {
   rule: "§7 the old copy stays until enough others are in sync",
   knobs,
   script(stage) {
-    const cast = moveTheOnlyCopy(stage);
+    const cast = moveTheOnlyReplica(stage);
     stage.kill(cast.target);
     settled(stage, cast);
   },
@@ -237,9 +243,11 @@ const sourceGoesLater: Directed = {
   rule: "§7 the old copy goes once enough others are in sync",
   knobs,
   script(stage) {
-    const cast = moveTheOnlyCopy(stage);
+    const cast = moveTheOnlyReplica(stage);
     settled(stage, cast);
-    const isGone = !copiesOf(stage.shard(cast.shard)).some(({ node }) => node === cast.primary.id);
+    const isGone = !replicasOf(stage.shard(cast.shard)).some(
+      ({ node }) => node === cast.primary.id,
+    );
     stage.demand(isGone, "I22", "the source of a move still has its copy");
   },
 };
@@ -252,21 +260,21 @@ const joinsAgain: Directed = {
     const cast = begin(stage);
     const { shard, primary, target } = cast;
     const reports = stage.hold({ from: target, replication: aboutShard(shard, "resume") });
-    const hasCopy = () => stage.running(target).driver.shard(shard as never) !== undefined;
+    const hasReplica = () => stage.running(target).driver.shard(shard as never) !== undefined;
     stage.move(shard, target);
-    stage.until("a joining copy", hasCopy);
+    stage.until("a joining copy", hasReplica);
     // In another epoch its reports have the next number.
-    const heir = stage.others(primary).find((node) => isInSync(stage, shard, node));
-    if (heir === undefined) throw new Error("unreachable: the shard has a backup");
-    stage.handOver(shard, heir);
-    stage.until("the next epoch", () => stage.serves(heir, shard));
+    const successor = stage.others(primary).find((node) => isInSync(stage, shard, node));
+    if (successor === undefined) throw new Error("unreachable: the shard has a backup");
+    stage.handOver(shard, successor);
+    stage.until("the next epoch", () => stage.serves(successor, shard));
     stage.runFor(300);
     stage.cancelMove(shard);
-    stage.until("the end of that copy", () => !hasCopy());
+    stage.until("the end of that copy", () => !hasReplica());
     stage.move(shard, target);
-    stage.until("another joining copy", hasCopy);
+    stage.until("another joining copy", hasReplica);
     stage.runFor(50);
-    stage.assume(stage.serves(heir, shard), "the epoch is still the same");
+    stage.assume(stage.serves(successor, shard), "the epoch is still the same");
     reports.release();
     stage.eventually("a copy in sync", () => isInSync(stage, shard, target));
     settled(stage, cast);
@@ -295,8 +303,8 @@ const afterCancelled: Directed = {
     stage.cancelMove(shard);
     stage.until("an end of the move", () => moveOf(stage, cast) === undefined);
     asking.release();
-    // For a while one copy too many is in sync. That must not affect the next move.
-    const holders = copiesOf(stage.shard(shard)).map(({ node }) => node);
+    // For a while one replica too many is in sync. That must not affect the next move.
+    const holders = replicasOf(stage.shard(shard)).map(({ node }) => node);
     const next = stage.others().find(({ id }) => !holders.includes(id));
     stage.assume(next !== undefined, "a node is left without a copy");
     if (next === undefined) return;
@@ -304,7 +312,7 @@ const afterCancelled: Directed = {
     stage.until("the next move", () => moveOf(stage, cast) !== undefined);
     const id = moveOf(stage, cast)?.id ?? 0;
     stage.until("its copy", () => {
-      return copiesOf(stage.shard(shard)).some(({ node }) => node === next.id);
+      return replicasOf(stage.shard(shard)).some(({ node }) => node === next.id);
     });
     stage.runFor(100);
     dropping.release();
@@ -331,7 +339,7 @@ const targetDrained: Directed = {
     held.release();
     settled(stage, cast);
     const operations = () => [...stage.cluster.control.newest.operations.values()];
-    stage.eventually("an end of the drain", () => !operations().some(isUnderWay));
+    stage.eventually("an end of the drain", () => !operations().some(isInProgress));
     stage.setNodeState(to, "ACTIVE");
     stage.until("the node back in service", () => record()?.state === "ACTIVE");
   },
@@ -362,7 +370,7 @@ const returnedEmpty: Directed = {
 export const moveScenarios: readonly Directed[] = [
   carriesAll,
   chunkIsLost,
-  copyIsEarly,
+  replicaIsEarly,
   handsOverAtOnce,
   targetDiesAlone,
   sourceGoesLater,

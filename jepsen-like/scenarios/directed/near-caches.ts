@@ -95,7 +95,7 @@ const late: Directed = {
     const old = stage.set(key);
     const near = nearClient(stage);
     keep(stage, near, ["strict", key, old]);
-    // The proof is under way when the client stands still, and the change follows it.
+    // The proof is in progress when the client stands still, and the change follows it.
     near.probe();
     near.setStill(true);
     stage.runFor(5);
@@ -125,17 +125,17 @@ const overtaken: Directed = {
   },
 };
 
-const fromCopy: Directed = {
+const fromReplica: Directed = {
   name: "near-from-a-copy-behind",
   rule: "§13 a copy's value is kept near only if the copy had what the near cache had heard of",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
-    const [copy] = backups;
+    const [replica] = backups;
     const key = stage.keyIn(shard);
     const old = stage.set(key);
-    const near = nearClient(stage, [copy], { readMode: "any" });
+    const near = nearClient(stage, [replica], { readMode: "any" });
     keep(stage, near, ["strict", key, old]);
-    stage.drop({ from: primary, to: copy, replication: aboutShard(shard) });
+    stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
     stage.set(key, { at: [primary] });
     stage.until("news of the change", () => near.near("strict", key) === undefined);
     near.read("strict", key);
@@ -189,10 +189,11 @@ const silent: Directed = {
   },
 };
 
-const newsBeforeQuestion: Directed = {
+const updateBeforeRequest: Directed = {
   name: "near-told-before-asked",
   rule: "I23 a near cache is asked whether it has forgotten only after it was told what",
-  // One copy: there are no others to wait for, and the change is answered in the turn that logs it.
+  // One replica: there are no others to wait for, and the change is answered in the turn that logs
+  // it.
   knobs: { shards: 1, settings: { ...settingsForLease(1000), copies: 1 } },
   script(stage) {
     const key = stage.keyIn(0);
@@ -251,7 +252,7 @@ const confirmedUnheard: Directed = {
     const action = { f: "invalidate", tag: "red", everywhere: true } as const;
     const asked = stage.begin({ namespace: "tagged", key: "", action });
     stage.runFor(20);
-    // The map comes before the news, so the client no longer expects any from the first primary.
+    // The map comes before the updates, so the client no longer expects any from the first primary.
     stage.handOver(0, next);
     successor(stage, 0, primary);
     stage.runFor(mapMs);
@@ -299,11 +300,11 @@ const gap: Directed = {
     const near = nearClient(stage);
     keep(stage, near, ["strict", key, old]);
     near.setStill(true);
-    // Some of it is already under way when the connection is full.
+    // Some of it is already in progress when the connection is full.
     for (let i = 0; i < 12; i++) stage.set(stage.keyIn(shard, `more${i}`));
     stage.set(key);
     for (let i = 0; i < 12; i++) stage.set(stage.keyIn(shard, `more${i}`));
-    // All copies have it, so the log may drop it.
+    // All replicas have it, so the log may drop it.
     const { records } = stage.running(primary).driver.shard(shard as never)?.replica ?? {};
     if (records instanceof ReplicationLog) records.reset(records.last);
     stage.runFor(stalenessMs);
@@ -381,7 +382,8 @@ const again: Directed = {
     keep(stage, near, ["tagged", key, old]);
     // Messages fill the connection and wait, while the shard leaves, comes back, and leaves again.
     door.setCut(primary.id, true);
-    for (let news = 0; news < 6; news++) stage.set(stage.keyIn(shard, "other"), { at: [next] });
+    for (let update = 0; update < 6; update++)
+      stage.set(stage.keyIn(shard, "other"), { at: [next] });
     for (const to of [next, primary]) {
       handOver(stage, shard, to);
       stage.runFor(mapMs);
@@ -466,10 +468,10 @@ export const nearScenarios: readonly Directed[] = [
   deposed,
   late,
   overtaken,
-  fromCopy,
+  fromReplica,
   tagged,
   silent,
-  newsBeforeQuestion,
+  updateBeforeRequest,
   handedOver,
   confirmedUnheard,
   lost,

@@ -1,6 +1,6 @@
 // Scenarios in which shards are rebalanced automatically onto new nodes (PROTOCOL §7).
 
-import { copiesOf } from "../../../src/model/shard-map.js";
+import { replicasOf } from "../../../src/model/shard-map.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { Load } from "../load.js";
 import { linearizableNamespaces, MixedWorkload, workloadNamespaces } from "../workload.js";
@@ -8,14 +8,14 @@ import type { Directed } from "./directed.js";
 import { comeBack, remove } from "./removals.js";
 import type { Stage } from "./stage.js";
 
-/** Three copies of eight shards on four nodes. */
+/** Three replicas of eight shards on four nodes. */
 const knobs = { nodes: 4, voters: 3, shards: 8 } as const;
 const share = 5;
 const withinMs = 60_000;
 
-function copiesOn(stage: Stage, node: SimNode): number {
+function replicasOn(stage: Stage, node: SimNode): number {
   const { shards } = stage.cluster.control.newest;
-  return shards.flatMap(copiesOf).filter((member) => member.node === node.id).length;
+  return shards.flatMap(replicasOf).filter((member) => member.node === node.id).length;
 }
 
 /** Lets the fourth node leave and join as a new one, while every shard has a value. */
@@ -31,7 +31,7 @@ function join(stage: Stage, meanwhile: (node: SimNode) => void): void {
     const { nodes, underWay } = stage.cluster.control.newest;
     return underWay.size === 0 && nodes.get(node.id)?.isNewcomer !== true;
   };
-  stage.eventually("its share", () => copiesOn(stage, node) >= share && isSettled(), withinMs);
+  stage.eventually("its share", () => replicasOn(stage, node) >= share && isSettled(), withinMs);
   keys.forEach((key, at) => {
     const value = stage.get(key);
     stage.demand(value === values[at], "I10", `${key} is ${value} after a node joined`);
@@ -45,7 +45,7 @@ const getsItsShare: Directed = {
   knobs,
   script(stage) {
     join(stage, (node) => {
-      stage.eventually("a first copy", () => copiesOn(stage, node) > 0, withinMs);
+      stage.eventually("a first copy", () => replicasOn(stage, node) > 0, withinMs);
       const leader = stage.leader();
       stage.kill(leader);
       leader.boot();
@@ -60,7 +60,7 @@ const diesOnTheWay: Directed = {
   knobs,
   script(stage) {
     join(stage, (node) => {
-      stage.eventually("most copies", () => copiesOn(stage, node) >= share - 1, withinMs);
+      stage.eventually("most copies", () => replicasOn(stage, node) >= share - 1, withinMs);
       node.terminate();
       stage.until(`the end of ${node.id}`, () => node.running === undefined);
       node.boot();
@@ -93,8 +93,8 @@ const splitsFew: Directed = {
     load.start();
 
     const count = () => control.newest.shards.length;
-    const given = () => newcomers.map((node) => copiesOn(stage, node));
-    const isGiven = () => given().some((copies) => copies > 0);
+    const given = () => newcomers.map((node) => replicasOn(stage, node));
+    const isGiven = () => given().some((replicas) => replicas > 0);
     // The seed chooses the moment, in the first round of splits or in the second.
     const killAt = stage.cluster.random.between(17, 60);
     stage.eventually("splits or moves", () => count() >= killAt || isGiven(), withinMs);
@@ -113,8 +113,8 @@ const splitsFew: Directed = {
     stage.eventually("the clients' answers", () => load.busy() === undefined);
     const widths = new Set(control.newest.shards.map(({ slots }) => slots.hi - slots.lo + 1));
     stage.demand(count() === 64 && widths.size === 1, "I22", `it ends with ${count()} shards`);
-    // A fifth of 192 copies, to within a tenth.
-    const isFair = given().every((copies) => copies >= 34);
+    // A fifth of 192 replicas, to within a tenth.
+    const isFair = given().every((replicas) => replicas >= 34);
     stage.demand(isFair, "I22", `the newcomers have ${given().join(" and ")} copies`);
     keys.forEach((key, at) => {
       const value = stage.get(key);

@@ -20,7 +20,7 @@ function open(stage: Stage, config: Readonly<Record<string, string>>): void {
   stage.admin(stage.leader(), "the namespace", (admin, options, done) => {
     admin.createNamespace(request, options, done);
   });
-  stage.eventually("permits", () => lent(stage) === budgetOf(stage));
+  stage.eventually("permits", () => borrowed(stage) === budgetOf(stage));
   cluster.origin.budget = budgetOf(stage);
 }
 
@@ -30,7 +30,7 @@ function budgetOf({ cluster }: Stage): number {
 }
 
 /** The permits that the nodes have. */
-function lent(stage: Stage): number {
+function borrowed(stage: Stage): number {
   return stage.others().reduce((permits, node) => permits + heldBy(node), 0);
 }
 
@@ -58,17 +58,17 @@ class Crowd {
   }
 
   /** Every caller asks for one of so many keys. */
-  ask(keys: number, prefix: string, patienceMs = 5000): void {
+  ask(keys: number, prefix: string, timeoutMs = 5000): void {
     for (const [at, caller] of this.callers.entries()) {
       this.open++;
-      caller.getOrLoad(`${prefix}-${at % keys}`, patienceMs, (end) => {
+      caller.getOrLoad(`${prefix}-${at % keys}`, timeoutMs, (end) => {
         this.open--;
         this.ends[end]++;
       });
     }
   }
 
-  /** Waits for the ends of all calls, which are counted anew. */
+  /** Waits for the ends of all calls, which are counted again. */
   finish(): Readonly<Record<CallEnd, number>> {
     this.#stage.eventually("the end of all calls", () => this.open === 0);
     const ends = { ...this.ends };
@@ -77,7 +77,7 @@ class Crowd {
   }
 }
 
-function demandWithin(stage: Stage, most: number): void {
+function requireWithin(stage: Stage, most: number): void {
   const { origin } = stage.cluster;
   stage.demand(origin.most <= most, "I27", `${origin.most} loads at once, not ${most} at most`);
 }
@@ -94,7 +94,7 @@ const coldStart: Directed = {
     const { busy, failed } = crowd.finish();
     stage.demand(busy + failed === 0, "load", `${busy} callers got no turn, and ${failed} failed`);
     stage.demand(origin.loads === 200, "load", `${origin.loads} loads of 200 keys`);
-    demandWithin(stage, budgetOf(stage));
+    requireWithin(stage, budgetOf(stage));
   },
 };
 
@@ -109,7 +109,7 @@ const fewerThanNodes: Directed = {
     for (const round of [1, 2, 3, 4, 5]) crowd.ask(60, `turns-${round}`, 9000);
     const { busy, failed } = crowd.finish();
     stage.demand(busy + failed === 0, "load", `${busy} callers got no turn, and ${failed} failed`);
-    demandWithin(stage, 1);
+    requireWithin(stage, 1);
   },
 };
 
@@ -204,7 +204,7 @@ const slow: Directed = {
     crowd.ask(100, "slow");
     const { failed } = crowd.finish();
     stage.demand(failed === 0, "load", `${failed} loads failed`);
-    demandWithin(stage, budgetOf(stage));
+    requireWithin(stage, budgetOf(stage));
     origin.loadMs = 20;
     backToNormal(stage, crowd);
   },
@@ -221,8 +221,8 @@ const silent: Directed = {
     crowd.ask(100, "silent", 4000);
     const { absent, cached, loaded } = crowd.finish();
     stage.demand(absent + cached + loaded === 0, "load", "a load that failed was an answer");
-    demandWithin(stage, budgetOf(stage));
-    // Without a rest it were six loads in every half second.
+    requireWithin(stage, budgetOf(stage));
+    // Without backoff there would be six loads every half second.
     stage.demand(
       origin.loads < 40,
       "load",

@@ -104,7 +104,7 @@ class Town {
     }
   }
 
-  /** Once the worker has finished, the cache holds the present row or none. */
+  /** Once the worker has finished, the cache holds the current row or none. */
   judge(worker: SimOrigin, keys: readonly string[]): void {
     this.#stage.until("a quiet database", () => this.database.isQuiet);
     this.#stage.eventually("the end of the log", () => worker.isDone);
@@ -128,8 +128,8 @@ class Town {
 /** The fate of the worker that writes. */
 type Fate = "answers" | "dies before the commit" | "dies after the commit";
 
-/** A node's door for writes that go through it into the database. */
-class WriteDoor {
+/** A node's listener for writes that go through it into the database. */
+class WriteListener {
   readonly #stage: Stage;
   readonly #node: SimNode;
   readonly #process: RunningNode["process"];
@@ -195,8 +195,8 @@ const overtakenWrite: Directed = {
     const key = stage.keyIn(shard);
     town.database.commit(key, "old");
     settle(stage);
-    const door = new WriteDoor(stage, town.database, backups[0], { lateMs: 6000 });
-    const written = door.begin(setRequest(key, "new", { namespace }));
+    const listener = new WriteListener(stage, town.database, backups[0], { lateMs: 6000 });
+    const written = listener.begin(setRequest(key, "new", { namespace }));
     stage.runFor(100);
     // The lease ends with its primary, and a reader loads the row from before.
     stage.kill(primary);
@@ -228,10 +228,10 @@ const throughStorm: Directed = {
       const node = random.pick(stage.others().filter(({ running }) => running !== undefined));
       const lateMs = random.pick([1, 1, 30, 300]);
       const dies = ["dies before the commit", "dies after the commit"] as const;
-      const fate = random.chance(0.7) ? "answers" : random.pick(dies);
-      const door = new WriteDoor(stage, town.database, node, { lateMs, fate });
+      const outcome = random.chance(0.7) ? "answers" : random.pick(dies);
+      const listener = new WriteListener(stage, town.database, node, { lateMs, fate: outcome });
       const identity = identityOf(`writer-${turn}`, 1);
-      const written = door.begin(setRequest(key, value, { namespace, identity }));
+      const written = listener.begin(setRequest(key, value, { namespace, identity }));
       stage.runFor(random.float() * 60);
       if (random.chance(0.4)) {
         const victim = random.pick(stage.others());
@@ -239,14 +239,14 @@ const throughStorm: Directed = {
         stage.runFor(random.float() * 300);
         victim.boot();
       }
-      stage.until("the end of a write", () => written.answer !== undefined || door.isGone);
-      if (!door.isGone && written.answer?.ok === true) {
+      stage.until("the end of a write", () => written.answer !== undefined || listener.isGone);
+      if (!listener.isGone && written.answer?.ok === true) {
         const cached = town.cached(key);
         const isRight = cached === undefined || cached === value;
         stage.demand(isRight, "I25", `${cached} is cached after ${value} was acknowledged`);
       }
       stage.until("a quiet database", () => town.database.isQuiet);
-      if (!door.isGone) door.close();
+      if (!listener.isGone) listener.close();
     }
     town.stopReading();
     town.judge(worker, keys);
@@ -261,13 +261,13 @@ const repeatedWrite: Directed = {
     const town = new Town(stage).writeThrough();
     const { shard, backups } = castOf(stage);
     const key = stage.keyIn(shard);
-    const door = new WriteDoor(stage, town.database, backups[0], { lateMs: 1 });
+    const listener = new WriteListener(stage, town.database, backups[0], { lateMs: 1 });
     const identity = identityOf("writer", 1);
     const first = setRequest(key, "first", { namespace, identity });
-    stage.demand(door.write(first)?.ok === true, "I22", "the first write fails");
-    door.write(setRequest(key, "second", { namespace, identity: identityOf("another", 1) }));
+    stage.demand(listener.write(first)?.ok === true, "I22", "the first write fails");
+    listener.write(setRequest(key, "second", { namespace, identity: identityOf("another", 1) }));
     // The first writer did not get its answer.
-    door.write(first);
+    listener.write(first);
     const row = town.database.read(key);
     stage.demand(row === "second", "I16", `the row is ${row} after a repetition`);
   },
@@ -429,7 +429,7 @@ function replaced(name: string, rule: string, isFollowed: boolean): Directed {
       if (isFollowed) for (const id of nodes.keys()) door.setCut(id, true);
       else worker.disconnect();
       town.database.replaceTable(new Map([["row", "new"]]));
-      // Until the cache hears of it, the worker has not finished, although the log has no more.
+      // Until the cache learns of it, the worker has not finished, although the log has no more.
       if (isFollowed) stage.runFor(100);
       for (const id of nodes.keys()) door.setCut(id, false);
       town.judge(isFollowed ? worker : town.follow(town.worker()), ["row"]);
@@ -500,24 +500,24 @@ const storm: Directed = {
         const [lateMs, others] = [random.pick([0, 0, 30, 200]), random.pick([0, 0, 0, 5000])];
         town.database.commit(random.pick(keys), stage.value(), lateMs, others);
       }
-      // Whoever replaces a table waits for the locks of those that still write it.
+      // Replacing a table waits for the locks of those that still write it.
       const isUnlocked = town.database.snapshot().running.size === 0;
       if (isUnlocked && random.chance(0.1)) {
         town.database.replaceTable(new Map(keys.map((key) => [key, stage.value()])));
       }
       stage.runFor(random.float() * 120);
-      const fate = random.float();
-      if (fate < 0.15) {
-        if (fate < 0.1) worker.leave();
+      const outcome = random.float();
+      if (outcome < 0.15) {
+        if (outcome < 0.1) worker.leave();
         else worker.disconnect();
         worker = town.worker(options);
-      } else if (fate < 0.25) {
+      } else if (outcome < 0.25) {
         const node = random.pick(stage.others());
         if (node.running !== undefined) stage.kill(node);
         stage.runFor(random.float() * 100);
         node.boot();
-      } else if (fate < 0.3) backup = town.database.backUp();
-      else if (fate < 0.35) {
+      } else if (outcome < 0.3) backup = town.database.backUp();
+      else if (outcome < 0.35) {
         const asNew = random.chance(0.5);
         // Nobody can tell that a commit is lost if no worker has ever heard of it.
         if (!asNew) stage.until("the end of the log", () => worker.isDone);

@@ -15,7 +15,7 @@ export type Cast = {
   readonly shard: number;
   readonly leader: SimNode;
   readonly primary: SimNode;
-  /** The other copies' nodes, the leader last if it is one of them. */
+  /** The other replicas' nodes, the leader last if it is one of them. */
   readonly backups: readonly [SimNode, ...SimNode[]];
 };
 
@@ -24,7 +24,7 @@ export function castOf(stage: Stage): Cast {
   return castOfShard(stage, stage.shardOffLeader().id);
 }
 
-/** The nodes around a shard of which the leader has no copy. */
+/** The nodes around a shard of which the leader has no replica. */
 export function castWithoutLeader(stage: Stage): Cast {
   const leader = stage.leader();
   const { id } = stage.shardWhere(({ primary, backups }) =>
@@ -50,7 +50,7 @@ export function settle(stage: Stage): void {
   stage.runFor(stage.fullLeaseMs + 100);
 }
 
-/** Whether the newest map has a node's present process among a shard's in-sync copies. */
+/** Whether the newest map has a node's present process among a shard's in-sync replicas. */
 export function isInSync(stage: Stage, shard: number, node: SimNode): boolean {
   const member = node.running?.driver.member;
   return member !== undefined && hasMember(stage.shard(shard).inSync, member);
@@ -90,8 +90,8 @@ export function restart(stage: Stage, shard: number, node: SimNode): void {
 }
 
 /**
- * The primary logs records that reach no copy, is cut off until another one follows it, and comes
- * back with more records than the others. Returns the new primary.
+ * The primary logs records that reach no replica, is cut off until another one follows it, and
+ * comes back with more records than the others. Returns the new primary.
  */
 export function depose(stage: Stage, { shard, primary }: Cast, act: () => void): SimNode {
   const others = stage.others(primary);
@@ -128,9 +128,9 @@ export function aboutShard(
 export type Asking = { answer: Attempt | undefined };
 
 /** Sends a bare request that is not in the history. */
-export function send(stage: Stage, to: SimNode, question: Question, timeoutMs = 2500): Asking {
+export function send(stage: Stage, to: SimNode, request: Question, timeoutMs = 2500): Asking {
   const asking: Asking = { answer: undefined };
-  stage.cluster.door.ask(to.id, question, timeoutMs, (attempt) => {
+  stage.cluster.door.ask(to.id, request, timeoutMs, (attempt) => {
     asking.answer = attempt;
   });
   return asking;

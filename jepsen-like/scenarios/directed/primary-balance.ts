@@ -11,7 +11,7 @@ function ledBy(stage: Stage, node: SimNode): number {
   return shards.filter(({ primary }) => primary?.node === node.id).length;
 }
 
-/** A machine stands still for longer than a lease, keeps all copies, and goes on. */
+/** A machine stands still for longer than a lease, keeps all replicas, and goes on. */
 const stoodStill: Directed = {
   name: "leadership-returns",
   rule: "§7 a node that was away for a moment leads its share again",
@@ -36,8 +36,8 @@ const chosen: Directed = {
     if (node === undefined) return;
     stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
     // If it led more than its share already, those shards could go in place of the wanted ones.
-    const isLevel = () => stage.others().every((one) => ledBy(stage, one) === 1);
-    stage.until("each node leads one shard", () => isLevel() && stage.isWhole());
+    const isCaughtUp = () => stage.others().every((one) => ledBy(stage, one) === 1);
+    stage.until("each node leads one shard", () => isCaughtUp() && stage.isWhole());
     const others = stage.cluster.control.newest.shards.filter(
       ({ primary }) => primary?.node !== node.id,
     );

@@ -60,11 +60,11 @@ export function changeVoters(
   { add, remove }: { readonly add: readonly SimNode[]; readonly remove: readonly SimNode[] },
 ): void {
   const ids = (nodes: readonly SimNode[]) => nodes.map(({ id }) => id);
-  const wish = { add: ids(add), remove: ids(remove), force: false, lead: undefined };
+  const options = { add: ids(add), remove: ids(remove), force: false, lead: undefined };
   const { process, clock, admin } = stage.running(stage.leader());
   let refusal: string | undefined = "no answer";
   process.run("client", () => {
-    admin.changeVoters(wish, instant(clock.now() + 2000), (error) => {
+    admin.changeVoters(options, instant(clock.now() + 2000), (error) => {
       refusal = error?.message;
     });
   });

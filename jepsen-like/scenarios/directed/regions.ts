@@ -92,7 +92,7 @@ const survives: Directed = {
     stage.eventually("heirs in another region", isServed, 10_000);
     const answers = keys.map((key) => stage.get(key, { at: abroad }));
     stage.demand(`${answers}` === `${values}`, "I10", `${answers} is left of ${values}`);
-    // In-sync writes need a copy in a second region again.
+    // In-sync writes need a replica in a second region again.
     for (const key of keys) stage.set(key, { at: abroad });
     const tookMs = stage.now - killedAt;
     stage.demand(tookMs < 10_000, "I22", `writes are accepted again only after ${tookMs} ms`);
@@ -127,7 +127,7 @@ const goesOn: Directed = {
   script(stage) {
     stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
     const key = stage.keyIn(0);
-    // Asia helps to decide, and cannot take a copy.
+    // Asia helps to decide, and cannot take a replica.
     for (const to of stage.region("ap")) stage.drop({ to, kind: "replication" });
     for (const node of stage.region("us")) stage.kill(node);
     const write = () => answerText(call(stage, stage.primary(0), setRequest(key, stage.value())));
@@ -203,7 +203,7 @@ const cutOff: Directed = {
     stage.until("an answer", () => first.answer !== undefined);
     const knownAfterMs = stage.now - cutAt;
     stage.demand(knownAfterMs < 1000, "I22", `a write waited ${knownAfterMs} ms for a lost region`);
-    // It was under way when the link was cut.
+    // It was in progress when the link was cut.
     const answer = answerText(first.answer);
     stage.demand(
       answer === "INDETERMINATE",
@@ -230,7 +230,7 @@ const cutOff: Directed = {
   },
 };
 
-const namedCopies: Directed = {
+const namedReplicas: Directed = {
   name: "regions-cut-off-is-named",
   rule: "§13 who waits for all copies hears of those in a region that is cut off",
   knobs: threeRegions(),
@@ -286,7 +286,7 @@ const namedWithoutHome: Directed = {
   },
 };
 
-/** Reads of every kind that copies may answer. They name no mode. */
+/** Reads of every kind that replicas may answer. They name no mode. */
 function readsOf(key: string): readonly DataRequest[] {
   const [namespace, name] = ["strict", utf8(key)];
   const page = { cursor: 0, prefix: name, pattern: utf8(""), looks: 1000, headBytes: 0 };
@@ -306,7 +306,7 @@ function foundBy(reply: DataReply): string {
   return isFound ? "HIT" : "MISS";
 }
 
-const nearAtEveryDoor: Directed = {
+const nearAtEveryListener: Directed = {
   name: "regions-read-mode-at-every-door",
   rule: "§13 reads that name no mode follow their namespace's, and show nobody its own past",
   knobs: threeRegions(),
@@ -320,7 +320,7 @@ const nearAtEveryDoor: Directed = {
     stage.set(key);
     stage.runFor(2000);
     for (const node of stage.region("us")) {
-      const past = new ReadYourWrites();
+      const readYourWrites = new ReadYourWrites();
       /** Runs a request of one connection, and returns how long it took and what it found. */
       const ask = (request: DataRequest): { readonly tookMs: number; readonly answer: string } => {
         const { process, clock, cache } = stage.running(node);
@@ -331,7 +331,7 @@ const nearAtEveryDoor: Directed = {
             deadline: instant(clock.now() + 5000),
             mayForward: true,
             epoch: 0,
-            past,
+            readYourWrites,
           };
           cache.execute(request, options, ({ ok, ...rest }) => {
             answer = "reply" in rest ? foundBy(rest.reply) : `${ok}`;
@@ -347,7 +347,7 @@ const nearAtEveryDoor: Directed = {
         stage.demand(answer === "HIT", "I22", `a ${read.kind} at ${node.id} finds ${answer}`);
         stage.demand(tookMs < 40, "I22", `a ${read.kind} took ${tookMs} ms, as far as home`);
       }
-      // The copies near by do not hear of it yet.
+      // The replicas nearby do not learn of it yet.
       const late = stage.region("us").map((to) => stage.drop({ to, replication: aboutShard(0) }));
       ask({ kind: "delete", ...what });
       for (const read of reads) {
@@ -419,9 +419,9 @@ function followersIn(stage: Stage, region: string, shard: number) {
   const count = () => stage.shard(shard).followers?.filter(({ node }) => ids.includes(node)).length;
   stage.eventually("two followers", () => count() === nodes.length);
   const last = (node: SimNode) => node.running?.driver.shard(shard as never)?.replica.last();
-  const isLevel = () => nodes.every((node) => last(node) === last(stage.primary(shard)));
-  stage.eventually("followers that have everything", isLevel);
-  return { nodes, isLevel };
+  const isCaughtUp = () => nodes.every((node) => last(node) === last(stage.primary(shard)));
+  stage.eventually("followers that have everything", isCaughtUp);
+  return { nodes, isLevel: isCaughtUp };
 }
 
 const onceAcross: Directed = {
@@ -458,7 +458,7 @@ const relayLost: Directed = {
     }
     stage.ask({ key, action: { f: "delete" }, at: [stage.primary(0)] });
     const deletedAt = stage.now;
-    // Meanwhile no copy may pass as newer than it is.
+    // Meanwhile no replica may pass as newer than it is.
     const bounded = { ...getRequest(key), readMode: "bounded", maxStalenessMs: 300 } as DataRequest;
     while (stage.now - deletedAt < 1500) {
       stage.runFor(100);
@@ -473,7 +473,7 @@ const relayLost: Directed = {
   },
 };
 
-const patience: Directed = {
+const timeouts: Directed = {
   name: "regions-short-cut",
   rule: "§13 a region that is cut off for a short time loses nothing",
   knobs: threeRegions(),
@@ -496,21 +496,21 @@ function cutLeaderFromHome(stage: Stage, key: string): { readonly value: string 
   stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   const value = stage.set(key);
   const lead = (us[0] ?? stage.node(2)).id;
-  const isAbroad = () => {
+  const isRemote = () => {
     const leader = stage.cluster.leader();
     return (
       leader !== undefined && us.includes(leader) && leader.running?.driver.isUpToDate === true
     );
   };
-  for (let turn = 0; turn < 5 && !isAbroad(); turn++) {
+  for (let turn = 0; turn < 5 && !isRemote(); turn++) {
     const { process, clock, admin } = stage.running(stage.leader());
     process.run("client", () => {
-      const wish = { add: [], remove: [], force: false, lead };
-      admin.changeVoters(wish, instant(clock.now() + 5000), () => undefined);
+      const options = { add: [], remove: [], force: false, lead };
+      admin.changeVoters(options, instant(clock.now() + 5000), () => undefined);
     });
     stage.runFor(1000);
   }
-  stage.assume(isAbroad(), "the leader is in America");
+  stage.assume(isRemote(), "the leader is in America");
   stage.cut(home, us);
   return { value };
 }
@@ -605,8 +605,8 @@ const returned: Directed = {
     stage.mend(home, abroad);
     const last = () => leader.running?.driver.shard(0 as never)?.replica.last();
     const isBack = (node: SimNode) => {
-      const copy = node.running?.driver.shard(0 as never)?.replica;
-      return copy?.position().staged === false && copy.last() === last();
+      const replica = node.running?.driver.shard(0 as never)?.replica;
+      return replica?.position().staged === false && replica.last() === last();
     };
     stage.eventually("the return of a copy", () => home.some(isBack), 30_000);
     const old = takeStale(stage, 0, key);
@@ -622,14 +622,14 @@ export const regionScenarios: readonly Directed[] = [
   late,
   unresolved,
   cutOff,
-  namedCopies,
+  namedReplicas,
   namedWithoutHome,
-  nearAtEveryDoor,
+  nearAtEveryListener,
   votesGoHome,
   deadHome,
   onceAcross,
   relayLost,
-  patience,
+  timeouts,
   oneLink,
   heardByOthers,
   apart,

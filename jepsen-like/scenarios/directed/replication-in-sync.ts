@@ -7,10 +7,10 @@ import type { Directed } from "./directed.js";
 import { aboutShard, castOf, comes, isInSync, recordsOf, successor } from "./parts.js";
 import type { Stage } from "./stage.js";
 
-/** Two copies of every shard: a primary and one backup. */
-const twoCopies = { settings: { ...settingsForLease(1000), copies: 2 } };
+/** Two replicas of every shard: a primary and one backup. */
+const twoReplicas = { settings: { ...settingsForLease(1000), copies: 2 } };
 
-/** A copy that the primary removed from the set, and the rule that keeps it from coming back. */
+/** A replica that the primary removed from the set, and the rule that keeps it from coming back. */
 function shrinkOut(stage: Stage, shard: number, primary: SimNode, backup: SimNode) {
   const rule = stage.drop({ from: primary, to: backup, replication: aboutShard(shard) });
   stage.set(stage.keyIn(shard, "alone"), { at: [primary] });
@@ -28,7 +28,7 @@ function dieOnceInSync(stage: Stage, shard: number, primary: SimNode, backup: Si
 const unresolved: Directed = {
   name: "replication-addition-unresolved",
   rule: "§5 while an addition is unresolved, an ack needs the copy to be added",
-  knobs: twoCopies,
+  knobs: twoReplicas,
   script(stage) {
     const { shard, primary, leader, backups } = castOf(stage);
     const [backup] = backups;
@@ -38,7 +38,7 @@ const unresolved: Directed = {
     stage.until("an addition", () => proposals.held.length > 0);
     stage.drop({ from: primary, to: backup, replication: aboutShard(shard) });
     stage.drop({ from: backup, to: primary, replication: aboutShard(shard) });
-    // Long enough for the primary to consider the copy lagging, too short to void the proposal.
+    // Long enough for the primary to consider the replica lagging, too short to void the proposal.
     stage.runFor(750);
     const set = { f: "set", value: stage.value() } as const;
     stage.begin({ key: stage.keyIn(shard), action: set, at: [primary] });
@@ -48,13 +48,13 @@ const unresolved: Directed = {
   },
 };
 
-/** A returning copy gets the frames of records one by one, each with one write. */
+/** A returning replica gets the frames of records one by one, each with one write. */
 function comeBack(stage: Stage, shard: number, primary: SimNode, backup: SimNode) {
   const rule = shrinkOut(stage, shard, primary, backup);
   const frames = stage.hold({ from: primary, to: backup, replication: recordsOf(shard) });
   rule.discard();
   stage.until("a frame of records", () => frames.held.length > 0);
-  // By now the primary no longer counts on the copy, which makes no progress.
+  // By now the primary no longer counts on the replica, which makes no progress.
   stage.runFor(60);
   stage.set(stage.keyIn(shard, "second"), { at: [primary] });
   return frames;
@@ -63,7 +63,7 @@ function comeBack(stage: Stage, shard: number, primary: SimNode, backup: SimNode
 const behind: Directed = {
   name: "replication-addition-behind",
   rule: "§5 a copy is added once it acked what was last when it began to count",
-  knobs: twoCopies,
+  knobs: twoReplicas,
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [backup] = backups;
@@ -75,7 +75,7 @@ const behind: Directed = {
 const gap: Directed = {
   name: "replication-addition-gap",
   rule: "§5 a copy counts as needed before it is proposed",
-  knobs: twoCopies,
+  knobs: twoReplicas,
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [backup] = backups;
@@ -93,7 +93,7 @@ const gap: Directed = {
 const late: Directed = {
   name: "replication-late-proposal",
   rule: "§1 a late proposal of an older configVersion changes nothing",
-  knobs: twoCopies,
+  knobs: twoReplicas,
   script(stage) {
     const { shard, primary, leader, backups } = castOf(stage);
     const [backup] = backups;
@@ -131,7 +131,7 @@ const restarted: Directed = {
 const deaf: Directed = {
   name: "replication-deaf-shrink",
   rule: "§5 only a primary that is confirmed itself goes on without a copy",
-  knobs: twoCopies,
+  knobs: twoReplicas,
   script(stage) {
     const { shard, primary } = castOf(stage);
     const key = stage.keyIn(shard);

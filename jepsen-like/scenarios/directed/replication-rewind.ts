@@ -17,7 +17,7 @@ import {
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
-/** The leader survives every fault and has no copy of some shard. */
+/** The leader survives every fault and has no replica of some shard. */
 const quietLeader = { nodes: 4, voters: 1, shards: 8 };
 
 const lostSuffix: Directed = {
@@ -67,8 +67,8 @@ const lostOverwrite: Directed = {
 };
 
 /**
- * A primary dies whose last write reached only one of two copies, and the other one follows.
- * Returns that one, and the copy that now has too much.
+ * A primary dies whose last write reached only one of two replicas, and the other one follows.
+ * Returns that one, and the replica that now has too much.
  */
 function promoteTheShorter(stage: Stage, { shard, primary, backups }: Cast, act: () => void) {
   const [longer, shorter = longer] = backups;
@@ -137,7 +137,7 @@ const horizon: Directed = {
   },
 };
 
-/** A key was written everywhere, then once more on the longer copy only; the shorter leads. */
+/** A key was written everywhere, then once more on the longer replica only; the shorter leads. */
 function diverged(stage: Stage) {
   const cast = castWithoutLeader(stage);
   const { shard, primary } = cast;

@@ -33,7 +33,7 @@ const lastAt = (stage: Stage, node: SimNode, shard: number): number =>
   stage.running(node).driver.lastOf(shard as never);
 
 /** Runs a while in which the backup lacks the shard's last record. */
-function demandUnacked(stage: Stage, { primary, backup, shard }: Pair): void {
+function requireUnacked(stage: Stage, { primary, backup, shard }: Pair): void {
   stage.runFor(60);
   const has = lastAt(stage, backup, shard);
   stage.assume(has < lastAt(stage, primary, shard), "the backup lacks a record");
@@ -62,7 +62,7 @@ const lostFrame: Directed = {
       beginSet(stage, pair, shard);
       stage.until("a lost frame", () => lost.seen > seen);
       beginSet(stage, pair, beside);
-      demandUnacked(stage, pair);
+      requireUnacked(stage, pair);
     }
   },
 };
@@ -82,7 +82,7 @@ const lateAnswer: Directed = {
     beginSet(stage, pair, shard);
     stage.until("a lost frame", () => lost.seen > 0);
     late.release();
-    demandUnacked(stage, pair);
+    requireUnacked(stage, pair);
   },
 };
 
@@ -109,7 +109,7 @@ const exception: Directed = {
     });
     stage.until("their frame", () => shared.seen > 0);
     shared.flush(1);
-    demandUnacked(stage, pair);
+    requireUnacked(stage, pair);
   },
 };
 

@@ -19,10 +19,10 @@ import {
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
-/** A namespace for these scripts, whose writes need three copies. */
+/** A namespace for these scripts, whose writes need three replicas. */
 const minInSyncNamespace = "three";
 
-/** The primary's records reach no copy; then it dies, and one of the copies follows. */
+/** The primary's records reach no replica; then it dies, and one of the replicas follows. */
 function loseSuffix(stage: Stage, { shard, primary }: Cast, act: () => void): void {
   const rules = stage
     .others(primary)
@@ -43,11 +43,11 @@ const write: Directed = {
     const late = stage.hold({ from: primary, to: backups[0], replication: recordsOf(shard) });
     stage.begin({ key, action: { f: "set", value: stage.value() }, at: [primary] });
     const request = setRequest(stage.keyIn(shard, "bare"), "x", { identity: identityOf("c", 1) });
-    const question = { kind: "data", request, epoch: 0 } as const;
-    send(stage, primary, question);
+    const query = { kind: "data", request, epoch: 0 } as const;
+    send(stage, primary, query);
     stage.runFor(20);
     stage.begin({ key, action: { f: "get" }, at: [primary] });
-    send(stage, primary, question);
+    send(stage, primary, query);
     stage.runFor(100);
     late.release();
     stage.runFor(100);

@@ -42,7 +42,7 @@ const oneNode: Directed = {
   script(stage) {
     const [node, ...others] = stage.others().reverse();
     if (node === undefined) return;
-    const before = fullCopies(stage);
+    const before = fullSyncs(stage);
     node.terminate();
     stage.until("its end", () => node.running === undefined);
     for (const { id } of stage.cluster.control.newest.shards) stage.set(stage.keyIn(id));
@@ -51,11 +51,11 @@ const oneNode: Directed = {
       const { shards } = stage.cluster.control.newest;
       return shards.every(({ inSync }) => inSync.length > others.length);
     });
-    stage.demand(fullCopies(stage) === before, "I22", "a copy was sent in full");
+    stage.demand(fullSyncs(stage) === before, "I22", "a copy was sent in full");
   },
 };
 
-function fullCopies(stage: Stage): number {
+function fullSyncs(stage: Stage): number {
   return stage.cluster.metrics.value("holdfast_replication_events_total{snapshot-begun}");
 }
 
@@ -152,7 +152,7 @@ const silentDisks: Directed = {
   },
 };
 
-/** The last primary dies before it has read its copy, which alone has the last write. */
+/** The last primary dies before it has read its replica, which alone has the last write. */
 const lostTail: Directed = {
   name: "restart-without-the-tail",
   rule: "§12 who follows without all that the last primary had follows with a loss",
@@ -172,7 +172,7 @@ const lostTail: Directed = {
   },
 };
 
-/** A copy is written down slowly, while another primary begins that would count on it. */
+/** A replica is written down slowly, while another primary begins that would count on it. */
 const slowSeal: Directed = {
   name: "restart-sealed-for-good",
   rule: "§12 a sealed copy applies and acknowledges nothing any more",
@@ -197,7 +197,7 @@ const slowSeal: Directed = {
   },
 };
 
-/** The registration of a process that has ended arrives while the next one reads its copies. */
+/** The registration of a process that has ended arrives while the next one reads its replicas. */
 const lateRegistration: Directed = {
   name: "restart-registered-late",
   rule: "§12 a process that is replaced while it reads its copies reads no more",
@@ -220,7 +220,7 @@ const lateRegistration: Directed = {
     const before = incarnation();
     stage.until("its registration", () => incarnation() !== before);
     const own = incarnation();
-    // The leader logs none in the place of a process that it has heard within a lease.
+    // The leader logs none in the place of a process that it has heard from within a lease.
     stage.cut([node], stage.others(node));
     stage.runFor(1.4 * stage.fullLeaseMs);
     // Until it is registered again, the disk has time for the next part.

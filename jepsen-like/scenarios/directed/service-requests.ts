@@ -202,7 +202,8 @@ const heldAcrossEpochs: Directed = {
     stage.drop({ from: primary, to: behind, replication: aboutShard(shard) });
     stage.begin({ key: stage.keyIn(shard), action: { f: "set", value: stage.value() } });
     stage.runFor(300);
-    // The next write is not acked yet when the lagging copy leaves the set, ending the hand-over.
+    // The next write is not acked yet when the lagging replica leaves the set, ending the
+    // hand-over.
     const acks = { from: leader, to: primary, replication: aboutShard(shard, "ack") };
     const late = stage.drop(acks);
     const request = setRequest(stage.keyIn(shard, "bare"), "x");
@@ -219,16 +220,16 @@ const epochs: Directed = {
   rule: "§1 a request routed by another epoch than the node knows is not served under it",
   script(stage) {
     const { shard, primary, leader, backups } = castOf(stage);
-    const [heir] = backups;
+    const [successor] = backups;
     const key = stage.keyIn(shard);
     stage.set(key);
     const before = stage.shard(shard).epoch;
-    const unaware = stage.hold({ from: leader, to: heir, kind: "raft" });
+    const unaware = stage.hold({ from: leader, to: successor, kind: "raft" });
     stage.handOver(shard, leader);
     stage.until("another epoch", () => stage.shard(shard).epoch > before);
     const after = stage.shard(shard).epoch;
     const read = getRequest(key, "any");
-    send(stage, heir, { kind: "data", request: read, epoch: after });
+    send(stage, successor, { kind: "data", request: read, epoch: after });
     stage.runFor(50);
     unaware.release();
     stage.runFor(300);

@@ -57,7 +57,7 @@ function splitOf(stage: Stage, { shard }: Cast): SplitOperation | undefined {
 }
 
 /** Demands that earlier acknowledged values are there, in whichever shard has them now. */
-function demandAll(stage: Stage, { upper, lower, values }: Halves): void {
+function requireAll(stage: Stage, { upper, lower, values }: Halves): void {
   for (const [at, key] of [upper, lower].entries()) {
     const answer = stage.get(key);
     stage.demand(
@@ -72,7 +72,7 @@ function demandAll(stage: Stage, { upper, lower, values }: Halves): void {
 function done(stage: Stage, cast: SplitCast): void {
   stage.eventually("two shards", () => stage.cluster.shardCount > knobs.shards);
   stage.eventually("an end of the split", () => splitOf(stage, cast) === undefined);
-  demandAll(stage, cast);
+  requireAll(stage, cast);
 }
 
 /** A phase of a split: how to keep it from ending, and how to recognize it. */
@@ -82,7 +82,7 @@ type Phase = {
   readonly isReached: (stage: Stage, cast: SplitCast) => boolean;
 };
 
-const copyAt = (stage: Stage, { shard, primary }: Cast) =>
+const replicaAt = (stage: Stage, { shard, primary }: Cast) =>
   stage.running(primary).driver.shard(shard as never)?.replica;
 
 /** In order. */
@@ -97,13 +97,13 @@ const phases: readonly Phase[] = [
     name: "pausing",
     hold: (stage, { shard, primary: from, backups: [to] }) =>
       stage.hold({ from, to, replication: recordsOf(shard) }),
-    isReached: (stage, cast) => copyAt(stage, cast)?.releasing() === true,
+    isReached: (stage, cast) => replicaAt(stage, cast)?.releasing() === true,
   },
   {
     name: "released",
     hold: (stage, { primary: from }) =>
       stage.hold({ from, lease: (message) => message.kind === "heartbeat" }),
-    isReached: (stage, cast) => copyAt(stage, cast)?.released() !== undefined,
+    isReached: (stage, cast) => replicaAt(stage, cast)?.released() !== undefined,
   },
   {
     name: "committed",
@@ -140,7 +140,7 @@ function struck({ name: phase, hold, isReached }: Phase, { name, on }: Strike): 
       const held = phase === "committed" ? undefined : hold(stage, cast);
       stage.split(cast.shard);
       if (phase === "committed")
-        stage.until("a release", () => copyAt(stage, cast)?.released() !== undefined);
+        stage.until("a release", () => replicaAt(stage, cast)?.released() !== undefined);
       const late = held ?? hold(stage, cast);
       stage.until(`a split that is ${phase}`, () => isReached(stage, cast));
       on(stage, cast);
@@ -160,11 +160,11 @@ const cancelled: Directed = {
     const { shard, primary, backups } = cast;
     const late = stage.hold({ from: primary, to: backups[0], replication: recordsOf(shard) });
     stage.split(shard);
-    stage.until("a pause", () => copyAt(stage, cast)?.releasing() === true);
+    stage.until("a pause", () => replicaAt(stage, cast)?.releasing() === true);
     stage.cancel(splitOf(stage, cast)?.id ?? 0);
     stage.eventually("an end of the split", () => splitOf(stage, cast) === undefined);
     late.release();
-    demandAll(stage, cast);
+    requireAll(stage, cast);
     stage.demand(stage.cluster.shardCount === knobs.shards, "I12", "a cancelled split came about");
   },
 };
@@ -178,11 +178,11 @@ const notForked: Directed = {
     const { shard, primary, backups, leader } = cast;
     settle(stage);
     stage.split(shard);
-    stage.until("a release", () => copyAt(stage, cast)?.released() !== undefined);
+    stage.until("a release", () => replicaAt(stage, cast)?.released() !== undefined);
     const unaware = backups.filter((node) => node !== leader);
     const held = unaware.map((to) => stage.hold({ from: leader, to, kind: "raft" }));
     stage.until("two shards", () => stage.cluster.shardCount > knobs.shards);
-    // Only the primary has acknowledged it: it may be lost, and must not stay in one copy.
+    // Only the primary has acknowledged it: it may be lost, and must not stay in one replica.
     stage.begin({
       key: cast.upper,
       action: { f: "set", value: stage.value() },
@@ -226,8 +226,8 @@ const carriesAll: Directed = {
     done(stage, cast);
     for (const key of red) {
       const late = setRequest(key, "late", { namespace: "tagged", tags: ["red"], loadStamp });
-      const said = answerText(call(stage, cast.primary, late));
-      stage.demand(said === "CONDITION_NOT_MET", "I23", `a late fill of ${key} was ${said}`);
+      const output = answerText(call(stage, cast.primary, late));
+      stage.demand(output === "CONDITION_NOT_MET", "I23", `a late fill of ${key} was ${output}`);
     }
     const shards = [upper, lower].map(
       (key) =>
@@ -327,7 +327,7 @@ const moved: Directed = {
     asking.release();
     done(stage, cast);
     stage.eventually("an end of the move", () => stage.serves(target, shard));
-    demandAll(stage, cast);
+    requireAll(stage, cast);
   },
 };
 
@@ -343,7 +343,7 @@ const invalidates: Directed = {
     for (const key of red) stage.set(key, { namespace: "tagged", tags: ["red"] });
     const late = stage.hold({ from: primary, to: backups[0], replication: recordsOf(shard) });
     stage.split(shard);
-    stage.until("a pause", () => copyAt(stage, cast)?.releasing() === true);
+    stage.until("a pause", () => replicaAt(stage, cast)?.releasing() === true);
     const action = { f: "invalidate", tag: "red" } as const;
     const asked = stage.begin({ key: "", namespace: "tagged", action });
     stage.runFor(10);

@@ -38,7 +38,7 @@ export type Ask = Pick<Intent, "key" | "action"> &
     readonly at?: readonly SimNode[];
   };
 
-/** An operation under way. */
+/** An operation in progress. */
 export type Asked = {
   readonly operation: Operation;
   readonly done: boolean;
@@ -308,7 +308,7 @@ export class Stage {
     });
   }
 
-  /** Asks for a move of the primary's copy to a node, and does not wait for it. */
+  /** Asks for a move of the primary's replica to a node, and does not wait for it. */
   move(shard: number, to: SimNode): void {
     this.#operate(({ resharding }, options) => {
       const request = { shard, from: "", to: to.id, reason: "the script asks" };
@@ -324,7 +324,7 @@ export class Stage {
     });
   }
 
-  /** Ends a node's drain or removes the node for good, and does not wait for it. */
+  /** Ends a node's drain or removes the node permanently, and does not wait for it. */
   setNodeState(node: SimNode, state: "ACTIVE" | "GONE"): void {
     this.#operate(({ admin }, options) => {
       const record = this.cluster.control.newest.nodes.get(node.id);

@@ -166,8 +166,8 @@ function readUnacked(stage: Stage, requestOf: (a: string, b: string) => DataRequ
   stage.drop({ from: primary, replication: recordsOf(shard) });
   stage.begin({ key: a, action: { f: "set", value: "v:new" }, at: [primary] });
   stage.runFor(20);
-  const question = { kind: "data", request: requestOf(a, b), epoch: 0 } as const;
-  const asking = send(stage, primary, question);
+  const request = { kind: "data", request: requestOf(a, b), epoch: 0 } as const;
+  const asking = send(stage, primary, request);
   stage.runFor(60);
   const isHeld = asking.answer === undefined;
   stage.demand(

@@ -66,15 +66,15 @@ const loads: Directed = {
   script(stage) {
     awaitVersion4(stage);
     const { shard, primary, backups } = castOf(stage);
-    const [heir] = backups;
+    const [successor] = backups;
     const key = stage.keyIn(shard);
     const begun = beginLoad(stage, primary, key);
     invalidate(stage, shard, primary, ["red"]);
     invalidateOthers(stage, shard, primary);
     endLoad(stage, primary, key, begun);
-    restart(stage, shard, heir);
-    handTo(stage, shard, heir);
-    endLoad(stage, heir, key, begun);
+    restart(stage, shard, successor);
+    handTo(stage, shard, successor);
+    endLoad(stage, successor, key, begun);
   },
 };
 

@@ -83,7 +83,7 @@ const missing: Directed = {
 };
 
 /**
- * While the entry that raises the version is under way, a node goes back to the first release. It
+ * While the entry that raises the version is in progress, a node goes back to the first release. It
  * must not get the entry, which it would skip; the others continue without it.
  */
 const goesBack: Directed = {

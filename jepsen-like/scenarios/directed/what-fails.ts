@@ -32,7 +32,7 @@ function fill(stage: Stage): ReadonlyMap<string, string> {
   return values;
 }
 
-function demandValues(stage: Stage, values: ReadonlyMap<string, string>, at?: SimNode[]): void {
+function requireValues(stage: Stage, values: ReadonlyMap<string, string>, at?: SimNode[]): void {
   for (const [key, value] of values) {
     const answer = stage.get(key, at === undefined ? {} : { at });
     stage.demand(answer === value, "I10", `${key} was ${value} and is ${answer}`);
@@ -42,8 +42,8 @@ function demandValues(stage: Stage, values: ReadonlyMap<string, string>, at?: Si
 const areServed = (stage: Stage, nodes: readonly SimNode[]): boolean =>
   [0, 1].every((shard) => nodes.some((node) => stage.serves(node, shard)));
 
-/** Nodes answer reads from copies near by as long as the values are new enough, and no longer. */
-function demandReadsUntilBound(stage: Stage, nodes: readonly SimNode[], key: string): void {
+/** Nodes answer reads from replicas nearby as long as the values are new enough, and no longer. */
+function requireReadsUntilBound(stage: Stage, nodes: readonly SimNode[], key: string): void {
   const read = (node: SimNode, maxStalenessMs: number): string => {
     const request = { ...getRequest(key), readMode: "bounded", maxStalenessMs } as DataRequest;
     return answerText(call(stage, node, request));
@@ -70,20 +70,20 @@ function withoutUs(stage: Stage, others: readonly SimNode[]): void {
       stage.demand(areHits, "I22", `reads in mode ${readMode} ended as ${answers}`);
     }
   }
-  demandReadsUntilBound(stage, us, first);
+  requireReadsUntilBound(stage, us, first);
   for (let turn = 0; turn < 3; turn++) {
     stage.demand(areServed(stage, home), "I22", "home does not serve");
     for (const key of values.keys()) values.set(key, stage.set(key, { at: home }));
     stage.runFor(3000);
   }
   stage.mend(us, others);
-  const readsNews = () =>
+  const readsUpdate = () =>
     us.every((node) => {
       const request = { ...getRequest(first), readMode: "bounded", maxStalenessMs: 800 };
       return answerText(call(stage, node, request as DataRequest)) === "HIT";
     });
-  stage.eventually("new values near by", readsNews, 20_000);
-  demandValues(stage, values);
+  stage.eventually("new values near by", readsUpdate, 20_000);
+  requireValues(stage, values);
 }
 
 const link: Play = {
@@ -109,7 +109,7 @@ const abroad: Play = {
 const oneLeft = "`us` or its link to `eu`, with `survive=region` and a witness";
 const withWitness = threeRegions({ survive: "region", regionPatienceMs: 4000 }, "ap");
 
-/** Home waits in vain for `us`, which keeps its items. Returns the value that only home has. */
+/** Home times out waiting for `us`, which keeps its items. Returns the value that only home has. */
 function goOnAlone(stage: Stage, key: string): string {
   stage.cut(stage.region("us"), stage.region("eu"));
   const write = () => answerText(call(stage, stage.primary(0), setRequest(key, stage.value())));
@@ -137,13 +137,13 @@ const alone: Play = {
       const answer = stage.get(key, { at: stage.region(region) });
       stage.demand(answer === value, "I22", `${region} finds ${answer}, not ${value}`);
     }
-    demandReadsUntilBound(stage, stage.region("us"), key);
+    requireReadsUntilBound(stage, stage.region("us"), key);
     stage.mend(stage.region("us"), stage.region("eu"));
     const isWhole = () => stage.cluster.control.newest.settings.leftOut === "";
     stage.eventually("two regions", isWhole, 30_000);
     for (const node of stage.region("eu")) stage.kill(node);
     stage.eventually("an heir in us", () => areServed(stage, stage.region("us")), 15_000);
-    demandValues(stage, new Map([[key, value]]), stage.region("us"));
+    requireValues(stage, new Map([[key, value]]), stage.region("us"));
   },
 };
 
@@ -184,7 +184,7 @@ const briefly: Play = {
     stage.cut(home, others);
     stage.runFor(5000);
     const [key = ""] = values.keys();
-    demandReadsUntilBound(stage, others, key);
+    requireReadsUntilBound(stage, others, key);
     for (let turn = 0; turn < 5; turn++) {
       const wrong = stage.others().find((node) => [0, 1].some((one) => stage.serves(node, one)));
       stage.demand(wrong === undefined, "I31", `${wrong?.id} serves before the patience is over`);
@@ -195,12 +195,12 @@ const briefly: Play = {
       stage.runFor(500);
     }
     stage.eventually("home", () => areServed(stage, home), 20_000);
-    demandValues(stage, values);
+    requireValues(stage, values);
   },
 };
 
 const gone = "`eu`, for longer";
-const heirs = "other regions: empty, or from read replicas with `on_home_lost=stale`";
+const successors = "other regions: empty, or from read replicas with `on_home_lost=stale`";
 
 /** Home is cut off until others serve in its place. */
 function loseHome(stage: Stage): ReadonlyMap<string, string> {
@@ -213,7 +213,7 @@ function loseHome(stage: Stage): ReadonlyMap<string, string> {
 
 const empty: Play = {
   name: "what-fails-eu-cold",
-  cells: { fails: gone, serves: heirs, lost: "all items, or the latest writes" },
+  cells: { fails: gone, serves: successors, lost: "all items, or the latest writes" },
   knobs: threeRegions({ regionPatienceMs: 3000, onHomeLost: "cold" }),
   script(stage) {
     for (const [shard, key] of [...loseHome(stage).keys()].entries()) {
@@ -224,9 +224,9 @@ const empty: Play = {
   },
 };
 
-const fromCopies: Play = {
+const fromReplicas: Play = {
   name: "what-fails-eu-stale",
-  cells: { fails: gone, serves: heirs, reads: "other regions; old items count as stale" },
+  cells: { fails: gone, serves: successors, reads: "other regions; old items count as stale" },
   knobs: threeRegions({ regionPatienceMs: 3000, onHomeLost: "stale" }),
   script(stage) {
     const [key = ""] = loseHome(stage).keys();
@@ -268,10 +268,10 @@ const survived: Play = {
     const home = stage.region("eu");
     for (const node of home) stage.kill(node);
     stage.eventually("heirs in us", () => areServed(stage, stage.region("us")), 12_000);
-    for (const region of ["us", "ap"]) demandValues(stage, values, stage.region(region));
+    for (const region of ["us", "ap"]) requireValues(stage, values, stage.region(region));
     stage.cluster.bootAll();
     stage.eventually("primaries at home", () => areServed(stage, home), 120_000);
-    demandValues(stage, values);
+    requireValues(stage, values);
   },
 };
 
@@ -282,7 +282,7 @@ export const plays: readonly Play[] = [
   lostMeanwhile,
   briefly,
   empty,
-  fromCopies,
+  fromReplicas,
   givenUp,
   survived,
 ];

@@ -118,8 +118,8 @@ class Shop {
   #isDirty(): boolean {
     const { nodes, control } = this.#stage.cluster;
     return control.newest.shards.some(({ id, primary }) => {
-      const copy = primary && nodes.get(primary.node)?.running?.driver.shard(id);
-      return copy === undefined || copy.store.hasDirty();
+      const replica = primary && nodes.get(primary.node)?.running?.driver.shard(id);
+      return replica === undefined || replica.store.hasDirty();
     });
   }
 
@@ -248,15 +248,15 @@ const newLife: Directed = {
     stage.eventually("a fence", () => {
       const { shards } = stage.cluster.control.newest;
       return shards.every((shard) => {
-        const copy = stage.primary(shard.id).running?.driver.shard(shard.id);
-        return id !== undefined && copy?.store.isFenced(id) === true;
+        const replica = stage.primary(shard.id).running?.driver.shard(shard.id);
+        return id !== undefined && replica?.store.isFenced(id) === true;
       });
     });
     shop.judge(key, (row) => row === "late");
   },
 };
 
-const awaitedCopies: Directed = {
+const awaitedReplicas: Directed = {
   name: "behind-awaits-copies",
   rule: "PROTOCOL §14 a shard that may have dirty items never starts empty by itself",
   knobs: { nodes: 4, voters: 1, shards: 8 },
@@ -381,7 +381,7 @@ const storm: Directed = {
         stage.kill(node);
         stage.runFor(random.float() * 1500);
         node.boot();
-        // If all copies were killed, the loss would be recorded, and nothing promised.
+        // If all replicas were killed, the loss would be recorded, and nothing promised.
         stage.eventually("a whole cluster", () => stage.isWhole());
       } else stage.runFor(random.float() * 200);
     }
@@ -403,7 +403,7 @@ export const writeBehindScenarios: readonly Directed[] = [
   changedMeanwhile,
   lateTransaction,
   newLife,
-  awaitedCopies,
+  awaitedReplicas,
   restarted,
   merged,
   oldFiles,

@@ -33,27 +33,27 @@ export function fillDisk(_context: FaultContext, node: SimNode | undefined): Beg
 
 /** How long to wait for a write, how often to check, and how long the write then hangs. */
 const writeAwaitedMs = 1500;
-const lookEveryMs = 1;
+const pollMs = 1;
 const hangsMs = 30;
 
-/** The process dies while writes are under way: they are lost, or the last one is torn. */
+/** The process dies while writes are in flight: they are lost, or the last one is torn. */
 export function crashInWrite(
   { cluster, random }: FaultContext,
   node: SimNode | undefined,
-  fate: "lost" | "torn",
+  outcome: "lost" | "torn",
 ): Begun {
   if (node?.running === undefined) return undefined;
   let over = false;
   const until = cluster.now + writeAwaitedMs;
   const crash = (): void => {
-    if (!over) node.kill(fate);
+    if (!over) node.kill(outcome);
   };
   const look = (): void => {
     if (over || cluster.now > until) return;
     if (node.disk.writing) {
       node.disk.hang(hangsMs);
       cluster.scheduler.after(random.float() * hangsMs, crash);
-    } else cluster.scheduler.after(lookEveryMs, look);
+    } else cluster.scheduler.after(pollMs, look);
   };
   look();
   return {

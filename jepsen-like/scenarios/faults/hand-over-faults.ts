@@ -18,12 +18,16 @@ export function handOver(context: FaultContext): Begun {
 }
 
 function ask(context: FaultContext, shard: number): boolean {
-  const door = anyNode(context).running;
-  if (door === undefined) return false;
-  door.process.run("client", () => {
-    const deadline = instant(door.clock.now() + 3000);
+  const listener = anyNode(context).running;
+  if (listener === undefined) return false;
+  listener.process.run("client", () => {
+    const deadline = instant(listener.clock.now() + 3000);
     const request = { shard, to: "", reason: "the suite asks" };
-    door.admin.failoverShard(request, { requestId: "", basisIndex: 0, deadline }, () => undefined);
+    listener.admin.failoverShard(
+      request,
+      { requestId: "", basisIndex: 0, deadline },
+      () => undefined,
+    );
   });
   return true;
 }
@@ -49,7 +53,7 @@ export function soonAfterHandOver(
 }
 
 /** How often the phase of a hand-over is checked, true milliseconds. */
-const lookEveryMs = 0.5;
+const pollMs = 0.5;
 /** How long to wait for a phase. */
 const phaseAwaitedMs = 1200;
 
@@ -66,7 +70,7 @@ export function pauseInPhase(context: FaultContext, phase: HandOverPhase): Begun
     if (striker.over || cluster.now > until) return;
     const operation = operationAfter(cluster, before, shard);
     if (operation === undefined || phaseOf(operation, from) !== phase) {
-      cluster.scheduler.after(lookEveryMs, look);
+      cluster.scheduler.after(pollMs, look);
       return;
     }
     cluster.facts.phasePauses++;
@@ -95,10 +99,10 @@ function operationAfter(
 function phaseOf(operation: HandOverRecord, from: SimNode): HandOverPhase | undefined {
   if (operation.phase === "done") return "transferred";
   if (operation.phase !== "releasing") return undefined;
-  const copy = from.running?.driver.shard(operation.shard);
-  if (copy?.record?.pendingOp !== operation.id) return "begun";
-  if (copy.replica.released() !== undefined) return "released";
-  return copy.replica.isPrimary() ? "begun" : "draining";
+  const replica = from.running?.driver.shard(operation.shard);
+  if (replica?.record?.pendingOp !== operation.id) return "begun";
+  if (replica.replica.released() !== undefined) return "released";
+  return replica.replica.isPrimary() ? "begun" : "draining";
 }
 
 /** A second fault that follows later, unless the first has ended by then. */

@@ -49,7 +49,7 @@ export function terminate(_context: FaultContext, node: SimNode | undefined): Be
   return {
     whom: node.id,
     undo: () => {
-      // The world does not wait for ever for a process to end.
+      // The world does not wait forever for a process to end.
       if (node.leaving) node.kill();
       node.boot();
     },
@@ -72,7 +72,7 @@ export function stopAndReturn(context: FaultContext, targets: readonly SimNode[]
   const undo = (): void => {
     isOver = true;
     for (const node of stopped) {
-      // The world does not wait for ever for a process to end.
+      // The world does not wait forever for a process to end.
       if (node.leaving) node.kill();
       node.boot();
     }
@@ -112,7 +112,7 @@ export function stopCluster({ cluster, random }: FaultContext): Begun {
     whom: "all nodes",
     undo: () => {
       for (const { node, putBack } of older) {
-        // The world does not wait for ever for a process to end.
+        // The world does not wait forever for a process to end.
         node.kill();
         if (random.chance(0.1)) node.disk.damageCheckpoint();
         if (random.chance(0.1)) putBack();
@@ -253,7 +253,7 @@ export function startTwin({ random }: FaultContext, node: SimNode | undefined): 
   return { whom: `${node.id}, its ${of}`, undo: () => node.endTwin() };
 }
 
-/** Voters cannot be replaced for good yet, so the old disk returns. */
+/** Voters cannot be replaced permanently yet, so the old disk returns. */
 function bringBack(node: SimNode): void {
   node.restore();
   node.boot();
@@ -281,7 +281,7 @@ export function changeRelease({ cluster }: FaultContext, node: SimNode): Begun {
 export function jumpWall(context: FaultContext): Begun {
   const node = anyNode(context);
   const by = node.jumpWall(context.random.between(-20_000, 20_000));
-  // Only the wall clock tells a process how old the copies are that the last one has left.
+  // Only the wall clock tells a process how old the replicas are that the last one has left.
   const isBetweenProcesses = node.leaving || node.running?.driver.member === undefined;
   const shiftsTimeMs = isBetweenProcesses ? Math.abs(by) : 0;
   return { whom: `${node.id} by ${by} ms`, undo: nothingToUndo, shiftsTimeMs };

@@ -29,7 +29,7 @@ export function cutRegion(context: FaultContext): Begun {
   return nodes && cutGroups(context, nodes, others(context, ...nodes));
 }
 
-/** The region is heard but does not hear, or the other way round. */
+/** The region can send but not receive, or the reverse. */
 export function cutRegionOneWay(context: FaultContext): Begun {
   const nodes = someRegion(context);
   if (nodes === undefined) return undefined;
@@ -110,8 +110,8 @@ export function leadFromRegion(context: FaultContext): Begun {
   const lead = random.pick(voters).id;
   leader.process.run("client", () => {
     const deadline = instant(leader.clock.now() + 2000);
-    const wish = { add: [], remove: [], force: false, lead };
-    leader.admin.changeVoters(wish, deadline, () => undefined);
+    const options = { add: [], remove: [], force: false, lead };
+    leader.admin.changeVoters(options, deadline, () => undefined);
   });
   return { whom: lead, undo: nothingToUndo };
 }

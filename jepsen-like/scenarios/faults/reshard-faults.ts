@@ -3,14 +3,14 @@
 
 import type { Random } from "../../../src/base/random.js";
 import { instant } from "../../../src/base/time.js";
-import { isUnderWay } from "../../../src/control/state/operation.js";
+import { isInProgress } from "../../../src/control/state/operation.js";
 import type { ChangeTerms } from "../../../src/service/admin/admin-service.js";
 import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
 import { anyNode, type Begun, type FaultContext, nothingToUndo } from "./fault.js";
 
 /** How long an operator waits for an answer, milliseconds. */
-const patienceMs = 3000;
+const timeoutMs = 3000;
 /** Pauses between two commands of a storm, true milliseconds. */
 const stormEveryMs = [30, 100, 300, 1000];
 /** Pause between two attempts to take a node back, true milliseconds. */
@@ -21,13 +21,13 @@ function ask(node: SimNode, work: (running: RunningNode, options: ChangeTerms) =
   const { running } = node;
   if (running === undefined) return false;
   running.process.run("client", () => {
-    const deadline = instant(running.clock.now() + patienceMs);
+    const deadline = instant(running.clock.now() + timeoutMs);
     work(running, { requestId: "", basisIndex: 0, deadline });
   });
   return true;
 }
 
-/** Moves a random shard's copy between random nodes. */
+/** Moves a random shard's replica between random nodes. */
 export function moveShard(context: FaultContext): Begun {
   const { cluster, random } = context;
   const shard = random.between(0, cluster.shardCount - 1);
@@ -104,18 +104,18 @@ export function drainNode(context: FaultContext, node: SimNode): Begun {
     resharding.drainNode(request, options, () => undefined);
   });
   if (!isAsked) return undefined;
-  return { whom: node.id, undo: () => takeBack(context.cluster, context.random, node) };
+  return { whom: node.id, undo: () => revoke(context.cluster, context.random, node) };
 }
 
 /**
  * Takes a node back until the control state shows it, and as long as the request to drain it may
- * still be under way: a node left draining would never be whole again.
+ * still be in flight: a node left draining would never be whole again.
  */
-function takeBack(
+function revoke(
   cluster: SimCluster,
   random: Random,
   node: SimNode,
-  until = cluster.now + 2 * patienceMs,
+  until = cluster.now + 2 * timeoutMs,
 ): void {
   const record = cluster.control.newest.nodes.get(node.id);
   // Even if it is fenced by now: its drain would continue when it comes back.
@@ -130,9 +130,9 @@ function takeBack(
   }
   // A process that stands still handles the request only when it continues.
   const isHeld = [...cluster.nodes.values()].some(({ running }) => running?.process.paused);
-  const last = isHeld ? cluster.now + 2 * patienceMs : until;
+  const last = isHeld ? cluster.now + 2 * timeoutMs : until;
   if (!isDraining && cluster.now >= last && isLogSettled(cluster)) return;
-  cluster.scheduler.after(retryMs, () => takeBack(cluster, random, node, last));
+  cluster.scheduler.after(retryMs, () => revoke(cluster, random, node, last));
 }
 
 /** Until the Raft log is settled, a request can still commit, however long ago it timed out. */
@@ -142,8 +142,8 @@ function isLogSettled(cluster: SimCluster): boolean {
 }
 
 /**
- * Removes a node for good once it is empty: its process ends by itself when its vote is no longer
- * needed. At the end it comes back under the same name with an empty disk.
+ * Removes a node permanently once it is empty: its process ends by itself when its vote is no
+ * longer needed. At the end it comes back under the same name with an empty disk.
  */
 export function removeNode(context: FaultContext, node: SimNode): Begun {
   const { cluster, random } = context;
@@ -167,7 +167,7 @@ export function removeNode(context: FaultContext, node: SimNode): Begun {
     if (record()?.state === "GONE") node.boot();
     else if (cluster.now >= until && isLogSettled(cluster)) return;
     const isHeld = [...cluster.nodes.values()].some(({ running }) => running?.process.paused);
-    const last = isHeld ? cluster.now + 2 * patienceMs : until;
+    const last = isHeld ? cluster.now + 2 * timeoutMs : until;
     cluster.scheduler.after(retryMs, () => bringBack(last));
   };
   return {
@@ -175,7 +175,7 @@ export function removeNode(context: FaultContext, node: SimNode): Begun {
     undo: () => {
       over = true;
       drained.undo();
-      bringBack(cluster.now + 2 * patienceMs);
+      bringBack(cluster.now + 2 * timeoutMs);
     },
   };
 }
@@ -196,7 +196,7 @@ export function reshardStorm(context: FaultContext): Begun {
     whom: `every ${every} ms`,
     undo: () => {
       over = true;
-      for (const node of drained) takeBack(cluster, random, node);
+      for (const node of drained) revoke(cluster, random, node);
     },
   };
 }
@@ -215,15 +215,15 @@ function strikeOnce(context: FaultContext, drained: Set<SimNode>): void {
     const node = anyNode(context);
     if (drainNode(context, node) !== undefined) drained.add(node);
   } else {
-    for (const node of drained) takeBack(cluster, random, node);
+    for (const node of drained) revoke(cluster, random, node);
     drained.clear();
   }
 }
 
-/** Cancels a random operation under way, if there is one. */
+/** Cancels a random operation in progress, if there is one. */
 function cancelSome(context: FaultContext): Begun {
   const { operations } = context.cluster.control.newest;
-  const open = [...operations.values()].filter(isUnderWay);
+  const open = [...operations.values()].filter(isInProgress);
   if (open.length === 0) return undefined;
   const { id, kind } = context.random.pick(open);
   ask(anyNode(context), ({ resharding }, options) => {

@@ -6,7 +6,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import { type Begun, type FaultContext, nothingToUndo } from "./fault.js";
 
 /** How long an operator waits for an answer, milliseconds. */
-const patienceMs = 2000;
+const timeoutMs = 2000;
 
 /** Gives a node a vote, takes one away, or both at once. */
 export function changeVoters(context: FaultContext): Begun {
@@ -26,10 +26,10 @@ export function changeVoters(context: FaultContext): Begun {
   const isOneLess = voters.length + add.length > 2 && random.chance(0.6);
   const remove = isOneLess ? [random.pick(voters)] : [];
   if (add.length + remove.length === 0) return undefined;
-  const wish = { add, remove, force: false, lead: undefined };
+  const options = { add, remove, force: false, lead: undefined };
   leader.process.run("client", () => {
-    const deadline = instant(leader.clock.now() + patienceMs);
-    leader.admin.changeVoters(wish, deadline, (error) => {
+    const deadline = instant(leader.clock.now() + timeoutMs);
+    leader.admin.changeVoters(options, deadline, (error) => {
       if (error === undefined) cluster.facts.voterChanges++;
     });
   });

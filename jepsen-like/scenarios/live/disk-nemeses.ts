@@ -14,8 +14,8 @@ export const diskNemeses = {
 
 /** Milliseconds within which a node must have started or refused to. */
 const decidedMsMax = 20_000;
-const lookMs = 50;
-/** A log that lost this many bytes lost more than the batch under way when its process died. */
+const pollMs = 50;
+/** A log that lost this many bytes lost more than the batch in flight when its process died. */
 const promisedBytes = 4000;
 
 /** No file of the node's process may grow: every write of its log fails as on a full disk. */
@@ -90,11 +90,11 @@ async function damageStore(
       whom: `${what} of ${id}, which refused and got an empty disk`,
       victims: [id],
       lastsMs: 4 * leaseMs,
-      undo: () => giveBack(node),
+      undo: () => releaseLease(node),
     };
   }
   if (decision === "undecided") {
-    await giveBack(node);
+    await releaseLease(node);
     return { kind: "indeterminate", why: `${node.id} neither began nor ended` };
   }
   // Every batch was synced. Only the very last may not have been promised to another node.
@@ -112,7 +112,7 @@ async function damageStore(
   };
 }
 
-async function giveBack(node: LiveNode): Promise<void> {
+async function releaseLease(node: LiveNode): Promise<void> {
   await node.kill();
   node.putDiskBack();
   node.start();
@@ -126,7 +126,7 @@ async function decisionOf(
   while (performance.now() < deadline) {
     if (node.pid === undefined) return "refuses";
     if (await answers()) return "serves";
-    await delay(lookMs);
+    await delay(pollMs);
   }
   return "undecided";
 }

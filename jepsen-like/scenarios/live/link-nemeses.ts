@@ -145,7 +145,7 @@ async function cutFromLeader(
   });
 }
 
-/** A primary loses the nodes with copies of its shards, but not the leader. */
+/** A primary loses the nodes with replicas of its shards, but not the leader. */
 async function cutFromBackups(
   context: NemesisContext,
   node: LiveNode | undefined,

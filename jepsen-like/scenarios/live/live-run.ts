@@ -49,7 +49,7 @@ const sessionIdsApart = 100;
 /** Milliseconds within which any key of a whole cluster can be read. */
 const readMsMax = 30_000;
 /** Kinds of namespaces in which nothing expires or is evicted. */
-const lastingKinds = /^(?:register|counter|set|tagged)$/;
+const persistentKinds = /^(?:register|counter|set|tagged)$/;
 
 /** A key that was written. */
 type Written = { readonly namespace: string; readonly key: string };
@@ -69,7 +69,7 @@ export class LiveRun {
   readonly #scenario: LiveScenario;
   readonly #options: LiveOptions;
   readonly #random: Random;
-  readonly #beganAt = performance.now();
+  readonly #startedAt = performance.now();
   readonly #clients: LiveClient[] = [];
   /** Clients besides the steady ones: of probes, and for the final reads. */
   readonly #passing = new Set<LiveClient>();
@@ -93,7 +93,7 @@ export class LiveRun {
 
   /** Milliseconds since the run began. */
   now(): number {
-    return performance.now() - this.#beganAt;
+    return performance.now() - this.#startedAt;
   }
 
   /** @throws {Violation} when the cluster does not heal */
@@ -311,8 +311,8 @@ export class LiveRun {
     const ways = { world: this.#world(), random, workload: this.#workload, thinkMsMax: 0 };
     const readers = Array.from({ length: readersAtOnce }, (_, at) => {
       const id = readerIds + at;
-      const patience = { attemptMs: [2000, 3000], operationMs: readMsMax } as const;
-      return new LiveClient({ ...ways, ...patience, id, routing: "map" });
+      const timeouts = { attemptMs: [2000, 3000], operationMs: readMsMax } as const;
+      return new LiveClient({ ...ways, ...timeouts, id, routing: "map" });
     });
     const read = async (client: LiveClient): Promise<void> => {
       for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
@@ -325,12 +325,12 @@ export class LiveRun {
   }
 
   #keysWritten(): Written[] {
-    const lasting = new Set(
-      workloadNamespaces.filter(({ kind }) => lastingKinds.test(kind)).map(({ name }) => name),
+    const persistent = new Set(
+      workloadNamespaces.filter(({ kind }) => persistentKinds.test(kind)).map(({ name }) => name),
     );
     const lastWrites = new Map<string, Written>();
     for (const { namespace, key, action } of this.history.operations) {
-      if (key === "" || action.f === "get" || !lasting.has(namespace)) continue;
+      if (key === "" || action.f === "get" || !persistent.has(namespace)) continue;
       lastWrites.set(`${namespace}/${key}`, { namespace, key });
     }
     return [...lastWrites.values()];

@@ -11,7 +11,7 @@ import type { CheckedNamespace } from "../../invariants/history-checks.js";
 import type { Intent, Workload } from "../../world/sim/sim-client.js";
 import { linearizableNamespaces, type MixedWorkload, workloadNamespaces } from "../workload.js";
 
-/** The number of the present set of keys; rises every few seconds. */
+/** The number of the current set of keys; rises every few seconds. */
 export type Generation = () => number;
 
 /** Kinds of keys that are used only once. */

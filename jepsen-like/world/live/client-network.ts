@@ -51,9 +51,9 @@ export class ClientNetwork implements Network, AsyncDisposable {
       case "http":
         return this.#httpConnection(target, events);
       case "session":
-        return nativeConnection((words) => this.#callSdk(target, words), events);
+        return nativeConnection((args) => this.#callSdk(target, args), events);
       case "grpc":
-        return nativeConnection((words) => this.#callUnary(target, words), events);
+        return nativeConnection((args) => this.#callUnary(target, args), events);
     }
   }
 
@@ -115,22 +115,22 @@ function respConnection(port: number, events: ConnectionEvents): Connection {
   socket.on("error", () => undefined);
   socket.on("data", respDecoder(events)).on("close", events.closed);
   return {
-    send: (commands) => socket.write(encodeCommands(commands.map((words) => words.map(String)))),
+    send: (commands) => socket.write(encodeCommands(commands.map((args) => args.map(String)))),
     close: () => socket.destroySoon(),
   };
 }
 
 /** These protocols do not order concurrent requests, so commands run one after another. */
 function nativeConnection(
-  run: (words: string[]) => Promise<Reply>,
+  run: (args: string[]) => Promise<Reply>,
   events: ConnectionEvents,
 ): Connection {
   let isClosed = false;
   return {
     send: async (commands) => {
-      for (const words of commands.map((command) => command.map(String))) {
-        if (!/^(?:GET|SET|DEL)$/.test(words[0] ?? "")) throw new Error(`no native ${words[0]}`);
-        if (!isClosed) events.reply(await run(words).catch(errorReplyOf));
+      for (const args of commands.map((command) => command.map(String))) {
+        if (!/^(?:GET|SET|DEL)$/.test(args[0] ?? "")) throw new Error(`no native ${args[0]}`);
+        if (!isClosed) events.reply(await run(args).catch(errorReplyOf));
       }
     },
     close: () => {

@@ -26,7 +26,7 @@ export type WatchedLoss = {
   readonly lostCount: number | undefined;
 };
 
-const lookMs = 1000;
+const pollMs = 1000;
 /** The rows' times are whole milliseconds of the wall clock. */
 const roundingMs = 2;
 
@@ -95,9 +95,10 @@ export class ClusterWatch {
       this.#operator.historyAfter(this.rows.at(-1)?.index ?? 0),
       this.#operator.losses(),
     ]);
-    const beganAt = Date.now() - this.#now();
+    const startedAt = Date.now() - this.#now();
     const last = this.rows.at(-1)?.index ?? 0;
-    for (const row of rows ?? []) if ((row.index ?? 0) > last) this.rows.push(rowOf(row, beganAt));
+    for (const row of rows ?? [])
+      if ((row.index ?? 0) > last) this.rows.push(rowOf(row, startedAt));
     for (const message of losses ?? []) {
       const loss = lossOf(message);
       this.#losses.set(`${loss.shard}/${loss.fromEpoch}/${loss.toEpoch}`, loss);
@@ -109,16 +110,16 @@ export class ClusterWatch {
     const { signal } = this.#stopped;
     while (!signal.aborted) {
       await this.read();
-      await delay(lookMs, undefined, { signal }).catch(() => undefined);
+      await delay(pollMs, undefined, { signal }).catch(() => undefined);
     }
   }
 }
 
-function rowOf(row: cache.v1.HistoryRow.$Properties, beganAt: number): WatchedRow {
+function rowOf(row: cache.v1.HistoryRow.$Properties, startedAt: number): WatchedRow {
   const { index, time, kind, shards, from, to } = row;
   return {
     index: index ?? 0,
-    at: (time ?? 0) - beganAt,
+    at: (time ?? 0) - startedAt,
     kind: kind ?? "",
     shards: [...(shards ?? [])],
     from: from ?? "",

@@ -129,7 +129,7 @@ function shapeOf(shape: LinkShape, outward: boolean): PipeShape {
   };
 }
 
-/** A piece under way; without bytes = the connection's end. */
+/** A piece in flight; without bytes = the connection's end. */
 type Piece = { readonly bytes: Buffer | undefined; readonly due: number };
 
 /** One direction of a connection. */
@@ -194,12 +194,12 @@ class Pipe {
     if (this.#sink.destroyed) return true;
     if (this.#sink.write(bytes)) return true;
     this.#blocked = true;
-    const goOn = (): void => {
-      this.#sink.off("drain", goOn).off("close", goOn);
+    const resume = (): void => {
+      this.#sink.off("drain", resume).off("close", resume);
       this.#blocked = false;
       this.pump();
     };
-    this.#sink.on("drain", goOn).on("close", goOn);
+    this.#sink.on("drain", resume).on("close", resume);
     return false;
   }
 

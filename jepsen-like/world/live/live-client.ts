@@ -11,7 +11,7 @@ import { ChannelPool } from "../../../src/sdk/call/channel-pool.js";
 import { callUnary } from "../../../src/sdk/call/unary-call.js";
 import type { ClusterMap } from "../../../src/sdk/map/shard-view.js";
 import { mapOfReply } from "../../../src/sdk/map/wire-records.js";
-import type { Answer, Ending, History, Operation } from "../../history.js";
+import type { Ending, History, Operation, Result } from "../../history.js";
 import type { Intent, Workload } from "../sim/sim-client.js";
 import { type Identity, send, wantsIdentity } from "./wire-intent.js";
 
@@ -77,7 +77,7 @@ export class LiveClient implements Disposable {
     });
   }
 
-  /** Begins nothing more; resolves when the present operation has ended. @throws its error */
+  /** Begins nothing more; resolves when the current operation has ended. @throws its error */
   async stop(): Promise<void> {
     this.#stopped.abort();
     await this.#running;
@@ -164,8 +164,8 @@ export class LiveClient implements Disposable {
 
   #attemptMs({ deadline, intent, operation }: Run): number {
     const { random, world, attemptMs } = this.#options;
-    const isHasty = intent.hasty === true && operation.attempts <= hastyAttempts;
-    const [shortest, longest] = isHasty ? hastyMs : attemptMs;
+    const hasShortTimeout = intent.hasty === true && operation.attempts <= hastyAttempts;
+    const [shortest, longest] = hasShortTimeout ? hastyMs : attemptMs;
     const ms = shortest + random.float() * (longest - shortest);
     return Math.max(1, Math.min(ms, deadline - world.now()));
   }
@@ -196,7 +196,7 @@ export class LiveClient implements Disposable {
     }
   }
 
-  #finish({ operation }: Run, ending: Ending, answer: Answer | undefined): void {
+  #finish({ operation }: Run, ending: Ending, answer: Result | undefined): void {
     operation.ending = ending;
     operation.answer = answer;
     if (ending !== "info") operation.endedAt = this.#options.world.now();

@@ -23,7 +23,7 @@ export type LiveClusterOptions = {
 };
 
 const memory = "512mb";
-const lookMs = 50;
+const pollMs = 50;
 /** How often to ask a busy machine for possible victims. */
 const asksMax = 5;
 
@@ -122,20 +122,20 @@ export class LiveCluster implements AsyncDisposable {
 
   /**
    * Waits until the cluster is whole; returns what is still missing at the end, or undefined.
-   * @param hear called with what is missing, whenever that changes
+   * @param receive called with what is missing, whenever that changes
    */
   async untilWhole(
     msMax: number,
-    hear: (missing: string) => void = () => undefined,
+    receive: (missing: string) => void = () => undefined,
   ): Promise<string | undefined> {
     const deadline = performance.now() + msMax;
     for (let last = ""; ; ) {
       const missing = this.#missing(await this.operator.status());
       if (missing === undefined) return undefined;
-      if (missing !== last) hear(missing);
+      if (missing !== last) receive(missing);
       last = missing;
       if (performance.now() > deadline) return missing;
-      await delay(lookMs);
+      await delay(pollMs);
     }
   }
 
@@ -169,11 +169,11 @@ export class LiveCluster implements AsyncDisposable {
   }
 }
 
-/** Repeats the question until there is an answer, but not for ever. */
+/** Repeats the question until there is an answer, but not forever. */
 async function insist<T>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
   for (let asked = 1; ; asked++) {
     const answer = await ask();
     if (answer !== undefined || asked === asksMax) return answer;
-    await delay(lookMs);
+    await delay(pollMs);
   }
 }

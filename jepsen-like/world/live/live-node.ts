@@ -69,7 +69,7 @@ export class LiveNode {
     return this.#program.planned.directory;
   }
 
-  /** The pid of the present process; undefined = none. */
+  /** The pid of the current process; undefined = none. */
   get pid(): number | undefined {
     return this.#program.pid;
   }
@@ -138,8 +138,8 @@ export class LiveNode {
     const { pid } = this;
     if (pid === undefined) return false;
     const soft = bytes === undefined ? "unlimited" : String(bytes);
-    const words = ["--pid", String(pid), `--fsize=${soft}:`];
-    const run = spawnSync("prlimit", words, { encoding: "utf8", timeout: 5000 });
+    const args = ["--pid", String(pid), `--fsize=${soft}:`];
+    const run = spawnSync("prlimit", args, { encoding: "utf8", timeout: 5000 });
     return run.status === 0;
   }
 
@@ -170,7 +170,7 @@ export class LiveNode {
     rmSync(`${directory}.dropped`, { recursive: true, force: true });
   }
 
-  /** Replaces the present disk by the one that was set aside. */
+  /** Replaces the current disk by the one that was set aside. */
   putDiskBack(): void {
     const { directory } = this.#program.planned;
     this.emptyDisk();

@@ -16,7 +16,7 @@ import type { ShardView } from "../../../src/sdk/map/shard-view.js";
 import { shardViewOf } from "../../../src/sdk/map/wire-records.js";
 
 /** Milliseconds that one node gets for an answer. */
-const askMsMax = 1500;
+const requestMsMax = 1500;
 const changeMsMax = 3000;
 
 /** Uses AdminService of whichever node answers. */
@@ -32,12 +32,12 @@ export class Operator implements Disposable {
 
   /** The cluster as one node sees it. @throws {CacheError} when the node does not answer */
   async statusOf(node: string): Promise<ClusterStatus> {
-    return clusterStatusOf(await this.#call(node, admin.getStatus, {}, askMsMax));
+    return clusterStatusOf(await this.#call(node, admin.getStatus, {}, requestMsMax));
   }
 
   /** Raft as one node sees it. @throws {CacheError} when the node does not answer */
   async raftOf(node: string): Promise<RaftView> {
-    return raftViewOf(await this.#call(node, admin.raftStatus, {}, askMsMax));
+    return raftViewOf(await this.#call(node, admin.raftStatus, {}, requestMsMax));
   }
 
   /** The cluster as seen by a node that knows a leader; undefined when no such node answers. */
@@ -49,7 +49,7 @@ export class Operator implements Disposable {
     return led.sort((a, b) => (b?.appliedIndex ?? 0) - (a?.appliedIndex ?? 0))[0];
   }
 
-  /** The present lease, which a slow machine lengthens; undefined when no node answers. */
+  /** The current lease, which a slow machine lengthens; undefined when no node answers. */
   async leaseMs(): Promise<number | undefined> {
     const settings = await this.#ask(admin.getCluster, {});
     return settings && Number(settings.lease);
@@ -123,7 +123,7 @@ export class Operator implements Disposable {
     request: Request,
   ): Promise<Reply | undefined> {
     for (const node of this.#inTurn()) {
-      const reply = await this.#call(node, method, request, askMsMax).catch(() => undefined);
+      const reply = await this.#call(node, method, request, requestMsMax).catch(() => undefined);
       if (reply !== undefined) return reply;
     }
     return undefined;

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Random } from "../../../src/base/random.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
-import type { Action, Answer, Operation } from "../../history.js";
+import type { Action, Operation, Result } from "../../history.js";
 import { demand } from "../../invariants/violation.js";
 import type { Intent, Workload } from "../sim/sim-client.js";
 import type { ClientWorld } from "./live-client.js";
@@ -19,7 +19,7 @@ export type SdkClientOptions = {
   readonly workload: Workload;
 };
 
-/** Operations under way at once. */
+/** Operations in progress at once. */
 const workers = 4;
 const thinkMsMax = 60;
 const deadlineMs = 3000;
@@ -84,7 +84,7 @@ export class SdkClient implements AsyncDisposable {
     const operation = world.history.begin(started);
     operation.attempts = 1;
     try {
-      operation.answer = await answerOf(client, asked.intent, timeoutMs);
+      operation.answer = await responseOf(client, asked.intent, timeoutMs);
       operation.ending = "ok";
     } catch (error) {
       if (!(error instanceof CacheError)) throw error;
@@ -103,11 +103,11 @@ export class SdkClient implements AsyncDisposable {
 }
 
 /** Runs an intent through the SDK, and returns its answer in the terms of a history. */
-async function answerOf(
+async function responseOf(
   client: CacheClient,
   { namespace, key, action, linearizable, tags, fromVersion, concern }: Intent,
   timeoutMs: number,
-): Promise<Answer | undefined> {
+): Promise<Result | undefined> {
   const items = client.namespace(namespace, { codec: text });
   const written = { timeoutMs, writeConcern: concern };
   switch (action.f) {

@@ -10,7 +10,7 @@ import {
 } from "../../../src/gen/services.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import { type CallTarget, callUnary } from "../../../src/sdk/call/unary-call.js";
-import type { Action, Answer } from "../../history.js";
+import type { Action, Result } from "../../history.js";
 import { demand } from "../../invariants/violation.js";
 import type { Intent } from "../sim/sim-client.js";
 
@@ -35,7 +35,7 @@ const concerns = {
   insync: cache.v1.WriteConcern.INSYNC,
 } as const;
 
-const nowhere: Answer = { version: 0, sequence: 0, shard: -1, epoch: 0 };
+const nowhere: Result = { version: 0, sequence: 0, shard: -1, epoch: 0 };
 
 /** Whether an operation must not take effect twice, so that it may have an identity. */
 export function wantsIdentity(f: Action["f"]): boolean {
@@ -43,7 +43,7 @@ export function wantsIdentity(f: Action["f"]): boolean {
 }
 
 /** Sends an attempt. @throws {CacheError} when it is refused */
-export async function send(attempt: Attempt, target: CallTarget): Promise<Answer> {
+export async function send(attempt: Attempt, target: CallTarget): Promise<Result> {
   const { intent, identity, epoch } = attempt;
   const { namespace, action } = intent;
   const item = { namespace, key: utf8(intent.key), epoch };
@@ -96,7 +96,7 @@ function conditionOf({ action, fromVersion }: Intent): { condition?: cache.v1.Co
 }
 
 /** A flush is done once every primary runs the new generation. */
-async function sendFlush(name: string, target: CallTarget): Promise<Answer> {
+async function sendFlush(name: string, target: CallTarget): Promise<Result> {
   const change = await callUnary(admin.flushNamespace, { name, requestId: randomUUID() }, target);
   const { index: version } = change;
   const { effectiveVersion } = await callUnary(admin.waitEffective, { name, version }, target);
@@ -110,7 +110,7 @@ async function sendInvalidation(
   namespace: string,
   tag: string,
   target: CallTarget,
-): Promise<Answer> {
+): Promise<Result> {
   const request = {
     namespace,
     tags: tag === "" ? [] : [tag],

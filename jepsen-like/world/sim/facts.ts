@@ -9,7 +9,7 @@ export type Facts = {
   rollingRestarts: number;
   /** Processes that ended because their disk could not be written. */
   diskFailures: number;
-  /** Crashes that lost writes under way. */
+  /** Crashes that lost writes in flight. */
   lostTails: number;
   /** Crashes that left half of a record behind. */
   tornTails: number;

@@ -14,13 +14,13 @@ import { type NodeId, nodeId } from "../../../src/model/ids.js";
 import type { NearConnect } from "../../../src/near/invalidation-follower.js";
 import type { Facts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
-import type { SimDoor } from "./sim-listener.js";
+import type { SimListener } from "./sim-listener.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
 
 export type NearLinkOptions = {
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimDoor;
+  readonly door: SimListener;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly facts: Facts;
   /** Whether the client receives nothing from a node for now. Its own messages arrive. */
@@ -42,12 +42,12 @@ function streamsOf(node: RunningNode): SubscribeStreams {
 }
 
 /** How often a stopped connection is checked, and after how long it may break. */
-const lookMs = 20;
+const pollMs = 20;
 const breakMsMin = 200;
 const breakMsMax = 4000;
 /** The least time between two messages. */
 const backlogMs = 0.3;
-/** Messages under way at which the server is told that the buffer is full. */
+/** Messages in flight at which the server is told that the buffer is full. */
 const bufferedMax = 4;
 
 /** Connects a client to nodes by their simulated addresses. */
@@ -63,7 +63,7 @@ export function nearLink(options: NearLinkOptions): NearConnect {
       node?.process.run("client", () => call.emit("cancelled"));
       ended();
     };
-    if (node === undefined) scheduler.after(random.float() * lookMs, ended);
+    if (node === undefined) scheduler.after(random.float() * pollMs, ended);
     const isCut = (): boolean => door.isCut(id);
     const patience = breakMsMin + random.float() * (breakMsMax - breakMsMin);
     const lives = (): boolean => !isOver && node?.process.alive === true;
@@ -141,7 +141,7 @@ class OneWay {
     if (next === undefined || this.#isWaiting) return;
     this.#isWaiting = true;
     const { scheduler, isCut } = this.#way;
-    const at = isCut() ? scheduler.now + lookMs : Math.max(next.at, scheduler.now);
+    const at = isCut() ? scheduler.now + pollMs : Math.max(next.at, scheduler.now);
     scheduler.at(at, () => {
       this.#isWaiting = false;
       this.#pass();

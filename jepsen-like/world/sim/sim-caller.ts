@@ -9,13 +9,13 @@ import type { NodeId } from "../../../src/model/ids.js";
 import { OriginPace } from "../../../src/sdk/load/origin-pace.js";
 import type { LimitedOrigin } from "./limited-origin.js";
 import type { Scheduler } from "./scheduler.js";
-import type { Attempt, SimDoor } from "./sim-listener.js";
+import type { Attempt, SimListener } from "./sim-listener.js";
 import type { SimNode } from "./sim-node.js";
 
 export type SimCallerOptions = {
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimDoor;
+  readonly door: SimListener;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly origin: LimitedOrigin;
   readonly namespace: string;

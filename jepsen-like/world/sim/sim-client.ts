@@ -8,10 +8,10 @@ import { clientId, type NodeId } from "../../../src/model/ids.js";
 import type { ShardMap } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import type { ReceiptPart } from "../../../src/service/invalidation/receipt-part.js";
-import type { Action, Answer, Ending, History, Operation } from "../../history.js";
+import type { Action, Ending, History, Operation, Result } from "../../history.js";
 import type { Facts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
-import type { Attempt, Question, SimDoor } from "./sim-listener.js";
+import type { Attempt, Question, SimListener } from "./sim-listener.js";
 
 /** A client's next operation, as its workload decides. */
 export type Intent = {
@@ -41,7 +41,7 @@ export type SimClientOptions = {
   readonly id: number;
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimDoor;
+  readonly door: SimListener;
   readonly nodes: readonly NodeId[];
   readonly history: History;
   readonly workload: Workload;
@@ -75,7 +75,7 @@ export class SimClient {
     this.#favourite = options.random.between(0, options.nodes.length - 1);
   }
 
-  /** Whether an operation is under way. */
+  /** Whether an operation is in progress. */
   get busy(): boolean {
     return this.#busy;
   }
@@ -94,7 +94,7 @@ export class SimClient {
     return isOlder;
   }
 
-  /** Finishes its present operation and begins no more. */
+  /** Finishes its current operation and begins no more. */
   stop(): void {
     this.#stopped = true;
   }
@@ -160,10 +160,10 @@ export class SimClient {
     const node = run.only ?? owner?.node ?? nodes[this.#favourite];
     if (node === undefined) return;
     const left = run.deadline - scheduler.now;
-    const isHasty = run.intent.hasty === true && operation.attempts <= hastyAttempts;
-    const patience = isHasty ? random.float() * hastyMsMax : 200 + random.float() * 1500;
-    const timeoutMs = Math.min(left, patience);
-    door.ask(node, questionOf(run, owner?.epoch ?? 0), timeoutMs, (attempt) => {
+    const hasShortTimeout = run.intent.hasty === true && operation.attempts <= hastyAttempts;
+    const timeout = hasShortTimeout ? random.float() * hastyMsMax : 200 + random.float() * 1500;
+    const timeoutMs = Math.min(left, timeout);
+    door.ask(node, queryOf(run, owner?.epoch ?? 0), timeoutMs, (attempt) => {
       this.#ended(run, attempt);
     });
   }
@@ -192,7 +192,7 @@ export class SimClient {
   #ended(run: Run, attempt: Attempt): void {
     switch (attempt.kind) {
       case "reply":
-        this.#finish(run, "ok", answerOf(attempt.reply));
+        this.#finish(run, "ok", responseOf(attempt.reply));
         return;
       case "receipt":
         if (attempt.complete) this.#finish(run, "ok", receiptAnswer(attempt.parts));
@@ -241,7 +241,7 @@ export class SimClient {
     });
   }
 
-  #finish(run: Run, ending: Ending, answer: Answer | undefined): void {
+  #finish(run: Run, ending: Ending, answer: Result | undefined): void {
     const { operation } = run;
     operation.ending = ending;
     operation.answer = answer;
@@ -271,7 +271,7 @@ function hasIdentity(f: Action["f"]): boolean {
   return f === "set" || f === "add" || f === "cas" || f === "increment";
 }
 
-function questionOf({ intent, identity }: Run, epoch: number): Question {
+function queryOf({ intent, identity }: Run, epoch: number): Question {
   const { action, namespace, tags } = intent;
   if (action.f === "flush") return { kind: "flush", namespace };
   if (action.f === "invalidate") {
@@ -335,7 +335,7 @@ function requestOf(
   }
 }
 
-function answerOf(reply: DataReply): Answer {
+function responseOf(reply: DataReply): Result {
   const { shard, epoch, sequence } = reply.fence;
   const fence = { shard, epoch, sequence };
   switch (reply.kind) {
@@ -360,9 +360,9 @@ function answerOf(reply: DataReply): Answer {
   }
 }
 
-const nothing: Answer = { version: 0, sequence: 0, shard: -1, epoch: 0 };
+const nothing: Result = { version: 0, sequence: 0, shard: -1, epoch: 0 };
 
-function receiptAnswer(parts: readonly ReceiptPart[]): Answer {
+function receiptAnswer(parts: readonly ReceiptPart[]): Result {
   return {
     ...nothing,
     parts: parts.map(({ shard, sequence, slots }) => ({ shard, sequence, slots })),

@@ -25,11 +25,11 @@ import type { Loss } from "../../invariants/async-writes.js";
 import { ColdStartWatch } from "../../invariants/cold-starts.js";
 import { ConfigWatch } from "../../invariants/config-watch.js";
 import { ControlWatch } from "../../invariants/control-watch.js";
-import { checkCopiesEqual } from "../../invariants/copies-watch.js";
 import { MapStreams } from "../../invariants/map-streams.js";
-import { checkNearAnswers, type NearAnswer } from "../../invariants/near-answers.js";
+import { checkNearAnswers, type NearAnswer } from "../../invariants/near-reads.js";
 import { RaftWatch } from "../../invariants/raft-watch.js";
 import { RecordLedger } from "../../invariants/record-ledger.js";
+import { checkReplicasEqual } from "../../invariants/replica-watch.js";
 import { ReplyWatch } from "../../invariants/reply-watch.js";
 import { ServingWatch } from "../../invariants/serving.js";
 import { demand, Violation } from "../../invariants/violation.js";
@@ -40,7 +40,7 @@ import { recordHash, tapEngine } from "./record-tap.js";
 import { type Recording, sampleMs } from "./recording.js";
 import { Scheduler } from "./scheduler.js";
 import type { DiskConfig } from "./sim-disk.js";
-import { SimDoor } from "./sim-listener.js";
+import { SimListener } from "./sim-listener.js";
 import { SimMetrics } from "./sim-metrics.js";
 import { type NetworkConfig, SimNetwork } from "./sim-network.js";
 import { firstAddressOf, type NodeSetting, type RunningNode, SimNode } from "./sim-node.js";
@@ -127,7 +127,7 @@ export class SimCluster {
   readonly random: Random;
   readonly network: SimNetwork;
   readonly nodes = new Map<NodeId, SimNode>();
-  readonly door: SimDoor;
+  readonly door: SimListener;
   readonly control: ControlWatch;
   readonly ledger = new RecordLedger();
   readonly serving: ServingWatch;
@@ -146,7 +146,7 @@ export class SimCluster {
   readonly #restores = new Map<ShardId, number>();
   /** Each shard's record whenever it got other slots, the oldest first. */
   readonly #extents: Shard[] = [];
-  /** What each process had applied before its present step. */
+  /** What each process had applied before its current step. */
   readonly #appliedBefore = new WeakMap<NodeDriver, number>();
   /** Epochs in which followers took over. */
   readonly #promotions = new Set<number>();
@@ -193,13 +193,13 @@ export class SimCluster {
       nodes: this.nodes,
       isInsync: options.isInsync,
     });
-    this.door = new SimDoor({
+    this.door = new SimListener({
       scheduler,
       random: this.random.fork(),
       nodes: this.nodes,
-      observer: (node, question, attempt) => {
-        this.#replies.answered(node, question, attempt);
-        this.configs.answered(node, question, attempt);
+      observer: (node, request, attempt) => {
+        this.#replies.answered(node, request, attempt);
+        this.configs.answered(node, request, attempt);
       },
     });
   }
@@ -291,7 +291,7 @@ export class SimCluster {
   }
 
   checkWhole(): void {
-    this.#copiesCompared += checkCopiesEqual(this.nodes.values(), this.shardCount);
+    this.#copiesCompared += checkReplicasEqual(this.nodes.values(), this.shardCount);
     const processes = [...this.nodes.values()].flatMap((node) => node.processes());
     for (const running of processes) this.serving.check(running, true);
     // One per round is enough: an error in an engine stays.
@@ -506,7 +506,7 @@ export class SimCluster {
     this.#distrusted.push({ shard, toEpoch: epoch, keptThrough: 0, kept: names });
   }
 
-  /** A primary makes all items stale. That is forgiven if it cannot tell how long they rested. */
+  /** A primary makes all items stale. That is forgiven if it cannot tell how long it was down. */
   #distrusts(driver: NodeDriver | undefined, shard: ShardId): void {
     const toEpoch = driver?.shard(shard)?.record?.epoch;
     if (driver === undefined || toEpoch === undefined) return;

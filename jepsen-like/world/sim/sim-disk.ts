@@ -24,7 +24,7 @@ export type DiskConfig = {
   readonly slowSyncChance: number;
 };
 
-/** The fate of the writes under way when a process dies. */
+/** The fate of the writes in flight when a process dies. */
 export type CrashFate =
   /** The first few survive, or none. */
   | "usual"
@@ -49,7 +49,7 @@ type Rot = {
 
 const diskFull: StoreError = { message: "no space left on device" };
 
-/** The contents of one data directory, and the writes under way to it. */
+/** The contents of one data directory, and the writes in flight to it. */
 export class SimDisk {
   readonly storeId: StoreId;
   /** Backups and copies of the directory leave it out. */
@@ -264,14 +264,15 @@ export class SimDisk {
     return true;
   }
 
-  /** The process died: decides the fate of the writes under way. */
-  crash(fate: CrashFate = "usual"): void {
+  /** The process died: decides the fate of the writes in flight. */
+  crash(outcome: CrashFate = "usual"): void {
     const pending = this.#pending;
     this.#pending = [];
     this.#busyUntil = 0;
-    if (pending.length > 0 && fate === "lost") this.#facts.lostTails++;
-    if (fate === "torn") this.#tear(pending.find(({ batch }) => batch.entries.length > 0)?.batch);
-    if (fate !== "usual") return;
+    if (pending.length > 0 && outcome === "lost") this.#facts.lostTails++;
+    if (outcome === "torn")
+      this.#tear(pending.find(({ batch }) => batch.entries.length > 0)?.batch);
+    if (outcome !== "usual") return;
     const survivors = this.#random.chance(0.5) ? this.#random.between(0, pending.length) : 0;
     for (const { batch } of pending.slice(0, survivors)) this.#apply(batch);
   }

@@ -12,7 +12,7 @@ import { Router } from "../../../src/sdk/map/router.js";
 import { HotKeys, type HotNamespace, hotTickMs } from "../../../src/sdk/near/hot-keys.js";
 import { NearCache } from "../../../src/sdk/near/near-cache.js";
 import { NearReader, nearReplyOf } from "../../../src/sdk/near/near-reader.js";
-import type { NearAnswer } from "../../invariants/near-answers.js";
+import type { NearAnswer } from "../../invariants/near-reads.js";
 import { type NearLinkOptions, nearLink } from "./near-link.js";
 import type { Question } from "./sim-listener.js";
 import { learnMap } from "./sim-near.js";
@@ -29,7 +29,7 @@ export type SimHotOptions = Omit<NearLinkOptions, "isDeafTo"> & {
 };
 
 const mapMs = 250;
-const patienceMs = 800;
+const timeoutMs = 800;
 const maxStalenessMs = 1000;
 const { GetResponse, NearReads } = cache.v1;
 
@@ -59,14 +59,14 @@ export class SimHot {
       report: (slot, reads) => {
         const to = this.#nodeAt(this.#router.primaryAddress(this.#router.shardOf(slot)));
         const { namespace, key, reads: count } = NearReads.decode(NearReads.encode(reads).finish());
-        const question: Question = {
+        const request: Question = {
           kind: "admin",
           ask: ({ services }, _deadline, respond) => {
-            services.shards.noteNearReads(namespace, key, count);
+            services.shards.recordNearReads(namespace, key, count);
             respond({ kind: "flushed" });
           },
         };
-        if (to !== undefined) door.ask(to, question, patienceMs, () => undefined);
+        if (to !== undefined) door.ask(to, request, timeoutMs, () => undefined);
       },
       onHot: () => undefined,
       now,
@@ -96,14 +96,14 @@ export class SimHot {
     const at = scheduler.now;
     const fresh = { maxStalenessMs: age };
     const nearValue = this.#near?.findBounded(name, fresh);
-    const tell = (value: string, version: number, tags: readonly string[]): void => {
+    const notify = (value: string, version: number, tags: readonly string[]): void => {
       if (age !== undefined)
         answers.push({ client: id, namespace, key: name, value, version, tags, at });
       done(value);
     };
     if (nearValue !== undefined) {
       this.nearReads++;
-      tell(nearValue.fields.value as string, nearValue.fields.version, nearValue.fields.tags);
+      notify(nearValue.fields.value as string, nearValue.fields.version, nearValue.fields.tags);
       return;
     }
     const key = utf8(name);
@@ -121,19 +121,19 @@ export class SimHot {
     const readMode = age === undefined ? undefined : "bounded";
     const near = keep !== undefined;
     const request = { kind: "get", namespace, key, readMode, maxStalenessMs: age, near } as const;
-    door.ask(to, { kind: "data", request, epoch }, patienceMs, (attempt) => {
+    door.ask(to, { kind: "data", request, epoch }, timeoutMs, (attempt) => {
       const reply = attempt.kind === "reply" ? attempt.reply : undefined;
       if (reply?.kind !== "get" || reply.status !== "HIT") return;
       this.nodeReads++;
       const { hot, version, servedBy } = reply;
       if (hot !== undefined) {
-        const isCopys = servedBy.role === "backup";
-        this.#home.learn(name, slot, { hotMs: hot.ms, hot: hot.keep, isCopys });
+        const isFromReplica = servedBy.role === "backup";
+        this.#home.learn(name, slot, { hotMs: hot.ms, hot: hot.keep, isFromReplica });
       }
       const message = GetResponse.decode(GetResponse.encode(getResponse(reply, "")).finish());
       const value = fromUtf8(reply.value);
       keep?.(nearReplyOf(message), value, servedBy.node);
-      tell(value, version, []);
+      notify(value, version, []);
     });
   }
 
@@ -171,7 +171,7 @@ export class SimHot {
   #askForMap(): void {
     const { door, random, scheduler, nodes } = this.#options;
     if (this.#stopped) return;
-    door.ask(random.pick([...nodes.keys()]), { kind: "map" }, patienceMs, (attempt) => {
+    door.ask(random.pick([...nodes.keys()]), { kind: "map" }, timeoutMs, (attempt) => {
       if (attempt.kind === "map" && !this.isStill) {
         learnMap(this.#router, attempt.map, scheduler.now);
         this.#hot.settle();

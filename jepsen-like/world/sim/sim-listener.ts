@@ -62,10 +62,10 @@ export type Question =
     };
 
 /** Gets every answer at the moment it leaves a node, before the client does. */
-export type AnswerObserver = (node: RunningNode, question: Question, attempt: Attempt) => void;
+export type AnswerObserver = (node: RunningNode, request: Question, attempt: Attempt) => void;
 
 /** The links between clients and nodes. */
-export class SimDoor {
+export class SimListener {
   readonly #scheduler: Scheduler;
   readonly #random: Random;
   readonly #nodes: ReadonlyMap<NodeId, SimNode>;
@@ -149,15 +149,15 @@ export class SimDoor {
 
   #execute(
     running: RunningNode,
-    question: Question,
+    query: Question,
     timeoutMs: number,
     respond: (attempt: Attempt) => void,
   ): void {
     const deadline = after(running.clock.now(), timeoutMs);
-    switch (question.kind) {
+    switch (query.kind) {
       case "data": {
         running.served.requests++;
-        const { request, epoch } = question;
+        const { request, epoch } = query;
         const answer: Respond = (executed) => {
           if (executed.ok) respond({ kind: "reply", reply: executed.reply });
           else respond({ kind: "error", error: executed.error });
@@ -175,13 +175,13 @@ export class SimDoor {
         respond({ kind: "map", map: running.driver.map() });
         return;
       case "admin":
-        question.ask(running, deadline, respond);
+        query.ask(running, deadline, respond);
         return;
       case "flush":
-        flush(running, question.namespace, deadline, respond);
+        flush(running, query.namespace, deadline, respond);
         return;
       case "invalidate":
-        invalidate(running, question, this.#isSoft(question), { deadline, respond });
+        invalidate(running, query, this.#isSoft(query), { deadline, respond });
         return;
     }
   }
@@ -205,11 +205,11 @@ export class SimDoor {
 
 function invalidate(
   { invalidation }: RunningNode,
-  question: Extract<Question, { kind: "invalidate" }>,
+  query: Extract<Question, { kind: "invalidate" }>,
   soft: boolean,
   { deadline, respond }: { deadline: Instant; respond: (attempt: Attempt) => void },
 ): void {
-  const { namespace, keys = [], tags, wholeNamespace, wait = "IN_SYNC", region = "" } = question;
+  const { namespace, keys = [], tags, wholeNamespace, wait = "IN_SYNC", region = "" } = query;
   const request = { namespace, keys, tags, wholeNamespace, soft, wait, region, deadline };
   invalidation.invalidate(request, (result) => {
     if (result.ok) respond({ kind: "receipt", ...result.receipt });

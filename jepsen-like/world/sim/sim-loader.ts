@@ -9,13 +9,13 @@ import { isEmpty, type LoadHistory, loadedNamespace, type RowChange } from "../.
 import type { Facts } from "./facts.js";
 import type { LimitedOrigin } from "./limited-origin.js";
 import type { Scheduler } from "./scheduler.js";
-import type { Attempt, Question, SimDoor } from "./sim-listener.js";
+import type { Attempt, Question, SimListener } from "./sim-listener.js";
 
 export type SimLoaderOptions = {
   readonly id: number;
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimDoor;
+  readonly door: SimListener;
   readonly nodes: readonly NodeId[];
   readonly history: LoadHistory;
   readonly facts: Facts;
@@ -27,7 +27,7 @@ export type SimLoaderOptions = {
 const { name: namespace } = loadedNamespace;
 const keys = ["loaded-1", "loaded-2", "loaded-3"];
 /** How long it tries one of its operations, and how long it waits for one node. */
-const patienceMs = 4000;
+const timeoutMs = 4000;
 const attemptMs = 1200;
 const retryPauseMs = 40;
 
@@ -50,7 +50,7 @@ export class SimLoader {
     this.#think();
   }
 
-  /** Finishes its present operation and begins no more. */
+  /** Finishes its current operation and begins no more. */
   stop(): void {
     this.#stopped = true;
   }
@@ -161,19 +161,19 @@ export class SimLoader {
 
   /** Asks one node after the other until one does it; undefined = none did in time. */
   #ask(
-    question: Question,
+    request: Question,
     done: (attempt: Attempt | undefined) => void,
-    until = this.#options.scheduler.now + patienceMs,
+    until = this.#options.scheduler.now + timeoutMs,
   ): void {
     const { door, random, nodes, scheduler } = this.#options;
-    door.ask(random.pick(nodes), question, attemptMs, (attempt) => {
+    door.ask(random.pick(nodes), request, attemptMs, (attempt) => {
       const isDone = attempt.kind === "reply" || (attempt.kind === "receipt" && attempt.complete);
       const isFinal = attempt.kind === "error" && !attempt.error.retryable;
       if (isDone) done(attempt);
       else if (isFinal || scheduler.now >= until) done(undefined);
       else {
         const pauseMs = random.float() * retryPauseMs;
-        scheduler.after(pauseMs, () => this.#ask(question, done, until));
+        scheduler.after(pauseMs, () => this.#ask(request, done, until));
       }
     });
   }

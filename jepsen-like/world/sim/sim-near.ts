@@ -15,7 +15,7 @@ import { Router } from "../../../src/sdk/map/router.js";
 import { clusterMapOf } from "../../../src/sdk/map/shard-view.js";
 import { NearCache, nearTickMs } from "../../../src/sdk/near/near-cache.js";
 import { type Freshness, NearReader, nearReplyOf } from "../../../src/sdk/near/near-reader.js";
-import type { NearAnswer } from "../../invariants/near-answers.js";
+import type { NearAnswer } from "../../invariants/near-reads.js";
 import { type NearLinkOptions, nearLink } from "./near-link.js";
 import type { Attempt } from "./sim-listener.js";
 
@@ -36,7 +36,7 @@ export type SimNearOptions = Omit<NearLinkOptions, "isDeafTo"> & {
 const mapMs = 250;
 const thinkMsMax = 60;
 /** How long it waits for the cluster. */
-const patienceMs = 800;
+const timeoutMs = 800;
 /** How often, and for how long at most, the client stands still. */
 const stillChance = 0.002;
 const stillMsMax = 3000;
@@ -58,7 +58,7 @@ export class SimNear {
   readonly #asked: readonly NodeId[];
   /** Whether it gets new maps. */
   hearsMaps = true;
-  /** Nodes whose news are held back. */
+  /** Nodes whose updates are held back. */
   readonly deafTo = new Set<NodeId>();
   #isStill = false;
   #stopped = false;
@@ -119,7 +119,7 @@ export class SimNear {
 
   /**
    * Reads a key from the cluster and keeps the value. `done` learns whether it answered.
-   * @param lateMs how long the answer is under way
+   * @param lateMs how long the answer is in progress
    */
   read(namespace: string, key: string, done: () => void = () => undefined, lateMs = 0): void {
     if (this.near(namespace, key) !== undefined) {
@@ -131,7 +131,7 @@ export class SimNear {
     const keep = this.#reader(namespace).begin(key, slotOf(bytes));
     const request = { kind: "get", namespace, key: bytes, readMode, near: true } as const;
     const to = random.pick(this.#asked);
-    const heard = (attempt: Attempt): void => {
+    const onResponse = (attempt: Attempt): void => {
       const reply = attempt.kind === "reply" ? attempt.reply : undefined;
       if (reply?.kind === "get" && reply.status === "HIT") {
         const message = GetResponse.decode(GetResponse.encode(getResponse(reply, "")).finish());
@@ -139,9 +139,9 @@ export class SimNear {
       }
       done();
     };
-    door.ask(to, { kind: "data", request, epoch: 0 }, patienceMs, (attempt) => {
-      if (lateMs === 0) heard(attempt);
-      else scheduler.after(lateMs, () => heard(attempt));
+    door.ask(to, { kind: "data", request, epoch: 0 }, timeoutMs, (attempt) => {
+      if (lateMs === 0) onResponse(attempt);
+      else scheduler.after(lateMs, () => onResponse(attempt));
     });
   }
 
@@ -176,7 +176,7 @@ export class SimNear {
   #askForMap(): void {
     const { door, random, scheduler } = this.#options;
     if (this.#stopped) return;
-    door.ask(random.pick(this.#asked), { kind: "map" }, patienceMs, (attempt) => {
+    door.ask(random.pick(this.#asked), { kind: "map" }, timeoutMs, (attempt) => {
       if (attempt.kind === "map" && !this.#isStill && this.hearsMaps) {
         learnMap(this.#router, attempt.map, scheduler.now);
         this.#cache.settle();

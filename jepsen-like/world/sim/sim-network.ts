@@ -7,12 +7,12 @@ import { type ClusterVersion, speaks, spokenVersions } from "../../../src/model/
 import { type ClusterId, isSuccessor, type NodeId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import type {
-  Guest,
+  Admission,
   PeerFacts,
   PeerLane,
   PeerMessage,
+  PeerProcess,
   PeerTransport,
-  Reception,
 } from "../../../src/ports/peer-transport.js";
 import type { Scheduler } from "./scheduler.js";
 import type { SimProcess } from "./sim-process.js";
@@ -64,9 +64,9 @@ type Endpoint = {
   /** The peers for which a call of `onLoss` is scheduled, and its time. */
   readonly lossDue: Map<NodeId, number>;
   /** Receives processes that connect. */
-  receive: ((guest: Guest, others: readonly Guest[]) => Reception) | undefined;
-  /** Hears how others received this one. */
-  hearReception: ((by: NodeId, reception: Reception) => void) | undefined;
+  receive: ((guest: PeerProcess, others: readonly PeerProcess[]) => Admission) | undefined;
+  /** Receives the admission decisions of other processes. */
+  hearReception: ((by: NodeId, admission: Admission) => void) | undefined;
   /** The processes that have connected here, and when one that was sent away may come again. */
   readonly guests: Map<Endpoint, "connected" | "asking" | number>;
   /** The processes that it has reached, and those that have reached it. */
@@ -92,7 +92,7 @@ export type DeliveryObserver = (delivery: {
   readonly message: PeerMessage;
 }) => void;
 
-/** One message under way, as a directed scenario sees it. */
+/** One message in flight, as a directed scenario sees it. */
 export type Sent = {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -101,7 +101,7 @@ export type Sent = {
 };
 
 /** Virtual milliseconds until a process that was sent away asks again. */
-const askAgainMs = 100;
+const retryMs = 100;
 /** Virtual milliseconds until a process notices a reset connection, and one that is silent. */
 const resetMs = 20;
 const silenceMs = 1500;
@@ -144,7 +144,7 @@ export class SimNetwork {
 
   /**
    * The transport of a new process of a node. It takes the place of an earlier one at the same
-   * address: messages under way to that one are lost.
+   * address: messages in flight to that one are lost.
    */
   connect(
     node: NodeId,
@@ -205,8 +205,8 @@ export class SimNetwork {
       onMeeting: (receive) => {
         endpoint.receive = receive;
       },
-      onReception: (hear) => {
-        endpoint.hearReception = hear;
+      onAdmission: (receive) => {
+        endpoint.hearReception = receive;
       },
       factsOf: (peer) => {
         if (peer === node) return facts;
@@ -254,16 +254,16 @@ export class SimNetwork {
     const present = guests.get(source);
     if (present === "connected") return true;
     const ofNode = this.#processesOf(source.node);
-    const namesakes = ofNode.filter(({ process, end }) => process.alive && end !== source.end);
-    // One that was replaced at its own address cannot be reached any more, but still be heard.
-    if (namesakes.length === 0 || !ofNode.includes(source)) {
+    const duplicateIds = ofNode.filter(({ process, end }) => process.alive && end !== source.end);
+    // One that was replaced at its own address cannot be reached any more, but can still send.
+    if (duplicateIds.length === 0 || !ofNode.includes(source)) {
       this.#connect(source, target);
       return true;
     }
     if (!this.#isOpenBetween(source, target)) return false;
     if (present === "asking" || (present ?? 0) > this.#scheduler.now) return false;
     guests.set(source, "asking");
-    const others = namesakes.filter((one) => {
+    const others = duplicateIds.filter((one) => {
       return guests.get(one) === "connected" && this.#isOpenBetween(one, target);
     });
     this.#scheduler.after(2 * this.#config.delayMsMax, () => {
@@ -274,15 +274,15 @@ export class SimNetwork {
 
   #receive(source: Endpoint, target: Endpoint, others: readonly Endpoint[]): void {
     const { guests } = target;
-    const reception = target.receive?.(guestOf(source), others.map(guestOf)) ?? "welcome";
-    const isIn = reception === "welcome" || reception === "beside";
-    if (reception === "welcome") for (const other of others) guests.delete(other);
+    const admission = target.receive?.(guestOf(source), others.map(guestOf)) ?? "welcome";
+    const isIn = admission === "welcome" || admission === "beside";
+    if (admission === "welcome") for (const other of others) guests.delete(other);
     target.met.add(source);
     source.process.run("answer", () => {
       if (isIn) this.#connect(source, target);
       else {
-        guests.set(source, this.#scheduler.now + askAgainMs);
-        source.hearReception?.(target.node, reception);
+        guests.set(source, this.#scheduler.now + retryMs);
+        source.hearReception?.(target.node, admission);
       }
     });
   }
@@ -294,7 +294,7 @@ export class SimNetwork {
     source.hearReception?.(target.node, "welcome");
   }
 
-  /** Delivers an intercepted message to the present process of its target. */
+  /** Delivers an intercepted message to the current process of its target. */
   deliver({ from, to, lane, message }: Sent): void {
     const target = this.#processesOf(to).at(-1);
     const source = this.#processesOf(from).at(-1);
@@ -423,7 +423,7 @@ export class SimNetwork {
         this.#meet(source, target);
         const payload = new Uint8Array(message.payload);
         target.handler?.(from, { kind: message.kind, payload }, source.facts.process ?? "");
-        // The bytes were only lent. Whoever has kept some goes wrong now.
+        // The bytes were only borrowed. Code that retained them now fails.
         payload.fill(0xee);
       });
     });
@@ -486,6 +486,6 @@ function isCall({ kind }: PeerMessage): boolean {
   return kind === "call" || kind === "answer";
 }
 
-function guestOf({ node, address, facts }: Endpoint): Guest {
+function guestOf({ node, address, facts }: Endpoint): PeerProcess {
   return { node, address, process: facts.process ?? "" };
 }

@@ -22,8 +22,8 @@ import type { ClientCache } from "../../../src/service/client-cache.js";
 import type { FastPath } from "../../../src/service/fast-path.js";
 import { createNodeServices, type NodeServices } from "../../../src/service/node-services.js";
 import { demand } from "../../invariants/violation.js";
+import { KeptTime } from "./checkpoint-age.js";
 import type { Facts } from "./facts.js";
-import { KeptTime } from "./kept-time.js";
 import type { TappedDriver } from "./record-tap.js";
 import type { Scheduler } from "./scheduler.js";
 import { epochWallMs, SimClock } from "./sim-clock.js";
@@ -68,7 +68,7 @@ export type RunningNode = {
   readonly served: { requests: number };
 };
 
-/** The only voter of a cluster that an operator started anew, and where its log begins. */
+/** The only voter of a cluster that an operator started again, and where its log begins. */
 export type RecoveredGroup = {
   readonly self: GroupMember;
   readonly lastIndex: number;
@@ -134,7 +134,7 @@ const leaveMs = 5000;
 const sealMs = 2000;
 
 /** The time between the end of a process and that of its connections. */
-const lastWordsMs = 5;
+const lastOutputMs = 5;
 
 export class SimNode {
   /** How long its long operations take; undefined = a random short time. */
@@ -180,7 +180,7 @@ export class SimNode {
     this.storeId = this.#disk.storeId;
   }
 
-  /** This machine's disk; an empty one if the node was removed and starts anew. */
+  /** This machine's disk; an empty one if the node was removed and starts again. */
   get disk(): SimDisk {
     return this.#disk;
   }
@@ -206,7 +206,7 @@ export class SimNode {
     return this.#boots;
   }
 
-  /** Starts a process on the present disk, unless one runs. */
+  /** Starts a process on the current disk, unless one runs. */
   boot(): void {
     if (this.#running !== undefined) return;
     if (this.#removed) this.#disk = this.#newDisk();
@@ -268,15 +268,15 @@ export class SimNode {
     });
   }
 
-  /** Kills the process: its memory is gone, and perhaps its writes under way. */
-  kill(fate?: CrashFate): void {
+  /** Kills the process: its memory is gone, and perhaps its writes in flight. */
+  kill(outcome?: CrashFate): void {
     const running = this.#running;
     if (running === undefined) return;
     this.#running = undefined;
     this.logger.note("killed");
     running.process.kill();
-    (this.#spare ?? this.disk).crash(fate);
-    for (const hear of this.#onEnd) hear();
+    (this.#spare ?? this.disk).crash(outcome);
+    for (const listener of this.#onEnd) listener();
   }
 
   /** The machine loses power, and with it what the journal has not synced. */
@@ -313,7 +313,7 @@ export class SimNode {
     running.driver.seal(after(running.clock.now(), sealMs), (kept) => {
       this.#options.facts.copiesKept += kept;
       running.driver.stop();
-      this.#options.scheduler.after(lastWordsMs, () => {
+      this.#options.scheduler.after(lastOutputMs, () => {
         if (this.#running === running) this.kill();
       });
     });
@@ -396,7 +396,7 @@ export class SimNode {
     return true;
   }
 
-  /** The machine's disk is lost for good; its process must have ended. */
+  /** The machine's disk is lost permanently; its process must have ended. */
   loseDisk(): void {
     this.#disk = this.#newDisk();
     this.logger.note("its disk is lost for good");
@@ -469,8 +469,8 @@ export class SimNode {
   }
 
   /** Sets the callback for the end of a process here. */
-  onEnd(hear: () => void): void {
-    this.#onEnd.push(hear);
+  onEnd(listener: () => void): void {
+    this.#onEnd.push(listener);
   }
 
   /** Returns undefined if the process must not start on this disk, and so ends at once. */
@@ -503,7 +503,7 @@ export class SimNode {
     if (process.doomed) this.#options.facts.diskFailures++;
     else this.#options.facts.removals++;
     if (wasRemoved && this.#spare === undefined) this.#removed = true;
-    this.#options.scheduler.after(lastWordsMs, () => {
+    this.#options.scheduler.after(lastOutputMs, () => {
       if (this.#running?.process === process) this.kill();
       else process.kill();
     });
@@ -513,7 +513,7 @@ export class SimNode {
   #wasSecond(process: SimProcess): void {
     this.#options.facts.namesakesEnded++;
     this.logger.note("ends: another process has its name");
-    this.#options.scheduler.after(lastWordsMs, () => {
+    this.#options.scheduler.after(lastOutputMs, () => {
       process.kill();
       if (this.#twin?.running.process === process) this.#twin = undefined;
       else if (this.#running?.process === process) this.kill();

@@ -6,14 +6,14 @@ import type { NodeId } from "../../../src/model/ids.js";
 import type { Changed, ChangeTerms } from "../../../src/service/admin/admin-service.js";
 import type { AdminAction, AdminHistory, AdminOperation } from "../../admin-history.js";
 import type { Scheduler } from "./scheduler.js";
-import type { Attempt, OperatorReply, SimDoor } from "./sim-listener.js";
+import type { Attempt, OperatorReply, SimListener } from "./sim-listener.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
 
 export type SimOperatorOptions = {
   readonly id: number;
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimDoor;
+  readonly door: SimListener;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly history: AdminHistory;
   /** Chooses its next command. */
@@ -47,7 +47,7 @@ export class SimOperator {
     this.#think();
   }
 
-  /** Finishes its present command and begins no more. */
+  /** Finishes its current command and begins no more. */
   stop(): void {
     this.#stopped = true;
   }
@@ -90,10 +90,10 @@ export class SimOperator {
     const timeoutMs = Math.min(left, 50 + random.float() * 2500);
     const { action, requestId } = run.operation;
     const ask = adminCall(action, { requestId, basisIndex: run.basisIndex });
-    door.ask(node, { kind: "admin", ask }, timeoutMs, (attempt) => this.#heard(run, attempt));
+    door.ask(node, { kind: "admin", ask }, timeoutMs, (attempt) => this.#onResponse(run, attempt));
   }
 
-  #heard(run: Run, attempt: Attempt): void {
+  #onResponse(run: Run, attempt: Attempt): void {
     run.open--;
     const { operation } = run;
     if (attempt.kind === "replied") {
@@ -155,7 +155,7 @@ type Run = {
   over: boolean;
 };
 
-type Ask = Extract<Parameters<SimDoor["ask"]>[1], { kind: "admin" }>["ask"];
+type Ask = Extract<Parameters<SimListener["ask"]>[1], { kind: "admin" }>["ask"];
 
 /** Turns an action into a call of the operators' service. */
 function adminCall(

@@ -18,12 +18,12 @@ import { Targets } from "../../../src/changes/targets.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import type { Scheduler } from "./scheduler.js";
 import type { SimDatabase } from "./sim-database.js";
-import type { Question, SimDoor } from "./sim-listener.js";
+import type { Question, SimListener } from "./sim-listener.js";
 
 export type SimOriginOptions = {
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimDoor;
+  readonly door: SimListener;
   readonly nodes: readonly NodeId[];
   readonly database: SimDatabase;
   readonly namespace: string;
@@ -42,7 +42,7 @@ export class SimOrigin {
   readonly #options: SimOriginOptions;
   #feed: ChangeFeed | undefined;
   #slot: string | undefined;
-  /** The picture of the table that the log is read with, and what has to be seen by all since. */
+  /** The schema snapshot that the log is read with, and what has to be seen by all since. */
   #catalogue = "";
   #moment = { next: 0n, end: 0n };
   #facts: WatchFacts | undefined;
@@ -57,7 +57,7 @@ export class SimOrigin {
     this.connect();
   }
 
-  /** Whether it follows the log, and nothing is outdated that the log does not tell of. */
+  /** Whether it follows the log, and nothing is outdated that the log does not report. */
   get isFollowing(): boolean {
     return this.#isFollowing;
   }
@@ -141,7 +141,7 @@ export class SimOrigin {
     this.#watch(this.#feed);
   }
 
-  /** Reads the log by the present picture of the table from now on. */
+  /** Reads the log by the current schema snapshot from now on. */
   #take(): void {
     const { database, mayBeKept = true } = this.#options;
     // The rows of another table are not invalidated yet.
@@ -160,7 +160,7 @@ export class SimOrigin {
     return hasReplica && database.replayed < end ? reaches.visible : reaches.everywhere;
   }
 
-  /** Does what the table's picture demands, step by step. */
+  /** Does what the table's snapshot demands, step by step. */
   #watch(feed: ChangeFeed): void {
     const { database, namespace } = this.#options;
     if (this.#facts === undefined) return;
@@ -224,18 +224,17 @@ export class SimOrigin {
   }
 
   #invalidate(targets: Targets, done: () => void): void {
-    const questions: Question[] = [];
+    const requests: Question[] = [];
     for (const [namespace, { isWhole, keys }] of targets.entries()) {
-      if (isWhole)
-        questions.push({ kind: "invalidate", namespace, tags: [], wholeNamespace: true });
+      if (isWhole) requests.push({ kind: "invalidate", namespace, tags: [], wholeNamespace: true });
       for (const key of keys) {
         const target = { keys: [utf8(key)], tags: [], wholeNamespace: false };
-        questions.push({ kind: "invalidate", namespace, ...target });
+        requests.push({ kind: "invalidate", namespace, ...target });
       }
     }
-    let open = questions.length;
-    for (const question of questions) {
-      this.#insist(question, () => {
+    let open = requests.length;
+    for (const request of requests) {
+      this.#insist(request, () => {
         open--;
         if (open === 0) done();
       });
@@ -243,13 +242,13 @@ export class SimOrigin {
   }
 
   /** Asks one node after the other until there is a receipt. */
-  #insist(question: Question, done: () => void): void {
+  #insist(request: Question, done: () => void): void {
     const { door, random, nodes } = this.#options;
     const connection = this.#connection;
-    door.ask(random.pick(nodes), question, attemptMs, (attempt) => {
+    door.ask(random.pick(nodes), request, attemptMs, (attempt) => {
       if (connection !== this.#connection) return;
       if (attempt.kind === "receipt" && attempt.complete) done();
-      else this.#later(() => this.#insist(question, done));
+      else this.#later(() => this.#insist(request, done));
     });
   }
 

@@ -99,7 +99,7 @@ export class SimProcess {
     return this.#stops > 0;
   }
 
-  /** Whether it stood still in the middle of the present piece of work. */
+  /** Whether it stood still in the middle of the current piece of work. */
   get stoodStill(): boolean {
     return this.#stoodStill;
   }
@@ -115,7 +115,7 @@ export class SimProcess {
     this.#enter(reason, work);
   }
 
-  /** Runs work after the present piece. */
+  /** Runs work after the current piece. */
   soon(work: () => void): void {
     if (!this.#alive) return;
     this.#soon.push(work);
@@ -140,7 +140,7 @@ export class SimProcess {
     if (!this.#running) this.#drain();
   }
 
-  /** Ends it for good; its memory is gone. */
+  /** Ends it permanently; its memory is gone. */
   kill(): void {
     if (this.#alive) this.onExit?.();
     this.#alive = false;

@@ -97,7 +97,7 @@ function listenerOf(
     statistics: backend.statistics,
     admin: backend.admin,
     guard: openGuard,
-    bounds: new RateLimiters({ perClient, perUser: undefined }, clock),
+    limiters: new RateLimiters({ perClient, perUser: undefined }, clock),
     logger: {
       ...{ debug: () => undefined, info: () => undefined, warn: () => undefined },
       error: (message, fields) => {

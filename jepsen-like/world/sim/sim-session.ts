@@ -1,6 +1,6 @@
 // The production request stream (CacheService.Session) on a simulated node, driven by its bytes.
 
-import { anybody, openGuard } from "../../../src/api/admission/guard.js";
+import { anonymous, openGuard } from "../../../src/api/admission/guard.js";
 import { writeConcerns } from "../../../src/api/grpc/request-fields.js";
 import { RequestStream } from "../../../src/api/grpc/session/request-stream.js";
 import type { Respond } from "../../../src/driver/shard/shard-call.js";
@@ -43,7 +43,7 @@ export class SimSession {
     };
     const { self, options } = driver;
     const { connect } = services;
-    new RequestStream(stream, anybody, {
+    new RequestStream(stream, anonymous, {
       context: { clock, logger: options.ports.logger, guard: openGuard },
       backend: {
         cache: service,

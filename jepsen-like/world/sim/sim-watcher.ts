@@ -17,14 +17,14 @@ import type { ClusterMap } from "../../../src/sdk/map/shard-view.js";
 import { mapAfter } from "../../../src/sdk/map/wire-records.js";
 import { type MapStreams, mapText } from "../../invariants/map-streams.js";
 import type { Scheduler } from "./scheduler.js";
-import type { SimDoor } from "./sim-listener.js";
+import type { SimListener } from "./sim-listener.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
 
 export type SimWatcherOptions = {
   readonly id: number;
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimDoor;
+  readonly door: SimListener;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   /** Gets every message as it arrives. */
   readonly streams: MapStreams;
@@ -52,11 +52,11 @@ function watchHandler(node: RunningNode): (call: unknown) => void {
   return handler;
 }
 
-/** Messages under way at which the server is told that the buffer is full. */
+/** Messages in flight at which the server is told that the buffer is full. */
 const bufferedMax = 3;
 const reconnectMsMax = 300;
 /** How often a stream checks whether its node was cut off: then the connection breaks. */
-const lookEveryMs = 200;
+const pollMs = 200;
 
 export class SimWatcher {
   readonly #options: SimWatcherOptions;
@@ -68,7 +68,7 @@ export class SimWatcher {
     this.#router = new Router([], new NodeHealth(), { region: "local", zone: "none" });
   }
 
-  /** The version of its present map. */
+  /** The version of its current map. */
   get mapVersion(): number {
     return this.#router.map.mapVersion;
   }
@@ -105,7 +105,7 @@ export class SimWatcher {
     });
     const look = (): void => {
       if (isOpen) return;
-      if (process.alive) scheduler.after(lookEveryMs, look);
+      if (process.alive) scheduler.after(pollMs, look);
       else this.#connect();
     };
     look();
@@ -125,7 +125,7 @@ export class SimWatcher {
     const look = (): void => {
       const lives = node.process.alive && !door.isCut(id);
       if (lives) {
-        scheduler.after(lookEveryMs, look);
+        scheduler.after(pollMs, look);
         return;
       }
       broken = true;
@@ -133,7 +133,7 @@ export class SimWatcher {
       this.#connect();
     };
     watchHandler(node)(call);
-    scheduler.after(lookEveryMs, look);
+    scheduler.after(pollMs, look);
   }
 
   #take(
@@ -155,7 +155,7 @@ class ServerCall extends EventEmitter {
   readonly #options: SimWatcherOptions;
   readonly #node: RunningNode;
   readonly #deliver: (bytes: Uint8Array, sent: string) => void;
-  #underWay = 0;
+  #inFlight = 0;
   #lastArrival = 0;
   #isFull = false;
 
@@ -174,14 +174,14 @@ class ServerCall extends EventEmitter {
   write(bytes: Uint8Array): boolean {
     const { scheduler, random } = this.#options;
     const sent = mapText(shardMapOf(this.#node.driver.state));
-    this.#underWay++;
-    this.#isFull ||= this.#underWay >= bufferedMax;
+    this.#inFlight++;
+    this.#isFull ||= this.#inFlight >= bufferedMax;
     const delay = random.chance(0.1) ? random.float() * 400 : 0.1 + random.float();
     this.#lastArrival = Math.max(this.#lastArrival, scheduler.now + delay);
     scheduler.at(this.#lastArrival, () => {
-      this.#underWay--;
+      this.#inFlight--;
       this.#deliver(bytes, sent);
-      if (!this.#isFull || this.#underWay > 0) return;
+      if (!this.#isFull || this.#inFlight > 0) return;
       this.#isFull = false;
       this.#node.process.run("client", () => this.emit("drain"));
     });

@@ -92,7 +92,7 @@ export type Candidate = {
 
 /** Begins the tags that Next.js derives from paths. */
 const pathTag = "_N_T_";
-/** Nobody invalidates it, so its guard is refused only for the whole namespace. */
+/** It is never invalidated, so its guard is refused only for the whole namespace. */
 const namespaceTag = "next:namespace";
 /** {@link NextItems.refreshStamp} does nothing while the newest stamp is younger. */
 const refreshMs = 1000;

@@ -201,8 +201,8 @@ function isDue(
 }
 
 /**
- * An answer that Next.js serves while it makes a new one. It has no field for that, so the entry is
- * given an age above its time to revalidate.
+ * A response that Next.js serves while it makes a new one. It has no field for that, so the entry
+ * is given an age above its time to revalidate.
  */
 function staleEntry(
   { content, ageMs }: ServableItem<RouteContent>,

@@ -79,7 +79,7 @@ export function staleTag(tag: string): string {
 }
 
 /**
- * Whether none of the cluster's tags was invalidated after the baseline. The answer may also be
+ * Whether none of the cluster's tags was invalidated after the baseline. The response may also be
  * false when the cluster no longer remembers that far back and there is no guard, or, below cluster
  * version 4, after deletes of other keys.
  */

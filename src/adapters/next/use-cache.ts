@@ -28,7 +28,7 @@ export type UseCacheHandler = {
   expireTags(...tags: string[]): Promise<void>;
 };
 
-type Kept = {
+type StoredEntry = {
   readonly bytes: Uint8Array;
   readonly stale: number;
   readonly expire: number;
@@ -59,13 +59,17 @@ export function createUseCacheHandler(
     const start = starts.before(key, timestamp);
     const bytes = Buffer.from(await new Response(value).arrayBuffer());
     const content = { bytes, stale, expire, revalidate };
-    await items.write<Kept>(nameOf(key), { content, tags, beganAt: timestamp, expire }, start);
+    await items.write<StoredEntry>(
+      nameOf(key),
+      { content, tags, beganAt: timestamp, expire },
+      start,
+    );
   };
 
   return {
     async get(key, softTags) {
       await pending.get(key);
-      const { item, start } = await items.read<Kept>(nameOf(key), softTags);
+      const { item, start } = await items.read<StoredEntry>(nameOf(key), softTags);
       if (item === undefined || isDue(item)) starts.add(key, start);
       if (item === undefined) return undefined;
       const { bytes, stale, expire, revalidate } = item.content;
@@ -81,7 +85,7 @@ export function createUseCacheHandler(
     },
 
     async set(key, coming) {
-      // A result that fails on its way is not stored. Next.js reports why.
+      // A result that fails in flight is not stored. Next.js reports why.
       const stored = store(key, coming).catch(() => undefined);
       pending.set(key, stored);
       await stored;
@@ -91,14 +95,14 @@ export function createUseCacheHandler(
     /** Next.js waits for it before the first render of a request, also if it skips `get`. */
     refreshTags: () => items.refreshStamp(),
 
-    /** Infinity: `get` itself looks at the tags of the page. */
+    /** Infinity: `get` itself checks the tags of the page. */
     getExpiration: () => Promise.resolve(Number.POSITIVE_INFINITY),
     updateTags: (tags, durations) => items.revalidate(tags, durations),
     expireTags: (...tags) => items.revalidate(tags.flat()),
   };
 }
 
-/** Whether Next.js may render a new result after reading this one. It looks at its clock later. */
-function isDue({ content, ageMs, renderMs, isStale }: ServableItem<Kept>): boolean {
+/** Whether Next.js may render a new result after reading this one. It reads its clock later. */
+function isDue({ content, ageMs, renderMs, isStale }: ServableItem<StoredEntry>): boolean {
   return isStale || ageMs + renderMs + 1000 >= Math.min(content.revalidate, content.expire) * 1000;
 }

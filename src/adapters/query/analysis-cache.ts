@@ -89,7 +89,7 @@ export class AnalysisCache {
     }
   }
 
-  /** An analysis of an earlier schema would be kept as one of the present schema. */
+  /** An analysis of an earlier schema would be kept as one of the current schema. */
   async #onStandby(sql: string, board: QueryBoard, epoch: string): Promise<Analysis | string> {
     const version = `${epoch} ${board.schemaVersion}`;
     const known = this.#schema?.version === version ? this.#schema.at : undefined;

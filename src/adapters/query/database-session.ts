@@ -51,7 +51,7 @@ const functionBody = String.raw`CASE WHEN prosrc <> '' THEN prosrc
 /** Objects with lower ids belong to PostgreSQL itself. */
 export const firstUserOid = 16_384;
 
-const question = `SELECT (${databaseIdQuery}) AS "id", pg_is_in_recovery()::text AS "replica",
+const query = `SELECT (${databaseIdQuery}) AS "id", pg_is_in_recovery()::text AS "replica",
   array_to_json(current_schemas(false))::text AS "schemas", current_user::text AS "role",
   (SELECT rolsuper OR rolbypassrls FROM pg_roles WHERE rolname = current_user)::text AS "exempt",
   concat_ws(' ', current_user, session_user, (SELECT string_agg(name || '=' || setting, ' ' ORDER BY
@@ -81,7 +81,7 @@ export class DatabaseSession {
   readonly #decoders: () => Decoders;
   #facts: SessionFacts | undefined;
   /** Earlier answers, and when they were replaced. */
-  readonly #past = new Map<string, number>();
+  readonly #history = new Map<string, number>();
   #asking: Promise<void> | undefined;
   #nextAt = 0;
   readonly #called = new CalledFunctions();
@@ -89,7 +89,7 @@ export class DatabaseSession {
   #setters: readonly string[] = [];
   /** Why nothing is cached any more. */
   #spoiled: string | undefined;
-  #trouble: { readonly text: string; readonly until: number } | undefined;
+  #problem: { readonly text: string; readonly until: number } | undefined;
 
   constructor(ask: Ask, decoders: () => Decoders = () => ({})) {
     this.#decoders = decoders;
@@ -114,7 +114,7 @@ export class DatabaseSession {
   }
 
   /** These functions were called on some connection. */
-  noteCalls(names: Iterable<string>): void {
+  recordCalls(names: Iterable<string>): void {
     for (const name of names) {
       this.#called.add(name);
       if (this.#setters.includes(name)) {
@@ -125,20 +125,20 @@ export class DatabaseSession {
 
   #factsAt(now: number): SessionFacts | string | undefined {
     if (this.#spoiled !== undefined) return this.#spoiled;
-    if (this.#trouble !== undefined && now < this.#trouble.until) return this.#trouble.text;
+    if (this.#problem !== undefined && now < this.#problem.until) return this.#problem.text;
     return this.#facts;
   }
 
   async #refresh(now: number): Promise<void> {
     try {
-      const [row = {}] = await this.#ask(question);
+      const [row = {}] = await this.#ask(query);
       const { id, replica, schemas, state, role, exempt } = row;
       const bodies = JSON.parse(`${row["setters"] ?? "[]"}`) as [name: string, body: string][];
       this.#setters = bodies.filter(([, body]) => codeChangesSettings(body)).map(([name]) => name);
-      this.noteCalls(this.#called);
+      this.recordCalls(this.#called);
       const text = JSON.stringify([id, replica, schemas, state, exempt]);
-      if (this.#facts === undefined) this.#trouble = undefined;
-      if (this.#facts !== undefined && this.#facts.text !== text) this.#noteChange(text, now);
+      if (this.#facts === undefined) this.#problem = undefined;
+      if (this.#facts !== undefined && this.#facts.text !== text) this.#recordChange(text, now);
       this.#facts = {
         database: `${id}`,
         schemas: JSON.parse(`${schemas}`) as string[],
@@ -154,7 +154,7 @@ export class DatabaseSession {
       this.#nextAt = performance.now() + againMs;
       if (this.#facts === undefined) {
         const reason = error instanceof Error ? error.message : String(error);
-        this.#trouble = {
+        this.#problem = {
           text: `cannot read the database session's settings: ${reason}`,
           until: this.#nextAt,
         };
@@ -167,13 +167,13 @@ export class DatabaseSession {
   /**
    * Settings may change permanently. If an earlier value returns, the pool's connections differ.
    */
-  #noteChange(text: string, now: number): void {
+  #recordChange(text: string, now: number): void {
     const { text: former = "" } = this.#facts ?? {};
-    const replacedAt = this.#past.get(text) ?? Number.NEGATIVE_INFINITY;
-    this.#past.clear();
-    this.#past.set(former, now);
+    const replacedAt = this.#history.get(text) ?? Number.NEGATIVE_INFINITY;
+    this.#history.clear();
+    this.#history.set(former, now);
     if (now - replacedAt > mixedMs) return;
     const reason = "pooled database connections have different session settings";
-    this.#trouble = { text: reason, until: now + mixedMs };
+    this.#problem = { text: reason, until: now + mixedMs };
   }
 }

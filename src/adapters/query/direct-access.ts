@@ -15,7 +15,7 @@ export function bareName(name: string): string {
 }
 
 /** An undefined database or list of names may be any. */
-export function noteAccess(
+export function recordAccess(
   database: string | undefined,
   names: readonly string[] | undefined,
 ): void {

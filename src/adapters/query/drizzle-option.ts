@@ -37,8 +37,8 @@ function stopWaiting(option: object): void {
 const listening: PropertyDescriptor = {
   configurable: true,
   set(this: { readonly session?: Holder }, value: unknown) {
-    const usual = { value, configurable: true, enumerable: true, writable: true };
-    Object.defineProperty(this, "$client", usual);
+    const defaults = { value, configurable: true, enumerable: true, writable: true };
+    Object.defineProperty(this, "$client", defaults);
     const { session } = this;
     const wrap = session?.cache && wraps.get(session.cache);
     // Only the sessions of Drizzle 1.0 have this method.

@@ -175,7 +175,7 @@ export class CachedSession {
       const form = fields === undefined && mapper === undefined ? "raw" : "arrays";
       // Drizzle would ask its own cache.
       prepared.cache = undefined;
-      const maySkip = classify(sql).isQuestion && canSkipDecoding(this.#session.client);
+      const maySkip = classify(sql).isQuery && canSkipDecoding(this.#session.client);
       const types = maySkip ? skipDecoding(prepared) : undefined;
       prepared.queryWithCache = async (text, params, run) => {
         // Without a cache, Drizzle's method only wraps errors.
@@ -193,7 +193,7 @@ export class CachedSession {
   #run(query: Execution): Promise<unknown> {
     this.#cache.notice(query.sql, false);
     this.#cache.noticePooled(query.sql);
-    const run = classify(query.sql).isQuestion ? () => this.#read(query) : () => query.load();
+    const run = classify(query.sql).isQuery ? () => this.#read(query) : () => query.load();
     const writes = writesOf(query.sql);
     if (writes.length === 0) return run();
     if (this.#pinned === undefined) return this.#cache.write(writes, run);

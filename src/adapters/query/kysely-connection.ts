@@ -24,12 +24,14 @@ export type Connection = {
   streamQuery(query: Compiled, ...more: unknown[]): AsyncIterableIterator<Rows>;
   /** Since Kysely 0.29, for queries with an abort signal. */
   collectSessionInfo?(): Promise<void>;
-  cancelQuery?(lend: Lend): Promise<void>;
-  killSession?(lend: Lend): Promise<void>;
+  cancelQuery?(withConnection: WithConnection): Promise<void>;
+  killSession?(withConnection: WithConnection): Promise<void>;
 };
 export type Compiler = { compileQuery(...args: unknown[]): Compiled };
 /** Does work with a real connection of the pool. */
-export type Lend = <Result>(work: (connection: Connection) => Promise<Result>) => Promise<Result>;
+export type WithConnection = <Result>(
+  work: (connection: Connection) => Promise<Result>,
+) => Promise<Result>;
 
 /** What PostgreSQL's driver makes of an interval, once one was seen. */
 class Intervals implements ValueClass {
@@ -122,13 +124,13 @@ async function reportParsers(
 export function kyselyCache(
   cache: CacheSource,
   options: QueryCacheOptions,
-  lend: Lend,
+  withConnection: WithConnection,
 ): QueryCache {
   const intervals = new Intervals();
   let hasExample = false;
   let types: TypeParsers | undefined;
   const ask: Ask = (sql, values) =>
-    lend(async (connection) => {
+    withConnection(async (connection) => {
       const run = askOn(connection);
       if (!hasExample) {
         await reportParsers(connection, (found) => {
@@ -140,7 +142,7 @@ export function kyselyCache(
       return run(sql, values);
     });
   const batch: Batch = (statements) =>
-    lend((connection) => inTransaction(connection, (ask) => askEach(ask, statements)));
+    withConnection((connection) => inTransaction(connection, (ask) => askEach(ask, statements)));
   return new QueryCache(cache, options, {
     kind: "kysely",
     ask,
@@ -219,15 +221,15 @@ export function watchCompiler(compiler: Compiler): Compiler {
 }
 
 /**
- * A connection from when it is taken from the pool until it is given back. Only a connection that
- * was taken for a single statement uses the cache. A pinned one may have settings and locks of its
- * own, and waiting for another caller's load while holding it can exhaust the pool.
+ * A connection from when it is taken from the pool until it is released. Only a connection that was
+ * taken for a single statement uses the cache. A pinned one may have settings and locks of its own,
+ * and waiting for another caller's load while holding it can exhaust the pool.
  */
 export class CachedConnection implements Connection {
   readonly statements: Statements;
   readonly #queries: QueryCache;
-  readonly #lend: Lend;
-  /** The real one, once it was needed, and how it is given back. */
+  readonly #withConnection: WithConnection;
+  /** The real one, once it was needed, and how it is released. */
   #taken: { readonly real: Promise<Connection>; readonly back: () => Promise<void> } | undefined;
   readonly #takenAfter = compilations;
   #isPinned = false;
@@ -239,14 +241,14 @@ export class CachedConnection implements Connection {
   #isCancellable = false;
   #isCancelled = false;
 
-  constructor(queries: QueryCache, lend: Lend) {
+  constructor(queries: QueryCache, withConnection: WithConnection) {
     this.statements = new Statements(queries, async (writes) => {
       const real = await this.#taken?.real;
       if (this.#isReleaseAwaited) this.#deferred.push(...writes);
       else await queries.committed(writes, real && askOn(real));
     });
     this.#queries = queries;
-    this.#lend = lend;
+    this.#withConnection = withConnection;
   }
 
   /** The application holds this connection: all its statements go to the database. */
@@ -283,7 +285,7 @@ export class CachedConnection implements Connection {
       return real.executeQuery(query, ...more);
     };
     this.#onlyStatement = wasPinned ? undefined : query.sql;
-    const mayBeCached = !wasPinned && classify(query.sql).isQuestion;
+    const mayBeCached = !wasPinned && classify(query.sql).isQuery;
     if (!mayBeCached) return this.statements.run(query, () => this.#real().then(execute));
     cacheableQueries.add(query);
     const result = this.statements.run(query, () => this.#read(query, execute));
@@ -318,7 +320,7 @@ export class CachedConnection implements Connection {
     const real = await this.#taken?.real;
     if (real === undefined) return;
     if (real[method] === undefined) throw new Error(`this dialect does not support ${method}`);
-    await real[method](this.#lend);
+    await real[method](this.#withConnection);
   }
 
   async #read(
@@ -329,7 +331,7 @@ export class CachedConnection implements Connection {
     const load: Load<unknown[]> = async (prelude) => {
       const run = (real: Connection) => (prelude ? after(prelude, real, execute) : execute(real));
       // A background refresh may run after this connection has been released.
-      return (await (isAwaited ? this.#real().then(run) : this.#lend(run))).rows;
+      return (await (isAwaited ? this.#real().then(run) : this.#withConnection(run))).rows;
     };
     try {
       const query = { name: sql, parts: [sql, parameters], values: parameters };
@@ -345,17 +347,17 @@ export class CachedConnection implements Connection {
     const ended = new Promise<void>((resolve) => {
       end = resolve;
     });
-    let lent: Promise<void> | undefined;
+    let borrowed: Promise<void> | undefined;
     const real = new Promise<Connection>((resolve, reject) => {
       const keep = (connection: Connection): Promise<void> => {
         resolve(connection);
         return ended;
       };
-      lent = this.#lend(keep).catch(reject);
+      borrowed = this.#withConnection(keep).catch(reject);
     });
     const back = async (): Promise<void> => {
       end();
-      await lent;
+      await borrowed;
     };
     this.#taken = { real, back };
     return real;

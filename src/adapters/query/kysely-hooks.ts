@@ -1,7 +1,7 @@
 // Observes the statements of Kysely's `onReserveConnection` hook. The hook may set the caller's
 // schema or role, and a cache hit would skip it.
 
-import type { Connection, Lend, Listener } from "./kysely-connection.js";
+import type { Connection, Listener, WithConnection } from "./kysely-connection.js";
 
 /** How often a connection is taken to get one for the second time. */
 const triesMax = 32;
@@ -10,8 +10,8 @@ export class ReserveHooks {
   readonly #listener: Pick<Listener, "notice">;
   readonly #hasScope: boolean;
   readonly #watched = new WeakSet<Connection>();
-  readonly #lent = new WeakSet<Connection>();
-  #isHeard = false;
+  readonly #borrowed = new WeakSet<Connection>();
+  #isHooked = false;
 
   /** @param hasScope whether the application sets the option `scope` */
   constructor(listener: Pick<Listener, "notice">, hasScope: boolean) {
@@ -22,23 +22,24 @@ export class ReserveHooks {
   /**
    * The hook has already run when a connection is first seen, so only its next run is observable.
    */
-  async hearOnce(lend: Lend): Promise<void> {
-    for (let tries = 0; !this.#isHeard && tries < triesMax; tries++) await lend(async () => {});
-    this.#isHeard = true;
+  async hookOnce(withConnection: WithConnection): Promise<void> {
+    for (let tries = 0; !this.#isHooked && tries < triesMax; tries++)
+      await withConnection(async () => {});
+    this.#isHooked = true;
   }
 
   /** Does work with a connection. Statements at all other times are those of hooks. */
-  async whileLent<Result>(
+  async whileBorrowed<Result>(
     connection: Connection,
     work: (connection: Connection) => Promise<Result>,
   ): Promise<Result> {
-    if (this.#watched.has(connection)) this.#isHeard = true;
+    if (this.#watched.has(connection)) this.#isHooked = true;
     else this.#watch(connection);
-    this.#lent.add(connection);
+    this.#borrowed.add(connection);
     try {
       return await work(connection);
     } finally {
-      this.#lent.delete(connection);
+      this.#borrowed.delete(connection);
     }
   }
 
@@ -46,12 +47,12 @@ export class ReserveHooks {
     this.#watched.add(connection);
     const execute = connection.executeQuery.bind(connection);
     connection.executeQuery = (query, ...more) => {
-      if (!this.#lent.has(connection)) this.#hear(query.sql, query.parameters);
+      if (!this.#borrowed.has(connection)) this.#onStatement(query.sql, query.parameters);
       return execute(query, ...more);
     };
   }
 
-  #hear(sql: string, parameters: readonly unknown[]): void {
+  #onStatement(sql: string, parameters: readonly unknown[]): void {
     // A scope keeps results apart, but their tags would name the tables of another schema.
     const setsSchema = /search_path|\bset\s+schema\b/i.test([sql, ...parameters].join());
     if (setsSchema || !this.#hasScope) this.#listener.notice(sql, false);

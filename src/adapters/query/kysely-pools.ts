@@ -5,21 +5,21 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { CacheSource } from "../item-source.js";
 import { type Ask, CalledFunctions } from "./database-session.js";
-import { noteAccess } from "./direct-access.js";
+import { recordAccess } from "./direct-access.js";
 import {
   askOn,
   CachedConnection,
   type Connection,
   kyselyCache,
-  type Lend,
   type Listener,
   Statements,
+  type WithConnection,
 } from "./kysely-connection.js";
 import type { QueryCache } from "./query-cache.js";
 import type { Write } from "./query-types.js";
 import { changesSettings, classify } from "./sql-words.js";
 
-type Provider = { provideConnection: Lend };
+type Provider = { provideConnection: WithConnection };
 
 const wanted = new AsyncLocalStorage<CacheSource>();
 const pools = new WeakMap<Provider, Pool>();
@@ -37,14 +37,14 @@ export function watchPools(made: { readonly prototype: object } | undefined): vo
   const prototype = made.prototype as Provider;
   const provide = prototype.provideConnection;
   prototype.provideConnection = function (this: Provider, work) {
-    const pool = pools.get(this) ?? new Pool(provide.bind(this) as Lend);
+    const pool = pools.get(this) ?? new Pool(provide.bind(this) as WithConnection);
     pools.set(this, pool);
     return pool.provide(work, wanted.getStore());
   };
 }
 
 /**
- * A driver is not told why a connection is taken. Kysely hands out every pinned one, as in
+ * A driver does not know why a connection is taken. Kysely hands out every pinned one, as in
  * `db.connection()`, through this class.
  * @param made Kysely's class SingleConnectionProvider; a bundle without Kysely has none
  */
@@ -54,7 +54,7 @@ export function watchPinning(made: { readonly prototype: object } | undefined): 
   const prototype = made.prototype as Provider;
   const provide = prototype.provideConnection;
   prototype.provideConnection = function (this: Provider, work) {
-    return (provide.bind(this) as Lend)((connection) => {
+    return (provide.bind(this) as WithConnection)((connection) => {
       if (connection instanceof CachedConnection) connection.pin();
       return work(connection);
     });
@@ -63,7 +63,7 @@ export function watchPinning(made: { readonly prototype: object } | undefined): 
 
 /** The pool of one Kysely. */
 class Pool implements Listener {
-  readonly #provide: Lend;
+  readonly #provide: WithConnection;
   /** undefined = no connection was seen yet. */
   #hasOwnDialect: boolean | undefined;
   /** Made with the first cached query. */
@@ -73,7 +73,7 @@ class Pool implements Listener {
   #setting: string | undefined;
   readonly #called = new CalledFunctions();
 
-  constructor(provide: Lend) {
+  constructor(provide: WithConnection) {
     this.#provide = provide;
   }
 
@@ -81,9 +81,13 @@ class Pool implements Listener {
     work: (connection: Connection) => Promise<Result>,
     cache: CacheSource | undefined,
   ): Promise<Result> {
-    if (cache !== undefined && this.#hasOwnDialect === undefined) await this.#lend(async () => {});
-    if (cache === undefined || this.#hasOwnDialect) return this.#lend(work);
-    const connection = new CachedConnection(this.#queries ?? this.#begin(cache), this.#lend);
+    if (cache !== undefined && this.#hasOwnDialect === undefined)
+      await this.#withConnection(async () => {});
+    if (cache === undefined || this.#hasOwnDialect) return this.#withConnection(work);
+    const connection = new CachedConnection(
+      this.#queries ?? this.#begin(cache),
+      this.#withConnection,
+    );
     try {
       return await work(connection);
     } finally {
@@ -103,7 +107,7 @@ class Pool implements Listener {
 
   readDirectly(query: { readonly name: string }): void {
     if (this.#queries !== undefined) this.#queries.readDirectly(query);
-    else noteAccess(undefined, classify(query.name).names);
+    else recordAccess(undefined, classify(query.name).names);
   }
 
   notice(statement: string, isInTransaction: boolean): void {
@@ -113,14 +117,14 @@ class Pool implements Listener {
   }
 
   #begin(cache: CacheSource): QueryCache {
-    this.#queries = kyselyCache(cache, {}, this.#lend);
+    this.#queries = kyselyCache(cache, {}, this.#withConnection);
     if (this.#setting !== undefined) this.#queries.notice(this.#setting, false);
-    this.#queries.noteCalls(this.#called);
+    this.#queries.recordCalls(this.#called);
     if (this.#hasWritten) this.#queries.mayHaveCommitted([{ tables: undefined, calls: [] }]);
     return this.#queries;
   }
 
-  readonly #lend: Lend = (work) =>
+  readonly #withConnection: WithConnection = (work) =>
     this.#provide((connection) => {
       this.#hasOwnDialect = connection instanceof CachedConnection;
       if (!this.#hasOwnDialect) this.#watch(connection);

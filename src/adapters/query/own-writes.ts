@@ -11,7 +11,7 @@ import {
   writersKey,
 } from "../../sdk/query-board.js";
 import type { Ask } from "./database-session.js";
-import { bareName, noteAccess } from "./direct-access.js";
+import { bareName, recordAccess } from "./direct-access.js";
 import type { Write } from "./query-types.js";
 import { positionOf, type WorkerStatus } from "./worker-status.js";
 import { cachedTablesOf, isEffective, redefinedTablesOf } from "./write-effects.js";
@@ -92,7 +92,7 @@ export class OwnWrites {
     const { board } = this.#parts.worker;
     if (outcome !== "invalidated" && commit.writes.some((write) => isEffective(write, board))) {
       const tables = board && cachedTablesOf(commit.writes, board);
-      noteAccess(commit.database, tables?.map(bareName));
+      recordAccess(commit.database, tables?.map(bareName));
     }
     commit.release?.();
     if (outcome === "unknown" && commit.database !== undefined) {

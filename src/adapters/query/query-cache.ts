@@ -16,7 +16,7 @@ import { AnalysisCache } from "./analysis-cache.js";
 import { isDatabaseAway, wasNeverSent } from "./database-errors.js";
 import { type Ask, type Batch, DatabaseSession, type SessionFacts } from "./database-session.js";
 import type { Decoders } from "./decoding.js";
-import { bareName, noteAccess, wasAccessed } from "./direct-access.js";
+import { bareName, recordAccess, wasAccessed } from "./direct-access.js";
 import { busyReason } from "./explain-statement.js";
 import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
 import { behindReason, type Load, type Loaded, loadQuery } from "./query-load.js";
@@ -29,7 +29,7 @@ import type {
   TableUse,
   Write,
 } from "./query-types.js";
-import { ResultCodec, Unkeepable, type ValueClass } from "./result-codec.js";
+import { ResultCodec, Uncacheable, type ValueClass } from "./result-codec.js";
 import {
   beginsTransaction,
   changesSettings,
@@ -44,7 +44,7 @@ import { queriesSource, WorkerStatus } from "./worker-status.js";
 
 /** A load may take as long as the cache lets others wait for it. */
 const loadMsMax = 60_000;
-/** Reasons of which the application was told, and queries whose results cannot be kept. */
+/** Reasons already reported to the application, and queries whose results cannot be cached. */
 const reportedMax = 1000;
 /** Longer than it takes for the values of a frozen near cache to expire. */
 const defaultWriteWaitMs = 2000;
@@ -53,7 +53,7 @@ const writeWaitMsMax = 60_000;
 const noSql: Analysis = { scans: [], views: [], calls: [], gap: undefined, bypass: undefined };
 
 export type QueryCacheParts = {
-  /** Tells this adapter's results from those of others. */
+  /** Distinguishes this adapter's results from those of others. */
   readonly kind: string;
   readonly ask: Ask;
   /** Called after `ask` has returned. */
@@ -69,7 +69,7 @@ type Read<Result = unknown> = {
   readonly load: Load<Result>;
   readonly options: QueryOptions;
   readonly record: StatementRecord;
-  readonly begunAt: number;
+  readonly startedAt: number;
 };
 
 const chosen = new AsyncLocalStorage<QueryOptions>();
@@ -82,8 +82,8 @@ export function withOptions<Result>(options: QueryOptions, run: () => Result): R
 
 /** What a statement may write. The option `tables` declares that a query only reads. */
 export function writesOf(sql: string): Write[] {
-  const { isQuestion, write } = classify(sql);
-  return write === undefined || (isQuestion && chosen.getStore()?.tables) ? [] : [write];
+  const { isQuery, write } = classify(sql);
+  return write === undefined || (isQuery && chosen.getStore()?.tables) ? [] : [write];
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT if the option is no duration */
@@ -130,8 +130,8 @@ export class QueryCache {
     const own = chosen.getStore();
     const options = own === undefined ? this.#options : { ...this.#options, ...own };
     const record = this.#records.get(query.statement ?? query.name);
-    const read = { query, load, options, record, begunAt: performance.now() };
-    const plan = this.#obstacleOf(read) ?? (await this.#planOf(read));
+    const read = { query, load, options, record, startedAt: performance.now() };
+    const plan = this.#blockerOf(read) ?? (await this.#planOf(read));
     if (typeof plan === "string") return this.#bypass(read, plan);
     return this.#worker.isCurrent ? this.#cached(read, plan) : this.#withoutWorker(read, plan);
   }
@@ -158,7 +158,7 @@ export class QueryCache {
     return this.#writes.committed(writes, waitMs, held);
   }
 
-  /** For writes that nobody waits for, such as those whose response was lost. */
+  /** For writes that are not awaited, such as those whose response was lost. */
   mayHaveCommitted(writes: readonly Write[]): void {
     void this.#writes.committed(writes, 0);
   }
@@ -166,13 +166,13 @@ export class QueryCache {
   /** Call it for each query that reaches the database without {@link read}. */
   readDirectly({ name, reads }: Pick<ReadQuery, "name" | "reads">): void {
     const names = reads?.map(({ table }) => truncated(table)) ?? classify(name).names;
-    noteAccess(this.#writes.database, names);
+    recordAccess(this.#writes.database, names);
   }
 
   /** Call it for each statement: one that changes the settings of a connection ends all caching. */
   notice(statement: string, isInTransaction: boolean): void {
     const { unknownCalls, mayChangeSettings } = classify(statement);
-    this.noteCalls(unknownCalls);
+    this.recordCalls(unknownCalls);
     if (!mayChangeSettings || !changesSettings(statement, isInTransaction)) return;
     const text = statement.trim().slice(0, 60);
     this.#session.spoil(
@@ -187,8 +187,8 @@ export class QueryCache {
   }
 
   /** A function that changes the settings of its connection ends all caching, too. */
-  noteCalls(names: Iterable<string>): void {
-    this.#session.noteCalls(names);
+  recordCalls(names: Iterable<string>): void {
+    this.#session.recordCalls(names);
   }
 
   /** Invalidates the results that read these tables, or have these tags. */
@@ -213,18 +213,18 @@ export class QueryCache {
   }
 
   /** Reasons to bypass the cache that are known without asking the database or the worker. */
-  #obstacleOf({ query, options, record, begunAt }: Read): string | undefined {
+  #blockerOf({ query, options, record, startedAt }: Read): string | undefined {
     if (options.fresh) return "the option fresh is set";
     const bypass = query.bypass ?? (query.reads ? undefined : classify(query.name).bypass);
     if (bypass !== undefined) return this.warn(bypass);
     // `grace` asks for a fallback during outages, however rarely the statement hits.
-    if (record.hitsRarely(begunAt) && options.grace === undefined)
+    if (record.hitsRarely(startedAt) && options.grace === undefined)
       return "the query's cache hit ratio is too low";
     return this.#unkeepable.get(query.name);
   }
 
   async #planOf(read: Read): Promise<Plan | string> {
-    // Most of the time everything is known, and nobody waits.
+    // Most of the time everything is known, and no caller waits.
     const session = this.#session.get();
     const facts = session instanceof Promise ? await session : session;
     if (typeof facts === "string") return this.warn(facts);
@@ -236,7 +236,7 @@ export class QueryCache {
     }
     this.#items ??= await this.#source.items().catch(() => undefined);
     if (this.#items === undefined) return "the cache cannot be reached";
-    if (facts.isReplica) this.#worker.hint(standbyReadersKey(facts.database), read.begunAt);
+    if (facts.isReplica) this.#worker.hint(standbyReadersKey(facts.database), read.startedAt);
     const { schemaVersion } = this.#worker.board;
     const pending = this.#analysisOf(read.query, facts, this.#worker.board);
     const analysis = pending instanceof Promise ? await pending : pending;
@@ -260,7 +260,7 @@ export class QueryCache {
   }
 
   #usablePlan(
-    { query, options, record, begunAt }: Read,
+    { query, options, record, startedAt }: Read,
     { facts, board, analysis }: Pick<Circumstances, "facts" | "board" | "analysis">,
   ): Plan | string {
     const scope = typeof options.scope === "function" ? options.scope() : options.scope;
@@ -269,7 +269,8 @@ export class QueryCache {
     const given = { facts, board, analysis, options, scope, isScopeFixed, encode };
     const plan = planOf(this.#kind, query, given);
     if (typeof plan === "string") return this.warn(plan);
-    for (const table of plan.tables) this.#worker.hint(readersKey(facts.database, table), begunAt);
+    for (const table of plan.tables)
+      this.#worker.hint(readersKey(facts.database, table), startedAt);
     if (plan.paused !== undefined) return `${plan.paused} ${pausedReason}`;
     record.stats.invalidatedBy = plan.invalidatedBy;
     const isAhead = hasUnconfirmedWrite(facts.database, plan.tables);
@@ -302,7 +303,7 @@ export class QueryCache {
       this.#worker.warnIfDenied(error);
       // The origin's load limit is reached, so do not query the database directly.
       if (!own && error instanceof CacheError && error.code === "ORIGIN_BUSY") throw error;
-      if (error instanceof Unkeepable) this.#forgo(query, error);
+      if (error instanceof Uncacheable) this.#forgo(query, error);
     }
     if (own === undefined && stored !== undefined) return this.#hit(read, plan, stored);
     // Another caller's error is not passed on: that caller may have cancelled its query.
@@ -343,7 +344,7 @@ export class QueryCache {
   }
 
   #hit<Result>(read: Read<Result>, { tags }: Plan, stored: Uint8Array, reason?: string): Result {
-    read.record.hit(read.begunAt);
+    read.record.hit(read.startedAt);
     this.#explain(read, { outcome: "hit", reason, tags });
     return this.#codec.decode(stored) as Result;
   }
@@ -354,14 +355,14 @@ export class QueryCache {
       const result = await read.load();
       this.readDirectly(read.query);
       const { tables } = read.options;
-      if (tables !== undefined) noteAccess(this.#writes.database, tables.map(bareName));
+      if (tables !== undefined) recordAccess(this.#writes.database, tables.map(bareName));
       return result;
     } finally {
       this.#explain(read, { outcome: "database", reason, tags: [] });
     }
   }
 
-  #forgo({ name }: ReadQuery, { message }: Unkeepable): void {
+  #forgo({ name }: ReadQuery, { message }: Uncacheable): void {
     if (this.#unkeepable.size >= reportedMax) this.#unkeepable.clear();
     const reason = `the result cannot be serialized: ${message}`;
     this.#unkeepable.set(name, reason);
@@ -369,12 +370,12 @@ export class QueryCache {
   }
 
   #explain(
-    { query: { name }, options, begunAt }: Read,
+    { query: { name }, options, startedAt }: Read,
     { outcome, reason, tags }: Pick<Explained, "outcome" | "reason" | "tags">,
   ): void {
     const explain = options.explain ?? this.#options.explain;
     if (explain === undefined) return;
-    const durationMs = performance.now() - begunAt;
+    const durationMs = performance.now() - startedAt;
     const why = reason ?? tags.join(", ");
     const explanation = { query: name, outcome, reason, tags, durationMs };
     explain(`${outcome} ${durationMs.toFixed(2)} ms  ${name}  (${why})`, explanation);

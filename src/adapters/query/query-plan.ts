@@ -47,8 +47,8 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
   const { reads = [], values = [] } = query;
   const sources = new Sources(given);
   const uses = [...reads, ...readsOf(analysis, values), ...(options.tables ?? []).map(useOf)];
-  const obstacle = obstacleOf(values, given) ?? sources.addAll(uses);
-  if (obstacle !== undefined) return obstacle;
+  const blocker = blockerOf(values, given) ?? sources.addAll(uses);
+  if (blocker !== undefined) return blocker;
   const { used, paused, versions } = sources;
   const tables = [...new Set([...used.map(({ name }) => name), ...paused])];
   // It may be a health check.
@@ -98,7 +98,7 @@ export function allTagsOf(
 }
 
 /** Why a query cannot be cached, whatever its tables are. */
-function obstacleOf(values: readonly unknown[], given: Circumstances): string | undefined {
+function blockerOf(values: readonly unknown[], given: Circumstances): string | undefined {
   const { facts, board, analysis, options, scope } = given;
   // An older worker has no watermark, and invalidates again for the replicas that it lists.
   if (facts.isReplica && board.epoch === undefined && !board.hasReplicas) {
@@ -109,13 +109,13 @@ function obstacleOf(values: readonly unknown[], given: Circumstances): string | 
   }
   const moment = values.flat().find(isMoment);
   if (moment !== undefined) return `it has the time-dependent parameter "${moment}"`;
-  const obstacle = analysis.bypass ?? obstacleInCalls(analysis.calls, scope, "it");
-  if (obstacle !== undefined || options.tables !== undefined) return obstacle;
+  const blocker = analysis.bypass ?? blockerInCalls(analysis.calls, scope, "it");
+  if (blocker !== undefined || options.tables !== undefined) return blocker;
   return analysis.gap && `${analysis.gap}: name its tables, for example { tables: ["users"] }`;
 }
 
 /** Why a result that depends on these functions cannot be cached. */
-function obstacleInCalls(
+function blockerInCalls(
   calls: readonly string[],
   scope: string | undefined,
   caller: string,
@@ -144,8 +144,8 @@ class Sources {
   /** Returns why one of them cannot be cached, if so. */
   addAll(uses: readonly TableUse[]): string | undefined {
     for (const use of uses) {
-      const obstacle = this.#add(use);
-      if (obstacle !== undefined) return obstacle;
+      const blocker = this.#add(use);
+      if (blocker !== undefined) return blocker;
     }
     return undefined;
   }
@@ -176,7 +176,7 @@ class Sources {
     const view = options.tables && board.views[name];
     if (view === undefined) return `${name} ${table}`;
     this.versions.push(`${name} ${view.version}`);
-    return obstacleInCalls(view.calls, scope, name) ?? this.#expand(name, view.reads);
+    return blockerInCalls(view.calls, scope, name) ?? this.#expand(name, view.reads);
   }
 
   #addTable({ name, table, only, joins }: UsedTable): string | undefined {
@@ -184,7 +184,7 @@ class Sources {
     const { guards, calls = [] } = table;
     const isOpen = guards === undefined || this.#isExempt(table);
     this.versions.push(`${name} ${table.version}`);
-    // A policy may look at other rows.
+    // A policy may read other rows.
     this.used.push(isOpen ? { name, table, only, joins } : { name, table });
     if (isOpen) return undefined;
     if (scope === undefined) {
@@ -195,7 +195,7 @@ class Sources {
       return `${policies} calls functions; list all tables that they read in the option tables`;
     }
     return (
-      obstacleInCalls(calls, scope, policies) ?? this.#expand(name, guards === "any" ? [] : guards)
+      blockerInCalls(calls, scope, policies) ?? this.#expand(name, guards === "any" ? [] : guards)
     );
   }
 

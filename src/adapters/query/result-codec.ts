@@ -3,7 +3,7 @@
 
 import { deserialize, serialize } from "node:v8";
 
-/** A class whose objects can be made anew from text. */
+/** A class whose instances can be reconstructed from text. */
 export type ValueClass = {
   readonly is: (value: object) => boolean;
   readonly write: (value: object) => string;
@@ -17,7 +17,7 @@ const classesMark = 1;
 const stand = "\0class";
 
 /** The result has something inside that would come back as something else. */
-export class Unkeepable extends Error {
+export class Uncacheable extends Error {
   override readonly name = "Unkeepable";
 }
 
@@ -56,13 +56,13 @@ export class ResultCodec {
     try {
       return serialize(packed);
     } catch (error) {
-      throw new Unkeepable(error instanceof Error ? error.message : String(error));
+      throw new Uncacheable(error instanceof Error ? error.message : String(error));
     }
   }
 
   #pack(value: unknown): unknown {
     if (typeof value === "function" || typeof value === "symbol") {
-      throw new Unkeepable(`it contains a ${typeof value}`);
+      throw new Uncacheable(`it contains a ${typeof value}`);
     }
     if (typeof value !== "object" || value === null) return value;
     if (Array.isArray(value)) return mapped(value, (one) => this.#pack(one));
@@ -72,7 +72,7 @@ export class ResultCodec {
     const at = this.#classes.findIndex((one) => one.is(value));
     const valueClass = this.#classes[at];
     if (valueClass === undefined) {
-      throw new Unkeepable(`it contains an object of class ${prototype?.constructor?.name}`);
+      throw new Uncacheable(`it contains an object of class ${prototype?.constructor?.name}`);
     }
     this.#hasMatch = true;
     return { [stand]: at, text: valueClass.write(value) };

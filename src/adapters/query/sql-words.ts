@@ -55,13 +55,13 @@ const tokens = new RegExp(
   String.raw`(?<literal>${stringLiteral}|${dollarQuoted})|${comment}|\$\d+|(?<name>${anyName})`,
   "gis",
 );
-/** Texts that PostgreSQL reads relative to the present time, such as "today 10:00". */
+/** Texts that PostgreSQL reads relative to the current time, such as "today 10:00". */
 const moments = /^[\s\d:.[({",-]*(?:now|today|tomorrow|yesterday)(?:[\s\d:.\])}"+-]*$|,|\s+\d)/i;
 
 /** What the text of a statement reveals. */
 export type Classification = {
   /** Whether it is a single query that does not write, except through functions. */
-  readonly isQuestion: boolean;
+  readonly isQuery: boolean;
   /** Why such a query is never cached. */
   readonly bypass: string | undefined;
   /** undefined = it changes nothing. */
@@ -75,14 +75,14 @@ export type Classification = {
 const classifications = new TextMap((text): Classification => {
   const calls = unknownCallsIn(text);
   const writes = mayWrite(text);
-  const isQuestion = !writes && /^[\s(]*(?:select|with|values|table)\b/i.test(wordsOf(text));
+  const isQuery = !writes && /^[\s(]*(?:select|with|values|table)\b/i.test(wordsOf(text));
   const byCalls = calls.length > 0 ? { tables: [], calls } : undefined;
   return {
-    isQuestion,
-    bypass: isQuestion ? (unreadableIn(text) ?? changingIn(text)) : undefined,
+    isQuery,
+    bypass: isQuery ? (unreadableIn(text) ?? changingIn(text)) : undefined,
     write: writes ? { tables: targetOf(text), calls, redefines: redefinedBy(text) } : byCalls,
     unknownCalls: calls,
-    names: isQuestion ? namesIn(text) : [],
+    names: isQuery ? namesIn(text) : [],
     mayChangeSettings: changesSettings(text, false),
   };
 });
@@ -260,7 +260,7 @@ export function changesSettings(statement: string, isInTransaction: boolean): bo
   // A temporary table hides another one of its name.
   if (/\bcreate\s+temp/i.test(words) && !/\bon\s+commit\s+drop\b/i.test(words)) return true;
   if (isDoBlock(text) && codeChangesSettings(text)) return true;
-  return isInTransaction ? hasLastingSetConfig(text) : /\bset_config"?\s*\(/i.test(text);
+  return isInTransaction ? hasPersistentSetConfig(text) : /\bset_config"?\s*\(/i.test(text);
 }
 
 /**
@@ -277,12 +277,12 @@ export const setCommand = [
 /** Whether the body of a function or DO block changes a setting beyond its transaction. */
 export function codeChangesSettings(code: string): boolean {
   return (
-    new RegExp(setCommand, "i").test(code) || hasLastingSetConfig(withoutNeutralSettings(code))
+    new RegExp(setCommand, "i").test(code) || hasPersistentSetConfig(withoutNeutralSettings(code))
   );
 }
 
 /** A `set_config` ends with the transaction only if its third argument is literally true. */
-function hasLastingSetConfig(text: string): boolean {
+function hasPersistentSetConfig(text: string): boolean {
   const isLocal = /^\s*(?:is_local\s*=>\s*)?(?:true|'t(?:rue)?')(?:::bool(?:ean)?)?\s*$/i;
   return text
     .split(/\bset_config"?\s*\(/i)

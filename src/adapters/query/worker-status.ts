@@ -49,7 +49,11 @@ export class WorkerStatus {
   readonly #source: ItemSource<unknown>;
   #database = "";
   #currentUntil = 0;
-  #lastRead = { startedAt: 0, endedAt: Number.NEGATIVE_INFINITY, heartbeat: "present" as Presence };
+  #lastRead = {
+    startedAt: 0,
+    endedAt: Number.NEGATIVE_INFINITY,
+    heartbeat: "present" as LivenessProbe,
+  };
   #reading: Promise<void> | undefined;
   #progress: Promise<Progress> | undefined;
   /** When each hint is due for renewal. */
@@ -82,8 +86,8 @@ export class WorkerStatus {
     return this.isCurrent || heartbeat === "unknown" ? undefined : this.#reading;
   }
 
-  /** Whether there was a heartbeat at some time after `since`. Without one, nobody serves hits. */
-  async heartbeatSince(since: number): Promise<Presence> {
+  /** Whether there was a heartbeat at some time after `since`. Without one, no hits are served. */
+  async heartbeatSince(since: number): Promise<LivenessProbe> {
     await this.refresh(this.#database);
     if (this.isCurrent) return "present";
     while (this.#lastRead.heartbeat === "absent" && this.#lastRead.startedAt < since) {
@@ -99,7 +103,7 @@ export class WorkerStatus {
     return this.#progress;
   }
 
-  /** The present watermark of the worker with this epoch; undefined if unknown. */
+  /** The current watermark of the worker with this epoch; undefined if unknown. */
   async watermark(epoch: string): Promise<bigint | undefined> {
     const item = await this.#get(watermarkKey(this.#database)).catch(() => undefined);
     const watermark = item as Watermark | undefined;
@@ -140,7 +144,7 @@ export class WorkerStatus {
   async #read(): Promise<void> {
     const startedAt = performance.now();
     // After an error, the last heartbeat stays valid until it expires.
-    const heartbeat = await this.#readHeartbeat(this.#database).catch((error): Presence => {
+    const heartbeat = await this.#readHeartbeat(this.#database).catch((error): LivenessProbe => {
       this.warnIfDenied(error);
       const isMissing = error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE";
       return isMissing ? "absent" : "unknown";
@@ -149,9 +153,9 @@ export class WorkerStatus {
     this.#reading = undefined;
   }
 
-  async #readHeartbeat(database: string): Promise<Presence> {
+  async #readHeartbeat(database: string): Promise<LivenessProbe> {
     const items = await this.#source.items();
-    const askedAt = performance.now();
+    const requestedAt = performance.now();
     const options = { ...fromPrimary, timeoutMs: Math.max(1000, this.maxStalenessMs) };
     const lookup = await items.lookup(heartbeatKey(database), options);
     if (lookup.status !== "HIT") return "absent";
@@ -163,11 +167,11 @@ export class WorkerStatus {
     }
     if (board?.id === id && database === this.#database) {
       this.board = board;
-      this.#currentUntil = askedAt + (lookup.ttlMs ?? 0);
+      this.#currentUntil = requestedAt + (lookup.ttlMs ?? 0);
     }
     return "present";
   }
 }
 
 /** `unknown` means that the cache cannot be reached. */
-type Presence = "present" | "absent" | "unknown";
+type LivenessProbe = "present" | "absent" | "unknown";

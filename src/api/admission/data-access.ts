@@ -15,7 +15,7 @@ export function dataRefusal(
   return guard.mayDo(caller, kind === "get" || kind === "scan" ? "read" : "write", namespace);
 }
 
-/** The same check when the reply is there: a load may wait for a value that is written later. */
+/** The same check when the reply arrives: a load may wait for a value that is written later. */
 export function lateRefusal(
   guard: AccessGuard,
   caller: Caller,

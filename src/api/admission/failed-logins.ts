@@ -21,9 +21,9 @@ export class FailedLogins {
   }
 
   /**
-   * Notes a refusal. Returns whether it is the address's first in its window, and so worth a log
+   * Records a refusal. Returns whether it is the address's first in its window, and so worth a log
    * line.
-   * @param guess what tells a wrong token from others; undefined = there was none
+   * @param guess what distinguishes a wrong token from others; undefined = there was none
    */
   add(address: string, guess: string | undefined, now: Instant): boolean {
     const current = this.#windowOf(address, now);

@@ -24,18 +24,18 @@ export type Credentials = {
   readonly token?: string | undefined;
   /** The user that the token must belong to, where a protocol names one. */
   readonly user?: string | undefined;
-  /** Whom the connection's certificate names. It counts only without a token. */
+  /** The subject of the connection's certificate. It counts only without a token. */
   readonly certificate?: CertifiedName | undefined;
 };
 
 /**
- * Callers that must show credentials: `all`; or only those who want their own roles already, while
- * a cluster changes over (`willing`); or `nobody`, and then credentials are not looked at.
+ * Callers that must authenticate: `all`; only those that present credentials, while a cluster
+ * enables authentication (`willing`); or `nobody`, which ignores credentials.
  */
-export type Demand = "all" | "willing" | "nobody";
+export type AuthRequirement = "all" | "willing" | "nobody";
 
 export type GuardOptions = {
-  readonly demand: Demand;
+  readonly demand: AuthRequirement;
   readonly users: () => Users;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -48,7 +48,7 @@ type Shown =
 
 /** An accepted caller. Ask {@link Guard.mayDo} before each thing that it does. */
 export class Caller {
-  /** The user's name, for the history; undefined = nobody in particular. */
+  /** The user's name, for the history; undefined = anonymous. */
   readonly name: string | undefined;
   /** undefined = it may do everything, as without security. */
   readonly shown: Shown | undefined;
@@ -66,19 +66,19 @@ export class Caller {
   }
 }
 
-/** Every caller, where nobody has to show anything. */
-export const anybody = new Caller(undefined, undefined);
+/** Represents every caller when authentication is off. */
+export const anonymous = new Caller(undefined, undefined);
 
-/** The part of the guard that the doors use. */
+/** The part of the guard that the listeners use. */
 export type AccessGuard = Pick<
   Guard,
   "isOpen" | "authenticate" | "mayDo" | "allows" | "view" | "onAccessChange"
 >;
 
-/** A guard that asks nobody for anything. */
+/** A guard that requires no credentials. */
 export const openGuard: AccessGuard = {
   isOpen: true,
-  authenticate: () => anybody,
+  authenticate: () => anonymous,
   mayDo: () => undefined,
   allows: () => true,
   view: () => undefined,
@@ -102,7 +102,7 @@ export class Guard {
     this.#options = options;
   }
 
-  /** Whether anybody may do everything. */
+  /** Whether access is unrestricted. */
   get isOpen(): boolean {
     return this.#options.demand === "nobody";
   }
@@ -115,11 +115,11 @@ export class Guard {
   authenticate(credentials: Credentials): Caller {
     const { demand, clock } = this.#options;
     const { address, user, certificate } = credentials;
-    // Whoever reads a token from its file may give the line's end, too.
+    // A token read from a file may end with a newline.
     const token = credentials.token?.trim();
     const isBare = token === undefined && certificate === undefined;
     if (demand === "nobody" || (demand === "willing" && isBare)) {
-      return anybody;
+      return anonymous;
     }
     const id = token === undefined ? undefined : tokenIdOf(token);
     const isKnown = id !== undefined && this.#proven.has(id);

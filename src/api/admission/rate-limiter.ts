@@ -26,7 +26,9 @@ export class RateLimiter {
     this.#buckets = buckets;
   }
 
-  /** @throws {CacheError} OVERLOADED when so many requests are more than the client may send now */
+  /**
+   * @throws {CacheError} OVERLOADED when this many requests are more than the client may send now
+   */
   take(requests = 1): void {
     const now = this.#clock.now();
     const waitMs = this.waitMs(now);
@@ -76,12 +78,12 @@ export class RateLimiters {
   /** The bounds of the client that makes unary calls from this address. */
   caller(address: string, user: string | undefined): RateLimiter | undefined {
     const name = `${address} ${user ?? ""}`;
-    const bound = this.#callers.get(name) ?? this.open(user);
-    if (bound === undefined) return undefined;
+    const rateLimiter = this.#callers.get(name) ?? this.open(user);
+    if (rateLimiter === undefined) return undefined;
     this.#callers.delete(name);
-    this.#callers.set(name, bound);
+    this.#callers.set(name, rateLimiter);
     forgetOldest(this.#callers);
-    return bound;
+    return rateLimiter;
   }
 
   #ofUser(user: string, perSecond: number): RateBucket {

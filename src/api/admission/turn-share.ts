@@ -7,7 +7,7 @@ import { RingBuffer } from "../../base/ring-buffer.js";
 /** Milliseconds of work on requests before timers run again. */
 const shareMs = 10;
 
-/** The time share that all clients of a door use together. */
+/** The time share that all clients of a listener use together. */
 export class TurnShare {
   #since: number | undefined;
   readonly #waiting = new RingBuffer<() => void>();
@@ -20,8 +20,8 @@ export class TurnShare {
   }
 
   /** Continues a stream in a later turn, after those that already wait. */
-  await(goOn: () => void): void {
-    this.#waiting.push(goOn);
+  await(resume: () => void): void {
+    this.#waiting.push(resume);
     if (this.#since === undefined) this.#begin();
   }
 

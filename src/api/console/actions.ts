@@ -104,7 +104,7 @@ function textsOf(value: unknown): Record<string, string> {
 }
 
 /** @throws {CacheError} PERMISSION_DENIED when the viewer may not do that */
-export function demandAllowed(action: Action, viewer: Viewer): void {
+export function requireAllowed(action: Action, viewer: Viewer): void {
   const isWrite = actionPermissions[action.kind].action === "write";
   const allows = isWrite ? viewer.writes : viewer.mayChange;
   const isAllowed =

@@ -11,7 +11,7 @@ import { callerOfRequest } from "../admission/caller.js";
 import type { AccessGuard } from "../admission/guard.js";
 import { asCacheError } from "../grpc/error-status.js";
 import { namespaceName } from "../grpc/request-fields.js";
-import { actionOf, demandAllowed, readFields, targetOf } from "./actions.js";
+import { actionOf, readFields, requireAllowed, targetOf } from "./actions.js";
 import { LivePage } from "./live-page.js";
 import { memoryView } from "./memory-view.js";
 import { pageFile, pagePaths } from "./page-files.js";
@@ -69,7 +69,7 @@ export class Console {
       refuse(response, new CacheError("PERMISSION_DENIED", refusal));
       return;
     }
-    // Pages of this cluster's other nodes may go on here.
+    // Pages of this cluster's other nodes may reconnect here.
     if (headers.origin !== undefined) {
       response.setHeader("access-control-allow-origin", headers.origin);
       response.setHeader("vary", "origin");
@@ -99,7 +99,7 @@ export class Console {
   }
 
   /**
-   * Says who looks, and what it may see, each time anew.
+   * Returns the viewer and its permissions, evaluated on every call.
    * @throws {CacheError} when it may see nothing; so does the returned function, later
    */
   #viewerOf(request: IncomingMessage): () => Viewer {
@@ -149,7 +149,7 @@ export class Console {
 
   async #act(request: IncomingMessage, response: ServerResponse, viewer: Viewer): Promise<void> {
     const action = actionOf(await readFields(request));
-    demandAllowed(action, viewer);
+    requireAllowed(action, viewer);
     this.#source.act(action, viewer, (error) => {
       if (error === undefined) send(response, 200, {});
       else refuse(response, error);
@@ -177,8 +177,8 @@ function sendFile(
     response.writeHead(304, { etag: file.tag }).end();
   } else {
     const { type, tag, content } = file;
-    const usual = { "content-type": type, "cache-control": "no-cache", etag: tag };
-    response.writeHead(200, { ...usual, ...pageHeaders(nodes, isSecure) });
+    const defaultHeaders = { "content-type": type, "cache-control": "no-cache", etag: tag };
+    response.writeHead(200, { ...defaultHeaders, ...pageHeaders(nodes, isSecure) });
     response.end(method === "HEAD" ? undefined : content);
   }
 }

@@ -6,7 +6,7 @@ import type { EventView } from "./view.js";
 
 type EventText = Pick<EventView, "kind" | "text">;
 type Row = Pick<HistoryRow, "shards" | "from" | "to" | "reason">;
-type Telling = readonly [EventView["kind"], (row: Row, shards: string) => string];
+type Formatter = readonly [EventView["kind"], (row: Row, shards: string) => string];
 
 /** `12–14, 20`, at most six parts. */
 export function rangesOf(values: readonly number[]): string {
@@ -29,7 +29,7 @@ export function shardsText(shards: readonly number[]): string {
 
 const because = ({ reason }: Row): string => (reason === "" ? "" : `: ${reason}`);
 
-const tellings: Readonly<Record<HistoryKind, Telling>> = {
+const formatters: Readonly<Record<HistoryKind, Formatter>> = {
   bootstrap: ["cluster", ({ reason }) => `The cluster was bootstrapped with ${reason}.`],
   register: [
     "cluster",
@@ -113,8 +113,10 @@ const tellings: Readonly<Record<HistoryKind, Telling>> = {
 
 /** A row that a later release wrote may be of a kind that this one does not know. */
 export function eventText(row: HistoryRow): EventText {
-  const telling = Object.hasOwn(tellings, row.kind) ? tellings[row.kind as HistoryKind] : undefined;
-  if (telling === undefined) return { kind: "cluster", text: `${row.kind}${because(row)}.` };
-  const [kind, tell] = telling;
-  return { kind, text: tell(row, shardsText(row.shards)) };
+  const formatter = Object.hasOwn(formatters, row.kind)
+    ? formatters[row.kind as HistoryKind]
+    : undefined;
+  if (formatter === undefined) return { kind: "cluster", text: `${row.kind}${because(row)}.` };
+  const [kind, format] = formatter;
+  return { kind, text: format(row, shardsText(row.shards)) };
 }

@@ -19,7 +19,7 @@ export class LivePage {
   #revision = 0;
 
   /**
-   * @param viewer says who looks, and what it may see now
+   * @param viewer returns the viewer and its current permissions
    * @throws {CacheError} from `viewer`, when the caller may see nothing
    */
   constructor(response: ServerResponse, source: ConsoleSource, viewer: () => Viewer) {
@@ -44,7 +44,7 @@ export class LivePage {
     try {
       viewer = this.#viewer();
     } catch {
-      // Revoked or expired. The page asks again, and is told so.
+      // Revoked or expired. The page retries and receives the error.
       this.#response.end();
       return;
     }

@@ -7,7 +7,7 @@ import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { remedyFor } from "../../model/redis-rejections.js";
 import { bytesOf } from "../../redis/types/args.js";
-import { askNodes } from "../../service/admin/ask-nodes.js";
+import { queryNodes } from "../../service/admin/query-nodes.js";
 import { isVisible } from "../resp/client-visibility.js";
 import type { RedisListener } from "../resp/listener.js";
 import type { ClientsView } from "./view.js";
@@ -70,7 +70,7 @@ export class RedisActivity {
     const counts = this.#redis.rejections();
     const silentNodes = await new Promise<readonly string[]>((done) => {
       if (state.clusterVersion < versionNeeded) done(others);
-      else askNodes(calls, others, call, { take: (_from, one) => reports.push(one), done });
+      else queryNodes(calls, others, call, { take: (_from, one) => reports.push(one), done });
     });
     const slow = reports.flatMap((one) => one.slow).sort((a, b) => b.time - a.time);
     return {
@@ -111,7 +111,7 @@ export class RedisActivity {
       slow: slow.slice(0, slowCommandsMax).map(({ namespace = "", time, us, ...entry }) => ({
         node,
         namespace,
-        command: keyText(utf8(entry.words.map(bytesOf).map(keyText).join(" "))),
+        command: keyText(utf8(entry.args.map(bytesOf).map(keyText).join(" "))),
         client: entry.name.slice(0, nameLengthMax) || entry.address,
         time,
         us,

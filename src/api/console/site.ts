@@ -12,13 +12,13 @@ export type Reached = { readonly address: string; readonly httpAddress: string }
 const anyAddress = /^(?:0\.0\.0\.0|\[[0:]+\])$/;
 const ipAddress = /^(?:\d{1,3}(?:\.\d{1,3}){3}|\[[0-9a-f:.]+\])$/i;
 /**
- * Names that nobody can register: those of a container, a service or a machine in the house. A
+ * Names that cannot be registered publicly: those of a container, a service or a local machine. A
  * neighbour may still answer for them, so they count only where it could connect itself.
  */
 const privateName = /^[^.]+$|\.(?:svc|local|internal|localdomain|lan|home\.arpa|test)$/;
 const thisMachine = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])$/;
 
-/** Other nodes that a page may go on with. Each takes room in a header of the page. */
+/** Other nodes that a page may reconnect to. Each takes room in a header of the page. */
 const originsMax = 64;
 
 /** Where a node's console is, for browsers; empty = nowhere. */
@@ -38,7 +38,7 @@ export type Visit = {
   readonly nodes: readonly Reached[];
 };
 
-/** The parts of a visit that its connection tells. */
+/** The parts of a visit that come from its connection. */
 export function connectionOf(socket: Socket): Pick<Visit, "isSecure" | "isLocal"> {
   const isLocal = /^(?:::ffff:)?127\.|^::1$/.test(socket.localAddress ?? "");
   return { isSecure: socket instanceof TLSSocket, isLocal };

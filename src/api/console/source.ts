@@ -8,7 +8,7 @@ import type { Clock } from "../../ports/clock.js";
 import type { Changed, ChangeTerms } from "../../service/admin/admin-service.js";
 import type { ClusterWatch } from "../../service/admin/cluster-watch.js";
 import { refusalAsOf } from "../../service/admin/control-reader.js";
-import type { MemoryQuestion } from "../../service/memory/memory-reports.js";
+import type { MemoryRequest } from "../../service/memory/memory-reports.js";
 import { type AdminBackend, nodeStateCommand } from "../grpc/admin/admin-handlers.js";
 import { nodeStateNumber } from "../grpc/topology-messages.js";
 import type { KeyBrowser } from "./key-browser.js";
@@ -32,18 +32,18 @@ export type ConsoleSource = {
   readonly release: string;
   readonly keys: Pick<KeyBrowser, "search" | "item">;
   clients(viewer: Viewer): Promise<ClientsView>;
-  /** All nodes that a page may go on with. */
+  /** All nodes that a page may reconnect to. */
   nodes(): readonly Reached[];
   /** Follows the cluster; `listener` is called about once a second. Returns how to end it. */
   watch(listener: () => void): () => void;
   /**
-   * The present views. One that has not changed may be the same object as before.
+   * The current views. One that has not changed may be the same object as before.
    * @param revision of the traffic that the viewer has; 0 = none
    */
   views(viewer: Viewer, revision: number): Partial<Views> & { readonly revision: number };
   act(action: Action, viewer: Viewer, respond: (error: CacheError | undefined) => void): void;
-  /** The whole report, whoever looks. */
-  memory(question: MemoryQuestion, respond: (report: MemoryReport | CacheError) => void): void;
+  /** The full report, regardless of the viewer. */
+  memory(question: MemoryRequest, respond: (report: MemoryReport | CacheError) => void): void;
 };
 
 /** Milliseconds for an action. */
@@ -115,7 +115,7 @@ export class NodeConsole implements ConsoleSource {
     this.#do(action, terms, (changed) => respond(changed.ok ? undefined : changed.error));
   }
 
-  memory(question: MemoryQuestion, respond: (report: MemoryReport | CacheError) => void): void {
+  memory(question: MemoryRequest, respond: (report: MemoryReport | CacheError) => void): void {
     const { backend, clock } = this.#parts;
     backend.memory.ask(question, after(clock.now(), actionMs), respond);
   }
@@ -140,9 +140,9 @@ export class NodeConsole implements ConsoleSource {
         return;
       case "undrain":
         admin.read(terms.deadline, (state, asOf) => {
-          const wish = { node: action.node, state: nodeStateNumber("ACTIVE"), reason };
+          const request = { node: action.node, state: nodeStateNumber("ACTIVE"), reason };
           try {
-            admin.change(nodeStateCommand(wish, state), terms, respond);
+            admin.change(nodeStateCommand(request, state), terms, respond);
           } catch (error) {
             if (!(error instanceof CacheError)) throw error;
             respond({ ok: false, error: refusalAsOf(error, asOf) });
@@ -156,8 +156,8 @@ export class NodeConsole implements ConsoleSource {
       }
       case "set-policy": {
         const { namespace: name, config, version: expectVersion } = action;
-        const wish = { name, config, expectVersion };
-        admin.setNamespace(wish, { ...terms, dryRun: action.isTrial }, respond);
+        const request = { name, config, expectVersion };
+        admin.setNamespace(request, { ...terms, dryRun: action.isTrial }, respond);
       }
     }
   }

@@ -6,7 +6,7 @@ export type Welcome = {
   /** The node that serves the page. */
   readonly node: string;
   readonly release: string;
-  /** null = nobody in particular. */
+  /** null = anonymous. */
   readonly user: string | null;
   /** Whether the caller may fail over, drain and see the history. */
   readonly mayOperate: boolean;
@@ -39,7 +39,7 @@ export type NodeView = {
 export type ClusterView = {
   readonly name: string;
   readonly isWell: boolean;
-  /** One sentence each, the worst first; empty = nothing to look at. */
+  /** One sentence each, the worst first; empty = no problems. */
   readonly problems: readonly string[];
   readonly copies: number;
   readonly version: number;
@@ -52,7 +52,7 @@ export type ShardView = {
   readonly lo: number;
   readonly hi: number;
   readonly primary: string | null;
-  /** The other copies that are in sync, and those that are not yet. */
+  /** The other replicas that are in sync, and those that are not yet. */
   readonly copies: readonly string[];
   readonly joining: readonly string[];
   /** The read replicas; absent = none. */
@@ -78,7 +78,7 @@ export type TrafficRow = readonly [
 /** Slots that are new or have changed. */
 export type TrafficView = {
   readonly slotMs: number;
-  /** The present slot, and how many of its milliseconds have passed. */
+  /** The current slot, and how many of its milliseconds have passed. */
   readonly present: number;
   readonly passedMs: number;
   readonly slots: readonly { readonly at: number; readonly rows: readonly TrafficRow[] }[];
@@ -284,5 +284,5 @@ export type Action = { readonly requestId: string } & (
     }
 );
 
-/** The answer to an action: nothing, or why not. */
+/** The response to an action: nothing, or why not. */
 export type Done = { readonly error?: { readonly code: string; readonly message: string } };

@@ -3,9 +3,9 @@
 
 import type { AccessGuard, Caller } from "../admission/guard.js";
 
-/** The user of a page, with the present rights. */
+/** The user of a page, with the current rights. */
 export type Viewer = {
-  /** The user's name, for the history; undefined = nobody in particular. */
+  /** The user's name, for the history; undefined = anonymous. */
   readonly name: string | undefined;
   readonly mayOperate: boolean;
   /** Whether no namespace is hidden from it. */

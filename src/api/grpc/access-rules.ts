@@ -14,7 +14,7 @@ export type AccessRule = Permission & {
    * or batch checks its messages or items. Default: the declared action, on the cluster.
    */
   readonly needs?: ((request: never) => Need) | "each part";
-  /** Removes from the answer what the caller may not see. */
+  /** Removes from the response what the caller may not see. */
   readonly hides?: (response: never, seen: NamespaceView) => unknown;
   /** The same for what shows items, which the caller must be allowed to read. */
   readonly hidesItems?: (response: never, read: NamespaceView) => unknown;

@@ -17,7 +17,7 @@ type Method = ApiService["definition"][string];
 type Handler = (call: object, send: (error: Refusal | null, response?: unknown) => void) => void;
 type Refusal = { readonly metadata: { get(name: string): readonly (string | Buffer)[] } };
 
-const usual = { "cache-control": "no-store", "x-content-type-options": "nosniff" };
+const defaultHeaders = { "cache-control": "no-store", "x-content-type-options": "nosniff" };
 
 export class ApiCalls {
   readonly #methods = new Map<string, { readonly method: Method; readonly handler: Handler }>();
@@ -47,14 +47,14 @@ export class ApiCalls {
       if (error === null) {
         const bytes = method.responseSerialize(message);
         const type = { "content-type": "application/proto", "content-length": bytes.length };
-        response.writeHead(200, { ...usual, ...type });
+        response.writeHead(200, { ...defaultHeaders, ...type });
         response.end(bytes);
       } else refuseCall(response, error);
     });
   }
 }
 
-/** The parts of a gRPC call that handlers look at. */
+/** The parts of a gRPC call that handlers use. */
 function callOf(
   { headers, socket }: IncomingMessage,
   response: ServerResponse,
@@ -89,7 +89,7 @@ function refuseCall(response: ServerResponse, { metadata }: Refusal): void {
   const retry = retryAfterMs ? { retryAfterMs } : {};
   const body = JSON.stringify({ error: { code, message, outcome, retryable, ...retry } });
   const type = { "content-type": "application/json", "content-length": Buffer.byteLength(body) };
-  response.writeHead(status, { ...usual, ...type });
+  response.writeHead(status, { ...defaultHeaders, ...type });
   response.end(body);
 }
 

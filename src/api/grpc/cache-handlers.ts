@@ -12,10 +12,10 @@ import type { ShardMap } from "../../model/shard-map.js";
 import type { TraceContext } from "../../model/trace-context.js";
 import { openWindow } from "../../platform/peer/peer-window.js";
 import type { ClientCache } from "../../service/client-cache.js";
-import { giveBack } from "../../service/give-back.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
 import { cursorEnd, type KeyScan } from "../../service/key-scan.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
+import { releaseLease } from "../../service/release-lease.js";
 import { dataRefusal, lateRefusal } from "../admission/data-access.js";
 import { coordinationResult, limitRequest, lockRequest } from "./coordination-translation.js";
 import { asCacheError, errorMessage } from "./error-status.js";
@@ -70,7 +70,7 @@ export function cacheHandlers(
   backend: CacheBackend,
 ): UntypedServiceImplementation {
   const leases = new HeldLeases({
-    giveBack: (lease) => giveBack(backend.cache, context.clock, lease),
+    giveBack: (lease) => releaseLease(backend.cache, context.clock, lease),
   });
   const connections = new ReadYourWritesTable();
   const operation = operationsOf(context, backend, { leases, connections });
@@ -107,8 +107,8 @@ export function cacheHandlers(
       context,
       (request, deadline, reply, caller, trace) => {
         const refusal = (one: DataRequest) => dataRefusal(context.guard, caller, one);
-        const past = connections.of(reply.peer, context.clock.now());
-        runBatch({ ...backend, refusal, trace, leases, past }, request, deadline, reply);
+        const readYourWrites = connections.of(reply.peer, context.clock.now());
+        runBatch({ ...backend, refusal, trace, leases, readYourWrites }, request, deadline, reply);
       },
     ),
     invalidate: invalidateHandler(context, backend, connections),
@@ -134,12 +134,19 @@ function operationsOf(
   ): UntypedServiceImplementation[string] => {
     return unary<Request, Response>(context, (message, deadline, reply, caller, trace) => {
       const { isWanted } = reply;
-      const past = connections.of(reply.peer, context.clock.now());
-      const options = { deadline, mayForward: true, epoch: message.epoch, trace, isWanted, past };
+      const readYourWrites = connections.of(reply.peer, context.clock.now());
+      const options = {
+        deadline,
+        mayForward: true,
+        epoch: message.epoch,
+        trace,
+        isWanted,
+        readYourWrites,
+      };
       const request = read(message);
       backend.cache.execute(request, options, (executed) => {
         const revoked = lateRefusal(context.guard, caller, request);
-        if (!isWanted() || revoked !== undefined) leases.unheard(request, executed);
+        if (!isWanted() || revoked !== undefined) leases.onUndelivered(request, executed);
         if (!isWanted()) return;
         if (revoked !== undefined) reply.fail(revoked);
         else if (executed.ok) reply.ok(write(executed.reply, message));
@@ -158,7 +165,7 @@ function invalidateHandler(
     context,
     (request, deadline, reply, _caller, trace) => {
       runInvalidation(backend.invalidations, request, { deadline, trace }, (result, parts) => {
-        connections.of(reply.peer, context.clock.now())?.noteAll(parts);
+        connections.of(reply.peer, context.clock.now())?.recordAll(parts);
         if (result instanceof CacheError) reply.fail(result);
         else reply.ok(invalidateResponse(result, backend.map().mapVersion));
       });
@@ -183,9 +190,9 @@ function scanHandler(
       inRange("count", count, 0, limits.scanKeysMax);
       const namespace = namespaceName(request.namespace);
       const what = { namespace, cursor, prefix, pattern, headBytes: 0 };
-      backend.keys.scan({ ...what, count: count || scanKeys }, deadline, (answer) => {
-        if (answer instanceof CacheError) reply.fail(answer);
-        else reply.ok({ keys: answer.entries.map(({ key }) => key), cursor: answer.cursor });
+      backend.keys.scan({ ...what, count: count || scanKeys }, deadline, (response) => {
+        if (response instanceof CacheError) reply.fail(response);
+        else reply.ok({ keys: response.entries.map(({ key }) => key), cursor: response.cursor });
       });
     },
   );
@@ -205,7 +212,7 @@ function runBatch(
     readonly refusal: (one: DataRequest) => CacheError | undefined;
     readonly trace: TraceContext | undefined;
     readonly leases: HeldLeases;
-    readonly past: ReadYourWrites | undefined;
+    readonly readYourWrites: ReadYourWrites | undefined;
   },
   request: cache.v1.BatchRequest,
   deadline: Instant,
@@ -221,7 +228,7 @@ function runBatch(
     results[at] = result;
     if (--open > 0) return;
     if (reply.isWanted()) reply.ok({ results, mapVersion: backend.map().mapVersion });
-    else for (const { request: one, executed } of done) backend.leases.unheard(one, executed);
+    else for (const { request: one, executed } of done) backend.leases.onUndelivered(one, executed);
   };
   const refuse = (at: number, error: unknown): void => {
     put(at, { error: errorMessage(asCacheError(error)) });
@@ -231,12 +238,12 @@ function runBatch(
       const { request: one, epoch } = batchItem(item);
       const refusal = backend.refusal(one);
       if (refusal !== undefined) throw refusal;
-      const { trace, past } = backend;
-      const options = { deadline, mayForward: true, epoch, trace, past };
+      const { trace, readYourWrites } = backend;
+      const options = { deadline, mayForward: true, epoch, trace, readYourWrites };
       backend.cache.execute(one, options, (executed) => {
         const revoked = one.kind === "load" ? backend.refusal(one) : undefined;
         if (revoked !== undefined) {
-          backend.leases.unheard(one, executed);
+          backend.leases.onUndelivered(one, executed);
           return refuse(at, revoked);
         }
         if (one.kind === "load") done.push({ request: one, executed });

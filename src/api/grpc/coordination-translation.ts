@@ -5,10 +5,10 @@ import type { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import {
   coordinationStep,
-  decodeAnswer,
+  decodeResponse,
   isCoordination,
-  limitQuestion,
-  lockQuestion,
+  limitQuery,
+  lockQuery,
 } from "../../model/coordination/coordinate.js";
 import type { DataReply, StepRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
@@ -19,15 +19,15 @@ type Named = { readonly namespace: string; readonly key: Uint8Array };
 
 /** @throws {CacheError} when a field is out of range */
 export function limitRequest(message: cache.v1.LimitRequest): StepRequest {
-  return coordinationStep(named(message), limitQuestion(message));
+  return coordinationStep(named(message), limitQuery(message));
 }
 
 /** @throws {CacheError} when a field is out of range */
 export function lockRequest(message: cache.v1.LockRequest): StepRequest {
-  const question = lockQuestion(message);
-  const isTake = question.kind === "lock" && question.want === "take";
+  const request = lockQuery(message);
+  const isTake = request.kind === "lock" && request.want === "take";
   const waitMs = isTake ? Math.min(message.waitMs, limits.loadWaitMsMax) : 0;
-  return { waitMs, ...coordinationStep(named(message), question) };
+  return { waitMs, ...coordinationStep(named(message), request) };
 }
 
 function named({ namespace, key }: Named): Named {
@@ -39,12 +39,12 @@ export function coordinationResult(
 ): Extract<cache.v1.BatchResult.$Shape, { result?: "limit" | "lock" }> {
   if (!isCoordination(reply.result))
     throw new CacheError("INTERNAL", "unexpected response to a lock or rate limit request");
-  const answer = decodeAnswer(reply.result);
+  const response = decodeResponse(reply.result);
   const fence = fenced(reply.fence);
-  if (answer.kind === "lock") {
-    const { fenceToken, ahead, heldMs } = answer;
+  if (response.kind === "lock") {
+    const { fenceToken, ahead, heldMs } = response;
     return { result: "lock", lock: { fenceToken, ahead, heldMs, ...fence } };
   }
-  const { allowed, remaining, retryAfterMs, resetMs } = answer;
+  const { allowed, remaining, retryAfterMs, resetMs } = response;
   return { result: "limit", limit: { allowed, remaining, retryAfterMs, resetMs, ...fence } };
 }

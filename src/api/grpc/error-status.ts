@@ -5,7 +5,7 @@ import type { StatusObject } from "@grpc/grpc-js";
 import { cache } from "../../gen/messages.js";
 import { CacheError, errorTable, type Outcome } from "../../model/cache-error.js";
 import type { ShardRecordView } from "../../service/shard-record.js";
-import type { Ending } from "../../stream/frame-stream.js";
+import type { CloseStatus } from "../../stream/frame-stream.js";
 import { statusOf } from "../../stream/grpc-stream.js";
 import type { RetryAfter } from "../admission/rate-limiter.js";
 
@@ -26,7 +26,7 @@ export function errorMessage(error: CacheError): cache.v1.Error.$Properties {
 }
 
 /** How a stream ends that fails with the error. */
-export function errorEnding(error: CacheError): Ending {
+export function errorCloseStatus(error: CacheError): CloseStatus {
   return {
     code: errorTable[error.code].grpcStatus,
     details: `${error.code}: ${error.message}`,
@@ -35,7 +35,7 @@ export function errorEnding(error: CacheError): Ending {
 }
 
 export function errorStatus(error: CacheError): StatusObject {
-  return statusOf(errorEnding(error));
+  return statusOf(errorCloseStatus(error));
 }
 
 /** A CacheError stays as it is. All other errors become INTERNAL. */

@@ -10,12 +10,12 @@ import type {
 import { assert } from "../../base/assert.js";
 import type { NamespaceView } from "../../model/access.js";
 import type { CertifiedNode } from "../../model/certified-name.js";
-import { type AccessGuard, anybody, type Caller, type Credentials } from "../admission/guard.js";
+import { type AccessGuard, anonymous, type Caller, type Credentials } from "../admission/guard.js";
 import {
   nameOnCertificate,
-  type ShownCertificate,
+  type PresentedCertificate,
   shownBy,
-} from "../admission/shown-credentials.js";
+} from "../admission/presented-credentials.js";
 import { type AccessRule, accessRuleOf } from "./access-rules.js";
 import { asCacheError, errorStatus } from "./error-status.js";
 import { MalformedRequest } from "./malformed-request.js";
@@ -25,7 +25,7 @@ type AnyCall = {
   readonly metadata: Metadata;
   readonly request?: unknown;
   getPeer(): string;
-  getAuthContext(): { readonly sslPeerCertificate?: ShownCertificate };
+  getAuthContext(): { readonly sslPeerCertificate?: PresentedCertificate };
   emit(event: "error", error: unknown): boolean;
 };
 
@@ -40,7 +40,7 @@ export function callerOf(call: object): Caller {
   return caller;
 }
 
-/** The node that a caller's certificate names; undefined = nobody had to show one. */
+/** The node that a caller's certificate names; undefined = none was required. */
 export function provenNode({ shown }: Caller): CertifiedNode | undefined {
   return shown?.kind === "certificate" && shown.of.kind === "node" ? shown.of : undefined;
 }
@@ -82,20 +82,20 @@ function behind(
   type Handler = (call: unknown, send?: sendUnaryData<unknown>) => void;
   const handle = handler as Handler;
   const guardedHandler: Handler = (call, send) => {
-    let answer = send;
+    let response = send;
     try {
       const { request } = call as AnyCall;
       const caller = admitBy(guard, rule, () => credentialsOf(call as AnyCall), request);
       (call as Admitted)[admitted] = caller;
-      answer = hiding(answer, rule.hides, rule.hides && guard.view(caller, "see"));
-      answer = hiding(answer, rule.hidesItems, rule.hidesItems && guard.view(caller, "read"));
+      response = hiding(response, rule.hides, rule.hides && guard.view(caller, "see"));
+      response = hiding(response, rule.hidesItems, rule.hidesItems && guard.view(caller, "read"));
     } catch (error) {
       const refusal = errorStatus(asCacheError(error));
       if (isStream || send === undefined) (call as AnyCall).emit("error", refusal);
       else send(refusal);
       return;
     }
-    handle(call, answer);
+    handle(call, response);
   };
   return guardedHandler as UntypedServiceImplementation[string];
 }
@@ -106,7 +106,7 @@ function admitBy(
   credentials: () => Credentials,
   request: unknown,
 ): Caller {
-  if (rule.action === "none" || guard.isOpen) return anybody;
+  if (rule.action === "none" || guard.isOpen) return anonymous;
   const caller = guard.authenticate(credentials());
   // The handler refuses what does not decode.
   if (rule.needs === "each part" || request instanceof MalformedRequest) return caller;

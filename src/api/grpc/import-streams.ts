@@ -80,8 +80,8 @@ export class ImportStreams {
     if (!this.#calls.has(call)) return;
     const isImporter = opening.term > 0;
     // An importer sends nothing for a key before the last reply, and transactions in a row would
-    // each cost it a round trip to the copies.
-    const terms = { bound: undefined, isBrief: false, isUnordered: true };
+    // each cost it a round trip to the replicas.
+    const terms = { rateLimiter: undefined, isBrief: false, isUnordered: true };
     const visitor = { caller, namespace, isImporter, ...terms };
     call.write({});
     if (this.#backend.redis.open(wireOf(call), "import", visitor) === undefined) {
@@ -107,7 +107,7 @@ function refuse(call: Call, ...error: ConstructorParameters<typeof CacheError>):
   call.emit("error", errorStatus(new CacheError(...error)));
 }
 
-/** The stream as a connection of the Redis door. */
+/** The stream as a connection of the Redis listener. */
 function wireOf(call: Call): Duplex {
   const wire = new Duplex({
     read: () => void call.resume(),

@@ -27,7 +27,7 @@ export function addReflection(server: Services): void {
   const includeDirs = [protoRoot(), dirname(healthProto)];
   const files = [...protoFiles, healthProto];
   const loaded = loadSync(files, { keepCase: true, longs: String, includeDirs });
-  // Every message carries the descriptions of all files, and each would be decoded anew.
+  // Every message carries the descriptions of all files, and each would be decoded again.
   const first = Object.values(loaded).find((one) => "fileDescriptorProtos" in one) as Described;
   const all = { ...first, fileDescriptorProtos: first.fileDescriptorProtos.map(withEntryNames) };
   new ReflectionService({ all }).addToServer(server as Server);
@@ -67,7 +67,7 @@ export class HealthService {
     this.set("NOT_SERVING");
   }
 
-  /** Sets the status for all services. Watchers hear only of changes. */
+  /** Sets the status for all services. Watchers are notified only of changes. */
   set(status: ServingStatus): void {
     if (status === this.#status) return;
     this.#status = status;

@@ -26,12 +26,12 @@ export function runInvalidation(
   { deadline, trace }: { readonly deadline: Instant; readonly trace: TraceContext | undefined },
   done: (result: InvalidationReceipt | CacheError, parts: InvalidationReceipt["parts"]) => void,
 ): void {
-  const asked = { trace, ...invalidation(request, deadline) };
-  if (!asked.wholeNamespace && asked.keys.length + asked.tags.length === 0) {
+  const requested = { trace, ...invalidation(request, deadline) };
+  if (!requested.wholeNamespace && requested.keys.length + requested.tags.length === 0) {
     done(nothing, []);
     return;
   }
-  invalidations.invalidate(asked, (result) => {
+  invalidations.invalidate(requested, (result) => {
     if (!result.ok) return done(result.error, []);
     const { receipt } = result;
     // A part for each key would fill the flow control window of a distant caller.
@@ -84,7 +84,7 @@ const namedMax = 8;
 /** Some shards were not reached. Their items may or may not be invalidated. */
 function incomplete(receipt: InvalidationReceipt): CacheError {
   const parts = receipt.parts.filter((part) => part.error !== undefined);
-  // Whoever may still have the old values is named, not only the first of them.
+  // Names all that may still hold old values, not only the first.
   const missing = [...new Set(parts.flatMap((part) => part.missing))];
   const others = missing.length - namedMax;
   const names = missing.slice(0, namedMax).join(", ") + (others > 0 ? ` and ${others} more` : "");

@@ -3,7 +3,7 @@
 
 import type { Instant } from "../../base/time.js";
 import { cache } from "../../gen/messages.js";
-import { countProblem, demand } from "../../model/argument-check.js";
+import { assertValid, countProblem } from "../../model/argument-check.js";
 import { limits } from "../../model/limits.js";
 import type { Invalidation, InvalidationReceipt } from "../../service/invalidation/invalidation.js";
 import type { ReceiptPart } from "../../service/invalidation/receipt-part.js";
@@ -23,7 +23,7 @@ export function invalidation(message: cache.v1.InvalidateRequest, deadline: Inst
   const soft = message.mode === Mode.SOFT;
   if (!soft && message.mode !== Mode.HARD)
     throw refusal(`unknown mode ${message.mode}; use HARD or SOFT`);
-  demand(countProblem("keys", keys.length, limits.invalidateTargetsMax));
+  assertValid(countProblem("keys", keys.length, limits.invalidateTargetsMax));
   if (message.gap && !(message.local && isWholeNamespace(message))) {
     throw refusal("gap requires local and scope NAMESPACE");
   }

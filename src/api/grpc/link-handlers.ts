@@ -3,7 +3,7 @@
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import { after, earlier } from "../../base/time.js";
 import type { cache } from "../../gen/messages.js";
-import { countProblem, demand } from "../../model/argument-check.js";
+import { assertValid, countProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import { linkNamePattern } from "../../model/cluster-settings.js";
 import { limits } from "../../model/limits.js";
@@ -71,8 +71,8 @@ function checkHeartbeat(request: cache.v1.LinkHeartbeatRequest): void {
   if (name !== "") linkName(name);
   if (!/^\P{C}{0,300}$/u.test(address)) throw refusal("address must be host:port");
   const times = Object.values(clocks);
-  demand(countProblem("clocks", times.length, limits.nodesMax));
-  demand(countProblem("rejected", rejected.length, limits.namespacesMax));
+  assertValid(countProblem("clocks", times.length, limits.nodesMax));
+  assertValid(countProblem("rejected", rejected.length, limits.namespacesMax));
   if (![caughtUpAfterMs, ...times].every((ms) => Math.abs(ms) <= Number.MAX_SAFE_INTEGER)) {
     throw refusal("clocks and caught_up_after_ms must be times in milliseconds");
   }

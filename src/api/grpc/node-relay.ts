@@ -17,8 +17,8 @@ import {
 import type { NodeId } from "../../model/ids.js";
 import { credentialsFor, tlsChannelOptions } from "../../platform/peer/peer-credentials.js";
 import type { TlsMaterial } from "../../platform/tls-material.js";
-import { endingOf, statusOf } from "../../stream/grpc-stream.js";
-import { unsentEnding } from "../../stream/unsent.js";
+import { closeStatusOf, statusOf } from "../../stream/grpc-stream.js";
+import { unsentCloseStatus } from "../../stream/unsent.js";
 import { directly, targetOf } from "../../wire/dialing.js";
 import { relayedPaths, relayHeader } from "../../wire/relay.js";
 import { callerOf } from "./guarded.js";
@@ -88,7 +88,7 @@ export class NodeRelay {
         upstream = this.#upstreamOf(call);
       } catch (error) {
         // To the caller, the node is unreachable. An error would pass for that node's own.
-        const refusal = statusOf(unsentEnding((error as Error).message));
+        const refusal = statusOf(unsentCloseStatus((error as Error).message));
         if (send === undefined) call.emit("error", refusal);
         else send(refusal);
         return;
@@ -142,7 +142,7 @@ export class NodeRelay {
       (error, response) => {
         this.#calls.delete(relayed);
         to.client.close();
-        send(error && statusOf(endingOf(error)), response);
+        send(error && statusOf(closeStatusOf(error)), response);
       },
     );
     this.#calls.add(relayed);
@@ -160,7 +160,7 @@ export class NodeRelay {
     let failure: ServiceError | undefined;
     relayed.on("error", (error: ServiceError) => {
       failure = error;
-      call.emit("error", statusOf(endingOf(error)));
+      call.emit("error", statusOf(closeStatusOf(error)));
     });
     relayed.on("end", () => failure === undefined && call.end());
     relayed.on("status", () => {

@@ -66,7 +66,7 @@ export class OriginStreams {
         this.#context,
         ({ namespace }, deadline, reply) => {
           const wanted = { namespace: namespaceName(namespace), action: "list", keys: [] } as const;
-          settleRefused(this.#backend, { ...wanted, deadline }, answerWith(reply));
+          settleRefused(this.#backend, { ...wanted, deadline }, respondWith(reply));
         },
       ),
       settleFailed: unary<cache.v1.SettleFailedRequest, cache.v1.FailedItems.$Properties>(
@@ -75,7 +75,7 @@ export class OriginStreams {
           inRange("keys", keys.length, 0, limits.invalidateTargetsMax);
           const action = drop ? "drop" : "retry";
           const wanted = { namespace: namespaceName(namespace), action, keys, deadline } as const;
-          settleRefused(this.#backend, wanted, answerWith(reply));
+          settleRefused(this.#backend, wanted, respondWith(reply));
         },
       ),
       inspect: unary<cache.v1.InspectRequest, cache.v1.Inspection.$Properties>(
@@ -101,7 +101,7 @@ export class OriginStreams {
    * A worker decides what readers get, and receives the keys and values of writers.
    * @throws {CacheError} PERMISSION_DENIED or UNAUTHENTICATED
    */
-  #demand(call: Call, worker: cache.v1.OriginWorker | undefined): void {
+  #authorize(call: Call, worker: cache.v1.OriginWorker | undefined): void {
     const revoked = this.#context.guard.mayDo(callerOf(call), "see");
     if (revoked !== undefined) throw revoked;
     if (worker === undefined) return;
@@ -126,7 +126,7 @@ export class OriginStreams {
     let accepted: cache.v1.OriginWorker | undefined;
     this.#calls.set(call, () => {
       try {
-        this.#demand(call, accepted);
+        this.#authorize(call, accepted);
       } catch (error) {
         fail(error);
       }
@@ -140,7 +140,7 @@ export class OriginStreams {
       if (!this.#calls.has(call)) return;
       try {
         if (worker) {
-          this.#demand(call, worker);
+          this.#authorize(call, worker);
           if (accepted === undefined) call.write({});
           accepted = worker;
           link.show(worker);
@@ -153,7 +153,7 @@ export class OriginStreams {
   }
 }
 
-function answerWith(
+function respondWith(
   reply: Reply<cache.v1.FailedItems.$Properties>,
 ): (items: RefusedItems | CacheError) => void {
   return (items) => {

@@ -12,7 +12,7 @@ const idleMsMax: Duration = 600_000;
 /** Moving an entry to the end on every call would keep rebuilding the Map. */
 const refreshMs: Duration = 1000;
 
-type Entry = { readonly past: ReadYourWrites; usedAt: Instant };
+type Entry = { readonly readYourWrites: ReadYourWrites; usedAt: Instant };
 
 export class ReadYourWritesTable {
   /** By the caller's address and port, the least recently used first. */
@@ -21,15 +21,16 @@ export class ReadYourWritesTable {
   /** undefined = there are too many. */
   of(peer: string, now: Instant): ReadYourWrites | undefined {
     const existing = this.#entries.get(peer);
-    if (existing !== undefined && now < after(existing.usedAt, refreshMs)) return existing.past;
+    if (existing !== undefined && now < after(existing.usedAt, refreshMs))
+      return existing.readYourWrites;
     if (existing === undefined && this.#entries.size >= connectionsMax && !this.#forgetOne(now)) {
       return undefined;
     }
-    const entry = existing ?? { past: new ReadYourWrites(), usedAt: now };
+    const entry = existing ?? { readYourWrites: new ReadYourWrites(), usedAt: now };
     entry.usedAt = now;
     this.#entries.delete(peer);
     this.#entries.set(peer, entry);
-    return entry.past;
+    return entry.readYourWrites;
   }
 
   #forgetOne(now: Instant): boolean {

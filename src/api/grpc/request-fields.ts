@@ -3,7 +3,7 @@
 
 import type { cache } from "../../gen/messages.js";
 import {
-  demand,
+  assertValid,
   identityProblem,
   keyProblem,
   namespaceProblem,
@@ -28,25 +28,25 @@ export function notYet(field: string): never {
 
 /** @throws {CacheError} INVALID_ARGUMENT when the value is outside [low, high] */
 export function inRange(field: string, value: number, low: number, high: number): number {
-  demand(numberProblem(field, value, low, high));
+  assertValid(numberProblem(field, value, low, high));
   return value;
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT on an invalid name */
 export function namespaceName(name: string): string {
-  demand(namespaceProblem(name));
+  assertValid(namespaceProblem(name));
   return name;
 }
 
 /** @throws {CacheError} KEY_TOO_LARGE when empty or too long */
 export function keyField(key: Uint8Array): Uint8Array {
-  demand(keyProblem(key));
+  assertValid(keyProblem(key));
   return plain(key);
 }
 
 /** @throws {CacheError} ITEM_TOO_LARGE when too long */
 export function valueField(value: Uint8Array): Uint8Array {
-  demand(valueProblem(value));
+  assertValid(valueProblem(value));
   return plain(value);
 }
 
@@ -57,8 +57,8 @@ function plain(bytes: Uint8Array): Uint8Array {
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT on too many, empty or too long tags */
-export function tagsField(tags: readonly string[], most?: number): string[] {
-  demand(tagsProblem(tags, most));
+export function tagsField(tags: readonly string[], max?: number): string[] {
+  assertValid(tagsProblem(tags, max));
   return [...tags];
 }
 
@@ -97,7 +97,7 @@ export function identityOf(message: {
     throw refusal("client_id is empty but request_seq or acked_up_to is set");
   }
   const identity = { clientId: clientId(name), requestSeq, ackedUpTo };
-  demand(identityProblem(identity));
+  assertValid(identityProblem(identity));
   // A client cannot have the outcome of a request that it is still sending.
   inRange("acked_up_to", ackedUpTo, 0, requestSeq - 1);
   return identity;

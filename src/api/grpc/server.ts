@@ -167,11 +167,11 @@ export class GrpcServer {
 
   /**
    * Listens on "host:port". Returns the port, which the system chooses for port 0.
-   * @param doors makes connections secure. Default: they stay as they are
+   * @param tls makes connections secure. Default: they stay as they are
    * @throws {Error} when the address cannot be bound
    */
-  listen(address: string, doors?: Pick<TlsListener, "secured">): Promise<number> {
-    return this.#port.listen(address, doors);
+  listen(address: string, tls?: Pick<TlsListener, "secured">): Promise<number> {
+    return this.#port.listen(address, tls);
   }
 
   /** Stops the server. Open calls may finish for a moment, then they are cancelled. */

@@ -25,12 +25,12 @@ export class SharedPort {
   /**
    * Listens on "host:port", at every address of the host that this machine has. Returns the port,
    * which the system chooses for port 0.
-   * @param doors makes connections secure. Default: they stay as they are
+   * @param tls makes connections secure. Default: they stay as they are
    * @throws {Error} when no address can be bound
    */
-  async listen(address: string, doors?: Pick<TlsListener, "secured">): Promise<number> {
+  async listen(address: string, tls?: Pick<TlsListener, "secured">): Promise<number> {
     const sort: OnSocket = (socket) => this.#sort(socket);
-    const accept = doors?.secured(sort, ["h2"]) ?? sort;
+    const accept = tls?.secured(sort, ["h2"]) ?? sort;
     const colon = address.lastIndexOf(":");
     const hosts = await lookup(address.slice(0, colon).replace(/^\[|\]$/g, ""), { all: true });
     let port = Number(address.slice(colon + 1));
@@ -56,7 +56,7 @@ export class SharedPort {
   }
 
   #sort(socket: Socket): void {
-    // Whoever reads the socket hears that it has closed.
+    // The socket's reader receives the close event.
     socket.on("error", () => undefined);
     if (this.#isClosed) {
       socket.destroy();
@@ -80,7 +80,7 @@ export class SharedPort {
 
 function bind(listener: Server, host: string, port: number): Promise<number> {
   return new Promise((resolve, reject) => {
-    // Later errors are failures to accept one connection, after which the listener goes on.
+    // Later errors are failures to accept one connection, after which the listener continues.
     listener.on("error", reject);
     listener.listen(port, host, () => resolve((listener.address() as AddressInfo).port));
   });

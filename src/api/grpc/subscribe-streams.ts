@@ -8,8 +8,8 @@ import { invalidationServiceDefinition } from "../../gen/services.js";
 import type { NamespaceView } from "../../model/access.js";
 import { epoch, sequence, shardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import type { Forget, ShardNews } from "../../service/invalidation/shard-news.js";
-import type { ReadPosition, Telling } from "../../service/invalidation/subscription.js";
+import type { Forget, ShardUpdate } from "../../service/invalidation/shard-updates.js";
+import type { Notification, ReadPosition } from "../../service/invalidation/subscription.js";
 import type { Subscribed, Subscriptions } from "../../service/invalidation/subscriptions.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
@@ -73,10 +73,13 @@ export class SubscribeStreams {
       gone();
       call.emit("error", errorStatus(reported(this.#context, path, error)));
     };
-    /** Nobody hears more than it may read now. With other roles, the client subscribes anew. */
-    const tell = (telling: Telling): boolean => {
+    /**
+     * A subscriber receives only what it may currently read. With other roles, the client
+     * subscribes again.
+     */
+    const send = (notification: Notification): boolean => {
       try {
-        if (guard.view(caller, "read") === view) return call.write(bytesOf(telling));
+        if (guard.view(caller, "read") === view) return call.write(bytesOf(notification));
         gone();
         call.end();
       } catch (error) {
@@ -98,7 +101,7 @@ export class SubscribeStreams {
           const denied = subscriber.link && guard.mayDo(caller, "write", undefined);
           if (denied) throw denied;
           const followed = view === undefined ? namespaces : this.#within(view, namespaces);
-          subscribed = this.#subscriptions.open({ ...subscriber, namespaces: followed, tell });
+          subscribed = this.#subscriptions.open({ ...subscriber, namespaces: followed, send });
         }
         take(subscribed, request);
       } catch (error) {
@@ -185,15 +188,15 @@ function positionOf(position: cache.v1.ShardPosition): ReadPosition {
   };
 }
 
-/** Encoded news. The same object usually goes to many subscribers. */
-const encoded = new WeakMap<ShardNews, Uint8Array>();
+/** Encoded updates. The same object usually goes to many subscribers. */
+const encoded = new WeakMap<ShardUpdate, Uint8Array>();
 
-function bytesOf({ shards, ...more }: Telling): Buffer {
-  const parts = shards.map((news) => {
-    let bytes = encoded.get(news);
+function bytesOf({ shards, ...more }: Notification): Buffer {
+  const parts = shards.map((update) => {
+    let bytes = encoded.get(update);
     if (bytes === undefined) {
-      bytes = SubscribeResponse.encode({ shards: [newsMessage(news)] }).finish();
-      encoded.set(news, bytes);
+      bytes = SubscribeResponse.encode({ shards: [updateMessage(update)] }).finish();
+      encoded.set(update, bytes);
     }
     return bytes;
   });
@@ -202,8 +205,8 @@ function bytesOf({ shards, ...more }: Telling): Buffer {
   return Buffer.concat(parts);
 }
 
-function newsMessage(news: ShardNews): cache.v1.ShardNews.$Properties {
-  const { shard, epoch: of, sequence: at, events, gap, slots, ended } = news;
+function updateMessage(update: ShardUpdate): cache.v1.ShardNews.$Properties {
+  const { shard, epoch: of, sequence: at, events, gap, slots, ended } = update;
   const range = slots === undefined ? {} : { slots };
   return { shard, epoch: of, sequence: at, events: events.map(eventMessage), gap, ended, ...range };
 }

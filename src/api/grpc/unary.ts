@@ -29,7 +29,7 @@ export type CallContext = {
   readonly logger: Logger;
   readonly guard: AccessGuard;
   /** How many requests a client may send; default: any number. */
-  readonly bounds?: RateLimiters | undefined;
+  readonly limiters?: RateLimiters | undefined;
   /** Default: unary calls never queue. */
   readonly queue?: RequestQueue;
 };
@@ -128,7 +128,7 @@ function unqueued<Request, Response>(
       const reply = { ok, fail, isWanted, peer: call.getPeer() };
       const caller = callerOf(call);
       if (call.getPath().startsWith(dataPath)) {
-        context.bounds?.caller(reply.peer, caller.name)?.take(requestsIn(call.request));
+        context.limiters?.caller(reply.peer, caller.name)?.take(requestsIn(call.request));
       }
       const header = call.metadata.get("traceparent")[0];
       const trace = header === undefined ? undefined : traceContextOf(String(header));
@@ -185,11 +185,11 @@ function malformed(request: MalformedRequest): CacheError {
 function deadlineOf(call: { getDeadline(): Date | number }, clock: Clock): Instant {
   const deadline = call.getDeadline();
   const at = typeof deadline === "number" ? deadline : deadline.getTime();
-  return answerBy(Number.isFinite(at) ? at - clock.wall() : limits.defaultDeadlineMs, clock.now());
+  return respondBy(Number.isFinite(at) ? at - clock.wall() : limits.defaultDeadlineMs, clock.now());
 }
 
 /** When to answer a caller that will wait this many more milliseconds. */
-export function answerBy(remaining: number, now: Instant): Instant {
+export function respondBy(remaining: number, now: Instant): Instant {
   const budget = Math.min(remaining, deadlineMsMax);
   return after(now, budget - Math.min(returnMsMax, Math.max(0, budget) / 10));
 }

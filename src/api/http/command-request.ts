@@ -3,15 +3,15 @@
 
 import { parseCommands, RequestError } from "./json-commands.js";
 
-/** A word of a command: text, or bytes as they came. */
-export type Word = string | Uint8Array;
+/** An argument of a command: text, or bytes as they came. */
+export type Arg = string | Uint8Array;
 
-/** How the answer looks: one result, a list, a list of which all or nothing ran, or a stream. */
-export type AnswerForm = "one" | "pipeline" | "multi-exec" | "stream";
+/** How the response looks: one result, a list, a list of which all or nothing ran, or a stream. */
+export type ResponseForm = "one" | "pipeline" | "multi-exec" | "stream";
 
 export type Asked = {
-  readonly form: AnswerForm;
-  readonly commands: readonly (readonly Word[])[];
+  readonly form: ResponseForm;
+  readonly commands: readonly (readonly Arg[])[];
   /** The number of a database; undefined = 0. */
   readonly database: string | undefined;
 };
@@ -62,7 +62,7 @@ function unescaped(part: string): Uint8Array {
 /**
  * The commands of a request.
  * @param body undefined = the method has none
- * @throws {RequestError} when there is none, or one has something other than words
+ * @throws {RequestError} when there is none, or one has something other than arguments
  */
 export async function readCommands(
   { path, query, database }: Url,
@@ -75,7 +75,7 @@ export async function readCommands(
   if (body !== undefined && (first === undefined || isList)) {
     const commands = await parseCommands(body, isList);
     if (!isList) return { form: "one", commands, database };
-    if (name === "multi-exec") for (const one of commands) demandPlain(one);
+    if (name === "multi-exec") for (const one of commands) requirePlain(one);
     return { form: name, commands, database };
   }
   if (first === undefined)
@@ -88,7 +88,7 @@ export async function readCommands(
 }
 
 /** The databases that commands select before any of them changes the user. */
-export function selectsIn(commands: readonly (readonly Word[])[]): string[] {
+export function selectsIn(commands: readonly (readonly Arg[])[]): string[] {
   const login = commands.findIndex(([first = ""]) => nameOf(first) === "auth");
   return commands
     .slice(0, login < 0 ? undefined : login)
@@ -99,34 +99,34 @@ export function selectsIn(commands: readonly (readonly Word[])[]): string[] {
 const urgent = /^(?:(?:h|get)?del(?:ex)?|unlink|flush(?:db|all)|holdfast\..*)$/;
 
 /** Whether an overloaded node may reject these commands. */
-export function areSheddable(commands: readonly (readonly Word[])[]): boolean {
+export function areSheddable(commands: readonly (readonly Arg[])[]): boolean {
   return !commands.some(([first = ""]) => urgent.test(nameOf(first)));
 }
 
-function demandPlain([first = ""]: readonly Word[]): void {
+function requirePlain([first = ""]: readonly Arg[]): void {
   const name = nameOf(first);
   if (!transactional.has(name)) return;
   throw new RequestError(`ERR ${name.toUpperCase()} is not allowed inside a transaction`);
 }
 
-function nameOf(word: Word): string {
-  return (typeof word === "string" ? word : Buffer.from(word).toString("latin1")).toLowerCase();
+function nameOf(arg: Arg): string {
+  return (typeof arg === "string" ? arg : Buffer.from(arg).toString("latin1")).toLowerCase();
 }
 
 /** Requests of Redis' protocol, one behind the other. */
-export function encodeCommands(commands: readonly (readonly Word[])[]): Buffer {
+export function encodeCommands(commands: readonly (readonly Arg[])[]): Buffer {
   return Buffer.concat([...encodedParts(commands)]);
 }
 
 /** The same in parts that each take a few milliseconds at most. */
-export function* encodedParts(commands: readonly (readonly Word[])[]): Generator<Uint8Array> {
+export function* encodedParts(commands: readonly (readonly Arg[])[]): Generator<Uint8Array> {
   let text = "";
-  for (const words of commands) {
-    text += `*${words.length}\r\n`;
-    for (const word of words) {
-      if (typeof word === "string") text += `$${Buffer.byteLength(word)}\r\n${word}\r\n`;
+  for (const args of commands) {
+    text += `*${args.length}\r\n`;
+    for (const arg of args) {
+      if (typeof arg === "string") text += `$${Buffer.byteLength(arg)}\r\n${arg}\r\n`;
       else {
-        yield Buffer.concat([Buffer.from(`${text}$${word.length}\r\n`), word]);
+        yield Buffer.concat([Buffer.from(`${text}$${arg.length}\r\n`), arg]);
         text = "\r\n";
       }
       if (text.length < partLength) continue;

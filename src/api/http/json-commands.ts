@@ -57,9 +57,9 @@ class Parser {
 
   *#command(): Generator<undefined, string[]> {
     if (!this.#begin(noCommand)) throw new RequestError(noCommand);
-    const words: string[] = [];
+    const args: string[] = [];
     do {
-      if (words.push(this.#word()) > limits.respWordsMax) {
+      if (args.push(this.#arg()) > limits.respWordsMax) {
         throw new RequestError(`ERR a command may have at most ${limits.respWordsMax} arguments`);
       }
       if (++this.#values > valuesMax) {
@@ -70,7 +70,7 @@ class Parser {
       this.#turnStart = { at: this.#at, values: this.#values };
       yield;
     } while (this.#hasMore());
-    return words;
+    return args;
   }
 
   #peek(): number | undefined {
@@ -95,7 +95,7 @@ class Parser {
     return next === comma;
   }
 
-  #word(): string {
+  #arg(): string {
     const body = this.#body;
     const first = this.#peek();
     if (first === quote) return this.#string();

@@ -15,7 +15,6 @@ import type { ApiCalls } from "../grpc/api-calls.js";
 import { errorOf } from "../resp/data.js";
 import type { Database } from "../resp/databases.js";
 import type { RedisListener } from "../resp/listener.js";
-import { CommandAnswer } from "./command-answer.js";
 import {
   type Asked,
   areSheddable,
@@ -25,25 +24,26 @@ import {
   selectsIn,
   type Url,
 } from "./command-request.js";
+import { CommandResponse } from "./command-response.js";
 import { RequestError } from "./json-commands.js";
 
 export type RestApiOptions = {
   readonly redis: Pick<RedisListener, "open" | "database" | "memory" | "serves" | "isReadNearby">;
   readonly guard: AccessGuard;
-  readonly bounds: RateLimiters;
+  readonly limiters: RateLimiters;
   readonly queue: RequestQueue;
   readonly calls: Pick<ApiCalls, "serves" | "answer">;
-  /** The nodes of the cluster, whose pages and names are no strangers'. */
+  /** The cluster's nodes, whose origins and host names are trusted. */
   readonly nodes: () => readonly Reached[];
 };
 
-/** JSON may need six characters for one byte of a word. */
+/** JSON may need six characters for one byte of an argument. */
 const bodyBytesMax = 2 * limits.respRequestBytesMax;
 /** Milliseconds that running requests have when the node stops. */
 const drainMs = 500;
-const lookMs = 10;
+const pollMs = 10;
 const methods: readonly (string | undefined)[] = ["GET", "HEAD", "POST", "PUT"];
-const usual = { "cache-control": "no-store", "x-content-type-options": "nosniff" };
+const defaultHeaders = { "cache-control": "no-store", "x-content-type-options": "nosniff" };
 
 export class RestApi {
   readonly #options: RestApiOptions;
@@ -53,7 +53,7 @@ export class RestApi {
     this.#options = options;
   }
 
-  /** Whether a request is for this door, and not for a page that does not exist. */
+  /** Whether a request is for this listener, and not for a page that does not exist. */
   isFor({ method, headers, url = "" }: IncomingMessage): boolean {
     if (method !== "GET" && method !== "HEAD") return true;
     const [, first = "", , third = ""] = url.split(/[/?]/);
@@ -83,13 +83,13 @@ export class RestApi {
         return;
       }
       const isStream = /\btext\/event-stream\b/.test(request.headers.accept ?? "");
-      const asked = await readCommands(url, body, isStream);
-      const encoded = await encodedFor(asked);
+      const requested = await readCommands(url, body, isStream);
+      const encoded = await encodedFor(requested);
       const run = (): void => {
-        if (!response.destroyed) this.#run(request, response, caller, { ...asked, encoded });
+        if (!response.destroyed) this.#run(request, response, caller, { ...requested, encoded });
       };
       if (this.#options.queue.isFree) run();
-      else await this.#queued(response, { ...asked, encoded }, run);
+      else await this.#queued(response, { ...requested, encoded }, run);
     } catch (error) {
       if (response.headersSent || response.destroyed) return;
       if (error instanceof RequestError || error instanceof CommandError)
@@ -123,12 +123,12 @@ export class RestApi {
   /** Waits until the running requests are answered, but not long. */
   async close(): Promise<void> {
     const until = performance.now() + drainMs;
-    while (this.#running > 0 && performance.now() < until) await delay(lookMs);
+    while (this.#running > 0 && performance.now() < until) await delay(pollMs);
   }
 
   /**
-   * Who asks. Only a token proves that the caller itself wants this: a browser has its address, and
-   * perhaps a certificate, and uses them for any page that it shows.
+   * The caller. Only a token proves that the caller itself wants this: a browser has its address,
+   * and perhaps a certificate, and uses them for any page that it shows.
    * @throws {CacheError} UNAUTHENTICATED, or PERMISSION_DENIED for pages of other sites
    */
   #callerOf(request: IncomingMessage, { token }: Url): Caller {
@@ -142,7 +142,8 @@ export class RestApi {
     if (caller.shown?.kind === "token") return caller;
     const refusal = strangerOf({ headers, ...connectionOf(socket), nodes: nodes() }, false);
     if (refusal !== undefined) throw new CacheError("PERMISSION_DENIED", refusal);
-    // A browser sends neither to another site without asking it first, and here nobody says yes.
+    // A browser sends neither to another site without a preflight request, which is never approved
+    // here.
     const isMeant =
       headers.authorization !== undefined ||
       /^application\/json\b/i.test(headers["content-type"] ?? "");
@@ -189,7 +190,7 @@ export class RestApi {
     caller: Caller,
     { form, commands, database, encoded }: Asked & { readonly encoded: Buffer },
   ): void {
-    const { redis, bounds } = this.#options;
+    const { redis, limiters } = this.#options;
     const selected = database === undefined ? undefined : this.#select(caller, database);
     // After a SELECT that failed, the rest of a pipeline would run in the wrong database.
     if (form === "pipeline") for (const number of selectsIn(commands)) this.#select(caller, number);
@@ -201,7 +202,7 @@ export class RestApi {
     const isRaw = isRawWanted(request, form);
     const { remoteAddress = "" } = socket;
     let connection: Exclude<ReturnType<typeof redis.open>, string> | undefined;
-    const answer = new CommandAnswer({
+    const reply = new CommandResponse({
       response,
       form,
       count: commands.length,
@@ -209,14 +210,16 @@ export class RestApi {
       isRaw,
       headers: () => {
         const isNearby = connection !== undefined && redis.isReadNearby(connection.namespace);
-        const past = isNearby ? Buffer.from(connection?.past.token() ?? []) : Buffer.alloc(0);
-        if (past.length === 0) return usual;
-        return { ...usual, "upstash-sync-token": past.toString("base64url") };
+        const readYourWrites = isNearby
+          ? Buffer.from(connection?.readYourWrites.token() ?? [])
+          : Buffer.alloc(0);
+        if (readYourWrites.length === 0) return defaultHeaders;
+        return { ...defaultHeaders, "upstash-sync-token": readYourWrites.toString("base64url") };
       },
     });
-    const bound = bounds.caller(remoteAddress, caller.name);
-    const visitor = { caller, bound, isBrief: form !== "stream", ...selected };
-    const opened = redis.open(answer, `${socket.localAddress}:${socket.localPort}`, visitor);
+    const rateLimiter = limiters.caller(remoteAddress, caller.name);
+    const visitor = { caller, rateLimiter, isBrief: form !== "stream", ...selected };
+    const opened = redis.open(reply, `${socket.localAddress}:${socket.localPort}`, visitor);
     if (typeof opened === "string") {
       refuse(response, 503, opened);
       return;
@@ -224,8 +227,8 @@ export class RestApi {
     connection = opened;
     const seen = headers["upstash-sync-token"];
     if (typeof seen === "string" && seen !== "")
-      connection.past.remember(Buffer.from(seen, "base64url"));
-    answer.emit("data", encoded);
+      connection.readYourWrites.remember(Buffer.from(seen, "base64url"));
+    reply.emit("data", encoded);
   }
 }
 
@@ -276,6 +279,6 @@ function send(
   headers: Readonly<Record<string, string>> = {},
 ): void {
   const type = { "content-type": "application/json", "content-length": Buffer.byteLength(body) };
-  response.writeHead(status, { ...type, ...usual, ...headers });
+  response.writeHead(status, { ...type, ...defaultHeaders, ...headers });
   response.end(body);
 }

@@ -28,7 +28,7 @@ export type HttpSources = {
   readonly metricsType: string;
   /** Whether the cluster does without this node. Default: it does not. */
   readonly isOutside?: () => boolean;
-  /** Default: asks nobody for anything. */
+  /** Default: requires no credentials. */
   readonly guard?: AccessGuard;
   /** Default: none. */
   readonly console?: Pick<Console, "answer">;
@@ -49,22 +49,22 @@ type Page = {
 
 const open: Permission = { scope: "node", action: "none" };
 
-/** All pages by path. Orchestrators look at the open ones. */
+/** All pages by path. Orchestrators probe the open ones. */
 export const pages: Readonly<Record<string, Page>> = {
-  "/livez": { permission: open, answer: (response) => answer(response, 200, "alive\n") },
+  "/livez": { permission: open, answer: (response) => sendResponse(response, 200, "alive\n") },
   "/readyz": {
     permission: open,
-    answer: (response, { notReady }) => answerReady(response, notReady()),
+    answer: (response, { notReady }) => respondReady(response, notReady()),
   },
   /**
-   * For rolling updates: the next node may stop only when this one, all copies and votes are back.
-   * With `?patience=SECONDS`, a node that is down holds up this process only for so long.
+   * For rolling updates: the next node may stop only when this one, all replicas and votes are
+   * back. With `?patience=SECONDS`, a node that is down holds up this process only for so long.
    */
   "/readyz/copies": {
     permission: open,
     answer: (response, { notReady, unhealthy }, _seen, query) => {
       const isLate = process.uptime() > Number(query.get("patience") ?? Number.NaN);
-      answerReady(response, notReady() ?? unhealthy?.(isLate));
+      respondReady(response, notReady() ?? unhealthy?.(isLate));
     },
   },
   /**
@@ -79,7 +79,7 @@ export const pages: Readonly<Record<string, Page>> = {
         response.end();
         return;
       }
-      answer(response, 200, await metrics(seen), { "content-type": metricsType });
+      sendResponse(response, 200, await metrics(seen), { "content-type": metricsType });
     },
   },
 };
@@ -87,8 +87,8 @@ export const pages: Readonly<Record<string, Page>> = {
 /** The default of {@link HttpServer}. */
 const requestMsMax = 5000;
 /**
- * Milliseconds that an idle connection is kept: longer than load balancers do. Whoever sends on a
- * connection that ends at that moment cannot know whether the command was run.
+ * Milliseconds that an idle connection is kept: longer than load balancers do. A client that sends
+ * on a connection that ends at that moment cannot know whether the command was run.
  */
 const idleMsMax = 75_000;
 /** Checks for slow requests in that time. By default, Node.js checks only every 30 seconds. */
@@ -109,7 +109,7 @@ export class HttpServer {
     };
     this.#server = createServer(timing, (request, response) => {
       respond(request, response, sources).catch((error: unknown) => {
-        answer(response, 500, `${String(error)}\n`);
+        sendResponse(response, 500, `${String(error)}\n`);
       });
     });
     this.#server.on("clientError", (_error, socket) => socket.destroy());
@@ -145,12 +145,12 @@ export class HttpServer {
   #secure(secured: (onSocket: OnSocket) => OnSocket): void {
     const listeners = this.#server.listeners("connection");
     this.#server.removeAllListeners("connection");
-    const hear = (socket: Socket): void => {
-      // A handshake may end after `close`, which would then wait as long as its client goes on.
+    const receive = (socket: Socket): void => {
+      // A handshake may end after `close`, which would then wait as long as its client continues.
       if (!this.#server.listening) socket.destroy();
       else for (const listener of listeners) listener.call(this.#server, socket);
     };
-    this.#server.on("connection", secured(hear));
+    this.#server.on("connection", secured(receive));
   }
 }
 
@@ -174,12 +174,12 @@ async function respond(
     return;
   }
   if (request.method !== "GET" && request.method !== "HEAD") {
-    answer(response, 405, "only GET is allowed\n");
+    sendResponse(response, 405, "only GET is allowed\n");
     return;
   }
   const page = isPage ? pages[path] : undefined;
   if (page === undefined) {
-    answer(response, 404, "not found; available paths are /, /livez, /readyz and /metrics\n");
+    sendResponse(response, 404, "not found; available paths are /, /livez, /readyz and /metrics\n");
     return;
   }
   let seen: NamespaceView | undefined;
@@ -215,20 +215,23 @@ function admitted(
 function refuse(response: ServerResponse, { code, message }: CacheError): void {
   const isUnknown = code === "UNAUTHENTICATED";
   const headers = isUnknown ? { "www-authenticate": "Bearer" } : {};
-  answer(response, isUnknown ? 401 : 403, `${code}: ${message}\n`, headers);
+  sendResponse(response, isUnknown ? 401 : 403, `${code}: ${message}\n`, headers);
 }
 
-function answerReady(response: ServerResponse, obstacle: string | undefined): void {
-  answer(response, obstacle === undefined ? 200 : 503, `${obstacle ?? "ready"}\n`);
+function respondReady(response: ServerResponse, blocker: string | undefined): void {
+  sendResponse(response, blocker === undefined ? 200 : 503, `${blocker ?? "ready"}\n`);
 }
 
-function answer(
+function sendResponse(
   response: ServerResponse,
   status: number,
   body: string | Uint8Array,
   headers: OutgoingHttpHeaders = {},
 ): void {
-  const usual = { "content-type": "text/plain; charset=utf-8", "cache-control": "no-store" };
-  response.writeHead(status, { ...usual, ...headers });
+  const defaultHeaders = {
+    "content-type": "text/plain; charset=utf-8",
+    "cache-control": "no-store",
+  };
+  response.writeHead(status, { ...defaultHeaders, ...headers });
   response.end(body);
 }

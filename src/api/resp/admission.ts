@@ -19,7 +19,7 @@ const onlySubscribers =
 
 /** Whether a command changes which replies come, and how: that needs a connection that lasts. */
 function changesReplies(command: Command, [, second]: Args): boolean {
-  if (["hello", "monitor"].includes(command.name) || (isClientCommand(command) && command.tells))
+  if (["hello", "monitor"].includes(command.name) || (isClientCommand(command) && command.pushes))
     return true;
   return command.name === "client" && upper(second) === "REPLY";
 }
@@ -32,18 +32,18 @@ export function refusalOf(
     readonly isBrief?: boolean;
   },
   command: Command | undefined,
-  words: Args,
+  args: Args,
 ): string | undefined {
   if (command === undefined) {
-    const [name = "", ...rest] = words.map(textOf);
+    const [name = "", ...rest] = args.map(textOf);
     return unknownCommand(name, rest);
   }
-  const wrong = malformed(command, words);
+  const wrong = malformed(command, args);
   if (wrong !== undefined) return wrong;
-  if (client.caller === undefined && permissionOf(command, words)?.action !== "none") {
+  if (client.caller === undefined && permissionOf(command, args)?.action !== "none") {
     return notSignedIn;
   }
-  if (client.isBrief === true && changesReplies(command, words)) {
+  if (client.isBrief === true && changesReplies(command, args)) {
     const shown = command.name.toUpperCase();
     return `ERR ${shown} is not available over HTTP: it needs a persistent Redis connection`;
   }
@@ -60,15 +60,15 @@ const neverLimited = new Set(["select", "multi", "discard", "reset"]);
 
 /** Counts a request, or one for each of its keys. Returns the error if that is too many. */
 export function rateLimitError(
-  bound: RateLimiter,
+  rateLimiter: RateLimiter,
   command: Command | undefined,
-  words: Args,
+  args: Args,
 ): string | undefined {
   if (command !== undefined && neverLimited.has(command.name)) return undefined;
   const hasKeys =
-    command !== undefined && !isClientCommand(command) && malformed(command, words) === undefined;
+    command !== undefined && !isClientCommand(command) && malformed(command, args) === undefined;
   try {
-    bound.take(hasKeys ? Math.max(1, keysOf(command, words).length) : 1);
+    rateLimiter.take(hasKeys ? Math.max(1, keysOf(command, args).length) : 1);
     return undefined;
   } catch (error) {
     if (!(error instanceof CacheError)) throw error;

@@ -46,7 +46,7 @@ const advice = new Map(
   unserved.flatMap(([text, names]) => names.split(/\s+/).map((name) => [name, text] as const)),
 );
 
-/** The error for a command that is not in the table. Clients know the words of Redis. */
+/** The error for a command that is not in the table. Clients match on Redis' error text. */
 export function unknownCommand(name: string, args: readonly string[]): string {
   const instead = advice.get(name.toLowerCase());
   if (instead !== undefined) {

@@ -29,7 +29,7 @@ export class ClientMemory {
     return this.#bytes;
   }
 
-  /** Notes what a client holds now. May cut off clients, this one too. */
+  /** Records what a client holds now. May disconnect clients, this one too. */
   note(holder: Holder, bytes: number): void {
     const before = holder.heldBytes;
     if (Math.abs(bytes - before) < stepBytes && bytes > 0) return;

@@ -13,13 +13,13 @@ export class ClientState {
   readonly library = { name: "", version: "" };
   name = "";
   version: RespVersion = 2;
-  readsCopies = false;
+  readsReplicas = false;
   transaction: Transaction | undefined;
   isExecuting = false;
   queue: RequestQueue | undefined;
   watched: WatchedKey[] = [];
   tracker: Tracker | undefined;
-  readonly past = new ReadYourWrites();
+  readonly readYourWrites = new ReadYourWrites();
   readonly written = new WrittenShards();
   lastCommand = "";
   wantsReplies: Client["wantsReplies"] = "yes";
@@ -27,7 +27,7 @@ export class ClientState {
   #followed: Followed | undefined;
 
   noteWrite(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void {
-    this.past.note(slot, sequence);
+    this.readYourWrites.note(slot, sequence);
     this.written.note(namespace, shard, sequence, map);
   }
 

@@ -37,7 +37,7 @@ export type Transaction = {
 };
 
 /** A command of a transaction, with the database that is selected when it runs. */
-export type Queued = Database & { readonly command: Command; readonly words: Args };
+export type Queued = Database & { readonly command: Command; readonly args: Args };
 
 /** A key that the client watches, in the namespace that it had opened. */
 export type WatchedKey = Watched & {
@@ -60,16 +60,16 @@ export type Services = {
   readonly stats: CommandStats;
   readonly tracking: Tracking;
   readonly commands: readonly Command[];
-  /** The present clients, by their number. */
+  /** The current clients, by their number. */
   readonly clients: ReadonlyMap<number, Client>;
 };
 
 export type Client = Subscriber & {
   readonly id: number;
   readonly kind: "cluster" | "proxy";
-  /** Its address and that of its door, "host:port". */
+  /** Its address and that of its listener, "host:port". */
   readonly address: string;
-  readonly door: string;
+  readonly localAddress: string;
   /** Milliseconds since 1970. */
   readonly since: number;
   readonly services: Services;
@@ -85,9 +85,9 @@ export type Client = Subscriber & {
   namespace: string;
   /** undefined = it has to sign in. */
   caller: Caller | undefined;
-  /** Whether reads may be answered by copies of this node. */
-  readsCopies: boolean;
-  /** The mode of its reads; undefined = as the namespace says, which lets copies answer. */
+  /** Whether reads may be answered by replicas of this node. */
+  readsReplicas: boolean;
+  /** The mode of its reads; undefined = as the namespace says, which lets replicas answer. */
   readonly readMode: ReadMode | undefined;
   transaction: Transaction | undefined;
   /** Whether its transaction runs now. */
@@ -97,12 +97,12 @@ export type Client = Subscriber & {
   watched: WatchedKey[];
   /** Its own cache of values; undefined = it does not say that it has one. */
   tracker: Tracker | undefined;
-  /** What it has written, so that copies never show it its own past. */
-  readonly past: ReadYourWrites;
+  /** Its write positions, for read-your-writes on replicas. */
+  readonly readYourWrites: ReadYourWrites;
   readonly written: WrittenShards;
   /** Its requests that wait. */
   readonly waits: Waits;
-  /** Whether it waits for replies: CLIENT REPLY. It hears what it is told unasked all the same. */
+  /** Whether it waits for replies: CLIENT REPLY. It still receives push messages. */
   wantsReplies: "yes" | "no" | "not the next";
   /** Of the node's slots when it connected or last asked; see {@link ClusterView.generation}. */
   slotsGeneration: number;
@@ -116,9 +116,9 @@ export type Client = Subscriber & {
   signOut(): void;
   /** Why the client may not do this in a namespace, or without one in the cluster. */
   denial(action: Action, namespace?: string): ErrorReply | undefined;
-  /** Whether it may; cheaper than {@link denial} where the answer is often no. */
+  /** Whether it may; cheaper than {@link denial} where the response is often no. */
   may(action: Action, namespace?: string): boolean;
-  /** Hears how long a result is as soon as it is here, even before it can be sent. */
+  /** Called with a result's size as soon as it arrives, even before it can be sent. */
   received(bytes: number): void;
   /** Ends the connection, once all replies have left. */
   end(): void;
@@ -128,9 +128,9 @@ export type Client = Subscriber & {
 
 /** A command that the client's node runs itself. */
 export type ClientCommand = Described & {
-  readonly serve: (client: Client, words: Args) => Reply | undefined | Promise<Reply>;
-  /** For commands whose client is told what they do: the messages, which `serve` sends. */
-  readonly tells?: ((client: Client, words: Args) => readonly Reply[]) | undefined;
+  readonly serve: (client: Client, args: Args) => Reply | undefined | Promise<Reply>;
+  /** For commands that reply with push messages: the messages, which `serve` sends. */
+  readonly pushes?: ((client: Client, args: Args) => readonly Reply[]) | undefined;
   /** Whether it works while a client of the second version of the protocol is subscribed. */
   readonly isForSubscribers?: boolean | undefined;
   /** Whether later requests may begin while only its reply is missing. */
@@ -153,13 +153,13 @@ export function clientCommands(
   rows: Readonly<Record<string, readonly [arity: number, summary: string, row: Row]>>,
 ): ClientCommand[] {
   return Object.entries(rows).map(([name, [arity, summary, row]]) => {
-    const { keys, writes, parts, precheck, tells, isForSubscribers, isOvertaken, isImmediate } =
+    const { keys, writes, parts, precheck, pushes, isForSubscribers, isOvertaken, isImmediate } =
       row;
     const help = parts && helpOf(name, parts);
     const serve: ClientCommand["serve"] =
       help === undefined
         ? row.serve
-        : (client, words) => (isHelp(words) ? help : row.serve(client, words));
+        : (client, args) => (isHelp(args) ? help : row.serve(client, args));
     // Every command has every field, so that V8 sees one object layout.
     return {
       name,
@@ -171,7 +171,7 @@ export function clientCommands(
       parts,
       precheck,
       serve,
-      tells,
+      pushes,
       isForSubscribers,
       isOvertaken,
       isImmediate,
@@ -180,7 +180,7 @@ export function clientCommands(
 }
 
 /** Bytes of names, channels, keys and queued commands that a client wants its node to remember. */
-export function keptBytes(client: Client): number {
+export function retainedBytes(client: Client): number {
   const { name, library, transaction, watched } = client;
   const names = name.length + library.name.length + library.version.length;
   const keys = watched.reduce((sum, { key }) => sum + key.length, 0);

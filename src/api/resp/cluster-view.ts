@@ -65,7 +65,7 @@ export class ClusterView {
     return this.#generation;
   }
 
-  /** Notes a page of a scan. False = the node's slots have changed, so it may miss keys. */
+  /** Records a page of a scan. False = the node's slots have changed, so it may miss keys. */
   continuesScan(
     client: { readonly slotsGeneration: number },
     cursor: number,
@@ -97,7 +97,7 @@ export class ClusterView {
   /** @param home the slot of all keys, if the client's database keeps them in one */
   async slots(home?: Slot): Promise<Reply> {
     const parts = await this.#parts(home);
-    // Clients would take an empty list for the truth, and ask nobody else.
+    // Clients would accept an empty list and not ask another node.
     if (parts.length === 0) return notReady;
     return parts.flatMap(({ slots, nodes }) =>
       slots.map(
@@ -148,7 +148,7 @@ export class ClusterView {
       const own = isPrimary ? (part?.slots ?? []) : [];
       const bus = `${endpoint.host}:${endpoint.port}@${endpoint.port}`;
       const ranges = own.map(({ lo, hi }) => (lo === hi ? `${lo}` : `${lo}-${hi}`));
-      const words = [
+      const args = [
         endpoint.id,
         bus,
         flags,
@@ -159,7 +159,7 @@ export class ClusterView {
         link,
         ...ranges,
       ];
-      lines.push(words.join(" "));
+      lines.push(args.join(" "));
     }
     return { kind: "text", text: `${lines.join("\n")}\n` };
   }

@@ -27,7 +27,7 @@ import type { Client, Command } from "./client.js";
 import type { Call } from "./command-stats.js";
 import { isScript } from "./commands/scripting.js";
 import { mayMove, moveAcrossSlots } from "./cross-slot-moves.js";
-import type { StepAnswer } from "./data.js";
+import type { StepResponse } from "./data.js";
 import type { MaybeAsync } from "./maybe-async.js";
 import type { Facts } from "./namespace-facts.js";
 import { isNativeDelete, runNative } from "./plain.js";
@@ -171,7 +171,7 @@ export class CommandPipeline {
     if (joins) this.#parts.joins.prepare(this.#client, slot, key);
     if (this.#mustWait(slot)) return false;
     const one = slotCommand(command, args, slot, this.#client.tracker?.cachesReads, false);
-    if (this.#queues.isBusy(slot) || this.#mayGetCompany(slot)) {
+    if (this.#queues.isBusy(slot) || this.#mayBatchWithNext(slot)) {
       one.due = this.#replies.open();
       this.#queues.add(one);
     } else if (joins) {
@@ -206,7 +206,7 @@ export class CommandPipeline {
   }
 
   /** Whether later commands in the input could share a round trip with this one. */
-  #mayGetCompany(slot: Slot): boolean {
+  #mayBatchWithNext(slot: Slot): boolean {
     const { isOrdered, kind } = this.#client;
     return isOrdered && kind === "proxy" && this.#replies.hasMore() && !this.#isLocal(slot);
   }
@@ -302,7 +302,8 @@ export class CommandPipeline {
     this.#joined = undefined;
     const { answer, from, isApplied } = step;
     const queue: SlotCommand[] = [];
-    const finish = (ended: StepAnswer): void => this.#completeShared(commands, ended, queue, from);
+    const finish = (ended: StepResponse): void =>
+      this.#completeShared(commands, ended, queue, from);
     if (!(answer instanceof Promise)) {
       finish(answer);
       if (queue.length > 0) this.#queues.hold(slot, Promise.resolve(), queue);
@@ -330,13 +331,13 @@ export class CommandPipeline {
     const commands = queue.splice(0, isShared ? sharedLength(queue, client, facts) : 1);
     if (commands.length === 1) return this.#start(first);
     const [key = emptyBytes] = keysOf(first.command, first.args);
-    const answer = client.services.data.step(client, key, {
+    const response = client.services.data.step(client, key, {
       work: { kind: "pipeline", commands: commands.map(({ args }) => args) },
       isRead: first.command.writes !== true,
       keeps: first.isTracked,
       operations: commands.map(({ command }) => command.operation),
     });
-    return Promise.resolve(answer).then((ended) => this.#completeShared(commands, ended, queue));
+    return Promise.resolve(response).then((ended) => this.#completeShared(commands, ended, queue));
   }
 
   /** Starts one command. Returns a promise if it may still be evaluated, or evaluated again. */
@@ -415,22 +416,22 @@ export class CommandPipeline {
   /** Completes the commands that a shared step has run, and puts the others back in their queue. */
   #completeShared(
     commands: readonly SlotCommand[],
-    answer: StepAnswer,
+    response: StepResponse,
     queue: SlotCommand[] | undefined,
     from = 0,
   ): void {
     let done = 0;
-    if (!("kind" in answer)) {
-      for (const one of commands.slice(0, answer.replies.length - from)) {
-        this.#complete(one, answer.replies[from + done++] ?? null);
+    if (!("kind" in response)) {
+      for (const one of commands.slice(0, response.replies.length - from)) {
+        this.#complete(one, response.replies[from + done++] ?? null);
       }
       // A step that ends early is not sent much more than it takes.
       const next = commands[done];
       if (next !== undefined) next.sharedMax = Math.max(1, 4 * done);
-    } else if (queue !== undefined && refusalsOfOne.has(answer.code)) {
+    } else if (queue !== undefined && refusalsOfOne.has(response.code)) {
       for (const one of commands) one.sharedMax = 1;
     } else {
-      for (const one of commands) this.#complete(one, answer);
+      for (const one of commands) this.#complete(one, response);
       return;
     }
     if (done < commands.length) queue?.unshift(...commands.slice(done));

@@ -13,7 +13,7 @@ export type CommandCounts = { calls: number; us: number; rejected: number; faile
 /** A command that runs. */
 export type Call = {
   readonly command: Described;
-  readonly words: Args;
+  readonly args: Args;
   readonly client: {
     readonly kind: "cluster" | "proxy";
     readonly address: string;
@@ -24,7 +24,7 @@ export type Call = {
   readonly namespace: string;
   readonly database: number;
   /** As `performance.now` has it. */
-  readonly begunAt: number;
+  readonly startedAt: number;
 };
 
 export type SlowEntry = {
@@ -33,15 +33,15 @@ export type SlowEntry = {
   readonly time: number;
   readonly us: number;
   /** One character per byte. Under overload most commands are logged, and strings are cheap. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly address: string;
   readonly name: string;
-  /** Only those who may read it see the entry; undefined = those who may read all namespaces. */
+  /** Only its readers see the entry; undefined = only readers of all namespaces. */
   readonly namespace: string | undefined;
 };
 
 /** What an entry keeps of a command, as in Redis. */
-const [wordsMax, wordBytesMax] = [32, 128];
+const [argsMax, argBytesMax] = [32, 128];
 /** The most entries, whatever `slowlog-max-len` says. */
 const entriesMax = 4096;
 /** Scripts make up their own errors, so the kinds that are counted need a bound. */
@@ -76,8 +76,8 @@ export class CommandStats {
   /** A call in a batch was answered with an error. */
   failed(name: string, error: Reply): void {
     this.count(name).failed++;
-    this.#noteError(error);
-    this.#noteRejection(error, { command: name });
+    this.#recordError(error);
+    this.#recordRejection(error, { command: name });
   }
 
   count(name: string, calls = 1, eachUs = 0): CommandCounts {
@@ -90,21 +90,21 @@ export class CommandStats {
 
   /** @param reply undefined = the command has none */
   ended(call: Call, reply: Reply | undefined): void {
-    const { command, words, client, namespace: own, begunAt } = call;
+    const { command, args, client, namespace: own, startedAt } = call;
     if (!this.monitors.isEmpty) this.monitors.show(call);
-    const counts = this.count(callName(command, words));
-    if (reply !== undefined && this.#noteError(reply)) counts.failed++;
+    const counts = this.count(callName(command, args));
+    if (reply !== undefined && this.#recordError(reply)) counts.failed++;
     // A rejected step of a transaction gives the same error to all its commands.
     const error = command.name === "exec" && Array.isArray(reply) ? reply.find(isError) : reply;
     if (error !== undefined && isError(error)) {
       // Redis Cluster rejects keys of several slots, too.
       const isUsual = client.kind === "cluster" && error.text.startsWith("CROSSSLOT");
-      if (!isUsual) this.#noteRejection(error, { command: command.name, namespace: own });
+      if (!isUsual) this.#recordRejection(error, { command: command.name, namespace: own });
     }
     // Waiting for others is not being slow.
     const mayBlock =
       command.name.startsWith("wait") || ("waitMs" in command && command.waitMs !== undefined);
-    const us = mayBlock ? 0 : 1000 * (performance.now() - begunAt);
+    const us = mayBlock ? 0 : 1000 * (performance.now() - startedAt);
     counts.us += us;
     if (this.slowUs < 0 || us < this.slowUs || command.name === "exec") return;
     const { address, name } = client;
@@ -114,7 +114,7 @@ export class CommandStats {
       id: this.#nextId++,
       time: Math.floor(Date.now() / 1000),
       us: Math.round(us),
-      words: keptOf(command, words),
+      args: retainedOf(command, args),
       address,
       name,
       namespace,
@@ -125,11 +125,11 @@ export class CommandStats {
   /** A request was refused before it could run. */
   rejected(command: Described | undefined, reply: Reply): void {
     if (command !== undefined) this.#countsOf(command.name).rejected++;
-    this.#noteError(reply);
-    this.#noteRejection(reply, { command: command?.name });
+    this.#recordError(reply);
+    this.#recordRejection(reply, { command: command?.name });
   }
 
-  #noteRejection(reply: Reply, request: Rejected): void {
+  #recordRejection(reply: Reply, request: Rejected): void {
     if (isError(reply)) this.#rejections.note(reply, request);
   }
 
@@ -150,7 +150,7 @@ export class CommandStats {
   }
 
   /** Returns whether the reply is an error. */
-  #noteError(reply: Reply): boolean {
+  #recordError(reply: Reply): boolean {
     const text = errorTextOf(reply);
     if (text === undefined) return false;
     this.errors++;
@@ -168,22 +168,24 @@ function errorTextOf(reply: Reply): string | undefined {
   return isEncodedError ? textOf(reply.bytes.subarray(0, 40)) : undefined;
 }
 
-/** With its subcommand. Unknown ones never run, so there are only so many names. */
-export function callName({ name, parts }: Described, words: Args): string {
-  const second = words[1];
+/** With its subcommand. Unknown commands never run, so the number of names is bounded. */
+export function callName({ name, parts }: Described, args: Args): string {
+  const second = args[1];
   return parts === undefined || second === undefined
     ? name
     : `${name}|${textOf(second).toLowerCase()}`;
 }
 
-/** The words for the log: shortened copies, and none that may be a secret. */
-function keptOf({ name }: Described, words: Args): string[] {
-  const count = words.length > wordsMax ? wordsMax - 1 : words.length;
-  const kept = words.slice(0, count).map((word, at) => {
-    if (isSecret(name, words, at)) return "(redacted)";
-    const more = word.length - wordBytesMax;
-    const head = textOf(more > 0 ? word.subarray(0, wordBytesMax) : word);
+/** The arguments for the log: shortened copies, and none that may be a secret. */
+function retainedOf({ name }: Described, args: Args): string[] {
+  const count = args.length > argsMax ? argsMax - 1 : args.length;
+  const retained = args.slice(0, count).map((arg, at) => {
+    if (isSecret(name, args, at)) return "(redacted)";
+    const more = arg.length - argBytesMax;
+    const head = textOf(more > 0 ? arg.subarray(0, argBytesMax) : arg);
     return more > 0 ? `${head}... (${more} more bytes)` : head;
   });
-  return count === words.length ? kept : [...kept, `... (${words.length - count} more arguments)`];
+  return count === args.length
+    ? retained
+    : [...retained, `... (${args.length - count} more arguments)`];
 }

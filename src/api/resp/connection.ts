@@ -17,7 +17,13 @@ import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiter, RateLimiters } from "../admission/rate-limiter.js";
 import type { TurnShare } from "../admission/turn-share.js";
 import { failureReply, notSignedIn, rateLimitError, refusalOf } from "./admission.js";
-import { type Client, type Command, isClientCommand, keptBytes, type Services } from "./client.js";
+import {
+  type Client,
+  type Command,
+  isClientCommand,
+  retainedBytes,
+  type Services,
+} from "./client.js";
 import type { ClientMemory, Holder } from "./client-memory.js";
 import { ClientState } from "./client-state.js";
 import { isVisible } from "./client-visibility.js";
@@ -30,7 +36,7 @@ import { applyCaching } from "./push/tracking.js";
 import { type Due, RepliesDue } from "./replies-due.js";
 import { mayQueue, ScriptPipeline } from "./script-pipeline.js";
 import { enqueue } from "./transaction-check.js";
-import { noteFailedWatch } from "./transaction-watch.js";
+import { recordFailedWatch } from "./transaction-watch.js";
 import { Waits } from "./waiting.js";
 import { callerOn, hasRoomForMore, takeLeave, type Visitor, type Wire } from "./wire.js";
 
@@ -38,16 +44,16 @@ import { callerOn, hasRoomForMore, takeLeave, type Visitor, type Wire } from "./
 export type ConnectionOptions = {
   readonly id: number;
   readonly kind: "cluster" | "proxy";
-  readonly door: string;
+  readonly localAddress: string;
   readonly services: Services;
-  /** For a door that has signed its client in already. */
+  /** For a listener that has already authenticated its client. */
   readonly visitor?: Visitor | undefined;
 };
 
 /** The parts that all clients of a node share. */
 export type SharedParts = PipelineParts & {
   readonly guard: AccessGuard;
-  readonly bounds: RateLimiters;
+  readonly limiters: RateLimiters;
   readonly index: CommandIndex<Command>;
   /** Shared by all connections, since only one of them writes at a time. */
   readonly writer: ReplyWriter;
@@ -57,7 +63,7 @@ export type SharedParts = PipelineParts & {
   readonly logger: Logger;
 };
 
-/** Replies of one turn leave in pieces of about so many bytes. */
+/** Replies of one turn leave in pieces of about this many bytes. */
 const pieceBytes = 256 * 1024;
 /** Bytes of running requests and their replies, above which no further request begins. */
 const owedBytesMax = 8 * 1024 * 1024;
@@ -70,7 +76,7 @@ export class Connection extends ClientState implements Client, Holder {
   readonly id: number;
   readonly kind: "cluster" | "proxy";
   readonly address: string;
-  readonly door: string;
+  readonly localAddress: string;
   readonly since = Date.now();
   readonly services: Services;
   database: number;
@@ -90,7 +96,7 @@ export class Connection extends ClientState implements Client, Holder {
   readonly #isVisitor: boolean;
   readonly #options: SharedParts;
   readonly #socket: Wire;
-  #bound: RateLimiter | undefined;
+  #rateLimiter: RateLimiter | undefined;
   readonly #parser = new RequestParser();
   readonly #due = new RepliesDue(() => this.#wake());
   /** Made for the first data command whose reply has to wait. */
@@ -104,36 +110,36 @@ export class Connection extends ClientState implements Client, Holder {
   #isBlocked = false;
   /** Whether the parser's present request has not begun. */
   #isHeld = false;
-  /** Whether reading goes on once a reply has come, or the client has taken some. */
+  /** Whether reading continues once a reply has come, or the client has taken some. */
   #isStopped = false;
   #isPaused = false;
   #isFull = false;
   /** Whether other clients have their turn first. */
-  #isResting = false;
+  #isYielding = false;
   #isAwake = false;
   #isEnding = false;
   #hasEnded = false;
   #isClosed = false;
   #isAborted = false;
   #hasSentAll = false;
-  /** Whether the client has said that it wants no reply to the present request. */
+  /** Whether the client has suppressed the reply to the current request. */
   #isSkipped = false;
-  /** The request whose reply follows what the client is told meanwhile. */
+  /** The request whose reply follows the push messages sent meanwhile. */
   #answering: Due | undefined;
-  /** Bytes of what its commands made this node keep: see {@link keptBytes}. */
-  #kept = 0;
+  /** Bytes of what its commands made this node keep: see {@link retainedBytes}. */
+  #retained = 0;
   /** The bytes that arrived while reading was stopped. */
   readonly #late: Uint8Array[] = [];
 
   constructor(socket: Wire, options: ConnectionOptions, shared: SharedParts) {
     super();
-    const { id, kind, door, services, visitor } = options;
-    const { guard, bounds } = shared;
+    const { id, kind, localAddress, services, visitor } = options;
+    const { guard, limiters } = shared;
     this.#options = shared;
     this.#socket = socket;
     this.id = id;
     this.kind = kind;
-    this.door = door;
+    this.localAddress = localAddress;
     this.services = services;
     this.slotsGeneration = kind === "cluster" ? services.cluster.generation() : 0;
     this.waits = new Waits(`${services.data.options.processName}-${id}`);
@@ -148,7 +154,8 @@ export class Connection extends ClientState implements Client, Holder {
     this.#firstCaller = this.caller;
     this.recheckAccess();
     this.#parser.isTrusted = this.caller !== undefined;
-    this.#bound = visitor === undefined ? bounds.open(this.caller?.name) : visitor.bound;
+    this.#rateLimiter =
+      visitor === undefined ? limiters.open(this.caller?.name) : visitor.rateLimiter;
     if (socket.borrow === undefined) socket.on("data", (chunk) => this.#take(chunk));
     else socket.borrow((bytes, length) => this.#borrow(bytes, length));
     socket.on("end", () => {
@@ -184,7 +191,8 @@ export class Connection extends ClientState implements Client, Holder {
   }
 
   #become(caller: Caller | undefined): void {
-    if (caller?.name !== this.caller?.name) this.#bound = this.#options.bounds.open(caller?.name);
+    if (caller?.name !== this.caller?.name)
+      this.#rateLimiter = this.#options.limiters.open(caller?.name);
     this.caller = caller;
     this.#parser.isTrusted = caller !== undefined;
     this.recheckAccess();
@@ -193,7 +201,7 @@ export class Connection extends ClientState implements Client, Holder {
   /** Stops what the client receives without further requests, if it may no longer read it. */
   recheckAccess(): void {
     const { awaited } = this.waits;
-    const denied = awaited && denialOf(this, this.namespace, awaited.command, awaited.words);
+    const denied = awaited && denialOf(this, this.namespace, awaited.command, awaited.args);
     if (denied !== undefined) this.waits.end(denied);
     // Silence would leave the client with stale values, or make it miss messages unnoticed.
     if ((this.isSubscriber || this.tracker !== undefined) && !readsAnyDatabase(this)) this.end();
@@ -229,7 +237,7 @@ export class Connection extends ClientState implements Client, Holder {
 
   end(): void {
     this.#isEnding = true;
-    // The connection stays until the primary has let go: an element may be on its way.
+    // The connection stays until the primary has let go: an element may be in flight.
     this.waits.end("silence");
     this.#wake();
   }
@@ -245,8 +253,12 @@ export class Connection extends ClientState implements Client, Holder {
   }
 
   cut(reason: string): void {
-    const { address, door } = this;
-    this.#options.logger.warn("disconnected a Redis client", { address, door, reason });
+    const { address, localAddress } = this;
+    this.#options.logger.warn("disconnected a Redis client", {
+      address,
+      door: localAddress,
+      reason,
+    });
     this.destroy();
   }
 
@@ -302,7 +314,7 @@ export class Connection extends ClientState implements Client, Holder {
     // nothing else arrives.
     if (this.#isStopped) {
       this.#late.push(chunk);
-      // Only a socket that is read tells that its client has left.
+      // A disconnect is detected only while the socket is read.
       if (this.waits.isWaiting && hasRoomForMore(this.#late)) return;
       this.#isPaused = true;
       this.#socket.pause();
@@ -317,13 +329,13 @@ export class Connection extends ClientState implements Client, Holder {
     this.#options.writer.version = this.version;
     this.#fresh = 0;
     if (this.database > 0) this.namespace = this.services.databases.present(this);
-    if (this.#options.share.isSpent) this.#rest();
+    if (this.#options.share.isSpent) this.#yield();
     try {
       this.#isStopped = !this.#runAll();
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
       this.#isStopped = false;
-      this.#answer(errorReply(`ERR Protocol error: ${error.message}`));
+      this.#respond(errorReply(`ERR Protocol error: ${error.message}`));
       this.#isEnding = true;
     }
     this.#pipeline?.flush();
@@ -344,11 +356,11 @@ export class Connection extends ClientState implements Client, Holder {
   /** Returns false when there may be more that has to wait. */
   #runAll(): boolean {
     const { writer, share } = this.#options;
-    while (this.#mayGoOn()) {
+    while (this.#mayContinue()) {
       if (!this.#isHeld && this.#runBatch()) {
         if (this.#parser.isEmpty && this.#late.length === 0) return true;
         if (writer.length > pieceBytes) this.#send();
-        if (share.isSpent) this.#rest();
+        if (share.isSpent) this.#yield();
         continue;
       }
       if (!this.#isHeld && !this.#next()) return true;
@@ -357,17 +369,17 @@ export class Connection extends ClientState implements Client, Holder {
       this.#isSkipped = this.wantsReplies === "not the next";
       if (this.#isSkipped) this.wantsReplies = "yes";
       if (writer.length > pieceBytes) this.#send();
-      if (!this.#parser.isEmpty && share.isSpent) this.#rest();
+      if (!this.#parser.isEmpty && share.isSpent) this.#yield();
     }
     return false;
   }
 
   /** Lets timers and other clients have their turn. */
-  #rest(): void {
-    if (this.#isResting) return;
-    this.#isResting = true;
+  #yield(): void {
+    if (this.#isYielding) return;
+    this.#isYielding = true;
     this.#options.share.await(() => {
-      this.#isResting = false;
+      this.#isYielding = false;
       if (this.#isStopped && !this.#isEnding) this.#read();
     });
   }
@@ -382,8 +394,8 @@ export class Connection extends ClientState implements Client, Holder {
     return true;
   }
 
-  #mayGoOn(): boolean {
-    if (this.#isEnding || this.#isFull || this.#isBlocked || this.#isResting) return false;
+  #mayContinue(): boolean {
+    if (this.#isEnding || this.#isFull || this.#isBlocked || this.#isYielding) return false;
     if (this.#due.bytes + this.#fresh > owedBytesMax) return false;
     const { bytes } = this.#due;
     const length = this.#due.length + (this.#pipeline?.forwarded ?? 0);
@@ -398,7 +410,7 @@ export class Connection extends ClientState implements Client, Holder {
     if ((this.version === 2 && this.isSubscriber) || this.services.stats.timesAll) return false;
     const earlier = this.#due.length > 0 || this.#pipeline?.isBusy ? this.#commands() : undefined;
     if (earlier?.isJoining || this.#scripts?.inFlight) return false;
-    const served = this.#options.batch.serve(this.#parser, this, this.#bound, earlier);
+    const served = this.#options.batch.serve(this.#parser, this, this.#rateLimiter, earlier);
     if (typeof served !== "boolean") this.#commands().forward(served);
     return served !== false;
   }
@@ -413,15 +425,15 @@ export class Connection extends ClientState implements Client, Holder {
     }
     const command = index.find(parser.bytes, parser.starts[0] ?? 0, parser.ends[0] ?? 0);
     // A request that had to wait was counted when it came.
-    if (this.#bound !== undefined && !this.#isHeld) {
-      const refusal = rateLimitError(this.#bound, command, parser.words());
+    if (this.#rateLimiter !== undefined && !this.#isHeld) {
+      const refusal = rateLimitError(this.#rateLimiter, command, parser.args());
       if (refusal !== undefined) {
         this.#refuse(command, refusal);
         return true;
       }
     }
-    const words = parser.words();
-    const refusal = refusalOf(this, command, words);
+    const args = parser.args();
+    const refusal = refusalOf(this, command, args);
     if (command === undefined || refusal !== undefined) {
       this.#refuse(command, refusal ?? "");
       return true;
@@ -429,26 +441,26 @@ export class Connection extends ClientState implements Client, Holder {
     const isClients = isClientCommand(command);
     const queue = isClients && command.isImmediate === true ? undefined : this.transaction;
     const { namespace } = queue?.selected ?? this;
-    const denied = denialOf(this, namespace, command, words);
+    const denied = denialOf(this, namespace, command, args);
     if (denied !== undefined) {
       this.#refuse(command, denied.text);
       return true;
     }
-    if (queue === undefined && this.#scripts?.holdsUp(this, command, words)) return false;
-    this.lastCommand = callName(command, words);
+    if (queue === undefined && this.#scripts?.holdsUp(this, command, args)) return false;
+    this.lastCommand = callName(command, args);
     const { database } = queue?.selected ?? this;
-    this.#call = { command, words, client: this, namespace, database, begunAt: performance.now() };
+    this.#call = { command, args, client: this, namespace, database, startedAt: performance.now() };
     if (queue !== undefined) {
-      this.#answer(enqueue(this, queue, { command, words }, parser.requestBytes));
-      this.#kept = keptBytes(this);
+      this.#respond(enqueue(this, queue, { command, args }, parser.requestBytes));
+      this.#retained = retainedBytes(this);
       return true;
     }
     if (this.tracker !== undefined) applyCaching(this.tracker);
     const begun = isClients
-      ? this.#serve(command, words)
+      ? this.#serve(command, args)
       : command.waitMs === undefined
-        ? this.#commands().run(command, words)
-        : this.#runWaiting(command, words);
+        ? this.#commands().run(command, args)
+        : this.#runWaiting(command, args);
     if (begun) this.#endCall(undefined);
     const usesCaching = begun && command.name !== "client" && this.transaction === undefined;
     if (usesCaching && this.tracker !== undefined) this.tracker.caching = undefined;
@@ -462,28 +474,28 @@ export class Connection extends ClientState implements Client, Holder {
       this.transaction = undefined;
       this.watched = [];
       const reason = refusal.replace(/^ERR /, "");
-      this.#answer(errorReply(`EXECABORT Transaction discarded because of: ${reason}`));
+      this.#respond(errorReply(`EXECABORT Transaction discarded because of: ${reason}`));
       return;
     }
     if (this.transaction !== undefined) this.transaction.failed = true;
     else if (command?.name === "watch" && this.caller !== undefined) {
-      noteFailedWatch(this, this.#parser.words().slice(1), refusal);
-      this.#kept = keptBytes(this);
+      recordFailedWatch(this, this.#parser.args().slice(1), refusal);
+      this.#retained = retainedBytes(this);
     }
-    this.#answer(errorReply(refusal));
+    this.#respond(errorReply(refusal));
   }
 
   /** Runs a command of this node. False = earlier requests have to end first. */
-  #serve(command: Extract<Command, { serve: unknown }>, words: Args): boolean {
+  #serve(command: Extract<Command, { serve: unknown }>, args: Args): boolean {
     this.#pipeline?.flushAll();
-    if (this.#pipeline?.holdsUp(command, words)) return false;
-    const isQueued = this.isOrdered && mayQueue(this, command, words);
+    if (this.#pipeline?.holdsUp(command, args)) return false;
+    const isQueued = this.isOrdered && mayQueue(this, command, args);
     if (isQueued) this.#scripts ??= new ScriptPipeline(() => this.#isFull);
     const scripts = isQueued ? this.#scripts : undefined;
     let reply: Reply | undefined | Promise<Reply>;
     this.queue = scripts?.queue;
     try {
-      reply = command.serve(this, words);
+      reply = command.serve(this, args);
     } catch (error) {
       reply = failureReply(error, this.lastCommand, this.#options.logger);
     }
@@ -492,7 +504,7 @@ export class Connection extends ClientState implements Client, Holder {
     if (this.lastCommand === "client|reply" && reply === ok) this.#isSkipped = false;
     // HELLO and RESET change how their own reply is written.
     this.#options.writer.version = this.version;
-    this.#kept = keptBytes(this);
+    this.#retained = retainedBytes(this);
     if (!(reply instanceof Promise)) {
       if (reply !== undefined) this.#complete(undefined, reply);
       return true;
@@ -509,7 +521,7 @@ export class Connection extends ClientState implements Client, Holder {
     this.#isBlocked = this.isOrdered;
     this.#await(reply, () => {
       this.#isBlocked = false;
-      this.#kept = keptBytes(this);
+      this.#retained = retainedBytes(this);
     });
     return true;
   }
@@ -532,39 +544,39 @@ export class Connection extends ClientState implements Client, Holder {
   }
 
   /** Runs a command that may wait. False = earlier requests have to end first. */
-  #runWaiting(command: ItemCommand, words: Args): boolean {
+  #runWaiting(command: ItemCommand, args: Args): boolean {
     this.#pipeline?.flushAll();
     if (this.#pipeline?.isBusy) return false;
     let ms: number | undefined;
     try {
-      ms = command.waitMs?.(words);
+      ms = command.waitMs?.(args);
     } catch (error) {
-      this.#answer(failureReply(error, this.lastCommand, this.#options.logger));
+      this.#respond(failureReply(error, this.lastCommand, this.#options.logger));
       return true;
     }
-    if (ms === undefined) return this.#commands().run(command, words);
+    if (ms === undefined) return this.#commands().run(command, args);
     if (this.#isClosed) {
       // Nobody would receive what it takes.
       this.end();
       return true;
     }
     // What has arrived is not kept whole for it.
-    const asked = { command, words: words.map((word) => word.slice()), ms };
+    const request = { command, args: args.map((arg) => arg.slice()), ms };
     this.#isBlocked = true;
-    this.#await(this.waits.run(this.services.data, this, asked), () => {
+    this.#await(this.waits.run(this.services.data, this, request), () => {
       this.#isBlocked = false;
     });
     return true;
   }
 
-  /** The mode of its reads; undefined = as the namespace says, which lets copies answer. */
+  /** The mode of its reads; undefined = as the namespace says, which lets replicas answer. */
   get readMode(): ReadMode | undefined {
-    // What it compares with its next transaction must be the latest value. What it keeps, it keeps
-    // until the primary's news.
+    // What it compares with its next transaction must be the latest value. It caches values until
+    // the primary invalidates them.
     const isPrimarys = this.watched.length > 0 || this.isExecuting || this.tracker !== undefined;
     if (isPrimarys || this.isImporter) return "linearizable";
     if (this.services.data.options.facts.of(this.namespace).isReadNearby) return undefined;
-    return this.readsCopies ? "any" : "linearizable";
+    return this.readsReplicas ? "any" : "linearizable";
   }
 
   /** Answers a request when its promise is settled. */
@@ -583,12 +595,12 @@ export class Connection extends ClientState implements Client, Holder {
     );
   }
 
-  /** Tells a client that keeps values what it has changed itself, ahead of the reply. */
-  #tellOwn(due?: Due): void {
+  /** Notifies a tracking client of its own changes, ahead of the reply. */
+  #notifyOwnChanges(due?: Due): void {
     const { tracker } = this;
     if (tracker === undefined || tracker.isNoLoop || tracker.changed.length === 0) return;
     this.#answering = due;
-    this.services.tracking.tellOwn(tracker);
+    this.services.tracking.notifyOwnChanges(tracker);
     this.#answering = undefined;
   }
 
@@ -599,7 +611,7 @@ export class Connection extends ClientState implements Client, Holder {
     return due;
   }
 
-  /** Counts the present request, unless its reply comes later. */
+  /** Counts the current request, unless its reply comes later. */
   #endCall(reply: Reply | undefined): void {
     if (this.#call !== undefined) this.services.stats.ended(this.#call, reply);
     this.#call = undefined;
@@ -607,9 +619,9 @@ export class Connection extends ClientState implements Client, Holder {
 
   /** @param due undefined = it is the current request */
   #complete(due: Due | undefined, reply: Reply): void {
-    this.#tellOwn(due);
+    this.#notifyOwnChanges(due);
     if (due === undefined) {
-      this.#answer(reply);
+      this.#respond(reply);
       return;
     }
     if (due.call !== undefined) this.services.stats.ended(due.call, reply);
@@ -622,14 +634,14 @@ export class Connection extends ClientState implements Client, Holder {
     return this.#isSkipped || this.wantsReplies === "no";
   }
 
-  #answer(reply: Reply): void {
+  #respond(reply: Reply): void {
     this.#endCall(reply);
     if (this.#isUnwanted()) return;
     if (this.#due.length > 0) this.#due.push(reply, this.version);
     else this.#options.writer.reply(reply);
   }
 
-  /** Sends what is due, and goes on reading. Once for everything that happens in a turn. */
+  /** Sends what is due, and continues reading. Once for everything that happens in a turn. */
   #wake(): void {
     if (this.#isAwake) return;
     this.#isAwake = true;
@@ -660,7 +672,8 @@ export class Connection extends ClientState implements Client, Holder {
       this.#hasEnded = true;
       takeLeave(this.#socket);
     }
-    let held = this.#parser.heldBytes + this.#due.bytes + this.#socket.writableLength + this.#kept;
+    let held =
+      this.#parser.heldBytes + this.#due.bytes + this.#socket.writableLength + this.#retained;
     for (const chunk of this.#late) held += chunk.length;
     memory.note(this, this.#isAborted || (this.#isClosed && this.#isEnding) ? 0 : held);
     this.#pipeline?.flush();

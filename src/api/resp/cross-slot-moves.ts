@@ -117,10 +117,10 @@ class Move {
     watched: Watched[] = [],
   ): Promise<ParsedReply[] | undefined> {
     const how = { work, watched, isRead: work.kind !== "move-end" };
-    const answer = await this.#client.services.data.step(this.#client, key, how);
-    if ("kind" in answer) throw new CommandError(answer.text);
-    if (answer.isAborted) return undefined;
-    const replies = answer.replies.map((reply) => parseReply(encodedBytes(reply)));
+    const response = await this.#client.services.data.step(this.#client, key, how);
+    if ("kind" in response) throw new CommandError(response.text);
+    if (response.isAborted) return undefined;
+    const replies = response.replies.map((reply) => parseReply(encodedBytes(reply)));
     for (const reply of replies)
       if (reply instanceof ServerError) throw new CommandError(reply.message);
     return replies;

@@ -60,16 +60,16 @@ export type DataClient = {
   readonly tracker: Tracker | undefined;
   /** Why it may not write in a namespace. Default: it may. */
   denial?(action: "write", namespace: string): ErrorReply | undefined;
-  /** Hears how long a result is as soon as it is here, even before it can be sent. */
+  /** Called with a result's size as soon as it arrives, even before it can be sent. */
   received?(bytes: number): void;
   /** What it has written and read; undefined = it reads at primaries only. */
-  readonly past?: ReadYourWrites;
+  readonly readYourWrites?: ReadYourWrites;
   /** Records a completed write, for WAIT and read-your-writes. @param map its version */
   noteWrite?(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
   /** The mode of its reads outside transactions and scripts; absent = as the namespace says. */
   readonly readMode?: ReadMode | undefined;
-  /** Whether it said that it wants to read copies: READONLY. */
-  readonly readsCopies?: boolean;
+  /** Whether it enabled replica reads: READONLY. */
+  readonly readsReplicas?: boolean;
   /** Whether it reaches the cluster's own items while the old Redis of an import decides. */
   readonly isImporter?: boolean;
   /** The queue of the steps that its current command starts; see script-pipeline.ts. */
@@ -125,8 +125,8 @@ export type StepHow = {
   readonly watched?: readonly Watched[];
   /** Whether the client keeps what it reads: {@link cachesReads}. */
   readonly keeps?: boolean;
-  /** Whether copies may answer, in the client's read mode. */
-  readonly isForCopies?: boolean;
+  /** Whether replicas may answer, in the client's read mode. */
+  readonly isForReplicas?: boolean;
   /** The metric labels of commands that are separate requests. Default: it is one `step`. */
   readonly operations?: readonly OperationLabel[];
   /** Takes over the messages of its scripts, by the position of each script in the step. */
@@ -136,7 +136,7 @@ export type StepHow = {
 /** An error of the cluster, as opposed to an error reply that Redis would give, too. */
 export type Rejection = ErrorReply & { readonly code: ErrorCode };
 
-export type StepAnswer =
+export type StepResponse =
   | { readonly isAborted: boolean; readonly replies: readonly Reply[] }
   | (ErrorReply & Partial<Rejection>);
 
@@ -169,21 +169,21 @@ export class Data {
 
   /**
    * The error that sends a client to another node; undefined = the request is welcome here.
-   * @param isForCopies whether copies may answer it
+   * @param isForReplicas whether replicas may answer it
    */
   redirection(
-    { kind, readsCopies, namespace }: DataClient,
+    { kind, readsReplicas, namespace }: DataClient,
     key: Uint8Array,
-    isForCopies = false,
+    isForReplicas = false,
   ): ErrorReply | undefined {
-    if (kind === "proxy" || (isForCopies && readsCopies === true)) return undefined;
+    if (kind === "proxy" || (isForReplicas && readsReplicas === true)) return undefined;
     const { map: present, self, addressOf, slots } = this.options;
     const map = present();
     const owner = map.shards[map.slotTable[slots.slotsOf(namespace)(key)] ?? -1]?.primary?.node;
     if (owner === undefined || owner === self) return undefined;
-    // Nobody is sent abroad for what a copy here may answer.
+    // A client is not redirected to another region for a read that a local replica may serve.
     const regionOf = (node: NodeId) => map.nodes.get(node)?.region;
-    if (isForCopies && regionOf(owner) !== regionOf(self)) return undefined;
+    if (isForReplicas && regionOf(owner) !== regionOf(self)) return undefined;
     // A node without a cluster port is reached over this one.
     const address = addressOf(owner);
     // The client knows the key's own slot, also where the namespace keeps all in another one.
@@ -194,28 +194,28 @@ export class Data {
   run(
     client: DataClient,
     command: ItemCommand,
-    words: Args,
+    args: Args,
     { turn, repeats, isTracked = cachesReads(client) }: RunOptions = {},
   ): MaybeAsync<Reply> {
     const facts = this.options.facts.of(client.namespace);
-    const keys = keysOf(command, words);
+    const keys = keysOf(command, args);
     const key = keys[0] ?? emptyBytes;
     if (turn !== undefined && new Set(keys.map(facts.slotOf)).size > 1)
       return errorReply(crossSlot);
     const isRead = command.writes !== true;
-    // Only primaries know who waits.
-    const isForCopies = isRead && client.readMode !== "linearizable" && turn === undefined;
+    // Only primaries know the blocked clients.
+    const isForReplicas = isRead && client.readMode !== "linearizable" && turn === undefined;
     const keeps = isRead && isTracked;
     const operations = [command.operation];
-    const send = (work: StepCall["work"]): MaybeAsync<StepAnswer> =>
-      this.step(client, key, { work, isRead, keeps, isForCopies, turn, repeats, operations });
+    const send = (work: StepCall["work"]): MaybeAsync<StepResponse> =>
+      this.step(client, key, { work, isRead, keeps, isForReplicas, turn, repeats, operations });
     const isInParts = command.isLong === true && !isRelayed(client, facts);
-    if (isInParts && facts.clusterVersion >= partsSince) return readLong(words, send);
-    return andThen(send(commandsOf([words])), onlyReply);
+    if (isInParts && facts.clusterVersion >= partsSince) return readLong(args, send);
+    return andThen(send(commandsOf([args])), onlyReply);
   }
 
   /** Runs a step on the slot of a key. */
-  step(client: DataClient, key: Uint8Array, how: StepHow): MaybeAsync<StepAnswer> {
+  step(client: DataClient, key: Uint8Array, how: StepHow): MaybeAsync<StepResponse> {
     if (isRelayed(client, this.options.facts.of(client.namespace))) {
       return this.#relay(client, key, how);
     }
@@ -234,7 +234,7 @@ export class Data {
   }
 
   /** Lets the old server of an import run a step. */
-  async #relay(client: DataClient, key: Uint8Array, how: StepHow): Promise<StepAnswer> {
+  async #relay(client: DataClient, key: Uint8Array, how: StepHow): Promise<StepResponse> {
     const { imports, clock, tracking } = this.options;
     const { version, namespace, tracker } = client;
     const { work, isRead, watched = [], keeps, turn } = how;
@@ -246,12 +246,12 @@ export class Data {
     const deadline = after(clock.now(), limits.defaultDeadlineMs);
     const step = { version, namespace, key, work, watched, written, isRead, deadline };
     const isOneSlot = this.options.slots.homeOf(namespace) !== undefined;
-    const answer = await relayStep(imports, { ...step, isOneSlot, waitMs: turn?.waitMs });
-    if (answer === undefined || answer instanceof CacheError) {
+    const response = await relayStep(imports, { ...step, isOneSlot, waitMs: turn?.waitMs });
+    if (response === undefined || response instanceof CacheError) {
       answered?.();
-      return answer === undefined ? this.#stepHere(client, key, how) : errorOf(answer);
+      return response === undefined ? this.#stepHere(client, key, how) : errorOf(response);
     }
-    // A client that keeps values hears of a change when the importer has copied it.
+    // A tracking client is notified of a change once the importer has copied it.
     const seen = read.map((one) => ({
       key: one,
       isRead: true,
@@ -261,19 +261,19 @@ export class Data {
     }));
     answered?.({ record: { shard: 0 as ShardId, sequence: noSequence }, isChanged: false, seen });
     if (tracker && !tracker.isNoLoop && !isRead) tracker.changed.push({ namespace, keys: written });
-    const replies = answer.replies.map(encodedReply);
-    const denied = this.#publish(client, answer.messages, isRead, how.defer);
-    return denied ?? { isAborted: answer.isAborted, replies };
+    const replies = response.replies.map(encodedReply);
+    const denied = this.#publish(client, response.messages, isRead, how.defer);
+    return denied ?? { isAborted: response.isAborted, replies };
   }
 
-  #stepHere(client: DataClient, key: Uint8Array, how: StepHow): MaybeAsync<StepAnswer> {
+  #stepHere(client: DataClient, key: Uint8Array, how: StepHow): MaybeAsync<StepResponse> {
     const { namespace, tracker } = client;
     const { work, isRead, keeps = false, watched = noWatches } = how;
     const facts = this.options.facts.of(namespace);
     // A script without keys may run anywhere.
     const isKeyless = key.length === 0 && work.kind === "script" && work.keys.length === 0;
     const isAnywhere = isKeyless && facts.tag === undefined;
-    const moved = isAnywhere ? undefined : this.redirection(client, key, how.isForCopies);
+    const moved = isAnywhere ? undefined : this.redirection(client, key, how.isForReplicas);
     if (moved !== undefined) return moved;
     const present = facts.clusterVersion;
     if (present < versionNeeded) {
@@ -298,32 +298,32 @@ export class Data {
     const slot = facts.slotOf(key);
     const sent = { client, slot, namespace, tracker, how, call, isKept, answered, sentAt };
     const request = requestOf(client, key, how, call);
-    const answer =
+    const response =
       how.repeats === undefined
-        ? this.ask(request, client.past, how.turn?.caller, client.queue)
-        : this.#route(request, { past: client.past, isRepeated: true });
-    return answer instanceof Promise
-      ? this.#receiveLater(sent, answer)
-      : this.#receive(sent, answer);
+        ? this.ask(request, client.readYourWrites, how.turn?.caller, client.queue)
+        : this.#route(request, { readYourWrites: client.readYourWrites, isRepeated: true });
+    return response instanceof Promise
+      ? this.#receiveLater(sent, response)
+      : this.#receive(sent, response);
   }
 
-  #receiveLater(sent: SentStep, answer: Promise<DataReply | CacheError>): Promise<StepAnswer> {
-    return answer.then((late) => this.#receive(sent, late));
+  #receiveLater(sent: SentStep, response: Promise<DataReply | CacheError>): Promise<StepResponse> {
+    return response.then((late) => this.#receive(sent, late));
   }
 
-  #receive(sent: SentStep, answer: DataReply | CacheError): MaybeAsync<StepAnswer> {
-    if (answer instanceof CacheError || answer.kind !== "step") {
+  #receive(sent: SentStep, response: DataReply | CacheError): MaybeAsync<StepResponse> {
+    if (response instanceof CacheError || response.kind !== "step") {
       sent.answered?.();
-      if (answer instanceof CacheError) return errorOf(answer);
+      if (response instanceof CacheError) return errorOf(response);
       return errorReply("ERR unexpected response from the shard");
     }
-    const result = sent.call.resultOf(answer.result);
+    const result = sent.call.resultOf(response.result);
     for (const { length } of result.replies) sent.client.received?.(length);
     this.#meterShared(sent, result.replies.length);
     const mayPush = sent.tracker !== undefined || result.messages.length + result.events.length > 0;
-    if (!mayPush) return this.#conclude(sent, answer.fence, result);
+    if (!mayPush) return this.#conclude(sent, response.fence, result);
     // Push messages must follow the reply, which needs its place in the client's queue first.
-    return Promise.resolve().then(() => this.#conclude(sent, answer.fence, result));
+    return Promise.resolve().then(() => this.#conclude(sent, response.fence, result));
   }
 
   /** The service has counted only the first of the requests that share a step. */
@@ -335,13 +335,13 @@ export class Data {
   }
 
   /** Passes on the invalidations, events and messages of a step, and returns its replies. */
-  #conclude(sent: SentStep, fence: ReplyFence, result: StepResult): MaybeAsync<StepAnswer> {
+  #conclude(sent: SentStep, fence: ReplyFence, result: StepResult): MaybeAsync<StepResponse> {
     const { client, namespace, tracker, how, isKept, answered } = sent;
     const { work, isRead, watched = noWatches, keeps = false, defer } = how;
     const { isAborted, replies, isChanged, seen, elsewhere, messages, events } = result;
     if (elsewhere !== undefined && work.kind === "script") {
       answered?.();
-      // It has named no keys, so its first command told where it belongs.
+      // It declared no keys, so its first command determined its slot.
       const again = { ...work, home: elsewhere };
       return this.step(client, elsewhere, { work: again, isRead, watched, keeps });
     }
@@ -380,47 +380,50 @@ export class Data {
   /** Sends a request to the shard that it belongs to. */
   ask(
     request: DataRequest,
-    past?: ReadYourWrites,
+    readYourWrites?: ReadYourWrites,
     caller?: Caller,
     queue?: RequestQueue,
   ): MaybeAsync<DataReply | CacheError> {
     // It must not overtake queued requests.
     const started = queue?.isRunning ? undefined : this.options.direct.start(request);
     const reply = started?.reply;
-    if (reply === undefined) return this.#route(request, { past, caller, queue, started });
-    past?.answered(request, reply);
+    if (reply === undefined)
+      return this.#route(request, { readYourWrites, caller, queue, started });
+    readYourWrites?.answered(request, reply);
     return reply;
   }
 
   #route(request: DataRequest, routing: Routing): MaybeAsync<DataReply | CacheError> {
-    let answer: DataReply | CacheError | undefined;
+    let response: DataReply | CacheError | undefined;
     let resolveLater: ((late: DataReply | CacheError) => void) | undefined;
     const respond = (executed: Executed): void => {
-      answer = executed.ok ? executed.reply : executed.error;
-      resolveLater?.(answer);
+      response = executed.ok ? executed.reply : executed.error;
+      resolveLater?.(response);
     };
-    this.execute(request, routing.past, respond, routing);
-    if (answer !== undefined) return answer;
+    this.execute(request, routing.readYourWrites, respond, routing);
+    if (response !== undefined) return response;
     return new Promise((resolve) => {
       resolveLater = resolve;
     });
   }
 
-  /** @param past of the client's connection, which notes what this shows or changes */
+  /**
+   * @param readYourWrites the connection's session state, which records what this reads or changes
+   */
   execute(
     request: DataRequest,
-    past: ReadYourWrites | undefined,
+    readYourWrites: ReadYourWrites | undefined,
     respond: (executed: Executed) => void,
     { caller, queue, started, isRepeated }: Routing = {},
   ): void {
     const { cache, clock, databases } = this.options;
     const deadline = after(clock.now(), limits.defaultDeadlineMs + waitMsOf(request));
-    // Most clients of Redis take an error for an answer, so they wait through a failover here.
+    // Most clients of Redis take an error for a response, so they wait through a failover here.
     const options = {
       deadline,
       mayForward: true,
       epoch: 0,
-      past,
+      readYourWrites,
       ownerWaitMs: limits.ownerWaitOfLoadsMs,
       mayTakeLong: true,
       caller,
@@ -449,11 +452,11 @@ export class Data {
    * Checks the keys and strings of a command before the first of several steps runs.
    * @throws {CacheError} when a primary would reject one of them
    */
-  checkArguments(namespace: string, command: Described, words: Args): void {
+  checkArguments(namespace: string, command: Described, args: Args): void {
     const { slots, facts } = this.options;
     const { isRelayed: isElsewhere, config } = facts.of(namespace);
     if (isElsewhere) return;
-    for (const key of keysOf(command, words)) demand(keyProblem(slots.stored(namespace, key)));
+    for (const key of keysOf(command, args)) demand(keyProblem(slots.stored(namespace, key)));
     if (
       command.writes !== true ||
       (command.group !== "string" && command.name !== "holdfast.set")
@@ -462,25 +465,25 @@ export class Data {
     }
     const { maxItemBytes } = config;
     let keys: Set<Uint8Array> | undefined;
-    const isValue = (word: Uint8Array): boolean => {
-      keys ??= new Set(keysOf(command, words));
-      return !keys.has(word);
+    const isValue = (arg: Uint8Array): boolean => {
+      keys ??= new Set(keysOf(command, args));
+      return !keys.has(arg);
     };
-    const long = words.find(
-      (word) =>
-        (word.length > limits.valueBytesMax ||
-          (maxItemBytes > 0 && plainFootprint(word.length) > maxItemBytes)) &&
-        isValue(word),
+    const long = args.find(
+      (arg) =>
+        (arg.length > limits.valueBytesMax ||
+          (maxItemBytes > 0 && plainFootprint(arg.length) > maxItemBytes)) &&
+        isValue(arg),
     );
     if (long === undefined) return;
-    const most = maxItemBytes > 0 ? `max_item_bytes, ${maxItemBytes}` : limits.valueBytesMax;
-    const text = `an item with an argument of ${long.length} bytes exceeds ${most} bytes`;
+    const max = maxItemBytes > 0 ? `max_item_bytes, ${maxItemBytes}` : limits.valueBytesMax;
+    const text = `an item with an argument of ${long.length} bytes exceeds ${max} bytes`;
     throw new CacheError("ITEM_TOO_LARGE", text);
   }
 }
 
 type Routing = {
-  readonly past?: ReadYourWrites | undefined;
+  readonly readYourWrites?: ReadYourWrites | undefined;
   readonly caller?: Caller | undefined;
   readonly queue?: RequestQueue | undefined;
   readonly started?: DirectCall | undefined;
@@ -498,7 +501,7 @@ function encodedReply(bytes: Uint8Array): Reply {
 function requestOf(
   client: DataClient,
   key: Uint8Array,
-  { isRead, turn, repeats, isForCopies, operations }: StepHow,
+  { isRead, turn, repeats, isForReplicas, operations }: StepHow,
   call: LocalCall,
 ): StepRequest {
   return {
@@ -512,7 +515,7 @@ function requestOf(
     writeConcern: client.isImporter ? "insync" : undefined,
     // A read can be retried without one.
     identity: isRead ? undefined : (repeats ?? turn?.identity),
-    readMode: isForCopies === true ? client.readMode : "linearizable",
+    readMode: isForReplicas === true ? client.readMode : "linearizable",
     waitMs: turn?.waitMs ?? 0,
     waitedMs: turn?.waitedMs ?? 0,
   };
@@ -524,11 +527,11 @@ export function cachesReads({ tracker }: DataClient): boolean {
 }
 
 /** The reply of a step that has one command or script. */
-export function onlyReply(answer: StepAnswer): Reply {
-  return "kind" in answer ? answer : (answer.replies[0] ?? null);
+export function onlyReply(response: StepResponse): Reply {
+  return "kind" in response ? response : (response.replies[0] ?? null);
 }
 
-/** The rejection of a step of so many bytes; undefined = it may be sent. */
+/** The rejection of a step of this many bytes; undefined = it may be sent. */
 export function tooLongForStep(bytes: number, clusterVersion: number): Rejection | undefined {
   const bytesMax = clusterVersion < longStepsSince ? callBytesMax : limits.longStepBytesMax;
   if (bytes <= bytesMax) return undefined;
@@ -551,12 +554,12 @@ function keysOfWork(work: StepCall["work"], writes: boolean): readonly Uint8Arra
   if (work.kind === "script") return work.keys;
   if ("keys" in work || work.kind === "copies") return [];
   const commands = work.kind === "part" ? [work.command] : work.commands;
-  return commands.flatMap((words) => {
-    const name = textOf(words[0] ?? emptyBytes).toLowerCase();
-    if (name.startsWith("evalsha")) return words.slice(3, 3 + integerOf(words[2]));
-    const command = itemCommand(words[0]);
+  return commands.flatMap((args) => {
+    const name = textOf(args[0] ?? emptyBytes).toLowerCase();
+    if (name.startsWith("evalsha")) return args.slice(3, 3 + integerOf(args[2]));
+    const command = itemCommand(args[0]);
     const fits = command !== undefined && (command.writes === true) === writes;
-    return fits ? keysOf(command, words) : [];
+    return fits ? keysOf(command, args) : [];
   });
 }
 

@@ -57,8 +57,8 @@ export class Databases {
   }
 
   /** The database that an argument of SELECT names. @throws {CommandError} when there is none */
-  named(word: Uint8Array | undefined, port: "cluster" | "proxy"): Database {
-    const database = integerOf(word);
+  named(arg: Uint8Array | undefined, port: "cluster" | "proxy"): Database {
+    const database = integerOf(arg);
     if (port === "cluster" && database !== 0) {
       throw new CommandError("ERR SELECT is not allowed in cluster mode");
     }
@@ -140,7 +140,7 @@ export class Databases {
     return this.namespaceOf(database) === namespace;
   }
 
-  /** Makes the namespace of an unused database. Resolves with whether it is there. */
+  /** Makes the namespace of an unused database. Resolves with whether it exists. */
   begin(namespace: string): Promise<boolean> {
     const pending = this.#beginning.get(namespace);
     if (pending !== undefined) return pending;

@@ -4,7 +4,7 @@
 
 import type { Socket } from "node:net";
 import { idleDescriptor, writeAtOnce } from "../../stream/descriptor.js";
-import { lentEvent } from "../../stream/frame-stream.js";
+import { borrowedEvent } from "../../stream/frame-stream.js";
 import { takeOver } from "../../stream/read-buffer.js";
 import type { DeferredWrites, WriteTarget } from "./batch/deferred-writes.js";
 import type { Wire } from "./wire.js";
@@ -28,7 +28,7 @@ class DirectSocket implements Wire, WriteTarget {
     this.#deferred = deferred;
     this.#descriptor = descriptor;
     this.#socket = socket;
-    // A client that goes away in the middle is no error of ours.
+    // A client that disconnects midway is not a server error.
     socket.on("error", () => undefined);
     socket.on("close", () => this.destroy());
   }
@@ -46,7 +46,7 @@ class DirectSocket implements Wire, WriteTarget {
   }
 
   borrow(listener: (bytes: Buffer, length: number) => void): void {
-    this.#socket.on(lentEvent, listener);
+    this.#socket.on(borrowedEvent, listener);
     this.#socket.resume();
   }
 

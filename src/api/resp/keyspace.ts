@@ -53,11 +53,11 @@ export type KeyspaceOptions = {
   readonly statistics: Pick<NamespaceStatistics, "ask">;
 };
 
-/** Up to this many items, a count looks at each, so that it leaves out dead ones. */
+/** Up to this many items, a count examines each, so that it leaves out dead ones. */
 const countedMax = 10_000;
-/** Milliseconds that nodes have to tell their sizes; those that hang are left out. */
+/** Milliseconds that nodes have to report their sizes; those that hang are left out. */
 const sizesMsMax = 100;
-/** Milliseconds that FLUSHDB waits for the memory of what it removed, and between two looks. */
+/** Milliseconds that FLUSHDB waits for the memory of what it removed, and between checks. */
 const freedMsMax = 3000;
 const freedPauseMs = 50;
 
@@ -74,7 +74,7 @@ export class Keyspace {
     return record === undefined ? "linearizable" : readModeOf(record);
   }
 
-  /** Whether the namespace lets copies answer reads. */
+  /** Whether the namespace lets replicas answer reads. */
   isReadNearby(namespace: string): boolean {
     return this.readModeOf(namespace) !== "linearizable";
   }
@@ -86,27 +86,27 @@ export class Keyspace {
     count: number,
     { kind, hasTypes = false, ...filter }: KeyFilter,
   ): Promise<KeyPage | CacheError> {
-    const { namespace, past, readMode, isImporter } = client;
+    const { namespace, readYourWrites, readMode, isImporter } = client;
     if (this.#options.databases.isUnused(namespace)) return { cursor: 0, keys: [] };
-    const mode = { past, readMode, isImporter, type: kind };
+    const mode = { readYourWrites, readMode, isImporter, type: kind };
     const heads = { headBytes: kind || hasTypes ? headBytes : 0 };
     const what = { namespace, cursor, count, ...filter, ...heads, ...mode };
     // Clients of a cluster ask each node for its own keys.
     const isOwn = (shard: ShardId) => this.#options.cluster.advertises(shard);
     const request = client.kind === "cluster" ? { ...what, includes: isOwn } : what;
-    const answer = await new Promise<ScannedKeys | CacheError>((resolve) => {
+    const response = await new Promise<ScannedKeys | CacheError>((resolve) => {
       this.#options.keys.scan(request, this.#deadline(), resolve);
     });
-    if (answer instanceof CacheError) return answer;
-    const isAny = kind === undefined || answer.isOfType === true;
+    if (response instanceof CacheError) return response;
+    const isAny = kind === undefined || response.isOfType === true;
     // The empty key was matched by its alias.
-    const entries = answer.entries
+    const entries = response.entries
       .map(({ key, head }) => ({ key: withoutAlias(key), head }))
       .filter(({ key }) => key.length > 0 || matchesGlob(filter.pattern, key))
       .filter(({ head }) => isAny || kindOf(head) === kind);
-    const page = { cursor: answer.cursor, keys: entries.map(({ key }) => key) };
+    const page = { cursor: response.cursor, keys: entries.map(({ key }) => key) };
     if (!hasTypes) return page;
-    if (kind === undefined && answer.isOfType === true) {
+    if (kind === undefined && response.isOfType === true) {
       // The source server of an import does not return types.
       return new CacheError(
         "INVALID_ARGUMENT",
@@ -158,7 +158,7 @@ export class Keyspace {
     return new Map(rows.map(({ namespace, counts }) => [namespace, counts.items]));
   }
 
-  /** The same as {@link count} tells for each database. */
+  /** The same as {@link count} returns for each database. */
   async exactSizes(): Promise<ReadonlyMap<string, number>> {
     const sizes = new Map(await this.sizes());
     for (const [, namespace] of this.#options.databases.all()) {
@@ -231,8 +231,8 @@ export class Keyspace {
   #sums(namespace: string, deadline = this.#deadline()): Promise<readonly StatsRow[] | CacheError> {
     const { statistics } = this.#options;
     return new Promise((resolve) => {
-      statistics.ask({ namespace, byShard: false }, deadline, (answer) => {
-        resolve(answer instanceof CacheError ? answer : answer.rows);
+      statistics.ask({ namespace, byShard: false }, deadline, (response) => {
+        resolve(response instanceof CacheError ? response : response.rows);
       });
     });
   }

@@ -73,7 +73,7 @@ export type RedisListenerOptions = {
   readonly statistics: Pick<NamespaceStatistics, "ask">;
   readonly admin: Pick<AdminService, "change">;
   readonly guard: AccessGuard;
-  readonly bounds: RateLimiters;
+  readonly limiters: RateLimiters;
   /** Makes connections secure. Absent = they stay as they are. */
   readonly secured?: ((onSocket: OnSocket) => OnSocket) | undefined;
   readonly clock: Clock;
@@ -89,7 +89,7 @@ type Kind = "cluster" | "proxy";
 
 /** Milliseconds after which a silent client is asked whether it is still there. */
 const keepAliveMs = 60_000;
-/** Open files that are left to the node and to its other doors. */
+/** Open files that are left to the node and to its other listeners. */
 const otherFiles = 2048;
 
 export class RedisListener {
@@ -104,12 +104,14 @@ export class RedisListener {
   readonly #deferred = new DeferredWrites();
   readonly #shared: SharedParts;
   readonly #connections = { accepted: 0, rejected: 0 };
-  /** Another beginning for each node: over the proxy port, clients of all nodes are in one list. */
+  /**
+   * A different first ID for each node: over the proxy port, clients of all nodes are in one list.
+   */
   #lastId: number;
   #isClosing = false;
 
   constructor(options: RedisListenerOptions) {
-    const { bounds, plain, guard, logger, forwarder } = options;
+    const { limiters, plain, guard, logger, forwarder } = options;
     const writer = new ReplyWriter();
     const random = new Random(options.node.options.seed);
     this.#lastId = random.between(1, 4095) * 2 ** 28;
@@ -117,7 +119,7 @@ export class RedisListener {
     const executor = new BatchExecutor(plain, random, () => Date.now());
     forwarder.executor = executor;
     this.#shared = {
-      bounds,
+      limiters,
       guard,
       logger,
       writer,
@@ -172,10 +174,10 @@ export class RedisListener {
   async close(): Promise<void> {
     this.#isClosing = true;
     for (const server of this.#servers.splice(0)) server.close();
-    const begun = performance.now();
+    const startedAt = performance.now();
     const heard = new Map<Connection, number>();
     while (this.#clients.size > 0) {
-      const ms = performance.now() - begun;
+      const ms = performance.now() - startedAt;
       for (const client of this.#clients.values()) {
         const limitMs = client.isRunning ? limits.defaultDeadlineMs : drainMs;
         if (ms > drainMs + limitMs) client.destroy();
@@ -192,7 +194,7 @@ export class RedisListener {
     return this.#shared.share;
   }
 
-  /** What all clients keep in memory. Other doors that read for them add to it. */
+  /** What all clients keep in memory. Other listeners that read for them add to it. */
   get memory(): ClientMemory {
     return this.#shared.memory;
   }
@@ -219,25 +221,25 @@ export class RedisListener {
     return this.#services.databases.named(bytesOf(number), "proxy");
   }
 
-  /** Whether copies may answer reads in the namespace. */
+  /** Whether replicas may answer reads in the namespace. */
   isReadNearby(namespace: string): boolean {
     return this.#services.keyspace.isReadNearby(namespace);
   }
 
   /**
-   * Serves a client of another door, which brings requests of this protocol and takes the replies.
-   * A string is the error with which it is rejected.
+   * Serves a client of another listener, which brings requests of this protocol and takes the
+   * replies. A string is the error with which it is rejected.
    */
-  open(wire: Wire, door: string, visitor: Visitor): Connection | string {
+  open(wire: Wire, localAddress: string, visitor: Visitor): Connection | string {
     if (this.#isClosing) return "LOADING this node is stopping";
     if (this.#clients.size >= this.#clientsMax) return "ERR max number of clients reached";
     const id = ++this.#lastId;
-    const options = { id, kind: "proxy", door, services: this.#services, visitor } as const;
+    const options = { id, kind: "proxy", localAddress, services: this.#services, visitor } as const;
     return this.#keep(wire, new Connection(wire, options, this.#shared));
   }
 
-  #accept(socket: Socket, kind: Kind, door: string): void {
-    // A client that goes away in the middle is no error of ours.
+  #accept(socket: Socket, kind: Kind, localAddress: string): void {
+    // A client that disconnects midway is not a server error.
     socket.on("error", () => undefined);
     if (this.#clients.size >= this.#clientsMax) {
       this.#connections.rejected++;
@@ -245,13 +247,13 @@ export class RedisListener {
       return;
     }
     const wire = this.#options.secured === undefined ? direct(socket, this.#deferred) : socket;
-    this.serve(wire, kind, door);
+    this.serve(wire, kind, localAddress);
   }
 
   /** Serves a client that has connected to one of the ports. */
   serve(wire: Wire, kind: Kind, address: string): void {
     this.#open.add(kind);
-    const options = { id: ++this.#lastId, kind, door: address, services: this.#services };
+    const options = { id: ++this.#lastId, kind, localAddress: address, services: this.#services };
     this.#keep(wire, new Connection(wire, options, this.#shared));
   }
 
@@ -276,7 +278,7 @@ export class RedisListener {
       // A port that could not be bound is no place to send anyone to.
       address: () => (this.#open.has("cluster") ? advertised : ""),
       isConnected: (id) => node.options.ports.transport.factsOf(id) !== undefined,
-      receive: (question) => this.#receive(question),
+      receive: (request) => this.#receive(request),
       rows: ({ of, names, viewer }) => {
         if (of === "rejection") {
           return this.#rejections.recent().map(([name, count]) => ({ name: bytesOf(name), count }));
@@ -390,25 +392,25 @@ export class RedisListener {
     return pubsub;
   }
 
-  /** Carries out what another node's door asks for. */
-  #receive(question: PeerRequest): MaybeAsync<number> {
+  /** Executes a request from another node's listener. */
+  #receive(request: PeerRequest): MaybeAsync<number> {
     const { pubsub, scripts } = this.#services;
-    switch (question.kind) {
+    switch (request.kind) {
       case "address":
         return 0;
       case "messages":
-        return pubsub.deliver(question.messages);
+        return pubsub.deliver(request.messages);
       case "publish":
-        return pubsub.deliver([this.#withNamespace(question)]);
+        return pubsub.deliver([this.#withNamespace(request)]);
       case "publish-all":
         return pubsub.deliver(
-          question.messages.map((one) => this.#withNamespace({ ...one, isSharded: false })),
+          request.messages.map((one) => this.#withNamespace({ ...one, isSharded: false })),
         );
       case "subscribers":
-        pubsub.remote.receive(question);
+        pubsub.remote.receive(request);
         return 0;
       case "script":
-        scripts.pin(question.source);
+        scripts.pin(request.source);
         return 0;
       case "forget-scripts":
         scripts.forget();
@@ -456,5 +458,5 @@ export class RedisListener {
 
 /** Milliseconds that busy clients have to go elsewhere, and to take their last replies. */
 const drainMs = 500;
-/** A client that has sent nothing for so many milliseconds is not busy. */
+/** A client that has sent nothing for this many milliseconds is not busy. */
 const quietMs = 15;

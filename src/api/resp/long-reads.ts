@@ -13,7 +13,7 @@ import { andThen, type MaybeAsync } from "./maybe-async.js";
 
 /** Elements in one part: a node returns them within a few milliseconds. */
 const partMax = 2000;
-/** After so many changes it is read atomically, as a long operation. */
+/** After this many changes it is read atomically, as a long operation. */
 const triesMax = 2;
 /** Bytes of all parts together: they wait here for the client. */
 const bytesMax = limits.respLongReplyBytesMax;
@@ -30,16 +30,16 @@ type Part = {
 
 /** Runs such a command. @param step asks the shard for one part */
 export function readLong(
-  words: Args,
+  args: Args,
   step: (work: StepCall["work"]) => MaybeAsync<{ readonly replies: readonly Reply[] } | ErrorReply>,
 ): MaybeAsync<Reply> {
-  let most = partMax;
+  let max = partMax;
   const ask = (from: number): MaybeAsync<Part | Reply> =>
-    andThen(step({ kind: "part", from, most, command: words }), (answer) => {
-      if (!("kind" in answer)) return partOf(answer.replies);
+    andThen(step({ kind: "part", from, most: max, command: args }), (response) => {
+      if (!("kind" in response)) return partOf(response.replies);
       // Large elements need smaller parts.
-      if (from < 0 || most === 1 || !answer.text.endsWith(askForLess)) return answer;
-      most = Math.ceil(most / 8);
+      if (from < 0 || max === 1 || !response.text.endsWith(askForLess)) return response;
+      max = Math.ceil(max / 8);
       return ask(from);
     });
   const attempt = (tries: number): MaybeAsync<Reply> =>
@@ -96,6 +96,6 @@ async function rest(
   return { kind: "encoded", bytes: concatBytes([head, ...parts]) };
 }
 
-function isPart(answer: Part | Reply): answer is Part {
-  return typeof answer === "object" && answer !== null && "mark" in answer;
+function isPart(response: Part | Reply): response is Part {
+  return typeof response === "object" && response !== null && "mark" in response;
 }

@@ -7,7 +7,7 @@ type Monitor = { push(message: Reply): void; may(action: "administer"): boolean;
 
 type Completed = {
   readonly command: { readonly name: string };
-  readonly words: Args;
+  readonly args: Args;
   readonly database: number;
   readonly client: { readonly address: string };
 };
@@ -37,13 +37,13 @@ export class Monitors {
     this.#all.delete(monitor);
   }
 
-  show({ command: { name }, words, database, client }: Completed): void {
+  show({ command: { name }, args, database, client }: Completed): void {
     if (name === "monitor") return;
     let text = `${(Date.now() / 1000).toFixed(6)} [${database} ${client.address}]`;
-    for (const [at, arg] of words.entries()) {
+    for (const [at, arg] of args.entries()) {
       const room = lineBytesMax - text.length;
       if (room <= 0) break;
-      const shown = isSecret(name, words, at) ? "(redacted)" : escaped(arg.subarray(0, room));
+      const shown = isSecret(name, args, at) ? "(redacted)" : escaped(arg.subarray(0, room));
       text += ` "${shown}${arg.length >= room ? "..." : ""}"`;
     }
     for (const monitor of this.#all) {

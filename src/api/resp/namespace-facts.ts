@@ -78,7 +78,7 @@ export class NamespaceFacts {
     const record = namespaces.get(name);
     const config = databases.configOf(name);
     const tag = slots.homeOf(name)?.tag;
-    // Job queues move a thousand jobs in one script, and are stuck for good if it is refused. So
+    // Job queues move a thousand jobs in one script, and are stuck permanently if it is refused. So
     // their databases get all the time that a node can stand still without losing its lease.
     const longMs = Math.min(longScriptMsMax, Math.floor(settings.leaseMs / 2));
     return {

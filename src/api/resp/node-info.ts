@@ -57,7 +57,7 @@ export type NodeInfoOptions = {
 type Facts = ReturnType<NodeInfoOptions["facts"]>;
 type Fields = Record<string, string | number>;
 
-/** Counts that CONFIG RESETSTAT begins anew. */
+/** Counts that CONFIG RESETSTAT restarts. */
 const counted = [
   "hits",
   "misses",
@@ -97,7 +97,7 @@ export class NodeInfo {
   }
 
   /**
-   * The sections that were asked for; without names, all that Redis tells by default.
+   * The sections that were asked for; without names, all that Redis returns by default.
    * @param items items of the whole cluster by namespace, for clients that take it for one server;
    * undefined = the client came by the cluster port, and asks each node
    * @param ofDatabase fields that are otherwise in the client's database
@@ -228,7 +228,7 @@ export class NodeInfo {
 
   #counts(now: Facts): Fields {
     const { stats, pubsub, tracking, notifications } = this.#options;
-    const kept = tracking.counts();
+    const retained = tracking.counts();
     return {
       total_connections_received: now.accepted,
       total_commands_processed: stats.commands,
@@ -244,9 +244,9 @@ export class NodeInfo {
       pubsub_patterns: pubsub.count("pattern"),
       pubsubshard_channels: pubsub.count("shard"),
       dropped_notifications: notifications.dropped,
-      tracking_total_keys: kept.keys,
-      tracking_total_items: kept.items,
-      tracking_total_prefixes: kept.prefixes,
+      tracking_total_keys: retained.keys,
+      tracking_total_items: retained.items,
+      tracking_total_prefixes: retained.prefixes,
       total_error_replies: stats.errors,
     };
   }
@@ -261,7 +261,7 @@ export function awaitedKeys(
     namespace,
     waits: { awaited },
   } of clients) {
-    for (const key of awaited === undefined ? [] : keysOf(awaited.command, awaited.words)) {
+    for (const key of awaited === undefined ? [] : keysOf(awaited.command, awaited.args)) {
       const name = `${namespace} ${textOf(key)}`;
       all.add(name);
       if (awaited?.command.name === "xreadgroup") ofGroups.add(name);

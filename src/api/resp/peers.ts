@@ -21,7 +21,7 @@ import type { Incarnation, NodeId } from "../../model/ids.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
 import { textOf } from "../../redis/types/args.js";
-import { askNodes } from "../../service/admin/ask-nodes.js";
+import { queryNodes } from "../../service/admin/query-nodes.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import { countsUpdate, type RemoteSubscribersOptions } from "./push/remote-subscribers.js";
 
@@ -44,7 +44,7 @@ export type Viewer = {
   readonly namespaces: readonly string[];
 };
 
-const question = union({
+const requestShape = union({
   /** Where is your cluster port? */
   address: struct({}),
   /** Pass this on to your subscribers. */
@@ -63,8 +63,8 @@ const question = union({
   /** These are my subscribers. Since cluster version 4. */
   subscribers: countsUpdate,
 });
-export type PeerRequest = ValueOf<typeof question>;
-const peerRequest = message(question);
+export type PeerRequest = ValueOf<typeof requestShape>;
+const peerRequest = message(requestShape);
 const peerResponse = message(
   struct({
     /** "host:port" of the cluster port; empty = none. */
@@ -82,11 +82,11 @@ const rowsFields = struct({
   /** Only connections that this user may see count; absent = all. */
   viewer: since(4, optional(struct({ user: text(), namespaces: list(text()) })), undefined),
 });
-const rowsQuestion = message(rowsFields);
-const filteredRowsQuestion = message(rowsFields, undefined, 4);
-export type RowsQuestion = ReturnType<typeof rowsQuestion.decode>;
-const rowsAnswer = message(list(struct({ name: bytes, count: counter() })));
-export type PeerRows = ReturnType<typeof rowsAnswer.decode>;
+const rowsRequest = message(rowsFields);
+const filteredRowsRequest = message(rowsFields, undefined, 4);
+export type RowsRequest = ReturnType<typeof rowsRequest.decode>;
+const rowsResponse = message(list(struct({ name: bytes, count: counter() })));
+export type PeerRows = ReturnType<typeof rowsResponse.decode>;
 
 export type PeersOptions = {
   readonly self: NodeId;
@@ -99,12 +99,12 @@ export type PeersOptions = {
   /** Whether there is a connection to another node. */
   readonly isConnected: (node: NodeId) => boolean;
   /** Carries out what another node asks for; returns the number of receivers. */
-  readonly receive: (question: PeerRequest) => MaybeAsync<number>;
-  readonly rows: (question: RowsQuestion) => PeerRows;
+  readonly receive: (request: PeerRequest) => MaybeAsync<number>;
+  readonly rows: (request: RowsRequest) => PeerRows;
 };
 
-/** Milliseconds that other nodes have to answer, and between two rounds of questions. */
-const answerMs = 1000;
+/** Milliseconds that other nodes have to answer, and between two rounds of requests. */
+const responseMs = 1000;
 const roundMs = 1000;
 /** Milliseconds that a client waits for the address of a node. Many give up after a second. */
 const addressWaitMs = 200;
@@ -113,51 +113,51 @@ const addressWaitMs = 200;
  * it: if it still leads shards, only this node cannot reach it.
  */
 const missedMs = 3000;
-/** Milliseconds between two looks for lost nodes while no client asks for one. */
-const lookMs = 500;
+/** Milliseconds between checks for lost nodes while no client asks for one. */
+const pollMs = 500;
 const versionNeeded = 2;
 const rowsVersion = 3;
-/** The cluster version from which on messages name their namespace, and questions their viewer. */
+/** The cluster version from which on messages name their namespace, and requests their viewer. */
 const accessVersion = 4;
 
 const confirmedSubscriptionsSince = 5;
 
 export class Peers {
   readonly #options: PeersOptions;
-  /** The cluster ports of other nodes, each with the process that told it. */
+  /** The cluster ports of other nodes, each with the process that announced it. */
   readonly #addresses = new Map<NodeId, { readonly of: Incarnation; readonly address: string }>();
   /** Since when there has been no connection to a node. */
   readonly #lostAt = new Map<NodeId, Instant>();
   /**
-   * Nodes whose connection stands, but that let a question time out. Nobody waits for them until
-   * they answer again: a machine without power would hold up every message.
+   * Nodes that are connected, but let a request time out. They are not awaited until they respond
+   * again: a machine without power would hold up every message.
    */
   readonly #silent = new Set<NodeId>();
-  #askedAt: Instant = longAgo;
+  #requestedAt: Instant = longAgo;
   #lookedAt: Instant = longAgo;
-  /** A map of whose nodes all have told their address. */
+  /** A map whose nodes have all announced their addresses. */
   #lastMap: ShardMap | undefined;
 
   constructor(options: PeersOptions) {
     this.#options = options;
     const { address, receive, rows } = options;
     options.calls.serve("door-rows", ({ payload, reply }) => {
-      reply(rowsAnswer.encode(rows(rowsQuestion.decode(payload))));
+      reply(rowsResponse.encode(rows(rowsRequest.decode(payload))));
     });
     options.calls.serve("door-rows-4", ({ payload, reply }) => {
-      reply(rowsAnswer.encode(rows(filteredRowsQuestion.decode(payload))));
+      reply(rowsResponse.encode(rows(filteredRowsRequest.decode(payload))));
     });
     options.calls.serve("door", ({ payload, reply }) => {
-      const asked = peerRequest.decode(payload);
-      void andThen(receive(asked), (receivers) => {
+      const requested = peerRequest.decode(payload);
+      void andThen(receive(requested), (receivers) => {
         reply(peerResponse.encode({ address: address(), receivers }));
       });
     });
   }
 
   /**
-   * The cluster port of a node, "host:port"; undefined = it has none, has not told it yet, or was
-   * just lost. Its clients then stay here, and wait here for the next owner.
+   * The cluster port of a node, "host:port"; undefined = it has none, has not announced it yet, or
+   * was just lost. Its clients then stay here, and wait here for the next owner.
    */
   addressOf(node: NodeId): string | undefined {
     if (node === this.#options.self) return this.#options.address() || undefined;
@@ -185,21 +185,21 @@ export class Peers {
     return now < lostAt + missedMs;
   }
 
-  /** Asks nodes that have not told their address. Call it every tick. */
+  /** Asks nodes that have not announced their address. Call it every tick. */
   tick(now: Instant): void {
-    if (!isSameBeat(this.#lookedAt, now, lookMs)) {
+    if (!isSameBeat(this.#lookedAt, now, pollMs)) {
       this.#lookedAt = now;
       for (const node of this.#addresses.keys()) this.#isMissed(node);
     }
     const map = this.#options.map();
     const isSettled = map === this.#lastMap && this.#silent.size === 0;
-    if (isSettled || now < this.#askedAt + roundMs) return;
+    if (isSettled || now < this.#requestedAt + roundMs) return;
     const unknown = [...new Set([...this.#unknown(), ...this.#silent])];
     if (unknown.length === 0) {
       this.#lastMap = map;
       return;
     }
-    this.#askedAt = now;
+    this.#requestedAt = now;
     this.#ask({ kind: "address" }, unknown).catch(() => undefined);
   }
 
@@ -213,11 +213,11 @@ export class Peers {
   publish(messages: readonly Published[]): Promise<number> {
     const [only] = messages;
     if (this.#options.clusterVersion() >= accessVersion) {
-      return this.tell({ kind: "messages", messages });
+      return this.broadcast({ kind: "messages", messages });
     }
     // Batches are keyspace notifications, which need cluster version 3 themselves.
     const isOne = only !== undefined && messages.length === 1;
-    return this.tell(isOne ? { kind: "publish", ...only } : { kind: "publish-all", messages });
+    return this.broadcast(isOne ? { kind: "publish", ...only } : { kind: "publish-all", messages });
   }
 
   /** The means to send this node's subscriber counts to the others. */
@@ -231,24 +231,24 @@ export class Peers {
       send: (to, update) =>
         new Promise((resolve) => {
           const payload = peerRequest.encode({ kind: "subscribers", ...update });
-          const deadline = after(clock.now(), answerMs);
-          const asked = {
+          const deadline = after(clock.now(), responseMs);
+          const request = {
             to,
             method: "door",
             payload,
             deadline,
             decode: peerResponse.decode,
           } as const;
-          calls.call(asked, ({ kind }) => resolve(kind === "answered"));
+          calls.call(request, ({ kind }) => resolve(kind === "answered"));
         }),
     };
   }
 
-  /** Tells all other nodes. Resolves with the number of receivers there. */
-  tell(what: PeerRequest): Promise<number> {
+  /** Sends a request to all other nodes. Resolves with the number of receivers there. */
+  broadcast(what: PeerRequest): Promise<number> {
     const others = this.#others();
     if (this.#silent.size === 0) return this.#ask(what, others);
-    // They get it all the same, in case they are only slow.
+    // They get it anyway, in case they are only slow.
     void this.#ask(what, [...this.#silent], 1);
     return this.#ask(
       what,
@@ -257,21 +257,21 @@ export class Peers {
   }
 
   /** The rows of this node and of all others that answer, with the sum for each name. */
-  async rows(question: RowsQuestion): Promise<PeerRows> {
+  async rows(request: RowsRequest): Promise<PeerRows> {
     const { calls, clock, clusterVersion, rows } = this.#options;
-    const all = [...rows(question)];
-    const needed = question.of === "rejection" ? accessVersion : rowsVersion;
+    const all = [...rows(request)];
+    const needed = request.of === "rejection" ? accessVersion : rowsVersion;
     const others = this.#others().filter((node) => !this.#silent.has(node));
     if (others.length > 0 && clusterVersion() >= needed) {
       const isFiltered = clusterVersion() >= accessVersion;
-      const asked = {
+      const requested = {
         method: isFiltered ? "door-rows-4" : "door-rows",
-        payload: (isFiltered ? filteredRowsQuestion : rowsQuestion).encode(question),
-        deadline: after(clock.now(), answerMs),
-        decode: rowsAnswer.decode,
+        payload: (isFiltered ? filteredRowsRequest : rowsRequest).encode(request),
+        deadline: after(clock.now(), responseMs),
+        decode: rowsResponse.decode,
       } as const;
       await new Promise<void>((resolve) => {
-        askNodes(calls, others, asked, {
+        queryNodes(calls, others, requested, {
           take: (_from, theirs) => {
             for (const row of theirs) all.push(row);
           },
@@ -293,7 +293,7 @@ export class Peers {
     return present.map(({ id }) => id).filter((id) => id !== this.#options.self);
   }
 
-  /** Nodes that lead shards and whose present process has not told its address. */
+  /** Nodes that lead shards and whose current process has not announced its address. */
   #unknown(): NodeId[] {
     const { nodes, shards } = this.#options.map();
     const leading = new Set(shards.map(({ primary }) => primary?.node));
@@ -302,10 +302,10 @@ export class Peers {
     });
   }
 
-  #ask(what: PeerRequest, nodes: readonly NodeId[], waitMs = answerMs): Promise<number> {
+  #ask(what: PeerRequest, nodes: readonly NodeId[], waitMs = responseMs): Promise<number> {
     const { calls, clock, clusterVersion, map, isConnected } = this.#options;
     if (nodes.length === 0 || clusterVersion() < versionNeeded) return Promise.resolve(0);
-    const asked = {
+    const request = {
       method: "door",
       payload: peerRequest.encode(what),
       deadline: after(clock.now(), waitMs),
@@ -313,15 +313,15 @@ export class Peers {
     } as const;
     return new Promise((resolve) => {
       let receivers = 0;
-      askNodes(calls, nodes, asked, {
-        take: (from, answer) => {
-          receivers += answer.receivers;
+      queryNodes(calls, nodes, request, {
+        take: (from, response) => {
+          receivers += response.receivers;
           this.#silent.delete(from);
           const of = map().nodes.get(from)?.incarnation;
-          if (of !== undefined) this.#addresses.set(from, { of, address: answer.address });
+          if (of !== undefined) this.#addresses.set(from, { of, address: response.address });
         },
         done: (silent) => {
-          for (const node of waitMs === answerMs ? silent : []) {
+          for (const node of waitMs === responseMs ? silent : []) {
             if (isConnected(node)) this.#silent.add(node);
             else this.#silent.delete(node);
           }

@@ -69,10 +69,10 @@ export const commandPermissions: ReadonlyMap<string, CommandPermission> = new Ma
 );
 
 /** The permission that a well-formed request needs; undefined = none is declared. */
-export function permissionOf(command: Command, words: Args): CommandPermission | undefined {
+export function permissionOf(command: Command, args: Args): CommandPermission | undefined {
   if (!isClientCommand(command)) return command.writes === true ? write : read;
-  if (command.parts !== undefined && isHelp(words)) return ownConnection;
-  return commandPermissions.get(callName(command, words));
+  if (command.parts !== undefined && isHelp(args)) return ownConnection;
+  return commandPermissions.get(callName(command, args));
 }
 
 /**
@@ -83,9 +83,9 @@ export function denialOf(
   client: Client,
   namespace: string,
   command: Command,
-  words: Args,
+  args: Args,
 ): ErrorReply | undefined {
-  const permission = permissionOf(command, words);
+  const permission = permissionOf(command, args);
   if (permission === undefined)
     return errorReply(`NOPERM no permission is defined for ${command.name}`);
   const { scope, action, databases: which } = permission;
@@ -93,7 +93,7 @@ export function denialOf(
   if (action === "none") return undefined;
   switch (which) {
     case "argument": {
-      const named = databases.namespaceOf(Number(textOf(words[1] ?? new Uint8Array(0))));
+      const named = databases.namespaceOf(Number(textOf(args[1] ?? new Uint8Array(0))));
       // SELECT itself reports a database that does not exist.
       return named === undefined ? client.denial("see") : client.denial(action, named);
     }
@@ -105,8 +105,8 @@ export function denialOf(
     }
     default: {
       const denial = client.denial(action, scope === "namespace" ? namespace : undefined);
-      if (denial !== undefined || callName(command, words) !== "config|set") return denial;
-      return settings.denial(words.slice(2).map(textOf), client, namespace);
+      if (denial !== undefined || callName(command, args) !== "config|set") return denial;
+      return settings.denial(args.slice(2).map(textOf), client, namespace);
     }
   }
 }

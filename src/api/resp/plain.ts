@@ -41,15 +41,15 @@ export function runNative(
   if (request === undefined) return undefined;
   const { data } = client.services;
   const key = args[1] ?? emptyBytes;
-  const isForCopies = request.kind === "get" && request.readMode !== "linearizable";
-  const moved = data.redirection(client, key, isForCopies);
+  const isForReplicas = request.kind === "get" && request.readMode !== "linearizable";
+  const moved = data.redirection(client, key, isForReplicas);
   if (moved !== undefined) return moved;
-  return andThen(data.ask(request, client.past), (answer) => {
-    const reply = plainReply(answer);
+  return andThen(data.ask(request, client.readYourWrites), (response) => {
+    const reply = plainReply(response);
     if (reply === undefined) return data.run(client, command, args);
     if (!isWrite) return reply;
-    if ("fence" in answer) {
-      const { shard, sequence, mapVersion } = answer.fence;
+    if ("fence" in response) {
+      const { shard, sequence, mapVersion } = response.fence;
       client.noteWrite(namespace, facts.slotOf(key), shard, sequence, mapVersion);
     }
     if (tracker?.isNoLoop === false) tracker.changed.push({ namespace, keys: [key] });
@@ -105,24 +105,24 @@ function increment(namespace: string, key: Uint8Array, by: bigint): DataRequest 
 
 /**
  * The plain request of a command; undefined = it needs a step.
- * @throws {CommandError} when the words are malformed
+ * @throws {CommandError} when the arguments are malformed
  */
 function plainRequest(
   name: string,
-  words: Args,
+  args: Args,
   client: Pick<DataClient, "namespace" | "readMode">,
 ): DataRequest | undefined {
   const { namespace } = client;
-  const key = words[1] ?? emptyBytes;
-  const value = words[2] ?? emptyBytes;
+  const key = args[1] ?? emptyBytes;
+  const value = args[2] ?? emptyBytes;
   // The native API has no empty key.
   if (key.length === 0) return undefined;
   switch (name) {
     case "get":
       return { kind: "get", namespace, key, readMode: client.readMode };
     case "set": {
-      if (words.length === 3) return setRequest(namespace, key, value, "default");
-      const { condition, returnsOld, ttl } = setOptions(words, Date.now());
+      if (args.length === 3) return setRequest(namespace, key, value, "default");
+      const { condition, returnsOld, ttl } = setOptions(args, Date.now());
       if (returnsOld || ttl === "keep" || (typeof ttl === "number" && ttl <= 0)) return undefined;
       if (typeof condition === "object") return undefined;
       const when = { NX: "if-absent", XX: "if-present" } as const;
@@ -140,13 +140,13 @@ function plainRequest(
       return increment(namespace, key, -bigintOf(value));
     case "del":
     case "unlink":
-      return words.length === 2 ? { kind: "delete", namespace, key } : undefined;
+      return args.length === 2 ? { kind: "delete", namespace, key } : undefined;
     default:
       return undefined;
   }
 }
 
-/** The reply to a plain request; undefined = only a step can tell. */
+/** The reply to a plain request; undefined = it needs a step. */
 function plainReply(reply: DataReply | CacheError): Reply | undefined {
   if (reply instanceof CacheError) {
     // A large number, or no number at all.
@@ -154,7 +154,7 @@ function plainReply(reply: DataReply | CacheError): Reply | undefined {
   }
   switch (reply.kind) {
     case "get":
-      // A region that is cut off answers with values of any age, where the namespace wants that.
+      // A partitioned region serves values of any age, if the namespace allows that.
       if (reply.status !== "HIT" && reply.status !== "STALE") return null;
       return kindOf(reply.value) === "string" ? reply.value : errorReply(wrongType);
     case "set":

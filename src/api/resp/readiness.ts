@@ -10,7 +10,7 @@ import { type ErrorReply, errorReply } from "../../resp/reply.js";
 
 type Node = Pick<NodeDriver, "holdsLease" | "leaving" | "self" | "state">;
 /** After READONLY, a client is served stale reads without a lease. */
-type Connected = { readonly readsCopies?: boolean; end(): void };
+type Connected = { readonly readsReplicas?: boolean; end(): void };
 
 /** A longer gap between ticks is a stall, after which the lease needs time to return. */
 const tickMsMax = 1000;
@@ -30,8 +30,8 @@ export class Readiness {
   }
 
   /** The reply to PING; undefined = PONG. Clients retry after LOADING, rather than failing. */
-  error(port: "cluster" | "proxy", readsCopies = false): ErrorReply | undefined {
-    if (this.#isDown && !(readsCopies && this.#hasServed))
+  error(port: "cluster" | "proxy", readsReplicas = false): ErrorReply | undefined {
+    if (this.#isDown && !(readsReplicas && this.#hasServed))
       return errorReply("LOADING this node has no lease from the cluster");
     const { leaving, state, self } = this.#node;
     if (!leaving) return undefined;
@@ -57,7 +57,7 @@ export class Readiness {
     this.#isDown = !this.#hasServed || !this.#servesStaleReads();
     // The clients of a starting node wait for `loading:0`.
     if (!this.#isDown || !this.#hasServed) return;
-    for (const client of this.#clients.values()) if (!client.readsCopies) client.end();
+    for (const client of this.#clients.values()) if (!client.readsReplicas) client.end();
   }
 
   #servesStaleReads(): boolean {

@@ -22,7 +22,7 @@ export type Rejected = {
 };
 
 const minuteMs = 60_000;
-const minutesKept = 60;
+const minutesRetained = 60;
 
 export class Rejections {
   readonly #options: RejectionsOptions;
@@ -44,7 +44,7 @@ export class Rejections {
     const earlier = minutes.get(minute) ?? 0;
     this.#counts.set(reason, minutes.set(minute, earlier + 1));
     if (earlier > 0) return;
-    for (const old of minutes.keys()) if (old <= minute - minutesKept) minutes.delete(old);
+    for (const old of minutes.keys()) if (old <= minute - minutesRetained) minutes.delete(old);
     logger.warn("rejected a request that Redis might have accepted", {
       reason,
       command: request.command ?? "",
@@ -57,7 +57,7 @@ export class Rejections {
 
   /** The counts of the last hour that are above 0. */
   recent(): [RejectionReason, number][] {
-    const from = this.#minute() - minutesKept;
+    const from = this.#minute() - minutesRetained;
     return [...this.#counts].flatMap(([reason, minutes]): [RejectionReason, number][] => {
       let sum = 0;
       for (const [minute, count] of minutes) if (minute > from) sum += count;

@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { utf8 } from "../../base/bytes.js";
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { RelayQuestion } from "../../model/relay.js";
+import type { RelayRequest } from "../../model/relay.js";
 import type { ScriptMessage } from "../../redis/step-scripts.js";
 import type { StepCall } from "../../redis/steps.js";
 import { crossSlot, unsupported } from "../../redis/types/args.js";
@@ -31,7 +31,7 @@ type Replies = {
   readonly messages: readonly ScriptMessage[];
 };
 
-/** Milliseconds between two questions of a client that waits: no command blocks the importer. */
+/** Milliseconds between two requests of a client that waits: no command blocks the importer. */
 const pollMs = 50;
 
 /** undefined = the cluster runs the step. */
@@ -39,17 +39,17 @@ export async function relayStep(
   gate: ImportGate,
   step: RelayedStep,
 ): Promise<Replies | CacheError | undefined> {
-  const answer = await new Promise<Relayed | CacheError | undefined>((resolve) => {
-    gate.relay(questionOf(step), step, resolve);
+  const response = await new Promise<Relayed | CacheError | undefined>((resolve) => {
+    gate.relay(requestOf(step), step, resolve);
   });
-  if (answer === undefined || answer instanceof CacheError) return answer;
-  if (answer.kind !== "replies")
+  if (response === undefined || response instanceof CacheError) return response;
+  if (response.kind !== "replies")
     return new CacheError("INTERNAL", "unexpected response from the importer");
-  const [reply] = answer.replies;
+  const [reply] = response.replies;
   const isNull = reply?.[0] === 0x5f || reply?.[1] === 0x2d;
   if (step.waitMs !== undefined && isNull) await delay(Math.min(pollMs, step.waitMs));
   const { work, version, isOneSlot } = step;
-  if (work.kind !== "script" || reply === undefined) return { messages: [], ...answer };
+  if (work.kind !== "script" || reply === undefined) return { messages: [], ...response };
   const trace = traceOf(work, reply, version);
   // Rejecting the script halfway would leave its earlier writes, so the cutover is refused instead.
   const problem = incompatibilityOf(work, trace.calls, isOneSlot);
@@ -58,7 +58,7 @@ export async function relayStep(
   return { isAborted: false, replies: [trace.reply], messages: trace.messages };
 }
 
-function questionOf(step: RelayedStep): RelayQuestion {
+function requestOf(step: RelayedStep): RelayRequest {
   const { work, version, key, watched, written } = step;
   if (work.kind === "marks") return work;
   const rest = { kind: "commands", version, key, watched, written, isRead: step.isRead } as const;

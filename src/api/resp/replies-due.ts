@@ -61,7 +61,7 @@ export class RepliesDue {
     return this.#all.at(-1) === due;
   }
 
-  /** Keeps a place for the reply to a request of so many bytes. */
+  /** Keeps a place for the reply to a request of this many bytes. */
   open(bytes: number, isUnwanted: boolean, version: RespVersion): Due {
     const due: Due = { reply: undefined, bytes, isUnwanted, version, call: undefined };
     this.#all.push(due);

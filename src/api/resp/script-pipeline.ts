@@ -20,14 +20,14 @@ export class ScriptPipeline {
   }
 
   /** Whether a request has to wait for those in flight. */
-  holdsUp(client: Client, command: Command, words: Args): boolean {
+  holdsUp(client: Client, command: Command, args: Args): boolean {
     if (this.inFlight === 0 || command.name === "multi") return false;
-    return this.inFlight >= inFlightMax || !mayQueue(client, command, words);
+    return this.inFlight >= inFlightMax || !mayQueue(client, command, args);
   }
 }
 
 /** Whether a request is a script or transaction whose steps can be queued. */
-export function mayQueue(client: Client, command: Command, words: Args): boolean {
+export function mayQueue(client: Client, command: Command, args: Args): boolean {
   if (command.name !== "exec" && !isScript(command)) return false;
   const { namespace, tracker, transaction, services } = client;
   const { isImported, isUnused, tag, slotOf } = services.data.options.facts.of(namespace);
@@ -42,13 +42,13 @@ export function mayQueue(client: Client, command: Command, words: Args): boolean
   }
   if (isOneSlot) return true;
   // A script without keys finds its slot by a first attempt.
-  const keys = keysOf(command, words);
+  const keys = keysOf(command, args);
   if (!keys[0]?.length) return false;
   return keys.length === 1 || new Set(keys.map(slotOf)).size === 1;
 }
 
-function isOneSlotCommand({ command, words }: Queued): boolean {
+function isOneSlotCommand({ command, args }: Queued): boolean {
   if (isClientCommand(command)) return false;
-  const keys = keysOf(command, words).length;
+  const keys = keysOf(command, args).length;
   return keys === 1 || (keys > 1 && command.spread === undefined);
 }

@@ -53,12 +53,12 @@ export const digestOf = (source: Uint8Array): string =>
   createHash("sha1").update(source).digest("hex");
 
 export class ScriptStore {
-  readonly #peers: Pick<Peers, "tell">;
+  readonly #peers: Pick<Peers, "broadcast">;
   /** Kept apart, since clients that load a script at their start do not expect to lose it. */
   readonly #loaded = new ScriptCache({ count: 65_536, bytes: 32 * mib });
   readonly #evaluated = new ScriptCache({ count: 1024, bytes: 16 * mib });
 
-  constructor(peers: Pick<Peers, "tell">) {
+  constructor(peers: Pick<Peers, "broadcast">) {
     this.#peers = peers;
   }
 
@@ -85,7 +85,7 @@ export class ScriptStore {
     const sha = digestOf(source);
     checkScript(source, sha);
     this.pin(source);
-    await this.#peers.tell({ kind: "script", source });
+    await this.#peers.broadcast({ kind: "script", source });
     return sha;
   }
 
@@ -101,6 +101,6 @@ export class ScriptStore {
 
   async forgetEverywhere(): Promise<void> {
     this.forget();
-    await this.#peers.tell({ kind: "forget-scripts" });
+    await this.#peers.broadcast({ kind: "forget-scripts" });
   }
 }

@@ -8,7 +8,7 @@ import type { Client } from "./client.js";
 import type { Facts } from "./namespace-facts.js";
 import type { SlotCommand } from "./slot-queues.js";
 
-/** Commands of one step, and their bytes: the primary serves nobody else meanwhile. */
+/** Commands of one step, and their bytes: the primary serves no other client meanwhile. */
 const writesMax = 128;
 const readsMax = 512;
 const stepBytesMax = 256 * 1024;

@@ -27,10 +27,10 @@ export type Share = {
 };
 
 /** The keys of a command by slot, in the order of their first appearance. */
-export function sharesOf(command: Described, words: Args, slotOf: SlotOf): Share[] {
+export function sharesOf(command: Described, args: Args, slotOf: SlotOf): Share[] {
   const shares = new Map<Slot, Share>();
-  for (const at of keyIndexesOf(command, words)) {
-    const key = words[at] ?? emptyBytes;
+  for (const at of keyIndexesOf(command, args)) {
+    const key = args[at] ?? emptyBytes;
     const slot = slotOf(key);
     const share = shares.get(slot);
     if (share === undefined) shares.set(slot, { slot, key, indexes: [at] });
@@ -40,10 +40,10 @@ export function sharesOf(command: Described, words: Args, slotOf: SlotOf): Share
 }
 
 /** The command that runs in the slot of a share. */
-export function commandOfShare({ keys }: ItemCommand, words: Args, { indexes }: Share): Args {
+export function commandOfShare({ keys }: ItemCommand, args: Args, { indexes }: Share): Args {
   const step = keys !== undefined && "first" in keys ? keys.step : 1;
-  const own = [words[0] ?? emptyBytes];
-  for (const at of indexes) for (let i = 0; i < step; i++) own.push(words[at + i] ?? emptyBytes);
+  const own = [args[0] ?? emptyBytes];
+  for (const at of indexes) for (let i = 0; i < step; i++) own.push(args[at + i] ?? emptyBytes);
   return own;
 }
 

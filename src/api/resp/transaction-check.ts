@@ -3,18 +3,18 @@
 
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
-import { demandOneSlot, keysOf } from "../../redis/commands/command.js";
+import { keysOf, requireOneSlot } from "../../redis/commands/command.js";
 import { type Args, CommandError } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, queued, type Reply } from "../../resp/reply.js";
 import { type Client, type Command, isClientCommand, type Transaction } from "./client.js";
 import { isScript, mayUseSeveralSlots } from "./commands/scripting.js";
 import { errorOf } from "./data.js";
 
-/** Keeps a command of so many bytes for EXEC. Returns the reply. */
+/** Keeps a command of this many bytes for EXEC. Returns the reply. */
 export function enqueue(
   client: Client,
   transaction: Transaction,
-  { command, words }: { readonly command: Command; readonly words: Args },
+  { command, args }: { readonly command: Command; readonly args: Args },
   bytes: number,
 ): Reply {
   transaction.bytes += bytes;
@@ -27,12 +27,12 @@ export function enqueue(
     transaction.failed = true;
     return errorReply("ERR the transaction exceeds the size limit and will be discarded");
   }
-  const rejection = admitToTransaction(client, transaction, command, words);
+  const rejection = admitToTransaction(client, transaction, command, args);
   if (rejection !== undefined) return rejection;
   // The arguments are views of the input buffer, which must not be kept whole for them.
-  const kept = transaction.failed ? [] : words.map((word) => word.slice());
+  const retained = transaction.failed ? [] : args.map((arg) => arg.slice());
   const { database, namespace } = transaction.selected;
-  transaction.queued.push({ command, words: kept, database, namespace });
+  transaction.queued.push({ command, args: retained, database, namespace });
   return queued;
 }
 
@@ -44,13 +44,13 @@ function admitToTransaction(
   client: Client,
   transaction: Transaction,
   command: Command,
-  words: Args,
+  args: Args,
 ): ErrorReply | undefined {
   try {
-    if (command.name !== "select") check(client, transaction.selected.namespace, command, words);
-    else transaction.selected = client.services.databases.named(words[1], client.kind);
+    if (command.name !== "select") check(client, transaction.selected.namespace, command, args);
+    else transaction.selected = client.services.databases.named(args[1], client.kind);
     // Cluster clients look for a redirection here, and take an error of EXEC as final.
-    const [key] = client.kind === "cluster" ? keysOf(command, words) : [];
+    const [key] = client.kind === "cluster" ? keysOf(command, args) : [];
     const moved = key && client.services.data.redirection(client, key);
     transaction.failed ||= moved !== undefined;
     return moved;
@@ -63,20 +63,20 @@ function admitToTransaction(
 }
 
 /** @throws {CacheError} when the command would be rejected, whatever the data */
-function check(client: Client, namespace: string, command: Command, words: Args): void {
+function check(client: Client, namespace: string, command: Command, args: Args): void {
   const { data } = client.services;
   const slotOf = data.options.slots.slotsOf(namespace);
-  const keys = keysOf(command, words);
+  const keys = keysOf(command, args);
   try {
-    command.precheck?.(words, slotOf);
+    command.precheck?.(args, slotOf);
   } catch (error) {
     // Redis reports malformed options when the command runs, and runs the other commands.
     if (!(error instanceof CommandError)) throw error;
   }
   // A script need not use the keys that it declares.
-  if (!isScript(command)) data.checkArguments(namespace, command, words);
+  if (!isScript(command)) data.checkArguments(namespace, command, args);
   const maySpread = isClientCommand(command)
-    ? isScript(command) && mayUseSeveralSlots(client, words, slotOf)
+    ? isScript(command) && mayUseSeveralSlots(client, args, slotOf)
     : command.spread !== undefined && client.kind === "proxy";
-  if (!maySpread) demandOneSlot(keys, slotOf);
+  if (!maySpread) requireOneSlot(keys, slotOf);
 }

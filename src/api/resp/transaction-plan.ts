@@ -16,7 +16,7 @@ import { commandOfShare, joinShares, sharesOf } from "./spread.js";
 /** A command, a script, or the share of a command in one slot. */
 export type Piece = {
   readonly command: Command;
-  readonly words: Args;
+  readonly args: Args;
   readonly script?: ScriptCall | undefined;
   /**
    * Consecutive commands on one slot have the same number. Such a unit is always atomic; a step
@@ -112,7 +112,7 @@ class Planner {
 
   /** Returns how to get the command's reply. */
   add(queued: Queued): () => Reply {
-    const { command, words, namespace } = queued;
+    const { command, args, namespace } = queued;
     const position = ++this.#position;
     // Every command carries its database.
     if (command.name === "select") {
@@ -122,18 +122,18 @@ class Planner {
     if (isScript(command)) return this.#addScript(queued);
     if (command.name === "script") this.#areScriptsChanged = true;
     if (isClientCommand(command)) return this.#addSingle(queued);
-    const shares = sharesOf(command, words, this.#slots.slotsOf(namespace));
+    const shares = sharesOf(command, args, this.#slots.slotsOf(namespace));
     const [only] = shares;
     // Such as OBJECT HELP.
     if (only === undefined) return this.#addSingle(queued);
     if (shares.length === 1)
-      return this.#addPiece(queued, only, { command, words, unit: this.#unit });
+      return this.#addPiece(queued, only, { command, args, unit: this.#unit });
     const unit = this.#ownUnit();
     const replies = shares.map((share) => {
       const { pieces } = this.#stepFor(queued, share);
       const own: Reply[] = [];
-      const part = commandOfShare(command, words, share);
-      pieces.push({ command, words: part, unit, position, replies: own });
+      const part = commandOfShare(command, args, share);
+      pieces.push({ command, args: part, unit, position, replies: own });
       return own;
     });
     return () =>
@@ -156,13 +156,13 @@ class Planner {
   }
 
   #addScript(queued: Queued): () => Reply {
-    const { command, words, namespace } = queued;
+    const { command, args, namespace } = queued;
     if (this.#areScriptsChanged && command.name.startsWith("evalsha")) {
       return this.#addSingle(queued);
     }
     let script: ScriptCall | undefined;
     try {
-      script = scriptCallOf(this.#client, words);
+      script = scriptCallOf(this.#client, args);
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
       return () => errorReply(error.message);
@@ -176,7 +176,7 @@ class Planner {
     // It finds its slot while it runs, or reads keys of other slots first.
     if (slot === undefined || slots.size > 1) return this.#addSingle(queued);
     const [key = emptyBytes] = keys;
-    return this.#addPiece(queued, { slot, key }, { command, words, script, unit: this.#ownUnit() });
+    return this.#addPiece(queued, { slot, key }, { command, args, script, unit: this.#ownUnit() });
   }
 
   #addPiece(
@@ -184,8 +184,8 @@ class Planner {
     place: Pick<SlotStep, "slot" | "key">,
     call: Omit<Piece, "position" | "replies">,
   ): () => Reply {
-    const { command, words, script, unit } = call;
-    const piece: Piece = { command, words, script, unit, position: this.#position, replies: [] };
+    const { command, args, script, unit } = call;
+    const piece: Piece = { command, args, script, unit, position: this.#position, replies: [] };
     this.#stepFor(queued, place).pieces.push(piece);
     return () => piece.replies[0] ?? null;
   }

@@ -15,8 +15,8 @@ import {
   commandsOf,
   errorOf,
   type Rejection,
-  type StepAnswer,
   type StepHow,
+  type StepResponse,
   tooLongForStep,
 } from "./data.js";
 import type { Database } from "./databases.js";
@@ -68,8 +68,8 @@ export function runTransaction(
   if (failed !== undefined) return failed;
   const watched = requested.filter(({ failure }) => failure === undefined);
   // Roles may have changed since the commands were queued.
-  for (const { namespace, command, words } of queued) {
-    const denied = denialOf(client, namespace, command, words);
+  for (const { namespace, command, args } of queued) {
+    const denied = denialOf(client, namespace, command, args);
     if (denied !== undefined) return denied;
   }
   const key = watched.length === 0 ? keyOfOnlyStep(client, queued) : undefined;
@@ -81,9 +81,9 @@ function keyOfOnlyStep(client: Client, queued: readonly Queued[]): Uint8Array | 
   const { slotOf } = client.services.data.options.facts.of(client.namespace);
   let first: Uint8Array | undefined;
   let slot: Slot | undefined;
-  for (const { command, words, namespace } of queued) {
+  for (const { command, args, namespace } of queued) {
     if (isClientCommand(command) || namespace !== client.namespace) return undefined;
-    const keys = keysOf(command, words);
+    const keys = keysOf(command, args);
     first ??= keys[0];
     if (keys.length === 0) return undefined;
     for (const key of keys) {
@@ -101,14 +101,14 @@ function runOnlyStep(
   queued: readonly Queued[],
 ): MaybeAsync<Reply> {
   const { data } = client.services;
-  const work = commandsOf(queued.map(({ words }) => words));
+  const work = commandsOf(queued.map(({ args }) => args));
   const isRead = queued.every(({ command }) => command.writes !== true);
-  const how = { work, isRead, keeps: cachesReads(client), isForCopies: false, turn: undefined };
+  const how = { work, isRead, keeps: cachesReads(client), isForReplicas: false, turn: undefined };
   return andThen(data.step(client, key, how), repliesOrError);
 }
 
-function repliesOrError(answer: StepAnswer): Reply {
-  return "kind" in answer ? answer : answer.replies;
+function repliesOrError(response: StepResponse): Reply {
+  return "kind" in response ? response : response.replies;
 }
 
 function runStages(
@@ -168,7 +168,7 @@ function slotRejection(
   for (const step of stepsOf(stages)) {
     for (const pieces of unitsOf(step.pieces)) {
       let bytes = 0;
-      for (const { words } of pieces) for (const word of words) bytes += word.length;
+      for (const { args } of pieces) for (const arg of args) bytes += arg.length;
       const tooLong = tooLongForStep(bytes, data.options.clusterVersion());
       if (tooLong !== undefined) return tooLong;
     }
@@ -178,13 +178,13 @@ function slotRejection(
     new Set(keys.map((key) => `${namespace} ${data.options.slots.slotsOf(namespace)(key)}`));
   const onItems = queued
     .filter(({ command }) => !isClientCommand(command))
-    .map(({ namespace, command, words }) => slotsOf(namespace, keysOf(command, words)))
+    .map(({ namespace, command, args }) => slotsOf(namespace, keysOf(command, args)))
     .filter(({ size }) => size > 0);
   // A watch is checked atomically with one step. Commands of several slots may follow that step.
   const [first, ...others] = onItems.flatMap((slots) => (slots.size === 1 ? [...slots] : []));
   for (const { namespace, key } of watched) others.push(...slotsOf(namespace, [key]));
   if (onItems.length > 0 && others.some((slot) => slot !== first)) return errorReply(watchedApart);
-  const keys = queued.flatMap(({ command, words }) => keysOf(command, words));
+  const keys = queued.flatMap(({ command, args }) => keysOf(command, args));
   const moved = keys.map((key) => data.redirection(client, key)).find((one) => one !== undefined);
   if (moved === undefined) return undefined;
   return slotsOf(client.namespace, keys).size > 1 ? errorReply(crossSlot) : moved;
@@ -240,15 +240,15 @@ class TransactionRun {
     for (const { publish } of due.sort((one, other) => one.position - other.position)) publish();
   }
 
-  /** Checks the watched keys by themselves. Returns the reply of EXEC unless all are unchanged. */
+  /** Checks the watched keys separately. Returns the reply of EXEC unless all are unchanged. */
   async #checkWatched(): Promise<Reply | undefined> {
     const { kind, version, tracker, services } = this.#client;
     for (const one of this.#watched) {
       const { key, namespace } = one;
       const how = { work: commandsOf([]), isRead: true, watched: [one] };
-      const answer = await services.data.step({ kind, version, tracker, namespace }, key, how);
-      if ("kind" in answer) return answer;
-      if (answer.isAborted) return watchFailed;
+      const response = await services.data.step({ kind, version, tracker, namespace }, key, how);
+      if ("kind" in response) return response;
+      if (response.isAborted) return watchFailed;
     }
     return undefined;
   }
@@ -261,17 +261,17 @@ class TransactionRun {
     if (!this.#mayJoin(namespace, pieces)) {
       return isDivisible ? this.#runUnits(step, watched) : this.#store(step, pieces, notAtomic);
     }
-    return andThen(this.#send(step, pieces, watched), (answer) => {
-      if (isOneUnit) return this.#storeUnit(step, pieces, answer);
-      const isDivided = isDivisible && "kind" in answer && this.#mayDivide(step, answer);
-      return isDivided ? this.#runUnits(step, watched) : this.#store(step, pieces, answer);
+    return andThen(this.#send(step, pieces, watched), (response) => {
+      if (isOneUnit) return this.#storeUnit(step, pieces, response);
+      const isDivided = isDivisible && "kind" in response && this.#mayDivide(step, response);
+      return isDivided ? this.#runUnits(step, watched) : this.#store(step, pieces, response);
     });
   }
 
-  #storeUnit(step: SlotStep, unit: readonly Piece[], answer: StepAnswer): Reply | undefined {
-    const isOwnError = "kind" in answer && this.#isScriptError(unit[0], answer);
-    if (!isOwnError) return this.#store(step, unit, answer);
-    unit[0]?.replies.push(answer);
+  #storeUnit(step: SlotStep, unit: readonly Piece[], response: StepResponse): Reply | undefined {
+    const isOwnError = "kind" in response && this.#isScriptError(unit[0], response);
+    if (!isOwnError) return this.#store(step, unit, response);
+    unit[0]?.replies.push(response);
     return undefined;
   }
 
@@ -280,8 +280,8 @@ class TransactionRun {
     let noneRan: Reply | undefined;
     for (const [at, part] of unitsOf(step.pieces).entries()) {
       const checks = at === 0 || this.#guard.mayWrite(step.namespace, part);
-      const answer = await this.#send(step, part, checks ? watched : []);
-      const ended = this.#storeUnit(step, part, answer);
+      const response = await this.#send(step, part, checks ? watched : []);
+      const ended = this.#storeUnit(step, part, response);
       if (at === 0) noneRan = ended;
       if (ended === watchFailed) break;
     }
@@ -304,8 +304,8 @@ class TransactionRun {
     }
     if (code !== "ITEM_TOO_LARGE" || ofOneItem.test(text)) return false;
     const keysMax = limits.longStepChangesMax;
-    const hasTooManyKeys = ({ command, words }: Piece): boolean =>
-      command.writes === true && !isScript(command) && keysOf(command, words).length > keysMax;
+    const hasTooManyKeys = ({ command, args }: Piece): boolean =>
+      command.writes === true && !isScript(command) && keysOf(command, args).length > keysMax;
     return !pieces.some(hasTooManyKeys);
   }
 
@@ -321,7 +321,7 @@ class TransactionRun {
     step: SlotStep,
     pieces: readonly Piece[],
     watched: readonly WatchedKey[],
-  ): MaybeAsync<StepAnswer> {
+  ): MaybeAsync<StepResponse> {
     const earlier = this.#rejectionOf(step.namespace, [step.slot]);
     if (earlier !== undefined) return earlier;
     const isRead = pieces.every(({ command }) => command.writes !== true);
@@ -333,26 +333,26 @@ class TransactionRun {
     return this.#client.services.data.step(this.#client, step.key, how);
   }
 
-  #store(step: SlotStep, pieces: readonly Piece[], answer: StepAnswer): Reply | undefined {
-    if ("kind" in answer) {
-      this.#reject(step.namespace, [step.slot], answer);
-      for (const { replies } of pieces) replies.push(answer);
-      return answer;
+  #store(step: SlotStep, pieces: readonly Piece[], response: StepResponse): Reply | undefined {
+    if ("kind" in response) {
+      this.#reject(step.namespace, [step.slot], response);
+      for (const { replies } of pieces) replies.push(response);
+      return response;
     }
     // A null reply would make the client repeat what has already taken effect.
-    if (answer.isAborted && this.#hasWritten) return this.#store(step, pieces, watchFailedLate);
-    if (answer.isAborted) return watchFailed;
+    if (response.isAborted && this.#hasWritten) return this.#store(step, pieces, watchFailedLate);
+    if (response.isAborted) return watchFailed;
     this.#hasWritten ||= pieces.some(({ command }) => command.writes === true);
-    for (const [at, { replies }] of pieces.entries()) replies.push(answer.replies[at] ?? null);
+    for (const [at, { replies }] of pieces.entries()) replies.push(response.replies[at] ?? null);
     return undefined;
   }
 
   async #runSingle(single: Queued): Promise<Reply> {
-    const { command, words, namespace } = single;
+    const { command, args, namespace } = single;
     select(this.#client, single);
     if (isIndependent(command)) return serve(this.#client, single);
     const slotOf = this.#client.services.data.options.slots.slotsOf(namespace);
-    const slots = keysOf(command, words).map(slotOf);
+    const slots = keysOf(command, args).map(slotOf);
     const earlier = command.writes === true ? this.#rejectionOf(namespace, slots) : undefined;
     this.#hasWritten ||= command.writes === true;
     const reply = earlier ?? (await serve(this.#client, single));
@@ -392,13 +392,13 @@ function workOf(pieces: readonly Piece[], home: Uint8Array): StepCall["work"] {
   const only = pieces.length === 1 ? pieces[0]?.script : undefined;
   if (only !== undefined) return { kind: "script", ...only, home };
   if (pieces.every(({ script }) => script === undefined))
-    return commandsOf(pieces.map(({ words }) => words));
+    return commandsOf(pieces.map(({ args }) => args));
   const sources = new Map<string, Uint8Array>();
-  const commands = pieces.map(({ words, script }) => {
-    if (script === undefined) return words;
+  const commands = pieces.map(({ args, script }) => {
+    if (script === undefined) return args;
     sources.set(script.sha, script.source);
     const name = script.isRead ? "evalsha_ro" : "evalsha";
-    return [bytesOf(name), bytesOf(script.sha), ...words.slice(2)];
+    return [bytesOf(name), bytesOf(script.sha), ...args.slice(2)];
   });
   return {
     kind: "mixed",
@@ -407,11 +407,11 @@ function workOf(pieces: readonly Piece[], home: Uint8Array): StepCall["work"] {
   };
 }
 
-async function serve(client: Client, { command, words }: Queued): Promise<Reply> {
+async function serve(client: Client, { command, args }: Queued): Promise<Reply> {
   try {
-    if (!isClientCommand(command)) return await client.services.data.run(client, command, words);
-    if (command.tells === undefined) return (await command.serve(client, words)) ?? null;
-    const replies = command.tells(client, words);
+    if (!isClientCommand(command)) return await client.services.data.run(client, command, args);
+    if (command.pushes === undefined) return (await command.serve(client, args)) ?? null;
+    const replies = command.pushes(client, args);
     return replies.length === 1 ? (replies[0] ?? null) : replies;
   } catch (error) {
     if (error instanceof CommandError) return errorReply(error.message);

@@ -19,7 +19,7 @@ export const notAtomic = errorReply(
 const invalidating = new Set(["flushdb", "flushall", "holdfast.invalidate"]);
 
 /** Remembers a failed WATCH, since a pipelining client sends its transaction regardless. */
-export function noteFailedWatch(client: Client, keys: Args, failure: string): void {
+export function recordFailedWatch(client: Client, keys: Args, failure: string): void {
   const { namespace, watched } = client;
   const known = namesIn(watched, namespace);
   for (const key of keys) {
@@ -47,7 +47,7 @@ export function failedWatchError(
     }
     // A redirected client returns this connection to its pool without UNWATCH.
     const slotOf = data.options.slots.slotsOf(namespace);
-    const slots = queued.flatMap(({ command, words }) => keysOf(command, words).map(slotOf));
+    const slots = queued.flatMap(({ command, args }) => keysOf(command, args).map(slotOf));
     if (slots.includes(slotOf(key))) return errorReply(failure);
   }
   return undefined;
@@ -114,14 +114,14 @@ export class WatchGuard {
   }
 
   /** Whether any of these commands may write a watched key. */
-  mayWrite(namespace: string, commands: readonly Pick<Piece, "command" | "words">[]): boolean {
+  mayWrite(namespace: string, commands: readonly Pick<Piece, "command" | "args">[]): boolean {
     if (this.watched.length === 0) return false;
-    return commands.some(({ command, words }) => {
+    return commands.some(({ command, args }) => {
       if (command.writes !== true) return false;
-      const keys = keysOf(command, words);
+      const keys = keysOf(command, args);
       if (!isClientCommand(command)) {
         // SORT and GEORADIUS name their destination in an option.
-        const stored = words.filter((_, at) => /^STORE(DIST)?$/.test(optionOf(words[at - 1])));
+        const stored = args.filter((_, at) => /^STORE(DIST)?$/.test(optionOf(args[at - 1])));
         return [...keys, ...stored].some((key) => this.#keys.has(`${namespace} ${textOf(key)}`));
       }
       if (!isScript(command)) return false;

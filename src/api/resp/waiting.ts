@@ -12,10 +12,10 @@ import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/rep
 import { Caller } from "../../service/request-context.js";
 import type { Data, DataClient, StepTurn } from "./data.js";
 
-/** Milliseconds until a primary is asked anew. */
+/** Milliseconds until a primary is asked again. */
 const turnMs = 30_000;
 const timedOut: Reply = { kind: "no-list" };
-/** What a client is told whose wait is ended, unless it has just found something. */
+/** The reply to a client that is unblocked, unless it has just found something. */
 const endings = {
   timeout: timedOut,
   error: errorReply("UNBLOCKED client unblocked via CLIENT UNBLOCK"),
@@ -30,7 +30,7 @@ export class Waits {
   #present: { readonly caller: Pick<Caller, "leave">; reply: Reply | undefined } | undefined;
 
   /** What the present one waits for. */
-  awaited: { readonly command: ItemCommand; readonly words: Args } | undefined;
+  awaited: { readonly command: ItemCommand; readonly args: Args } | undefined;
 
   /** @param name of the client, unlike that of any other of the cluster */
   constructor(name: string) {
@@ -50,25 +50,25 @@ export class Waits {
     return true;
   }
 
-  /** A wait for something else. The signal ends it: after so many milliseconds, unless 0. */
+  /** A wait for something else. The signal ends it: after this many milliseconds, unless 0. */
   begin(ms: number): { readonly signal: AbortSignal; readonly done: () => void } {
-    const ending = new AbortController();
-    const timer = ms === 0 ? undefined : setTimeout(() => ending.abort(), ms);
-    this.#present = { caller: { leave: () => ending.abort() }, reply: undefined };
+    const abort = new AbortController();
+    const timer = ms === 0 ? undefined : setTimeout(() => abort.abort(), ms);
+    this.#present = { caller: { leave: () => abort.abort() }, reply: undefined };
     const done = (): void => {
       clearTimeout(timer);
       this.#present = undefined;
     };
-    return { signal: ending.signal, done };
+    return { signal: abort.signal, done };
   }
 
   /** Runs a command until it finds something, or its time is over; 0 = without end. */
   async run(
     data: Data,
     client: DataClient,
-    asked: { readonly command: ItemCommand; readonly words: Args; readonly ms: number },
+    requested: { readonly command: ItemCommand; readonly args: Args; readonly ms: number },
   ): Promise<Reply> {
-    const { command, ms } = asked;
+    const { command, ms } = requested;
     const caller = new Caller();
     let giveUp: ((reply: null) => void) | undefined;
     const leave = (): void => {
@@ -78,22 +78,22 @@ export class Waits {
     };
     const present = { caller: { leave }, reply: undefined as Reply | undefined };
     this.#present = present;
-    this.awaited = asked;
-    const begun = performance.now();
+    this.awaited = requested;
+    const startedAt = performance.now();
     try {
-      const words = await withLastIds(data, client, asked);
-      if ("kind" in words) return words;
+      const args = await withLastIds(data, client, requested);
+      if ("kind" in args) return args;
       // The first turn has not waited, however long it took to get here: it refuses other types.
-      for (let waitedMs = 0; ; waitedMs = Math.ceil(performance.now() - begun)) {
+      for (let waitedMs = 0; ; waitedMs = Math.ceil(performance.now() - startedAt)) {
         const left = ms === 0 ? turnMs : Math.min(turnMs, ms - waitedMs);
         if (left <= 0) return timedOut;
         if (present.reply !== undefined) return present.reply;
         const turn = { ...this.#turn(), waitMs: left, waitedMs, caller };
         const reply = await new Promise<Reply>((resolve, reject) => {
           giveUp = resolve;
-          Promise.resolve(data.run(client, command, words, { turn })).then(resolve, reject);
+          Promise.resolve(data.run(client, command, args, { turn })).then(resolve, reject);
         });
-        // What was taken in the same moment belongs to the client all the same.
+        // What was taken in the same moment belongs to the client anyway.
         if (present.reply !== undefined) return isFound(reply) ? reply : present.reply;
         if (!isNothing(reply)) return reply;
       }
@@ -103,7 +103,7 @@ export class Waits {
     }
   }
 
-  /** Each turn has its effect once, also if its answer was lost with a primary. */
+  /** Each turn has its effect once, also if its response was lost with a primary. */
   #turn(): Pick<StepTurn, "identity"> {
     const requestSeq = ++this.#lastSeq;
     return { identity: { clientId: this.#id, requestSeq, ackedUpTo: requestSeq - 1 } };
@@ -114,19 +114,19 @@ export class Waits {
 async function withLastIds(
   data: Data,
   client: DataClient,
-  { command, words }: { readonly command: ItemCommand; readonly words: Args },
+  { command, args }: { readonly command: ItemCommand; readonly args: Args },
 ): Promise<Args | ErrorReply> {
-  const indexes = command.name === "xread" ? lastIdsIn(words) : new Map<number, number>();
+  const indexes = command.name === "xread" ? lastIdsIn(args) : new Map<number, number>();
   const last = itemCommand(bytesOf("xrevrange"));
-  if (indexes.size === 0 || last === undefined) return words;
-  const fixed = [...words];
+  if (indexes.size === 0 || last === undefined) return args;
+  const fixed = [...args];
   for (const [key, from] of indexes) {
-    const asked = [last.name, words[key] ?? emptyBytes, "+", "-", "COUNT", "1"];
-    const question = asked.map((word) => (typeof word === "string" ? bytesOf(word) : word));
-    const answer = await data.run(client, last, question);
+    const requested = [last.name, args[key] ?? emptyBytes, "+", "-", "COUNT", "1"];
+    const request = requested.map((arg) => (typeof arg === "string" ? bytesOf(arg) : arg));
+    const response = await data.run(client, last, request);
     // Taking the stream for empty would give the client all its old entries.
-    if (isError(answer)) return answer;
-    const reply = encodedIn(answer) ?? emptyBytes;
+    if (isError(response)) return response;
+    const reply = encodedIn(response) ?? emptyBytes;
     // The entry is a list that begins with its id.
     const match = /^\*1\r\n\*2\r\n\$\d+\r\n(\d+-\d+)\r/.exec(textOf(reply.subarray(0, 64)));
     fixed[from] = bytesOf(match?.[1] ?? "0-0");

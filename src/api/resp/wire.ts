@@ -2,8 +2,8 @@
 // adapters, with helpers to authenticate and close it.
 
 import type { AccessGuard, Caller } from "../admission/guard.js";
+import { certificateOf } from "../admission/presented-credentials.js";
 import type { RateLimiter } from "../admission/rate-limiter.js";
-import { certificateOf } from "../admission/shown-credentials.js";
 
 export type Wire = {
   readonly remoteAddress?: string | undefined;
@@ -14,7 +14,7 @@ export type Wire = {
   on(event: "data", listener: (chunk: Buffer) => void): unknown;
   /** "end" = the client sends nothing more, but may still read. */
   on(event: "drain" | "end", listener: () => void): unknown;
-  /** Instead of "data": lends the first `length` bytes of a buffer for the time of each call. */
+  /** Replaces "data": the first `length` bytes of the buffer are valid only during the call. */
   borrow?(listener: (bytes: Buffer, length: number) => void): void;
   /** Sends what it can at once, and keeps nothing. Returns how many bytes that were. */
   writeNow?(bytes: Uint8Array, start: number, length: number): number;
@@ -29,11 +29,11 @@ export type Wire = {
   resume(): unknown;
 };
 
-/** A client that its door has signed in. */
+/** A client that its listener has authenticated. */
 export type Visitor = {
   readonly caller: Caller;
   /** How many requests it may send; undefined = any number. */
-  readonly bound: RateLimiter | undefined;
+  readonly rateLimiter: RateLimiter | undefined;
   /** Whether the connection lasts for one request only. */
   readonly isBrief: boolean;
   /** The database that it begins in, and the namespace. Default: database 0. */
@@ -57,7 +57,7 @@ export function hasRoomForMore(late: readonly Uint8Array[]): boolean {
 const lastReplyMs = 10_000;
 const lingerMs = 1000;
 
-/** Ends a connection. A client that does not hang up is cut off. */
+/** Ends a connection. A client that does not close its connection is disconnected. */
 export function takeLeave(socket: Wire): void {
   const cutAfter = (ms: number) => setTimeout(() => socket.destroy(), ms);
   let cut = cutAfter(lastReplyMs);
@@ -70,7 +70,7 @@ export function takeLeave(socket: Wire): void {
   socket.once("close", () => clearTimeout(cut));
 }
 
-/** Whom the connection itself names; undefined = it has to sign in. */
+/** The identity that the connection itself proves; undefined = it must authenticate. */
 export function callerOn(socket: Wire, guard: AccessGuard): Caller | undefined {
   try {
     const certificate = certificateOf(socket);

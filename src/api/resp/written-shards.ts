@@ -11,7 +11,7 @@ import { slotCount } from "../../model/slot.js";
 import { PreparedCall } from "../../redis/steps.js";
 import type { Data } from "./data.js";
 
-/** Milliseconds between two questions while too few copies are in sync. */
+/** Milliseconds between two requests while too few replicas are in sync. */
 const pauseMs = 100;
 /**
  * Epochs of one shard whose last writes are kept apart. With more of them, WAIT promises nothing.
@@ -42,9 +42,9 @@ export class WrittenShards {
   }
 
   /**
-   * How many copies beside the primaries have all writes since the last call. It asks until they
-   * are `wanted`, the time is over, or nobody waits any more. Below 0 = not even the primaries
-   * have confirmed them.
+   * How many replicas beside the primaries have all writes since the last call. Polls until
+   * `wanted` is reached, the timeout expires, or the caller leaves. Below 0 = not even the
+   * primaries have confirmed them.
    */
   async copies(
     data: Data,
@@ -54,11 +54,11 @@ export class WrittenShards {
     const ended = new Promise<undefined>((resolve) => {
       signal.addEventListener("abort", () => resolve(undefined));
     });
-    let copies = unconfirmed;
+    let replicas = unconfirmed;
     do {
       const counts = Promise.all(data.options.map().shards.map((one) => this.#count(data, one)));
       const round = await Promise.race([counts, ended]);
-      if (round === undefined) return copies;
+      if (round === undefined) return replicas;
       // Shards that it has not written to count only if there are no others.
       const written = round.filter((count) => count !== undefined);
       const { shards } = data.options.map();
@@ -66,23 +66,23 @@ export class WrittenShards {
       const isGone = this.#last.length > shards.length && lastRenumbering(shards) > this.#since;
       if (isGone) written.push(lost);
       const inSync = shards.map(({ inSync }) => inSync.length - 1);
-      copies = Math.min(...(written.length > 0 ? written : inSync));
+      replicas = Math.min(...(written.length > 0 ? written : inSync));
       // No wait brings back a write that a failover has lost.
-      if (Math.max(0, copies) >= wanted || written.includes(lost)) {
+      if (Math.max(0, replicas) >= wanted || written.includes(lost)) {
         [this.#last, this.#earlier, this.#namespaces] = [[], undefined, []];
         this.#since = Number.POSITIVE_INFINITY;
-        return copies;
+        return replicas;
       }
       await Promise.race([delay(pauseMs), ended]);
     } while (!signal.aborted);
-    return copies;
+    return replicas;
   }
 
-  /** The copies of a shard that have its writes; undefined = it has had none. */
+  /** The replicas of a shard that have its writes; undefined = it has had none. */
   async #count(data: Data, shard: Shard): Promise<number | undefined> {
     const last = (this.#last[shard.id] ?? noSequence) as Sequence;
     if (last === noSequence) return undefined;
-    // Nobody knows any more which slots the writes before a merge had.
+    // The slots of writes before a merge are no longer known.
     if (isReplaced(this.#since, shard)) return lost;
     const target = this.#keyIn(data, shard);
     const seen = [...(this.#earlier?.get(shard.id) ?? []), last];
@@ -98,15 +98,17 @@ export class WrittenShards {
       writeConcern: undefined,
       identity: undefined,
     } as const;
-    const answer = await data.ask({ kind: "step", call, ...target, ...how });
-    if (answer instanceof CacheError || answer.kind !== "step") return unconfirmed;
+    const response = await data.ask({ kind: "step", call, ...target, ...how });
+    if (response instanceof CacheError || response.kind !== "step") return unconfirmed;
     if (
-      seen.some((sequence) => ordinalOf(sequence) !== ordinalOf(answer.fence.sequence as Sequence))
+      seen.some(
+        (sequence) => ordinalOf(sequence) !== ordinalOf(response.fence.sequence as Sequence),
+      )
     ) {
       const check = await data.ask({ kind: "get", ...target, readMode: "linearizable", seen });
       if (check instanceof CacheError) return check.code === "WRITE_LOST" ? lost : unconfirmed;
     }
-    return answer.achieved - 1;
+    return response.achieved - 1;
   }
 
   /** Some key that belongs to the shard: requests find their shard by a key. */
@@ -123,6 +125,6 @@ export class WrittenShards {
   }
 }
 
-/** Stands for the copies of a write that no copy has. */
+/** Stands for the replicas of a write that no replica has. */
 const lost = -1;
 const unconfirmed = -2;

@@ -22,7 +22,7 @@ const margin = { part: 1 / 4, bytes: 1024 * 1024, items: 1024 };
 export const noEvictions: readonly Eviction[] = [];
 export const noItems: readonly Handle[] = [];
 
-/** Bytes that must leave the budget before it may have so many more; 0 or less = none. */
+/** Bytes that must leave the budget before it may have this many more; 0 or less = none. */
 function lackingBytes(namespace: Namespace, growth: number, largest: number): number {
   const { budget } = namespace;
   // A write that needs as much itself takes the room that is being made.
@@ -121,9 +121,9 @@ function overflowOf(state: ShardState, namespace: Namespace, max: number): reado
   const lack = { bytes, items };
   // The last item may exceed the node's part, and a write that waits may be about to replace it.
   const keepsOne = budget.isCommon && budget.shortBy === 0;
-  const most = keepsOne ? Math.min(max, budget.held.items - 1) : max;
+  const maximum = keepsOne ? Math.min(max, budget.held.items - 1) : max;
   const choice: Choice = { evictions: [], items: [] };
-  const victims = new Victims({ state, namespace }, lack, noItems, most, choice);
+  const victims = new Victims({ state, namespace }, lack, noItems, maximum, choice);
   victims.takeColdest(0 as ShardTime);
   budget.shortBy = Math.max(0, budget.shortBy - (bytes - lack.bytes));
   const hasClean = state.dirty.sizeOf(namespace.id).items < namespace.heldItems();

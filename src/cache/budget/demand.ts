@@ -14,7 +14,7 @@ export type Demand = {
   /** The footprint of its largest item. */
   readonly largest: number;
   /** Whether it may write an item without a TTL. */
-  readonly isLasting: boolean;
+  readonly isPersistent: boolean;
   /** Whether it may use the margin beyond the limits if nothing can be evicted. */
   readonly mayExceedLimit?: boolean;
 };

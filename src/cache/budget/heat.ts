@@ -55,7 +55,7 @@ export class Heat {
     return this.#now - readAt <= hotMs;
   }
 
-  /** So many milliseconds have passed. */
+  /** This many milliseconds have passed. */
   pass(ms: number): void {
     this.#now += ms;
     for (const [hash, entry] of this.#entries) {

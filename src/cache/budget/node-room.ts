@@ -24,7 +24,7 @@ type Ranking = { readonly payers: readonly Holder[]; readonly evictsFixed: boole
 
 const rankings = new WeakMap<RoomAccount, Ranking>();
 
-/** Whether an item of so many bytes surely fits on all nodes, whatever it replaces. */
+/** Whether an item of this many bytes definitely fits on all nodes, whatever it replaces. */
 export function hasNodeRoom(
   { accounts }: ShardState,
   namespace: Namespace,
@@ -48,7 +48,7 @@ export function makeNodeRoom(writer: Holder, demand: Demand, choice: Choice): Sh
   if (bytes <= 0) return undefined;
   for (const account of state.accounts) {
     const margin = demand.mayExceedLimit ? account.terms.capacity * marginPart : 0;
-    const isPinned = namespace.mayPinPool && (demand.isLasting || !namespace.evicts);
+    const isPinned = namespace.mayPinPool && (demand.isPersistent || !namespace.evicts);
     // ⚑ pinned-keeps-out-of-reservations
     if (isPinned && bytes > account.pinnedRoom + margin) return "node-full";
     const shortage = fitOn(writer, account, demand, choice);
@@ -108,7 +108,7 @@ export function payDebts(state: ShardState, max: number): readonly Eviction[] {
 function freedOn(account: RoomAccount, state: ShardState, { items }: Choice): number {
   let bytes = 0;
   for (const item of items) {
-    if (state.heirOf(item)?.state.accounts.includes(account)) bytes += state.items.bytes(item);
+    if (state.successorOf(item)?.state.accounts.includes(account)) bytes += state.items.bytes(item);
   }
   return bytes;
 }

@@ -29,7 +29,7 @@ const defers = { from: 2, belowPart: 1 / 12 };
 const movedPart = 1 / 64;
 /** The part of the memory that new writes may take in replicas that cannot fit. */
 const rejectedPart = 1 / 64;
-/** A debt is assigned in so many pieces. */
+/** A debt is assigned in this many pieces. */
 const pieces = 16;
 
 export type PlannedReplica = {
@@ -108,13 +108,13 @@ export function planRoom(whole: RoomBasis): RoomPlan {
   const target = Math.min(capacity, capacity * poolPart + (used - pool) * (1 - poolPart));
   const floor = Math.min(poolFloor.bytes, capacity * poolFloor.part);
   const evictsFixed = pool <= floor && fixed > 0;
-  const givers = claimants.map(({ node, isSilent }) => {
-    const giver = giverOf(node, counted, evictsFixed);
-    return isSilent ? { ...giver, bytes: 0 } : giver;
+  const donors = claimants.map(({ node, isSilent }) => {
+    const donor = donorOf(node, counted, evictsFixed);
+    return isSilent ? { ...donor, bytes: 0 } : donor;
   });
   const free = target - used;
   const largestWrite = Math.max(0, free + pool + fixed);
-  // A grant would not reach a silent primary, so nothing is evicted for its last wish.
+  // A grant would not reach a silent primary, so nothing is evicted for its last request.
   const needs = claimants.map(({ wanted, isSilent }) =>
     wanted <= largestWrite && !isSilent ? wanted : 0,
   );
@@ -126,28 +126,28 @@ export function planRoom(whole: RoomBasis): RoomPlan {
   const spare = Math.max(0, grantable - capacity * fullPart) / Math.max(1, 2 * claimants.length);
   const evictsFrom =
     free < fullBelow ? 0 : free < capacity * nearlyFullPart ? Math.ceil(spare) : capacity;
-  const top = Math.max(0, ...givers.map(levelOf));
-  const wishes = claimants.map(({ isEvicting }, at) => {
-    const giver = givers[at]!;
-    const gap = top - levelOf(giver) * unevenFrom;
-    const moved = isFull && isEvicting && gap > 0 ? (gap * giver.slots) / 4 : 0;
+  const top = Math.max(0, ...donors.map(levelOf));
+  const demands = claimants.map(({ isEvicting }, at) => {
+    const donor = donors[at]!;
+    const gap = top - levelOf(donor) * unevenFrom;
+    const moved = isFull && isEvicting && gap > 0 ? (gap * donor.slots) / 4 : 0;
     return Math.max(needs[at]!, Math.min(moved, capacity * movedPart));
   });
   // Fixed namespaces keep their reservations while the pool can pay.
   const debtMax = evictsFixed || fixed === 0 ? used : Math.max(0, pool - floor / 2);
-  const debts = assign(Math.min(debtMax, sum(wishes, (bytes) => bytes) - free), givers);
-  const rooms = divide(grantable, wishes, basis);
+  const debts = assign(Math.min(debtMax, sum(demands, (bytes) => bytes) - free), donors);
+  const rooms = divide(grantable, demands, basis);
   const reserved = sum(counted, (replica) => replica.reserved);
   const poolPinned = sum(counted, ({ usage }) => usage.poolPinned);
   const pinnedMax = Math.max(capacity * poolPart - reserved, capacity * poolFloor.part);
   const needed = Math.max(pinnedNeeded, isFull && evictsFixed ? reserved + poolPinned : 0);
   return {
-    shares: givers.map((giver, at) => ({
+    shares: donors.map((donor, at) => ({
       room: Math.floor(debts[at]! > 0 ? -debts[at]! : rooms[at]!),
-      hasColderPeer: levelOf(giver) < top,
+      hasColderPeer: levelOf(donor) < top,
       defersToPeer:
-        giver.score < capacity * defers.belowPart &&
-        (top - levelOf(giver) * defers.from) * giver.slots > capacity * movedPart,
+        donor.score < capacity * defers.belowPart &&
+        (top - levelOf(donor) * defers.from) * donor.slots > capacity * movedPart,
     })),
     freeBytes: Math.max(0, Math.floor(free)),
     pinnedRoom: Math.floor(pinnedMax - poolPinned),
@@ -171,7 +171,7 @@ function without(some: readonly PlannedReplica[], basis: RoomBasis): RoomBasis {
   return { ...basis, replicas, bytesHere: basis.bytesHere - sum(some, (one) => one.bytesHere) };
 }
 
-/** The replicas that do not fit into so many bytes. Complete ones are kept first. */
+/** The replicas that do not fit into this many bytes. Complete ones are kept first. */
 function exceeding(bytes: number, replicas: readonly PlannedReplica[]): ShardId[] {
   const shards: ShardId[] = [];
   let left = Math.max(0, bytes);
@@ -184,7 +184,7 @@ function exceeding(bytes: number, replicas: readonly PlannedReplica[]): ShardId[
 
 /**
  * Room is made for an incomplete replica unless what cannot be evicted would not fit. It is filled
- * once that room is there, so that no copy is begun in vain.
+ * once that memory is free, so that no transfer is wasted.
  */
 function admit({ capacity, replicas, bytesHere }: RoomBasis) {
   const counted = replicas.filter(({ isComplete }) => isComplete);
@@ -226,9 +226,9 @@ function unexplainedBytes(basis: RoomBasis, counted: readonly PlannedReplica[]):
 }
 
 /** What a primary could evict here, in the class of namespaces that pays. */
-type Giver = { bytes: number; score: number; readonly slots: number };
+type Donor = { bytes: number; score: number; readonly slots: number };
 
-function giverOf(node: NodeId, replicas: readonly PlannedReplica[], evictsFixed: boolean): Giver {
+function donorOf(node: NodeId, replicas: readonly PlannedReplica[], evictsFixed: boolean): Donor {
   const own = replicas.filter(({ primary }) => primary === node);
   const paying = own.map(({ usage }) => (evictsFixed ? usage.fixed : usage.pool));
   return {
@@ -242,34 +242,34 @@ function giverOf(node: NodeId, replicas: readonly PlannedReplica[], evictsFixed:
   };
 }
 
-function levelOf({ bytes, score, slots }: Giver): number {
+function levelOf({ bytes, score, slots }: Donor): number {
   return bytes > 0 ? Math.max(1, score) / slots : 0;
 }
 
-/** Assigns a debt piece by piece to whoever has the most cold data for its slots. */
-function assign(debt: number, before: readonly Giver[]): number[] {
-  const givers = before.map((giver) => ({ ...giver }));
+/** Assigns a debt piece by piece to the primary with the most cold data for its slots. */
+function assign(debt: number, before: readonly Donor[]): number[] {
+  const donors = before.map((donor) => ({ ...donor }));
   const piece = Math.ceil(debt / pieces);
-  for (let left = debt; left > 0 && givers.length > 0; ) {
-    const giver = givers.reduce((a, b) => (levelOf(b) > levelOf(a) ? b : a));
-    const bytes = Math.min(piece, left, giver.bytes);
+  for (let left = debt; left > 0 && donors.length > 0; ) {
+    const donor = donors.reduce((a, b) => (levelOf(b) > levelOf(a) ? b : a));
+    const bytes = Math.min(piece, left, donor.bytes);
     if (bytes <= 0) break;
-    giver.bytes -= bytes;
-    giver.score -= bytes;
+    donor.bytes -= bytes;
+    donor.score -= bytes;
     left -= bytes;
   }
-  return givers.map(({ bytes }, at) => before[at]!.bytes - bytes);
+  return donors.map(({ bytes }, at) => before[at]!.bytes - bytes);
 }
 
-/** Wishes are met one after the other, and the rest is divided equally. */
+/** Requests are granted in order, and the remainder is divided equally. */
 function divide(
   free: number,
-  wishes: readonly number[],
+  demands: readonly number[],
   { claimants, capacity }: RoomBasis,
 ): number[] {
   let left = Math.max(0, free);
-  const met = wishes.map((wish) => {
-    const bytes = Math.min(left, wish);
+  const met = demands.map((demand) => {
+    const bytes = Math.min(left, demand);
     left -= bytes;
     return bytes;
   });

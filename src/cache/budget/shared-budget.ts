@@ -99,8 +99,8 @@ export class Budget {
     if (this.wanted.bytes > bytesMax) this.wanted = nothing;
     const { wanted } = this;
     // An item that is larger than this node's part of the budget may stay alone.
-    const itemsKept = this.isCommon && wanted === nothing ? 1 : 0;
-    if (held.items <= itemsKept) return nothing;
+    const itemsRetained = this.isCommon && wanted === nothing ? 1 : 0;
+    if (held.items <= itemsRetained) return nothing;
     return {
       bytes: Math.max(held.bytes + wanted.bytes - bytesMax, shortBy),
       items: isLimited ? held.items + wanted.items - this.itemsMax : 0,
@@ -124,7 +124,7 @@ export class Budget {
     });
   }
 
-  /** Shrinks the overdraft as the namespace's limits do, once, although every shard tells of it. */
+  /** Shrinks the overdraft as the namespace's limits do, once, although every shard reports it. */
   followLimits(before: Amount, now: Amount): void {
     if (this.overdraft === nothing) return;
     const from = amountOf((measure) => Math.min(before[measure], this.#shrunkFor[measure]));
@@ -143,27 +143,27 @@ export class Budget {
   }
 
   /**
-   * The limit once an item of so many bytes is here. An item that nearly fills this node's part, or
-   * exceeds it, raises the limit; otherwise the next small write would evict it.
+   * The limit once an item of this many bytes is here. An item that nearly fills this node's part,
+   * or exceeds it, raises the limit; otherwise the next small write would evict it.
    */
   bytesMaxWith(itemBytes: number): number {
     // With all of the pool, only the nodes' memory limits it.
     if (this.weight === 100) return Number.POSITIVE_INFINITY;
-    const usual = this.share.bytes + this.#extra.bytes;
-    const beside = Math.floor(usual * besidePart);
-    const from = Math.max(usual - beside, largeItemBytes - 1);
-    if (!this.isCommon || Math.max(itemBytes, this.largestBound) <= from) return usual;
-    let most = 0;
+    const normal = this.share.bytes + this.#extra.bytes;
+    const beside = Math.floor(normal * besidePart);
+    const from = Math.max(normal - beside, largeItemBytes - 1);
+    if (!this.isCommon || Math.max(itemBytes, this.largestBound) <= from) return normal;
+    let max = 0;
     this.largestBound = 0;
     for (const { large, config, evicts } of this.members) {
-      if (evicts) most = config.maxBytes;
+      if (evicts) max = config.maxBytes;
       this.largestBound = Math.max(
         this.largestBound,
         large.bound > from ? large.largest() : large.bound,
       );
     }
     const largest = Math.max(itemBytes, this.largestBound);
-    return largest <= from ? usual : Math.max(usual, Math.min(most, largest + beside));
+    return largest <= from ? normal : Math.max(normal, Math.min(max, largest + beside));
   }
 
   /** A node may keep one item, even if its part of `max_items` is less. */
@@ -196,18 +196,18 @@ export class CommonBudgets {
 
   /** How far the fullest budget is filled with items that cannot be evicted, from 0 to 1. */
   unevictableRatio(): number {
-    let most = 0;
+    let max = 0;
     for (const budget of this.#budgets.values()) {
       let bytes = 0;
       for (const member of budget.members) {
         if (!member.mayRefuse) break;
         bytes += member.heldBytes() - member.evictableBytes();
         const isCounted = !member.evicts && member.config.maxItems > 0;
-        if (isCounted) most = Math.max(most, budget.held.items / budget.itemsMax);
+        if (isCounted) max = Math.max(max, budget.held.items / budget.itemsMax);
       }
-      if (bytes > 0) most = Math.max(most, bytes / budget.bytesMax);
+      if (bytes > 0) max = Math.max(max, bytes / budget.bytesMax);
     }
-    return Math.min(1, most);
+    return Math.min(1, max);
   }
 
   /** See {@link Budget.weight}. */

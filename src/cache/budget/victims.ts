@@ -24,7 +24,7 @@ const passes = { usual: 64, max: 1024 };
 const slackPart = 1 / 32;
 
 /** The most victims of one choice that free nothing on the node that lacks room. */
-const bystandersMax = 16;
+const unrelatedMax = 16;
 
 /** What must leave. 0 or less = nothing. */
 export type Lack = { bytes: number; items: number };
@@ -37,14 +37,16 @@ export type Choice = { readonly evictions: Eviction[]; readonly items: Handle[] 
 /** Restricts a choice to one node: only shards with a replica there reduce the lack. */
 export type Scope = {
   readonly account: RoomAccount;
-  /** Hot items of at least so many bytes are passed over. */
+  /** Hot items of at least this many bytes are passed over. */
   readonly sparesFrom: number;
 };
 
 export class Victims {
   /** Whether more could be found later. */
   areCutShort = false;
-  /** Whether items of copies that give none were in the way. Unlike dirty ones, they get fewer. */
+  /**
+   * Whether items of replicas that give none were in the way. Unlike dirty ones, they get fewer.
+   */
   hasMetStrays = false;
   readonly #writer: Holder;
   readonly #lack: Lack;
@@ -53,10 +55,10 @@ export class Victims {
   readonly #evictions: Eviction[];
   readonly #taken: Handle[];
   readonly #scope: Scope | undefined;
-  #bystanders = 0;
-  /** What the present visit must skip: replaced items, and the victims of earlier visits. */
+  #unrelated = 0;
+  /** What the current visit must skip: replaced items, and the victims of earlier visits. */
   #spared: ReadonlySet<Handle> | undefined = undefined;
-  /** What it has passed: dirty items, and those of copies that give none. */
+  /** What it has passed: dirty items, and those of replicas that give none. */
   #dirty: Handle[] | undefined = undefined;
   #strays: Handle[] | undefined = undefined;
   /** The same for items outside the scope. */
@@ -87,7 +89,7 @@ export class Victims {
     this.#excessFrom = max;
   }
 
-  /** From so many victims on, it is enough that no more is lacking than this. */
+  /** From this many victims on, it is enough that no more is lacking than this. */
   tolerate(excess: Lack, from: number): void {
     this.#excess = excess;
     this.#excessFrom = from;
@@ -146,7 +148,7 @@ export class Victims {
       if (evicts || !state.isLive(namespace, item, now)) this.#take(writer, item);
       return !this.#isDone() && (evicts || ++visited < deadVisitMax);
     });
-    this.#clearWay();
+    this.#skipVisited();
     if (this.#isDone() || !evicts || (order.shared === 0 && namespace.waiting === undefined))
       return;
     state.withdrawSome(namespace);
@@ -159,7 +161,7 @@ export class Victims {
     let visited = 0;
     this.#beginVisit();
     node.order.visit((item) => {
-      const holder = writer.state.heirOf(item);
+      const holder = writer.state.successorOf(item);
       // ⚑ only-a-primary-gives-items
       const gives = holder?.namespace.order.gives;
       if (holder === undefined || !gives) {
@@ -178,7 +180,7 @@ export class Victims {
       if (mayLeave) this.#take(holder, item);
       return !this.#isDone() && (mayLeave || ++visited < deadVisitMax);
     });
-    this.#clearWay();
+    this.#skipVisited();
   }
 
   #isInScope({ state }: Holder): boolean {
@@ -193,10 +195,12 @@ export class Victims {
     if (this.#isInScope(holder)) return true;
     // ⚑ only-full-nodes-evict
     const isPressed = holder.state.accounts.some(({ terms }) => terms.isFull);
-    return isPressed && this.#bystanders < bystandersMax;
+    return isPressed && this.#unrelated < unrelatedMax;
   }
 
-  /** An item that still waits after a split or merge is not judged by its heir's records. */
+  /**
+   * An item that still waits after a split or merge is not checked against its successor's records.
+   */
   #isDead({ state, namespace }: Holder, item: Handle, now: ShardTime): boolean {
     return state.items.owner(item) === namespace.owner && !state.isLive(namespace, item, now);
   }
@@ -260,7 +264,7 @@ export class Victims {
       if (owed.items > 0) owed.items--;
       return coldest.push(item) < max && (owed.bytes > 0 || owed.items > 0);
     });
-    this.#clearWay();
+    this.#skipVisited();
     order.bring(coldest);
     return coldest.length > 0;
   }
@@ -274,11 +278,11 @@ export class Victims {
     const isDirty = state.isDirty(namespace, item);
     // Orders offer such an item only while they change from another policy.
     // ⚑ lasting-is-not-evicted
-    const isLasting = namespace.isVolatile && items.expiresAt(item) === 0;
+    const isPersistent = namespace.isVolatile && items.expiresAt(item) === 0;
     // Its eviction would remove the item that has replaced it.
     // ⚑ outdated-is-not-evicted
     const isOutdated = state.deferred?.has(items.computeHash(item)) === true;
-    const mustStay = isDirty || isLasting || isOutdated;
+    const mustStay = isDirty || isPersistent || isOutdated;
     if (mustStay) this.#dirty = this.#pass(item, this.#dirty);
     return !mustStay;
   }
@@ -291,7 +295,7 @@ export class Victims {
     if (this.#isInScope(holder)) {
       lack.bytes -= bytes;
       lack.items--;
-    } else this.#bystanders++;
+    } else this.#unrelated++;
     this.#taken.push(item);
     const key = state.items.key(item);
     this.#evictions.push({ kind: "evict", namespace: namespace.id, key, shard: state.shard });
@@ -299,13 +303,13 @@ export class Victims {
 
   #pass(item: Handle, passed: Handle[] = []): Handle[] {
     passed.push(item);
-    const most = this.areNearlyEnough ? passes.usual : passes.max;
-    if (++this.#passes >= most) this.areCutShort = true;
+    const max = this.areNearlyEnough ? passes.usual : passes.max;
+    if (++this.#passes >= max) this.areCutShort = true;
     return passed;
   }
 
   /** Keeps the next choice from meeting the items that this visit has passed. */
-  #clearWay(): void {
+  #skipVisited(): void {
     const { memory } = this.#writer.state;
     for (const item of this.#strays?.reverse() ?? []) memory.orderOfItem(item)?.withdraw(item);
     for (const item of this.#dirty ?? []) memory.orderOfItem(item)?.spare(item);

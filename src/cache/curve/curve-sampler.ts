@@ -35,14 +35,14 @@ export const miniatureKeysMax = 32_000;
 const largestScale = Math.max(...curveScales);
 /** Makes the sample independent of the index, which uses the hash's first bits. */
 const sampleFactor = 0x9e3779b1;
-/** No sample is made so small, to save time, that the present size has fewer keys. */
+/** No sample is made so small, to save time, that the current size has fewer keys. */
 const keysMin = 256;
 /** An adaptive order runs five rules beside its own. */
 const adaptiveWork = 6;
 /** Counts are those of the last one to two such periods. */
 const periodMs = 30 * 60_000;
 /** The tags of an item that its miniatures keep. */
-const tagsKept = 4;
+const tagsRetained = 4;
 /** Slots for the keys that have missed and are probably being loaded. */
 const loadSlots = 1024;
 /** A key that was hit this often in a row within this many simulated requests is just counted. */
@@ -65,7 +65,7 @@ export class CurveSampler {
   /** The keys that its largest miniature should have at most. */
   keysWanted: number;
   readonly pace = new SamplingPace();
-  /** A power of two: one key of so many is sampled. */
+  /** A power of two: one key of this many is sampled. */
   #weight = 1;
   #simulated = 0;
   readonly #items: ItemLayout;
@@ -79,7 +79,7 @@ export class CurveSampler {
   readonly #loading = new Uint32Array(loadSlots);
   readonly #streakHashes = new Uint32Array(streakSlots);
   readonly #streaks = new Uint8Array(streakSlots);
-  /** The shards that had requests lately, with their time then, to tell which items are dead. */
+  /** The shards that had requests recently, with their time then, to tell which items are dead. */
   readonly #shards = new Map<number, { shard: SampledShard; now: ShardTime }>();
   readonly #isSwept = (lifetime: Lifetime): boolean => {
     const seen = this.#shards.get(lifetime.owner);
@@ -157,7 +157,7 @@ export class CurveSampler {
     for (const miniature of this.#miniatures) miniature.forget(hash);
   }
 
-  /** So many milliseconds have passed. */
+  /** This many milliseconds have passed. */
   pass(ms: number): void {
     // With slack, so that a size at the border does not change the sample back and forth.
     const weight = Math.max(this.pace.weightMin, this.#weightFor(0.75 * this.keysWanted));
@@ -201,7 +201,7 @@ export class CurveSampler {
     return this.#settings.config.maxItems > 0 ? Math.min(fitting, share.items) : fitting;
   }
 
-  /** The least weight with which the largest miniature has at most so many keys. */
+  /** The least weight with which the largest miniature has at most this many keys. */
   #weightFor(keys: number): number {
     return 2 ** Math.max(0, Math.ceil(Math.log2(this.#itemsAt(largestScale) / keys)));
   }
@@ -238,12 +238,12 @@ export class CurveSampler {
     let lifetime: Lifetime | undefined;
     for (let scale = 0; scale < curveScales.length; scale++) {
       const miniature = this.#miniatures[scale]!;
-      const kept = miniature.lifetimeOf(hash);
-      if (isAlive(kept, shard, now)) {
+      const retained = miniature.lifetimeOf(hash);
+      if (isAlive(retained, shard, now)) {
         miniature.hit(hash);
         continue;
       }
-      if (item === none || kept !== undefined || !miniature.isFilling) missed |= 1 << scale;
+      if (item === none || retained !== undefined || !miniature.isFilling) missed |= 1 << scale;
       // If the real cache has missed, too, the application is going to write the item.
       if (item === none) continue;
       lifetime ??= this.#lifetimeOf(shard, item);
@@ -309,7 +309,7 @@ export class CurveSampler {
       stamp: items.stamp(item),
       // The knowledge that the origin has no such item saves loads, too.
       expiresAt: expiresAt === neverFresh ? items.endsAt(item) : expiresAt,
-      tags: items.isTagged(item) ? items.tags(item).slice(0, tagsKept) : noTags,
+      tags: items.isTagged(item) ? items.tags(item).slice(0, tagsRetained) : noTags,
     };
   }
 }

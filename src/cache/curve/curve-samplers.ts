@@ -40,8 +40,8 @@ export class CurveSamplers implements CurveObserver {
       const isOver = budget.isUnused || settings.config.eviction === "none";
       if (isOver || (isScarce && isNearlyEmpty(budget))) this.#detach(sampler);
     }
-    const hungry = [...this.#samplers].filter(({ pace }) => pace.isHungry).length;
-    const work = (limits.curveWorkPerSecond * ms) / 1000 / Math.max(1, hungry);
+    const undersampled = [...this.#samplers].filter(({ pace }) => pace.needsSamples).length;
+    const work = (limits.curveWorkPerSecond * ms) / 1000 / Math.max(1, undersampled);
     for (const sampler of this.#samplers) {
       sampler.keysWanted = keysOfEach(this.#samplers.size);
       sampler.pace.earn(ms, work);

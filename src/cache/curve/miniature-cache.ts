@@ -60,7 +60,7 @@ export class MiniatureCache {
     return this.#lifetimes[this.#keys.find(hash)];
   }
 
-  /** Tells the policy that an item which is here was used. */
+  /** Records an access to a cached item with the policy. */
   hit(hash: number): void {
     this.#keys.order.hit(this.#keys.find(hash));
   }

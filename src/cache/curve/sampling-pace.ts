@@ -12,7 +12,7 @@ const creditOnTrial = limits.curveWorkPerSecond / 2;
 const calmMs = 20_000;
 
 export class SamplingPace {
-  /** To save time, at most one key of so many is sampled. A power of two. */
+  /** To save time, at most one key of this many is sampled. A power of two. */
   weightMin = 1;
   isPaused = false;
   #credit = creditMax;
@@ -20,7 +20,7 @@ export class SamplingPace {
   #calmForMs = 0;
 
   /** Whether it can use more time. */
-  get isHungry(): boolean {
+  get needsSamples(): boolean {
     return this.#credit < creditMax;
   }
 
@@ -39,13 +39,13 @@ export class SamplingPace {
     } else this.isPaused = true;
   }
 
-  /** So many milliseconds have passed, for which it gets this much work. */
+  /** This many milliseconds have passed, for which it gets this much work. */
   earn(ms: number, work: number): void {
     const isCalm = !this.isPaused && this.#spent < work / 3;
     this.#calmForMs = isCalm ? this.#calmForMs + ms : 0;
     this.#spent = 0;
     this.#credit = Math.min(creditMax, this.#credit + work);
-    if (!this.isHungry) this.isPaused = false;
+    if (!this.needsSamples) this.isPaused = false;
     if (this.#calmForMs < calmMs) return;
     this.#calmForMs = 0;
     this.weightMin = Math.max(1, this.weightMin / 2);

@@ -53,14 +53,14 @@ export class AdaptiveOrder implements PolicyOrder {
   }
 
   adopt(item: Handle, frequency: number): void {
-    this.#hear(item);
+    this.#recordRequest(item);
     this.#order.adopt(item, frequency);
     this.#added();
     this.#trials.sized(this.size);
   }
 
   hit(item: Handle): void {
-    this.#hear(item);
+    this.#recordRequest(item);
     this.#order.hit(item);
     this.#choose();
   }
@@ -74,7 +74,7 @@ export class AdaptiveOrder implements PolicyOrder {
     }
     const { items, hashes, count } = uses;
     this.#begin();
-    for (let i = 0; i < count; i++) this.#tell(items[i]!, hashes[i]!);
+    for (let i = 0; i < count; i++) this.#feedTrials(items[i]!, hashes[i]!);
     order.hitAll(uses);
     this.#choose();
   }
@@ -129,13 +129,13 @@ export class AdaptiveOrder implements PolicyOrder {
     assert(order.rule === this.#rules[this.#current], "the current rule governs");
   }
 
-  /** Tells the trials that an item is requested. */
-  #hear(item: Handle): void {
+  /** Records a request for an item in the trials. */
+  #recordRequest(item: Handle): void {
     this.#begin();
-    this.#tell(item, this.#items.keyHash(item));
+    this.#feedTrials(item, this.#items.keyHash(item));
   }
 
-  #tell(item: Handle, hash: number): void {
+  #feedTrials(item: Handle, hash: number): void {
     if (!this.#trials.isSampled(hash)) return;
     this.#trials.requested(hash, this.#items.bytes(item), this.#capacity);
   }
@@ -198,8 +198,8 @@ export class AdaptiveOrder implements PolicyOrder {
 
   #governed(): SegmentedOrder {
     this.#current = this.#trials.best;
-    return new SegmentedOrder(this.#items, { ghosts: true, sketch: true }, (ground) => {
-      this.#rules = this.#trials.rulesFor(ground);
+    return new SegmentedOrder(this.#items, { ghosts: true, sketch: true }, (context) => {
+      this.#rules = this.#trials.rulesFor(context);
       return this.#rules[this.#current]!;
     });
   }

@@ -6,7 +6,7 @@ import type { GhostTable } from "./ghost-table.js";
 import { type Handle, none } from "./item-access.js";
 import { LruRule } from "./lru-rule.js";
 import type { Rule, Visit } from "./rule.js";
-import { kept, main, type OrderSegments, young } from "./segments.js";
+import { main, type OrderSegments, retained, young } from "./segments.js";
 import { TinyLfuRule } from "./tinylfu-rule.js";
 
 /** The list that exceeds its share evicts its least recently used item. */
@@ -36,10 +36,10 @@ export class ArcRule implements Rule {
   takeOver(from: Rule): void {
     const segments = this.#segments;
     // LRU does not know which items were requested once. It costs least to keep its order.
-    if (from instanceof LruRule) segments.rename(main, young, kept);
+    if (from instanceof LruRule) segments.rename(main, young, retained);
     if (!(from instanceof TinyLfuRule)) return;
-    if (segments.main.bytes > segments.young.bytes) segments.rename(main, kept, young);
-    else segments.rename(young, kept, main);
+    if (segments.main.bytes > segments.young.bytes) segments.rename(main, retained, young);
+    else segments.rename(young, retained, main);
   }
 
   insert(item: Handle): void {
@@ -73,7 +73,7 @@ export class ArcRule implements Rule {
     let youngBytes = segments.young.bytes;
     let fresh = segments.young.coldest;
     // Items kept from another rule go first, since everything in the main list was used since.
-    let old = segments.firstOld(kept);
+    let old = segments.firstOld(retained);
     while (fresh !== none || old !== none) {
       let item = fresh;
       if (fresh !== none && (youngBytes > share || old === none)) {
@@ -81,14 +81,14 @@ export class ArcRule implements Rule {
         fresh = items.hotter(item);
       } else {
         item = old;
-        old = segments.nextOld(item, kept);
+        old = segments.nextOld(item, retained);
       }
       if (!visit(item)) return;
     }
   }
 
   hottest(): Handle {
-    return this.#segments.hottest(main, kept, young);
+    return this.#segments.hottest(main, retained, young);
   }
 
   evicting(): void {}

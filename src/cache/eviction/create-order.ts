@@ -10,7 +10,7 @@ import { LruRule } from "./lru-rule.js";
 import { S3FifoRule } from "./s3fifo-rule.js";
 import { SegmentedOrder } from "./segmented-order.js";
 import { TinyLfuRule } from "./tinylfu-rule.js";
-import { lastingMark, VolatileOrder } from "./volatile-order.js";
+import { persistentMark, VolatileOrder } from "./volatile-order.js";
 import { WindowClimber } from "./window-climber.js";
 
 /**
@@ -39,7 +39,7 @@ export function createOrder(policy: EvictionPolicy, items: ItemAccess): PolicyOr
     case "volatile-lru":
       return new VolatileOrder(items, createOrder("lru", items));
     case "volatile-lfu":
-      return new VolatileOrder(items, new LfuOrder(items, lastingMark));
+      return new VolatileOrder(items, new LfuOrder(items, persistentMark));
     default:
       return unreachable(policy);
   }

@@ -6,7 +6,7 @@ import type { LateUses } from "./late-uses.js";
 
 /**
  * The order in which items are evicted. Choosing victims changes nothing, so `visit` may be called
- * at any time. `remove` accepts any item, because another copy with other frequencies may have
+ * at any time. `remove` accepts any item, because another replica with other frequencies may have
  * chosen it.
  */
 export interface EvictionOrder {
@@ -50,7 +50,7 @@ export interface EvictionOrder {
   checkInvariants(): void;
 }
 
-/** The order of one policy, which may be told of several uses at once. */
+/** The order of one policy, which may be notified of several uses at once. */
 export interface PolicyOrder extends EvictionOrder {
   /** Does the same as `hit` for each use. */
   hitAll(uses: LateUses): void;

@@ -105,7 +105,7 @@ export class FrequencySketch {
   /** The estimated number of requests, 0 to 15. */
   estimate(hash: number): number {
     this.#find(hash, 0);
-    return this.#least(0);
+    return this.#min(0);
   }
 
   /** Puts a key's counters into `found`, from `first` on. */
@@ -118,15 +118,15 @@ export class FrequencySketch {
   }
 
   /** The lowest of the counters that were found. */
-  #least(first: number): number {
-    let least = counterMax;
+  #min(first: number): number {
+    let min = counterMax;
     for (let at = first; at < first + rows; at++) {
       const counter = counterNumbers[at]!;
       const word = this.#regions[counter >>> 15]![(counter >>> 3) & (regionWords - 1)]!;
       const count = (word >>> ((counter & 7) << 2)) & counterMax;
-      if (count < least) least = count;
+      if (count < min) min = count;
     }
-    return least;
+    return min;
   }
 
   /**
@@ -135,10 +135,10 @@ export class FrequencySketch {
    */
   #raise(first: number): void {
     if (this.#halved < this.#length) this.#halve(wordsAtOnce);
-    const least = this.#least(first);
-    if (least === counterMax) return;
+    const min = this.#min(first);
+    if (min === counterMax) return;
     const isDense = this.#length < this.#keys * wordsPerKey;
-    const highest = isDense ? least : counterMax - 1;
+    const highest = isDense ? min : counterMax - 1;
     for (let at = first; at < first + rows; at++) {
       const counter = counterNumbers[at]!;
       const shift = (counter & 7) << 2;
@@ -173,7 +173,7 @@ export class FrequencySketch {
     this.#begin();
   }
 
-  /** Adjusts to the present regions, with no halving in progress. */
+  /** Adjusts to the current regions, with no halving in progress. */
   #begin(): void {
     const { length } = this.#regions;
     this.#length = length === 1 ? this.#regions[0]!.length : length * regionWords;

@@ -52,7 +52,7 @@ class GhostList {
   /** Keys for each step, as a ring. */
   counts: Uint16Array | Uint32Array = new Uint16Array(1);
 
-  /** Forgets all keys, and makes room for this many steps with so many keys each. */
+  /** Forgets all keys, and makes room for this many steps with this many keys each. */
   start(steps: number, keys: number): void {
     const length = 2 ** Math.ceil(Math.log2(steps));
     this.counts = keys < 0x1_0000 ? new Uint16Array(length) : new Uint32Array(length);
@@ -89,7 +89,7 @@ export class GhostTable {
     return this.#slots.byteLength + 2 * this.#lists[0].counts.byteLength;
   }
 
-  /** Makes room for this many keys. Clears the table if there were never so many before. */
+  /** Makes room for this many keys. Clears the table if there were never this many before. */
   ensure(keys: number): void {
     if (keys <= this.#window) return;
     if (keys > largeKeys) this.#layout = coarse;
@@ -144,10 +144,10 @@ export class GhostTable {
     return false;
   }
 
-  /** Removes the oldest keys of a list until about `most` are left. */
-  limit(stream: GhostStream, most: number): void {
+  /** Removes the oldest keys of a list until about `max` are left. */
+  limit(stream: GhostStream, max: number): void {
     const list = this.#lists[stream];
-    const wanted = Math.max(0, Math.floor(most));
+    const wanted = Math.max(0, Math.floor(max));
     for (const now = this.#now(list); list.size > wanted && list.oldest <= now; ) {
       const oldest = list.counts[list.oldest & (list.counts.length - 1)]!;
       // Within a step, the keys have no order.

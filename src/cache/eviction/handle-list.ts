@@ -4,7 +4,7 @@
 import { assert } from "../../base/assert.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
 
-/** An item is in at most one list, and does not tell in which. */
+/** An item is in at most one list, and does not record which. */
 export class HandleList {
   readonly #items: ItemAccess;
   #coldest: Handle = none;

@@ -4,7 +4,7 @@
 
 import type { Handle, ItemAccess } from "./item-access.js";
 
-/** Uses told at once. With more, the first items would have left the processor's cache again. */
+/** Accesses per batch. With more, the first items would have left the processor's cache again. */
 export const usesMax = 64;
 
 /** Used only during a call. */
@@ -39,7 +39,7 @@ export class LateUses {
 
   /**
    * Brings the neighbours of all items into the processor's cache. The second loop is so short that
-   * many of its reads are under way at once.
+   * many of its reads are in progress at once.
    */
   fetch(items: ItemAccess): void {
     const { count } = this;

@@ -9,13 +9,15 @@ import { type Handle, type ItemAccess, none } from "./item-access.js";
 import { LateUses } from "./late-uses.js";
 import type { Visit } from "./rule.js";
 
-/** The bit of a mark that tells in which of two orders an item is. Orders use the other seven. */
+/**
+ * The bit of a mark that indicates in which of two orders an item is. Orders use the other seven.
+ */
 const sideBit = 0x80;
 
 /** Items that move with every change of the order. */
 const itemsAtOnce = 8;
 
-/** From this many items on, an order is told of uses late. */
+/** From this many items on, accesses are applied to the order in batches. */
 const manyItems = 4096;
 
 /** The access of one of the two orders to its items. */
@@ -74,12 +76,12 @@ export class LiveOrder implements EvictionOrder {
   /** The previous order, as long as it has items. */
   #old: PolicyOrder | undefined = undefined;
   /**
-   * Uses that the order was not told of yet. It is before anything else happens that depends on
-   * them. Created when there are many items.
+   * Accesses not yet applied to the order. It is before anything else happens that depends on them.
+   * Created when there are many items.
    */
   #late: LateUses | undefined = undefined;
   #policy: EvictionPolicy;
-  /** The target of the present change. Differs from `policy` if that has changed again. */
+  /** The target of the current change. Differs from `policy` if that has changed again. */
   #reached: EvictionPolicy;
 
   constructor(items: ItemAccess, policy: EvictionPolicy) {
@@ -255,7 +257,7 @@ export class LiveOrder implements EvictionOrder {
     if (this.#late.isFull) this.#settle();
   }
 
-  /** Tells the order of the uses that it does not know yet. */
+  /** Applies the pending accesses to the order. */
   #settle(): void {
     const late = this.#late;
     if (late === undefined || late.count === 0) return;

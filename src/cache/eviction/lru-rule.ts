@@ -4,7 +4,7 @@
 
 import { type Handle, none } from "./item-access.js";
 import type { Rule, Visit } from "./rule.js";
-import { kept, main, type OrderSegments, young } from "./segments.js";
+import { main, type OrderSegments, retained, young } from "./segments.js";
 
 /** Evicts the least recently used item. */
 export class LruRule implements Rule {
@@ -36,7 +36,7 @@ export class LruRule implements Rule {
   }
 
   hottest(): Handle {
-    return this.#segments.hottest(young, kept, main);
+    return this.#segments.hottest(young, retained, main);
   }
 
   evicting(): void {}

@@ -12,7 +12,7 @@ export class NodeOrder {
    * Each comes when its turn to leave has.
    */
   readonly latecomers = new Set<number>();
-  /** How many copies have, or had, items of the namespace that are not freed yet. */
+  /** How many replicas have, or had, items of the namespace that are not freed yet. */
   users = 0;
   evictions = 0;
   /** What the last choice took beyond its lack, since items are whole. Latecomers owe it, too. */
@@ -23,7 +23,7 @@ export class NodeOrder {
     this.order = new LiveOrder(items, "none");
   }
 
-  /** Takes the policy of the newest config. A copy that has just taken over may lack that. */
+  /** Takes the policy of the newest config. A replica that has just taken over may lack that. */
   follow(version: number, policy: EvictionPolicy): void {
     if (version < this.#version) return;
     this.#version = version;

@@ -1,5 +1,5 @@
-// A sample of the reads that this node has answered lately. It goes to the shards' other replicas,
-// so that any of them knows which items are hot. Hot path: bench:mix.
+// A sample of the reads that this node has answered recently. It goes to the shards' other
+// replicas, so that any of them knows which items are hot. Hot path: bench:mix.
 
 import type { ShardId } from "../../model/ids.js";
 import { largeItemBytes } from "../../model/statistics/item-sample.js";
@@ -13,7 +13,7 @@ export class ReadSamples {
   #count = 0;
   /** Large items are all reported, once each: losing one costs as much as many small ones. */
   readonly #large = new Map<number, ShardId>();
-  /** One read in so many is taken, on average. */
+  /** One read in this many is taken, on average. */
   #stride = 1;
   #skips = 0;
   #chance = 0;

@@ -2,13 +2,13 @@
 // which items they would evict last, and others do not reorder on access. Hot path: bench:engine.
 
 /** The number of remembered uses, and thus the most keys. */
-const usesKept = 4096;
-const mask = usesKept - 1;
+const usesRetained = 4096;
+const mask = usesRetained - 1;
 /** Counts are above the 32 bits of the hashes. */
 const countUnit = 2 ** 32;
 
 export class RecentUses {
-  readonly #hashes = new Uint32Array(usesKept);
+  readonly #hashes = new Uint32Array(usesRetained);
   #noted = 0;
 
   get tableBytes(): number {
@@ -21,7 +21,7 @@ export class RecentUses {
 
   /** The hashes of the keys, most used first. */
   mostUsed(): number[] {
-    const hashes = this.#hashes.slice(0, Math.min(this.#noted, usesKept)).sort();
+    const hashes = this.#hashes.slice(0, Math.min(this.#noted, usesRetained)).sort();
     const counted = new Float64Array(hashes.length);
     let keys = 0;
     for (let from = 0, to = 0; from < hashes.length; from = to) {

@@ -8,7 +8,7 @@ import type { ItemAccess } from "./item-access.js";
 import { LruRule } from "./lru-rule.js";
 import type { Rule } from "./rule.js";
 import { S3FifoRule } from "./s3fifo-rule.js";
-import { type Ground, SegmentedOrder } from "./segmented-order.js";
+import { type RuleContext, SegmentedOrder } from "./segmented-order.js";
 import { ShadowCache } from "./shadow-cache.js";
 import { TinyLfuRule } from "./tinylfu-rule.js";
 
@@ -16,7 +16,7 @@ import { TinyLfuRule } from "./tinylfu-rule.js";
 const sampledKeys = 1024;
 
 /** How many of the latest keys to leave a shadow are remembered. */
-export const departuresKept = 1024;
+export const departuresRetained = 1024;
 
 /** Makes the sample independent of other uses of the same hash. */
 const sampleSalt = 0x5bd1e995;
@@ -24,7 +24,7 @@ const sampleSalt = 0x5bd1e995;
 type Expert = {
   readonly needsGhosts: boolean;
   /** Creates the rule for a shadow, or for the real cache, with the shadow's rule as `model`. */
-  readonly make: (ground: Ground, model?: Rule) => Rule;
+  readonly make: (context: RuleContext, model?: Rule) => Rule;
 };
 
 /**
@@ -96,12 +96,12 @@ export class RuleTrials {
   #rate = 1;
   /** Keys that have left a shadow. */
   departures = 0;
-  readonly #departed = new Uint32Array(departuresKept);
+  readonly #departed = new Uint32Array(departuresRetained);
 
   constructor() {
     const departed = (hash: number) => {
       if (this.departures === 0) this.#begin();
-      this.#departed[this.departures++ % departuresKept] = hash;
+      this.#departed[this.departures++ % departuresRetained] = hash;
     };
     this.#shadows = experts.map(({ needsGhosts, make }) => {
       const order = (keys: ItemAccess) =>
@@ -117,8 +117,8 @@ export class RuleTrials {
   }
 
   /** The same rules for a real cache's items, in the order of the experts. */
-  rulesFor(ground: Ground): readonly Rule[] {
-    return experts.map(({ make }, index) => make(ground, this.#shadows[index]?.order.rule));
+  rulesFor(context: RuleContext): readonly Rule[] {
+    return experts.map(({ make }, index) => make(context, this.#shadows[index]?.order.rule));
   }
 
   /** Adds a key that the order already holds, with its frequency. */
@@ -154,7 +154,7 @@ export class RuleTrials {
     }
     if (hits > 0 && this.departures === 0) this.#repeated++;
     // A request that all shadows hit, or none, says nothing about the rules.
-    if (hits > 0 && hits < this.#shadows.length) this.#judge();
+    if (hits > 0 && hits < this.#shadows.length) this.#evaluate();
   }
 
   /** A sampled key's item was removed, but not evicted. */
@@ -167,9 +167,9 @@ export class RuleTrials {
     return this.#rate === 1 && this.#items * (this.weight - 1) <= sampledKeys * 2;
   }
 
-  /** The hash of one of the last {@link departuresKept} keys that left a shadow. */
+  /** The hash of one of the last {@link departuresRetained} keys that left a shadow. */
   departed(number: number): number {
-    return this.#departed[number % departuresKept]!;
+    return this.#departed[number % departuresRetained]!;
   }
 
   /** The set of rules whose shadows hold the key. */
@@ -230,13 +230,13 @@ export class RuleTrials {
     this.#isWeighed = false;
   }
 
-  #judge(): void {
+  #evaluate(): void {
     const scores = this.#scores;
     for (let i = 0; i < scores.length; i++)
       if (scores[i]! > scores[this.#leader]!) this.#leader = i;
     const leader = scores[this.#leader]!;
-    const least = leader - leadMin - memoryShare * this.#shadows[this.#leader]!.size;
-    for (let i = 0; i < scores.length; i++) if (scores[i]! < least) scores[i] = least;
+    const min = leader - leadMin - memoryShare * this.#shadows[this.#leader]!.size;
+    for (let i = 0; i < scores.length; i++) if (scores[i]! < min) scores[i] = min;
     this.#isWeighed = false;
     if (leader - scores[this.best]! > leadMin) this.best = this.#leader;
   }

@@ -6,7 +6,14 @@
 import type { GhostTable } from "./ghost-table.js";
 import { type Handle, none } from "./item-access.js";
 import { passesAtOnce, type Rule, type Visit } from "./rule.js";
-import { kept, main, type OrderSegments, type SegmentName, usesMax, young } from "./segments.js";
+import {
+  main,
+  type OrderSegments,
+  retained,
+  type SegmentName,
+  usesMax,
+  young,
+} from "./segments.js";
 
 /** The small queue's share of the cache. */
 const smallShare = 0.1;
@@ -69,7 +76,7 @@ export class S3FifoRule implements Rule {
     const small = this.#smallBytes();
     let smallBytes = segments.young.bytes;
     let fresh = segments.young.coldest;
-    let old = segments.firstOld(kept);
+    let old = segments.firstOld(retained);
     let passes = 0;
     // With many victims, more items may be passed over.
     let mayPass = passesAtOnce;
@@ -83,7 +90,7 @@ export class S3FifoRule implements Rule {
         stays = segments.uses(item) >= usesToStay;
       } else {
         item = old;
-        old = segments.nextOld(item, kept);
+        old = segments.nextOld(item, retained);
         stays = segments.uses(item) > 0;
       }
       if (stays && passes < mayPass) {
@@ -101,7 +108,7 @@ export class S3FifoRule implements Rule {
   }
 
   hottest(): Handle {
-    return this.#segments.hottest(main, kept, young);
+    return this.#segments.hottest(main, retained, young);
   }
 
   evicting(victim: Handle): void {
@@ -109,7 +116,7 @@ export class S3FifoRule implements Rule {
     const small = this.#smallBytes();
     for (let moves = 0; moves < passesAtOnce; moves++) {
       const fresh = segments.young.coldest;
-      const old = segments.firstOld(kept);
+      const old = segments.firstOld(retained);
       if (
         fresh !== none &&
         (segments.young.bytes + segments.items.bytes(fresh) > small || old === none)

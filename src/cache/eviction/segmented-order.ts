@@ -11,7 +11,7 @@ import type { Rule, Visit } from "./rule.js";
 import { main, OrderSegments, young } from "./segments.js";
 
 /** The data that rules use. The tables are filled only if the rule needs them. */
-export type Ground = {
+export type RuleContext = {
   readonly segments: OrderSegments;
   readonly ghosts: GhostTable;
   readonly sketch: FrequencySketch;
@@ -23,27 +23,27 @@ export type Needs = {
   readonly sketch: boolean;
 };
 
-/** With more items, only the table that the present rule needs is kept. */
+/** With more items, only the table that the current rule needs is kept. */
 const largeItems = 32_768;
-/** From this many items on, the most used are recorded, to be sent to a new copy first. */
+/** From this many items on, the most used are recorded, to be sent to a new replica first. */
 const notedItems = 4096;
 
 export class SegmentedOrder implements PolicyOrder {
-  readonly ground: Ground;
+  readonly context: RuleContext;
   readonly #segments: OrderSegments;
   readonly #needs: Needs;
-  /** The present rule, which may change at any time. */
+  /** The current rule, which may change at any time. */
   rule: Rule;
   #isLarge = false;
   /** Created when there are many items. */
   #recent: RecentUses | undefined;
 
-  constructor(items: ItemAccess, needs: Needs, rule: (ground: Ground) => Rule) {
+  constructor(items: ItemAccess, needs: Needs, rule: (context: RuleContext) => Rule) {
     this.#segments = new OrderSegments(items);
     this.#needs = needs;
     const sketch = new FrequencySketch();
-    this.ground = { segments: this.#segments, ghosts: new GhostTable(), sketch };
-    this.rule = rule(this.ground);
+    this.context = { segments: this.#segments, ghosts: new GhostTable(), sketch };
+    this.rule = rule(this.context);
   }
 
   /**
@@ -51,7 +51,7 @@ export class SegmentedOrder implements PolicyOrder {
    * grow, the counts of different keys blur.
    */
   expect(items: number): void {
-    if (this.#hasSketch()) this.ground.sketch.ensure(items);
+    if (this.#hasSketch()) this.context.sketch.ensure(items);
   }
 
   /** Replaces the rule. */
@@ -59,8 +59,8 @@ export class SegmentedOrder implements PolicyOrder {
     rule.takeOver?.(this.rule);
     this.rule = rule;
     if (!this.#isLarge) return;
-    if (!this.#hasGhosts()) this.ground.ghosts.clear();
-    if (!this.#hasSketch()) this.ground.sketch.restart(1);
+    if (!this.#hasGhosts()) this.context.ghosts.clear();
+    if (!this.#hasSketch()) this.context.sketch.restart(1);
   }
 
   get size(): number {
@@ -72,7 +72,7 @@ export class SegmentedOrder implements PolicyOrder {
   }
 
   get tableBytes(): number {
-    const { ghosts, sketch } = this.ground;
+    const { ghosts, sketch } = this.context;
     return ghosts.tableBytes + sketch.tableBytes + (this.#recent?.tableBytes ?? 0);
   }
 
@@ -94,13 +94,13 @@ export class SegmentedOrder implements PolicyOrder {
 
   hit(item: Handle): void {
     this.rule.requested?.(true);
-    if (this.#hasSketch()) this.ground.sketch.add(this.#segments.items.keyHash(item));
+    if (this.#hasSketch()) this.context.sketch.add(this.#segments.items.keyHash(item));
     this.#recent?.note(this.#segments.items.keyHash(item));
     this.rule.hit(item);
   }
 
   hitAll({ items, hashes, count }: LateUses): void {
-    if (this.#hasSketch()) this.ground.sketch.addAll(hashes, count);
+    if (this.#hasSketch()) this.context.sketch.addAll(hashes, count);
     for (let i = 0; i < count; i++) {
       this.rule.requested?.(true);
       this.#recent?.note(hashes[i]!);
@@ -118,8 +118,8 @@ export class SegmentedOrder implements PolicyOrder {
       this.rule.evicting(item);
       if (this.#hasGhosts()) {
         const stream = segments.segmentOf(item) === young ? 0 : 1;
-        this.ground.ghosts.ensure(segments.size);
-        this.ground.ghosts.add(segments.items.keyHash(item), stream);
+        this.context.ghosts.ensure(segments.size);
+        this.context.ghosts.add(segments.items.keyHash(item), stream);
       }
     }
     segments.remove(item);
@@ -156,7 +156,7 @@ export class SegmentedOrder implements PolicyOrder {
 
   frequency(item: Handle): number {
     if (!this.#hasSketch()) return this.#segments.uses(item);
-    return this.ground.sketch.estimate(this.#segments.items.keyHash(item));
+    return this.context.sketch.estimate(this.#segments.items.keyHash(item));
   }
 
   /** A large order keeps only the table that its rule needs. */
@@ -170,7 +170,7 @@ export class SegmentedOrder implements PolicyOrder {
 
   /** Makes room in the tables for another item, and counts its requests. */
   #prepare(item: Handle, requests: number): void {
-    const { ghosts, sketch, segments } = this.ground;
+    const { ghosts, sketch, segments } = this.context;
     const isLarge = segments.size >= largeItems;
     if (segments.size >= notedItems) this.#recent ??= new RecentUses();
     if (isLarge !== this.#isLarge) {

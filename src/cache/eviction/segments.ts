@@ -8,8 +8,8 @@ import { type Handle, type ItemAccess, none } from "./item-access.js";
 /** The lists: new items, proven items, and the best of these. */
 export const young = 0;
 export const main = 1;
-export const kept = 2;
-export type SegmentName = typeof young | typeof main | typeof kept;
+export const retained = 2;
+export type SegmentName = typeof young | typeof main | typeof retained;
 
 const segmentMask = 0b11;
 const usesShift = 2;
@@ -23,8 +23,8 @@ export class OrderSegments {
   main: HandleList;
   kept: HandleList;
   /** The segment for each list number in a mark, and the number for each segment. */
-  #segments: readonly SegmentName[] = [young, main, kept];
-  #names: readonly SegmentName[] = [young, main, kept];
+  #segments: readonly SegmentName[] = [young, main, retained];
+  #names: readonly SegmentName[] = [young, main, retained];
 
   constructor(items: ItemAccess) {
     this.items = items;
@@ -104,14 +104,14 @@ export class OrderSegments {
   }
 
   /** The first item outside `young`, starting with this list. */
-  firstOld(first: typeof main | typeof kept): Handle {
+  firstOld(first: typeof main | typeof retained): Handle {
     const { main: one, kept: other } = this;
     if (first === main) return one.coldest === none ? other.coldest : one.coldest;
     return other.coldest === none ? one.coldest : other.coldest;
   }
 
   /** The next item outside `young`, in the same order. */
-  nextOld(item: Handle, first: typeof main | typeof kept): Handle {
+  nextOld(item: Handle, first: typeof main | typeof retained): Handle {
     const next = this.items.hotter(item);
     if (next !== none || this.segmentOf(item) !== first) return next;
     return first === main ? this.kept.coldest : this.main.coldest;
@@ -119,7 +119,7 @@ export class OrderSegments {
 
   /** @throws {AssertionError} when links, counts or marks are wrong */
   checkInvariants(): void {
-    for (const segment of [young, main, kept] as const) {
+    for (const segment of [young, main, retained] as const) {
       this.list(segment).checkInvariants((item) => {
         assert(this.segmentOf(item) === segment, "an item's mark names its list");
         assert(this.items.mark(item) < 16, "an item's mark is 4 bits");

@@ -8,7 +8,7 @@ import type { SegmentedOrder } from "./segmented-order.js";
 
 const entriesMin = 32;
 /** The most keys of a shadow by default, however small their items. */
-const usualKeysMax = 8192;
+const defaultKeysMax = 8192;
 /** The size of an entry in the arrays below. */
 const entryBytes = 2 + 2 + 2 + 2 + 1 + 4 + 4;
 
@@ -36,7 +36,7 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
   constructor(
     order: (keys: ItemAccess) => Order,
     evicted: (hash: number, key: Handle) => void,
-    keysMax = usualKeysMax,
+    keysMax = defaultKeysMax,
   ) {
     this.#keysMax = keysMax;
     this.order = order(this);
@@ -135,8 +135,8 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
     this.order.checkInvariants();
   }
 
-  #makeRoom(most: number, keysMax: number): void {
-    while (this.order.size > 0 && (this.#bytes > most || this.order.size >= keysMax)) {
+  #makeRoom(max: number, keysMax: number): void {
+    while (this.order.size > 0 && (this.#bytes > max || this.order.size >= keysMax)) {
       let victim = none;
       this.order.visit((item) => {
         victim = item;

@@ -10,14 +10,16 @@ import type { NodeOrder } from "./node-order.js";
 import type { Visit } from "./rule.js";
 
 export interface SharedItems extends ItemAccess {
-  /** The number that marks the items of one namespace in one copy. */
+  /** The number that marks the items of one namespace in one replica. */
   owner(item: Handle): number;
   /** Whether the item is in the node's order. */
   isShared(item: Handle): boolean;
   setShared(item: Handle, isShared: boolean): void;
 }
 
-/** The most items of other shards that are passed to list a copy's items: about a millisecond. */
+/**
+ * The most items of other shards that are passed to list a replica's items: about a millisecond.
+ */
 const listingMax = 16_384;
 
 export class ShardOrder {
@@ -34,8 +36,8 @@ export class ShardOrder {
   #gives = false;
   /** Whether its own order chooses victims, and not only keeps a backup's items. */
   #chooses = false;
-  /** Whether the copy is dropped. Its own order is then given up as a whole. */
-  #isBuried = false;
+  /** Whether the replica is dropped. Its own order is then given up as a whole. */
+  #isRetired = false;
   /** How many of its items are in the node's order. */
   shared = 0;
   /** Its part of the node's evictions that it has brought no item for. Negative = it is ahead. */
@@ -64,7 +66,7 @@ export class ShardOrder {
     return this.#gives;
   }
 
-  /** The node's order. Only for a copy that has had an item. */
+  /** The node's order. Only for a replica that has had an item. */
   get node(): NodeOrder {
     assert(this.#node !== undefined, "a namespace with items has the node's order");
     return this.#node;
@@ -85,15 +87,15 @@ export class ShardOrder {
 
   setRole(shares: boolean, gives: boolean): void {
     if (shares !== this.#shares) this.#chooses = false;
-    this.#shares = shares && !this.#isBuried;
-    this.#gives = gives && !this.#isBuried;
+    this.#shares = shares && !this.#isRetired;
+    this.#gives = gives && !this.#isRetired;
     this.#follow();
   }
 
-  bury(): void {
+  retire(): void {
     this.setRole(false, false);
     // Its owner's number may soon be another one's.
-    this.#isBuried = true;
+    this.#isRetired = true;
   }
 
   /** Adds a new item. @param isRequested false = it was only copied */
@@ -103,7 +105,7 @@ export class ShardOrder {
     else order.adopt(item, 1);
   }
 
-  /** Adds an item of another copy, which is evicted before the earlier ones. */
+  /** Adds an item of another replica, which is evicted before the earlier ones. */
   seed(item: Handle, frequency: number): void {
     this.#enterOwn().seed(item, frequency);
   }
@@ -126,7 +128,7 @@ export class ShardOrder {
       const isChosen = evicted && this.#gives;
       this.node.order.remove(item, isChosen);
       if (isChosen) this.node.evictions++;
-    } else if (!this.#isBuried) {
+    } else if (!this.#isRetired) {
       this.#own.remove(item, evicted);
       if (this.#shares) this.#own.shrink();
     }
@@ -141,7 +143,7 @@ export class ShardOrder {
   }
 
   moved(from: Handle, to: Handle): void {
-    if (!this.#isBuried || this.#items.isShared(to)) this.#orderOf(to).moved(from, to);
+    if (!this.#isRetired || this.#items.isShared(to)) this.#orderOf(to).moved(from, to);
   }
 
   grew(item: Handle, bytes: number): void {
@@ -175,7 +177,7 @@ export class ShardOrder {
   withdraw(item: Handle): void {
     if (!this.#items.isShared(item)) return;
     const frequency = this.#take(item);
-    if (!this.#isBuried) this.seed(item, frequency);
+    if (!this.#isRetired) this.seed(item, frequency);
   }
 
   /** The same for an item from the cold end, which is warmer than those that came before it. */
@@ -259,13 +261,13 @@ export class ShardOrder {
     for (const item of items) assert(seen.has(item), "every item is in its policy's order");
   }
 
-  /** The default's trials are dear, and tell nothing where no victim is chosen. */
+  /** The default policy's trials are expensive, and useless where nothing is evicted. */
   #ownPolicy(): EvictionPolicy {
     return this.#policy === "adaptive" && !this.#chooses ? "tinylfu" : this.#policy;
   }
 
   #follow(): void {
-    if (this.#isBuried) return;
+    if (this.#isRetired) return;
     this.#own.switchTo(this.#ownPolicy());
     if (this.#shares || this.#gives) this.#node?.follow(this.#version, this.#policy);
     if (this.#gives && this.#own.size > 0) this.node.latecomers.add(this.#owner);
@@ -294,7 +296,7 @@ export class ShardOrder {
     return this.#own;
   }
 
-  /** Visits only its own items of the node's order, until so many others are passed. */
+  /** Visits only its own items of the node's order, until this many others are passed. */
   #filtered(visit: Visit, passes: number): Visit {
     let left = passes;
     return (item) => (this.#items.owner(item) === this.#owner ? visit(item) : --left > 0);

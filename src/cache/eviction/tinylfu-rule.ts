@@ -7,7 +7,7 @@ import { mix32 } from "../../base/hash.js";
 import type { FrequencySketch } from "./frequency-sketch.js";
 import { type Handle, none } from "./item-access.js";
 import { movesAtOnce, type Rule, type Visit } from "./rule.js";
-import { kept, main, type OrderSegments, young } from "./segments.js";
+import { main, type OrderSegments, retained, young } from "./segments.js";
 
 /** The window's share of the cache unless it adapts. */
 export const windowShare = 0.01;
@@ -19,7 +19,7 @@ export const probationShare = 0.2 * (1 - windowShare);
 /**
  * Of the items with at least this many requests, one in 128 stays even if it had no more requests
  * than the other. An attacker could otherwise raise the count of a cold item by keys that share its
- * counters, and this item would block the cache for ever.
+ * counters, and this item would block the cache forever.
  */
 const oftenEnough = 6;
 const chance = 127;
@@ -71,7 +71,7 @@ export class TinyLfuRule implements Rule {
     // The old items had more requests than any new one can get within the window.
     this.#sketch.age();
     if (!(from instanceof TinyLfuRule) && segments.main.bytes > segments.kept.bytes)
-      segments.rename(young, kept, main);
+      segments.rename(young, retained, main);
   }
 
   requested(hit: boolean): void {
@@ -98,7 +98,7 @@ export class TinyLfuRule implements Rule {
       segments.young.moveToHottest(item);
       return;
     }
-    segments.move(item, kept, segments.uses(item));
+    segments.move(item, retained, segments.uses(item));
     this.#demote();
   }
 
@@ -132,7 +132,7 @@ export class TinyLfuRule implements Rule {
   }
 
   hottest(): Handle {
-    return this.#segments.hottest(kept, main, young);
+    return this.#segments.hottest(retained, main, young);
   }
 
   evicting(victim: Handle): void {
@@ -176,8 +176,8 @@ export class TinyLfuRule implements Rule {
   /** Reduces the protected items to their share. */
   #demote(): void {
     const segments = this.#segments;
-    const most = (1 - probationShare - this.#window.share) * segments.bytes;
-    for (let moves = 0; moves < movesAtOnce && segments.kept.bytes > most; moves++) {
+    const max = (1 - probationShare - this.#window.share) * segments.bytes;
+    for (let moves = 0; moves < movesAtOnce && segments.kept.bytes > max; moves++) {
       segments.move(segments.kept.coldest, main, 0);
     }
   }

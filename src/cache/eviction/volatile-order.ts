@@ -9,21 +9,21 @@ import type { LateUses } from "./late-uses.js";
 import type { Visit } from "./rule.js";
 
 /** The mark of an item without a TTL. The order of the others uses only lower ones. */
-export const lastingMark = 64;
+export const persistentMark = 64;
 
 export class VolatileOrder implements PolicyOrder {
   readonly #items: ItemAccess;
   readonly #expiring: PolicyOrder;
-  readonly #lasting: HandleList;
+  readonly #persistent: HandleList;
 
   constructor(items: ItemAccess, expiring: PolicyOrder) {
     this.#items = items;
     this.#expiring = expiring;
-    this.#lasting = new HandleList(items);
+    this.#persistent = new HandleList(items);
   }
 
   get size(): number {
-    return this.#expiring.size + this.#lasting.size;
+    return this.#expiring.size + this.#persistent.size;
   }
 
   get tableBytes(): number {
@@ -32,17 +32,17 @@ export class VolatileOrder implements PolicyOrder {
 
   insert(item: Handle): void {
     if (this.#hasTtl(item)) this.#expiring.insert(item);
-    else this.#addLasting(item);
+    else this.#addPersistent(item);
   }
 
   seed(item: Handle, frequency: number): void {
     if (this.#hasTtl(item)) this.#expiring.seed(item, frequency);
-    else this.#addLasting(item);
+    else this.#addPersistent(item);
   }
 
   adopt(item: Handle, frequency: number): void {
     if (this.#hasTtl(item)) this.#expiring.adopt(item, frequency);
-    else this.#addLasting(item);
+    else this.#addPersistent(item);
   }
 
   /** Every change of a TTL comes with a use, so this is where items change sides. */
@@ -51,7 +51,7 @@ export class VolatileOrder implements PolicyOrder {
     if (isListed === this.#hasTtl(item)) {
       this.remove(item, false);
       this.insert(item);
-    } else if (isListed) this.#lasting.moveToHottest(item);
+    } else if (isListed) this.#persistent.moveToHottest(item);
     else this.#expiring.hit(item);
   }
 
@@ -60,17 +60,17 @@ export class VolatileOrder implements PolicyOrder {
   }
 
   remove(item: Handle, evicted: boolean): void {
-    if (this.#isListed(item)) this.#lasting.remove(item);
+    if (this.#isListed(item)) this.#persistent.remove(item);
     else this.#expiring.remove(item, evicted);
   }
 
   moved(from: Handle, to: Handle): void {
-    if (this.#isListed(to)) this.#lasting.moved(to);
+    if (this.#isListed(to)) this.#persistent.moved(to);
     else this.#expiring.moved(from, to);
   }
 
   grew(item: Handle, bytes: number): void {
-    if (this.#isListed(item)) this.#lasting.grew(bytes);
+    if (this.#isListed(item)) this.#persistent.grew(bytes);
     else this.#expiring.grew(item, bytes);
   }
 
@@ -79,15 +79,16 @@ export class VolatileOrder implements PolicyOrder {
   }
 
   visitExempt(visit: Visit): void {
-    for (let item = this.#lasting.coldest; item && visit(item); ) item = this.#items.hotter(item);
+    for (let item = this.#persistent.coldest; item && visit(item); )
+      item = this.#items.hotter(item);
   }
 
   hottest(): Handle {
-    return this.#lasting.hottest || this.#expiring.hottest();
+    return this.#persistent.hottest || this.#expiring.hottest();
   }
 
   visitHottest(visit: Visit): void {
-    if (this.#lasting.visitHottest(visit)) this.#expiring.visitHottest(visit);
+    if (this.#persistent.visitHottest(visit)) this.#expiring.visitHottest(visit);
   }
 
   mostUsed(): readonly number[] {
@@ -100,7 +101,7 @@ export class VolatileOrder implements PolicyOrder {
 
   checkInvariants(): void {
     this.#expiring.checkInvariants();
-    this.#lasting.checkInvariants((item) => {
+    this.#persistent.checkInvariants((item) => {
       assert(this.#isListed(item) && !this.#hasTtl(item), "only items without a TTL are exempt");
     });
   }
@@ -110,11 +111,11 @@ export class VolatileOrder implements PolicyOrder {
   }
 
   #isListed(item: Handle): boolean {
-    return this.#items.mark(item) === lastingMark;
+    return this.#items.mark(item) === persistentMark;
   }
 
-  #addLasting(item: Handle): void {
-    this.#items.setMark(item, lastingMark);
-    this.#lasting.addHottest(item);
+  #addPersistent(item: Handle): void {
+    this.#items.setMark(item, persistentMark);
+    this.#persistent.addHottest(item);
   }
 }

@@ -6,7 +6,7 @@ import type { EvictionOrder } from "./eviction-order.js";
 import { HandleList } from "./handle-list.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
 import { passesAtOnce, type Visit } from "./rule.js";
-import { departuresKept, type RuleTrials, voterSets } from "./rule-trials.js";
+import { departuresRetained, type RuleTrials, voterSets } from "./rule-trials.js";
 
 /** A mark has 5 bits for the set of voters, and 2 bits for uses since the item was placed. */
 const setMask = voterSets - 1;
@@ -90,7 +90,7 @@ export class VotedOrder implements EvictionOrder {
     this.#bytes += bytes;
   }
 
-  /** Counts all votes anew. */
+  /** Counts all votes again. */
   recount(): void {
     const items: Handle[] = [];
     this.visitHottest((item) => items.push(item) > 0);
@@ -164,7 +164,7 @@ export class VotedOrder implements EvictionOrder {
     return item;
   }
 
-  /** Moves an item to the hot end of the list for its present voters. */
+  /** Moves an item to the hot end of the list for its current voters. */
   #sort(item: Handle): void {
     const items = this.#items;
     this.#listOf(item).remove(item);
@@ -176,7 +176,7 @@ export class VotedOrder implements EvictionOrder {
   /** Processes the keys that have left any shadow since the last call. */
   #follow(): void {
     const trials = this.#trials;
-    if (trials.departures - this.#heard > departuresKept) {
+    if (trials.departures - this.#heard > departuresRetained) {
       this.recount();
       return;
     }

@@ -8,7 +8,7 @@ import { probationShare, windowShare } from "./tinylfu-rule.js";
 const stepShare = 0.0625;
 /** Each step is this much shorter than the last. */
 const decay = 0.98;
-/** If the hit ratio changes by this much, the search starts anew. */
+/** If the hit ratio changes by this much, the search starts again. */
 const restartChange = 0.05;
 /** Requests between two steps, for each item of the cache. */
 const requestsPerItem = 10;

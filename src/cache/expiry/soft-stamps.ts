@@ -43,7 +43,7 @@ type SoftMarks = ValueOf<typeof softMarks>;
 const outageGraceMs = 60_000;
 
 /**
- * The most remembered tags. The newest forgotten one stands for all forgotten tags. Every copy
+ * The most remembered tags. The newest forgotten one stands for all forgotten tags. Every replica
  * forgets the same ones, since all apply the same records in the same order.
  */
 const tagsMax = 4096;
@@ -115,7 +115,7 @@ export class SoftStamps implements SoftMarks {
     return [...this.#tags];
   }
 
-  /** Replaces everything by another copy's state. */
+  /** Replaces everything by another replica's state. */
   load({ whole, forgotten, tags, distrusted, loadedDistrusted }: SoftMarks): void {
     this.whole = whole;
     this.forgotten = forgotten;

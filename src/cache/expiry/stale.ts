@@ -16,13 +16,13 @@ export function staleness(
   now: ShardTime,
 ): "stale" | "negative" | "miss" {
   if (item === none || state.isDead(namespace, item)) return "miss";
-  // Only a deleted one is no hit. Its origin still has it, so nobody may load it.
+  // Only a deleted one is no hit. Its origin still has it, so it must not be loaded.
   // ⚑ dirty-delete-answers
   if (state.isDirty(namespace, item)) return "negative";
   const { items } = state;
   const softened = namespace.softenedBy(item);
   if (softened !== undefined) {
-    const graceMs = Math.max(items.kept(item).graceMs, softened.graceMs ?? 0);
+    const graceMs = Math.max(items.optionalFields(item).graceMs, softened.graceMs ?? 0);
     const isOver = softened.time + graceMs <= now;
     // The origin may have the value by now.
     if (isOver || items.expiresAt(item) === neverFresh) return "miss";
@@ -32,7 +32,9 @@ export function staleness(
   return items.expiresAt(item) === neverFresh ? "negative" : "stale";
 }
 
-/** Nothing is loaded anew before so many times the usual time of a load remain until it expires. */
+/**
+ * Nothing is loaded again before this many times the usual time of a load remain until it expires.
+ */
 export const refreshLoadsMax = 32 * Math.LN2;
 
 /**

@@ -22,8 +22,8 @@ export type NamespaceStamps = {
   /** The last record of any kind that may have killed an item. */
   readonly newest: Sequence;
   /**
-   * The last tag invalidation that this copy has forgotten. The items that it killed are gone, but
-   * a tagged value whose load began earlier comes too late.
+   * The last tag invalidation that this replica has forgotten. The items that it killed are gone,
+   * but a tagged value whose load began earlier comes too late.
    */
   readonly forgotten: Sequence;
 };
@@ -45,7 +45,7 @@ export class InvalidationStamps implements NamespaceStamps {
   #allBefore = 0 as Sequence;
   /**
    * The mark of a tagged item that has survived everything so far: `newest`, or more after a
-   * rewind. Earlier marks may then be higher than records that the copy did not have yet.
+   * rewind. Earlier marks may then be higher than records that the replica did not have yet.
    */
   #survivor = 0 as Sequence;
   readonly #owner: TagOwner;
@@ -88,12 +88,12 @@ export class InvalidationStamps implements NamespaceStamps {
     this.#kills(sequence);
   }
 
-  /** This copy has forgotten a tag's invalidation. No item that it killed is still here. */
-  noteForgotten(stamp: Sequence): void {
+  /** This replica has forgotten a tag's invalidation. No item that it killed is still here. */
+  recordForgotten(stamp: Sequence): void {
     if (stamp > this.forgotten) this.forgotten = stamp;
   }
 
-  /** Replaces this by another copy's state. The stamps of tags are loaded separately. */
+  /** Replaces this by another replica's state. The stamps of tags are loaded separately. */
   load(from: NamespaceStamps): void {
     this.all = from.all;
     this.expiring = from.expiring;
@@ -105,7 +105,7 @@ export class InvalidationStamps implements NamespaceStamps {
   }
 
   /** Records were undone, and others may replace them, so all items must be checked again. */
-  checkAnew(): void {
+  recheck(): void {
     // ⚑ survivors-checked-anew
     this.#survivor++;
   }

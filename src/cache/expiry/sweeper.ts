@@ -25,12 +25,12 @@ export class Sweeper {
   /** The value of `#acked` at the start of the present or last pass. */
   #ackedAtBegin = 0 as Sequence;
   #clearedTo = 0 as Sequence;
-  /** The cursor of the present pass; undefined between passes. */
+  /** The cursor of the current pass; undefined between passes. */
   #cursor: number | undefined = undefined;
   /** Records that may have killed items, and that no pass has covered yet, ascending. */
   #kills: Sequence[] = [];
   #lastKill = 0 as Sequence;
-  /** The large items that the present pass checks first, since they free the most. */
+  /** The large items that the current pass checks first, since they free the most. */
   #large: Iterator<number> | undefined = undefined;
   readonly #range: Handle[] = [];
   readonly #expire = (item: Handle) => {
@@ -80,7 +80,7 @@ export class Sweeper {
   }
 
   /** Checks about `max` more items for dead ones, because memory for tags is short. */
-  hasten(max: number): void {
+  expedite(max: number): void {
     if (!this.#isPaused()) this.#sweepKilled(max);
   }
 
@@ -91,7 +91,7 @@ export class Sweeper {
     return isPaused;
   }
 
-  /** Starts anew after the tables were replaced, or everything was removed. */
+  /** Starts again after the tables were replaced, or everything was removed. */
   restart(): void {
     this.#acked = 0 as Sequence;
     this.#clearedTo = 0 as Sequence;

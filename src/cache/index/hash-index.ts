@@ -17,11 +17,11 @@ const mergedSize = 640;
 /** How many bits deeper the directory may be than for equally filled segments. */
 const unevenBits = 4;
 const bitsMax = 28;
-/** So many items in the order of their hashes are no accident, and tell how close they stand. */
+/** This many items in hash order are no coincidence, and indicate their density. */
 const runMin = 128;
 /** The deepest segment that is made for items which are only expected: some 20 million of them. */
 const expectedBitsMax = 14;
-/** The most slots that one search for expired items looks at. */
+/** The most slots that one search for expired items examines. */
 const dueSlots = 8192;
 
 /** The number of hashes in a segment of this depth. A power would take as long as a look-up. */
@@ -89,7 +89,7 @@ export class HashIndex {
   /** Adds an item that is not in the index. `expiresAt` is shard time in ms, 0 = never. */
   add(hash: number, item: Handle, expiresAt: number): void {
     if (this.#size === 0) this.#directory.fill(this.#segments.create(0));
-    this.#noteOrder(hash);
+    this.#recordOrder(hash);
     let segment = this.#segmentOf(hash);
     while (this.#segments.isFull(segment) && this.#split(segment, hash)) {
       segment = this.#segmentOf(hash);
@@ -230,11 +230,11 @@ export class HashIndex {
   }
 
   /**
-   * A copy is filled in the order of hashes. Its items would all stand at one end of a segment that
-   * expects them everywhere, and each would pass all before it. So the segment is made as it will
-   * be in the end.
+   * A replica is filled in the order of hashes. Its items would all stand at one end of a segment
+   * that expects them everywhere, and each would pass all before it. So the segment is made as it
+   * will be in the end.
    */
-  #noteOrder(hash: number): void {
+  #recordOrder(hash: number): void {
     const half = hash >>> 1;
     if (half <= this.#runTo) {
       this.#run = 0;
@@ -313,8 +313,8 @@ export class HashIndex {
   #split(segment: number, hash: number): boolean {
     const table = this.#table;
     const depth = table.depth(segment);
-    const most = 32 - Math.clz32(this.#segmentCount) + unevenBits;
-    if (depth >= Math.min(most, bitsMax)) return false;
+    const max = 32 - Math.clz32(this.#segmentCount) + unevenBits;
+    if (depth >= Math.min(max, bitsMax)) return false;
     this.#halve(segment, hash);
     return true;
   }

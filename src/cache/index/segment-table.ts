@@ -126,8 +126,8 @@ export class SegmentTable {
   }
 
   /** Gives a segment at least this many pages, and the entries `from` to `to` of `moving`. */
-  fill(segment: number, pagesLeast: number, from: number, to: number): void {
-    let pages = pagesLeast;
+  fill(segment: number, pagesMin: number, from: number, to: number): void {
+    let pages = pagesMin;
     while (!this.#fits(segment, pages, from, to)) pages++;
     this.#setPages(segment, pages);
     this.sizes[this.row(segment)] = to - from;

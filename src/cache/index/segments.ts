@@ -10,18 +10,18 @@ import { moving, type SegmentTable } from "./segment-table.js";
 import { pageSlots } from "./slot-pages.js";
 
 /** The load at which a segment gets another page. */
-const loadMost = 0.92;
+const loadMax = 0.92;
 /** A segment with more pages than this could not be split, since its hashes are too close. */
 const pagesMax = 13;
 /** A shrinking segment checks its number of pages after this many items. */
 const sizeStep = 32;
 const lastInPage = pageSlots - 1;
-/** An expiry further ahead than this means that the index does not know the present time yet. */
+/** An expiry further ahead than this means that the index does not know the current time yet. */
 const unitsAheadMax = 2 * columnMax;
 
 /** The pages needed for this many items. */
 function pagesFor(items: number): number {
-  return Math.max(1, Math.ceil(items / (pageSlots * loadMost)));
+  return Math.max(1, Math.ceil(items / (pageSlots * loadMax)));
 }
 
 /** The segments of one shard. A slot has two words: tag and stored expiry, then the item. */
@@ -44,10 +44,10 @@ export class IndexSegments {
 
   /** Whether another item would make the segment too large. */
   isFull(segment: number): boolean {
-    return this.table.sizes[this.table.row(segment)]! >= pagesMax * pageSlots * loadMost;
+    return this.table.sizes[this.table.row(segment)]! >= pagesMax * pageSlots * loadMax;
   }
 
-  /** Makes room for so many items. False = they are too many for one segment. */
+  /** Makes room for this many items. False = they are too many for one segment. */
   reserve(segment: number, items: number): boolean {
     const pages = pagesFor(items);
     if (pages >= pagesMax) return false;
@@ -86,7 +86,7 @@ export class IndexSegments {
     region[at + 1] = item;
     // Items that reach the end need more room there, whatever the load.
     if (slot === slots - 1) this.#resize(segment, slots / pageSlots + 1 + (slots >>> 10));
-    else if (size > slots * loadMost) this.#resize(segment, pagesFor(size + 1));
+    else if (size > slots * loadMax) this.#resize(segment, pagesFor(size + 1));
   }
 
   remove(segment: number, tag: number, item: Handle): void {
@@ -353,8 +353,8 @@ export class IndexSegments {
     const item = out[out.length - 1]!;
     const hash = this.#items.computeHash(item);
     let at = out.length - 1;
-    const least = at - equals;
-    for (; at > least && this.#items.computeHash(out[at - 1]!) > hash; at--) {
+    const min = at - equals;
+    for (; at > min && this.#items.computeHash(out[at - 1]!) > hash; at--) {
       out[at] = out[at - 1]!;
     }
     out[at] = item;

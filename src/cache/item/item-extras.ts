@@ -8,7 +8,7 @@
 import { Reader, Writer } from "../../base/binary.js";
 import { pooledCopy } from "../../base/byte-pool.js";
 import type { ValueOf } from "../../base/shape.js";
-import { hasKeptFields, keptFields } from "../../model/data-record.js";
+import { hasOptionalFields, optionalFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import type { ItemCopy } from "../../model/shard-store.js";
 import { footprintOf } from "../footprint.js";
@@ -19,14 +19,14 @@ export type StoredFields = Omit<ItemCopy, "namespace" | "key" | "frequency" | "w
 /** The same without the version, which an item gets from its record's place. */
 export type ItemContent = Omit<StoredFields, "version">;
 
-export type KeptFields = ValueOf<typeof keptFields>;
+export type OptionalFields = ValueOf<typeof optionalFields>;
 
 export type Extras = {
   /** The version's epoch, and the difference from the stamp to the version. */
   readonly epoch: number;
   readonly back: number;
   readonly tags: readonly string[];
-  readonly kept: KeptFields;
+  readonly optionalFields: OptionalFields;
 };
 
 const half = 0x1_0000_0000;
@@ -37,7 +37,12 @@ const tagsOffset = 4;
 const survivedOffset = 5;
 const taggedHeadBytes = 13;
 
-export const noExtras: Extras = { epoch: 0, back: 0, tags: [], kept: keptFields.usual };
+export const noExtras: Extras = {
+  epoch: 0,
+  back: 0,
+  tags: [],
+  optionalFields: optionalFields.usual,
+};
 const noBytes = new Uint8Array(0);
 
 const float = new Float64Array(1);
@@ -56,7 +61,7 @@ export function encodeExtras(
 ): Uint8Array {
   const back = version - item.stamp;
   const { tags, pages } = item;
-  const rare = hasKeptFields(item);
+  const rare = hasOptionalFields(item);
   if (!rare && tags.length === 0 && back < backMax && hasEpoch) return noBytes;
   const writer = new Writer();
   const footprint = footprintOf({ key, value: item.value.length, tags, rare, pages });
@@ -64,7 +69,7 @@ export function encodeExtras(
   if (tags.length > 0) writer.f64(0);
   writer.varint(Math.floor(version / half)).varint(back);
   for (const tag of tags) writer.string(tag);
-  keptFields.write(writer, item);
+  optionalFields.write(writer, item);
   return writer.finishPooled();
 }
 
@@ -75,11 +80,11 @@ export function decodeExtras(bytes: Uint8Array, at: number): Extras {
   const back = reader.varint();
   const tags: string[] = [];
   for (let i = 0; i < count; i++) tags.push(reader.string());
-  const kept = keptFields.read(reader);
-  if (kept.pages === undefined) return { epoch, back, tags, kept };
+  const fields = optionalFields.read(reader);
+  if (fields.pages === undefined) return { epoch, back, tags, optionalFields: fields };
   // A step's record names the pages, and is logged after it has changed these very bytes.
-  const pages = { id: pooledCopy(kept.pages.id), footprint: kept.pages.footprint };
-  return { epoch, back, tags, kept: { ...kept, pages } };
+  const pages = { id: pooledCopy(fields.pages.id), footprint: fields.pages.footprint };
+  return { epoch, back, tags, optionalFields: { ...fields, pages } };
 }
 
 /** {@link Extras.back} alone, which every read of a modified item needs. */

@@ -35,8 +35,8 @@ import {
   encodeExtras,
   firstTagIn,
   type ItemContent,
-  type KeptFields,
   noExtras,
+  type OptionalFields,
   type StoredFields,
   setSurvived,
   survivedIn,
@@ -245,7 +245,7 @@ export class ItemLayout implements SharedItems {
     this.setShared(to, this.isShared(from));
   }
 
-  /** A slot was copied elsewhere. Returns whether it is an item's, whose owner must be told. */
+  /** A slot was copied elsewhere. Returns whether it is an item's, whose owner must be notified. */
   moved(from: Handle, to: Handle): boolean {
     if (this.room.follow(from, to)) return false;
     if (this.#pieces.isPiece(to)) {
@@ -315,7 +315,7 @@ export class ItemLayout implements SharedItems {
     this.#writeFields(words, at, plain, sequence, epoch, false);
   }
 
-  /** Tells a reader of an item, except when it was written. */
+  /** Fills in a read result for an item, except for its write time. */
   show(item: Handle, out: ReadResult): void {
     this.locate(item);
     const { source } = this;
@@ -381,12 +381,12 @@ export class ItemLayout implements SharedItems {
     words[at] = isShared ? words[at]! | sharedBit : words[at]! & ~sharedBit;
   }
 
-  /** Whether this copy has answered a read of the item since it was written. */
+  /** Whether this replica has answered a read of the item since it was written. */
   wasRead(item: Handle): boolean {
     return (this.#word(item, 5) & readBit) !== 0;
   }
 
-  noteRead(item: Handle): void {
+  recordRead(item: Handle): void {
     this.#words[item >>> regionShift]![((item & slotMask) << 1) + 5]! |= readBit;
   }
 
@@ -416,16 +416,16 @@ export class ItemLayout implements SharedItems {
   setExpiresAt(item: Handle, time: ShardTime): void {
     const words = this.#words[item >>> regionShift]!;
     const at = (item & slotMask) << 1;
-    const kept = Math.min(time, timeMax);
-    words[at + 3] = kept;
-    words[at + 4] = (words[at + 4]! & ~expiresMask) | Math.floor(kept / half);
+    const optionalFields = Math.min(time, timeMax);
+    words[at + 3] = optionalFields;
+    words[at + 4] = (words[at + 4]! & ~expiresMask) | Math.floor(optionalFields / half);
   }
 
   /** When its grace ends, so that it may be removed; 0 = never. */
   endsAt(item: Handle): ShardTime {
     const expiresAt = this.expiresAt(item);
     if (expiresAt === 0 || !this.hasExtras(item)) return expiresAt;
-    return (expiresAt + this.kept(item).graceMs) as ShardTime;
+    return (expiresAt + this.optionalFields(item).graceMs) as ShardTime;
   }
 
   tags(item: Handle): readonly string[] {
@@ -438,8 +438,8 @@ export class ItemLayout implements SharedItems {
   }
 
   /** The rare fields that have no fixed place in a slot. */
-  kept(item: Handle): KeptFields {
-    return this.extras(item).kept;
+  optionalFields(item: Handle): OptionalFields {
+    return this.extras(item).optionalFields;
   }
 
   isTagged(item: Handle): boolean {
@@ -540,13 +540,13 @@ export class ItemLayout implements SharedItems {
   }
 
   rare(item: Handle): RareFields {
-    const { tags, kept } = this.extras(item);
-    return { expiresAt: this.expiresAt(item), tags, insync: this.insync(item), ...kept };
+    const { tags, optionalFields } = this.extras(item);
+    return { expiresAt: this.expiresAt(item), tags, insync: this.insync(item), ...optionalFields };
   }
 
-  /** The contents in the form for another copy. The value is valid until any item changes. */
+  /** The contents in the form for another replica. The value is valid until any item changes. */
   fields(item: Handle): StoredFields {
-    const { tags, kept } = this.extras(item);
+    const { tags, optionalFields } = this.extras(item);
     this.locate(item);
     const { source, start, length } = this;
     // Steps make one for every item, and spreading objects is slow.
@@ -557,10 +557,10 @@ export class ItemLayout implements SharedItems {
       expiresAt: this.expiresAt(item),
       tags,
       insync: this.insync(item),
-      graceMs: kept.graceMs,
-      sourceVersion: kept.sourceVersion,
-      pages: kept.pages,
-      isLoaded: kept.isLoaded,
+      graceMs: optionalFields.graceMs,
+      sourceVersion: optionalFields.sourceVersion,
+      pages: optionalFields.pages,
+      isLoaded: optionalFields.isLoaded,
     };
   }
 

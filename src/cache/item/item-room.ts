@@ -46,13 +46,13 @@ export class ItemRoom {
   }
 
   /**
-   * Reserves memory for contents of this size, so that the next write surely finds it. Replaces an
-   * earlier reservation. False = there is no memory.
+   * Reserves memory for contents of this size, so that the next write definitely finds it. Replaces
+   * an earlier reservation. False = there is no memory.
    */
   keep(content: number): boolean {
     // Writes that replace an item of the same size leave the reservation as it is.
-    const isKept = content === this.#content && this.#slot !== none;
-    if (isKept && this.#more.isEmpty) return true;
+    const isRetained = content === this.#content && this.#slot !== none;
+    if (isRetained && this.#more.isEmpty) return true;
     this.release();
     this.#content = content;
     this.#slot = this.#allocateSlot(content);
@@ -126,8 +126,8 @@ export class ItemRoom {
 
   /** A slot for contents of this size; {@link none} = no memory. */
   takeSlot(content: number): Handle {
-    const kept = this.#more.isEmpty ? none : this.#more.take("slot", content);
-    if (kept !== none) return kept;
+    const retained = this.#more.isEmpty ? none : this.#more.take("slot", content);
+    if (retained !== none) return retained;
     if (this.#slot === none || content !== this.#content) return this.#allocateSlot(content);
     const slot = this.#slot;
     this.#slot = none;
@@ -136,8 +136,8 @@ export class ItemRoom {
 
   /** Pieces for contents that are too large for a slot; {@link none} = no memory. */
   takePieces(content: number): Handle {
-    const kept = this.#more.take("first", content);
-    if (kept !== none) return kept;
+    const retained = this.#more.take("first", content);
+    if (retained !== none) return retained;
     if (this.#first === none || content !== this.#content) return this.#pieces.allocate(content);
     const first = this.#first;
     this.#first = none;

@@ -97,23 +97,23 @@ export class Regions {
   /**
    * Chooses the region with the fewest used pages to be emptied, if too many pages are free and its
    * contents fit elsewhere. The memory for them is allocated at once: if that failed half-way,
-   * moved slots would be moved back and forth for ever.
+   * moved slots would be moved back and forth forever.
    */
   leave(): boolean {
     if (this.#isWasteful()) this.dropEmpty();
     if (!this.#isWasteful()) return false;
-    let least = 0;
+    let min = 0;
     for (let number = 1; number < this.#regions.length; number++) {
       const used = this.#regions[number]?.used;
-      if (used !== undefined && used < (this.#regions[least]?.used ?? regionPagesMax + 1)) {
-        least = number;
+      if (used !== undefined && used < (this.#regions[min]?.used ?? regionPagesMax + 1)) {
+        min = number;
       }
     }
-    const region = this.#at(least);
+    const region = this.#at(min);
     const freeElsewhere = this.#touched - this.#used - (region.touched - region.used);
     const room = Math.floor(this.#memory.roomBytes / this.#pageBytes);
     if (region.used > freeElsewhere + room) return false;
-    this.#leaving = least;
+    this.#leaving = min;
     if (!this.#hasPages(region.used) && this.#add(region.used) === 0) this.#leaving = 0;
     return this.isLeaving;
   }

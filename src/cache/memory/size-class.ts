@@ -10,10 +10,10 @@ export const unitBytes = 8;
 export const slotBytesMin = 32;
 
 /** The largest slot in a page of the largest size. */
-const slotBytesMost = 18 * 1024;
+const slotBytesMax = 18 * 1024;
 
 /** The size class for each number of units, from 0 on. */
-const classByUnits = new Uint8Array(slotBytesMost / unitBytes + 1);
+const classByUnits = new Uint8Array(slotBytesMax / unitBytes + 1);
 
 /** The units of a slot by size class, ascending. */
 export const slotUnits: Uint16Array = Uint16Array.from(sizeClasses());

@@ -148,14 +148,14 @@ export class SlotPages {
    * in `pagesPerSpare`); 0 = none. The page's slots fit into others of its class.
    */
   sparse(pagesPerSpare: number): number {
-    let most = 1;
+    let max = 1;
     let sparsest = 0;
     for (let sizeClass = 0; sizeClass < slotUnits.length; sizeClass++) {
       const spare = this.#pages[sizeClass]! / pagesPerSpare;
       const surplus = this.#freeSlots[sizeClass]! / this.#capacity[sizeClass]! - spare;
       // Not a number for slots that are larger than small pages, which compares as false.
-      if (surplus > most) {
-        most = surplus;
+      if (surplus > max) {
+        max = surplus;
         sparsest = this.#lists.emptiest(sizeClass);
       }
     }

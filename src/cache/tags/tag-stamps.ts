@@ -115,7 +115,9 @@ export class TagStamps {
     this.#change(number, sequence, none);
   }
 
-  /** Adds another copy's knowledge at the same sequence. No rewind goes below that from now on. */
+  /**
+   * Adds another replica's knowledge at the same sequence. No rewind goes below that from now on.
+   */
   learn(owner: TagOwner, text: Uint8Array, stamp: Sequence): void {
     const number = this.#names.use(owner, text);
     if (stamp > this.at(number)) this.#set(number, stamp);
@@ -165,15 +167,15 @@ export class TagStamps {
   }
 
   /**
-   * Forgets all stamps up to `through`. No items that they killed may be left. Calls `tell` with
+   * Forgets all stamps up to `through`. No items that they killed may be left. Calls `notify` with
    * the stamps of each namespace.
    */
-  forget(through: Sequence, tell: (namespace: NamespaceId, stamp: Sequence) => void): void {
+  forget(through: Sequence, notify: (namespace: NamespaceId, stamp: Sequence) => void): void {
     assert(through <= this.#acked, "only acknowledged stamps are forgotten");
     this.#leaving = none;
     this.#each((number, stamp) => {
       if (stamp > through) return;
-      tell(this.#names.ownerOf(number), stamp);
+      notify(this.#names.ownerOf(number), stamp);
       this.#set(number, none);
     });
   }

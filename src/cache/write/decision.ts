@@ -16,13 +16,13 @@ import { expiresAt } from "./ttl.js";
 /** A key's hash and present item. */
 export type Target = {
   readonly hash: number;
-  /** The present item, even if dead or expired, since its memory becomes free. */
+  /** The current item, even if dead or expired, since its memory becomes free. */
   readonly present: Handle;
   /** The same if a read would hit it, otherwise none. */
   readonly live: Handle;
 };
 
-/** Who asks for a write, and how safe it has to be. */
+/** A write's identity and write concern. */
 export type Writer = {
   readonly identity?: RequestIdentity | undefined;
   readonly writeConcern?: WriteConcern | undefined;
@@ -69,7 +69,7 @@ export class Decision {
     return expiresAt({ ttl, jitterPct, config: this.namespace.config, now, hash, last });
   }
 
-  /** Whether the answer waits for every in-sync copy, by the effective write concern. */
+  /** Whether the response waits for every in-sync replica, by the effective write concern. */
   isInsync(replacesLive: boolean): boolean {
     const concern = this.#writer.writeConcern ?? this.namespace.config.writeConcern;
     return concern === "insync" || (concern === "coherent" && replacesLive);
@@ -95,14 +95,14 @@ export class Decision {
       case "if-version":
         return live !== none && items.version(live) === condition.version;
       case "source-version":
-        return live === none || condition.version >= items.kept(live).sourceVersion;
+        return live === none || condition.version >= items.optionalFields(live).sourceVersion;
       default:
         return unreachable(condition);
     }
   }
 
   /**
-   * The answer to a write whose condition does not hold.
+   * The response to a write whose condition does not hold.
    * @param lateBy the record that has made its value outdated; 0 = none
    */
   notMet(target: Target, insync: boolean, lateBy = 0): Evaluation {
@@ -129,7 +129,7 @@ export class Decision {
   }
 
   /**
-   * Turns an answer without effect into a record if the request may be repeated. Otherwise a
+   * Turns a response without effect into a record if the request may be repeated. Otherwise a
    * delayed repetition could take effect in a later state.
    */
   remembered(evaluation: Evaluation): Evaluation {

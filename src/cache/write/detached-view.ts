@@ -5,7 +5,7 @@
 import { pooledBytes } from "../../base/byte-pool.js";
 import { byteText } from "../../base/bytes.js";
 import { hash32 } from "../../base/hash.js";
-import { demand } from "../../model/argument-check.js";
+import { assertValid } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { TtlChoice } from "../../model/data-request.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
@@ -156,7 +156,7 @@ class DetachedView implements StepItems {
 
   set(key: Uint8Array, value: Uint8Array, { ttl, tags, pages }: StepWrite): void {
     const entry = this.#entryForWrite(key);
-    demand(checkValue(value));
+    assertValid(checkValue(value));
     this.#count(value.length - (entry.written?.length ?? 0));
     if (ttl !== "keep" || !entry.exists) {
       entry.expiry = this.#expiryOf(key, ttl === "keep" ? "default" : ttl);
@@ -227,7 +227,7 @@ class DetachedView implements StepItems {
     // Every step may use that many from cluster version 4.
   }
 
-  awaitCopies(): void {
+  awaitReplicas(): void {
     this.#awaitsReplicas = true;
   }
 
@@ -274,7 +274,7 @@ class DetachedView implements StepItems {
     const name = byteText(key);
     let entry = this.#entries.get(name);
     if (entry !== undefined) return entry;
-    if (key.length > 0) demand(checkKey(key));
+    if (key.length > 0) assertValid(checkKey(key));
     if (this.#entries.size === limits.respWordsMax) throw tooManyKeys(limits.respWordsMax);
     entry = new Entry(key, this.#fetch);
     this.#entries.set(name, entry);
@@ -290,7 +290,7 @@ class DetachedView implements StepItems {
   }
 
   #expiryOf(key: Uint8Array, ttl: TtlChoice): ShardTime {
-    demand(checkTtl(ttl));
+    assertValid(checkTtl(ttl));
     const { now, last, namespace } = this;
     const jitterPct = ttl === "default" ? undefined : 0;
     return expiresAt({ ttl, jitterPct, config: namespace.config, now, hash: hash32(key), last });

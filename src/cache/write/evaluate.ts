@@ -25,8 +25,9 @@ export function evaluate(
   program: StepProgram | undefined,
 ): Evaluation {
   const writer: Writer = request.kind === "delete" || request.kind === "invalidate" ? {} : request;
-  // This must come first: a retry of a successful mutation must never be told that it was refused.
-  const repeated = writer.identity && answerRetry(state, request, writer, writer.identity, context);
+  // This must come first: a retry of a successful mutation must never be rejected.
+  const repeated =
+    writer.identity && replayResponse(state, request, writer, writer.identity, context);
   if (repeated !== undefined) return repeated;
   const namespace = state.named(request.namespace);
   if (namespace === undefined) {
@@ -80,8 +81,8 @@ function decide(
   }
 }
 
-/** The answer to a repeated request; undefined = it is new. */
-function answerRetry(
+/** The response to a repeated request; undefined = it is new. */
+function replayResponse(
   state: ShardState,
   { kind, namespace }: MutationRequest,
   { writeConcern }: Writer,

@@ -18,7 +18,7 @@ const overtaken: MutationOutcome = { ...done, status: "CONDITION_NOT_MET" };
 
 /**
  * Stores a loaded value if its lease is still valid. The load began at the lease's stamp. In every
- * case, the lease ends, so that nobody waits for its expiry. Late fills need not be remembered,
+ * case, the lease ends, so that no caller waits for its expiry. Late fills need not be remembered,
  * since their lease never returns.
  */
 export function decideFill(decision: Decision, target: Target, request: FillRequest): Evaluation {
@@ -29,14 +29,14 @@ export function decideFill(decision: Decision, target: Target, request: FillRequ
   if (lease?.stamp !== request.lease) return decision.notMet(target, false);
   const records = [{ kind: "lease-end", hash } as const];
   if (leavesNothing(request, namespace.config)) {
-    // A caller that came after a change must not be told the state before it.
+    // A caller that came after a change must not see the state before it.
     const isLate = outdatedBy(decision, target, request.lease, request.tags) > 0;
     const outcome = isLate ? overtaken : done;
     return { kind: "apply", records, insync: false, outcome, existed: false };
   }
   const isNegative = request.loaded.kind === "not-found";
   const stored = decideSet(decision, target, setOfFill(request, namespace.config), isNegative);
-  if (stored.kind === "apply") namespace.noteLoad(decision.now - lease.from);
+  if (stored.kind === "apply") namespace.recordLoad(decision.now - lease.from);
   // Unless the same value may be stored later, nobody will redeem the lease.
   if (stored.kind === "refuse") return isRetryable(stored.code) ? stored : { ...stored, records };
   if (stored.kind !== "answer") return stored;

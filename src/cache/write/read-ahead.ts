@@ -22,7 +22,7 @@ export class ReadAhead {
   #bytes = 0;
   /** Responses that have not been used yet. */
   readonly #early = new Map<string, Fetched>();
-  readonly #asked = new Set<string>();
+  readonly #requested = new Set<string>();
   /** For each expected key, the list that named it last and its index there. */
   readonly #expected = new Map<string, readonly [keys: readonly Uint8Array[], at: number]>();
   /** Round trips for the pages of each key. */
@@ -46,10 +46,10 @@ export class ReadAhead {
     const early = this.#early.get(name);
     if (early !== undefined && this.#early.delete(name)) return early;
     const requests = [request];
-    this.#asked.add(name);
+    this.#requested.add(name);
     for (const next of this.#following(request)) {
       const nextName = nameOf(next);
-      if (!this.#asked.has(nextName)) requests.push(next);
+      if (!this.#requested.has(nextName)) requests.push(next);
     }
     const response = this.#ask(fetchRequest.encode(requests));
     this.#bytes += response.length;
@@ -63,7 +63,7 @@ export class ReadAhead {
     if (first.kind === "error") throw new CacheError(first.code, first.message);
     for (const [at, one] of others.entries()) {
       const nextName = nameOf(requests[at + 1] ?? request);
-      this.#asked.add(nextName);
+      this.#requested.add(nextName);
       this.#early.set(nextName, one);
     }
     return first;

@@ -1,7 +1,7 @@
 // Checks that a write fits its namespace's budget and the node's memory, and plans evictions.
 
 import { needsVersion, spokenVersions } from "../../model/cluster-version.js";
-import { type EvictRecord, hasKeptFields, rareFields } from "../../model/data-record.js";
+import { type EvictRecord, hasOptionalFields, rareFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import type { Evaluation, Eviction } from "../../model/shard-store.js";
 import { evictionsFor, marginBytesOf, noItems } from "../budget/budget.js";
@@ -34,7 +34,7 @@ const shortByItems = 4;
 /**
  * The evictions of its own shard that make room for a write, or its refusal. Those of other shards
  * are noted in the decision.
- * @param pages those of its items that it writes anew
+ * @param pages those of its items that it writes again
  * @param deleted the items that it removes; `none` for a key without one
  */
 export function roomFor(
@@ -49,12 +49,12 @@ export function roomFor(
   const replaced: Handle[] = [];
   let stored = 0;
   let largest = 0;
-  let isLasting = false;
+  let isPersistent = false;
   /** What is written, which leaves out the pages that stay as they are. */
   let written = pages.reduce((sum, { item }) => sum + item.value.length, 0);
   for (const { key, item, replaced: present } of items) {
     const { value, tags, pages: paged } = item;
-    const rare = hasKeptFields(item);
+    const rare = hasOptionalFields(item);
     const bytes = footprintOf({ key: key.length, value: value.length, tags, rare, pages: paged });
     const grown = present === none ? bytes : bytes - state.items.bytes(present);
     // Elements can be removed from a collection of any size.
@@ -66,7 +66,7 @@ export function roomFor(
     written += bytes - (paged?.footprint ?? 0);
     stored += bytes;
     largest = Math.max(largest, bytes);
-    isLasting ||= item.expiresAt === 0;
+    isPersistent ||= item.expiresAt === 0;
     growth.bytes += grown;
     if (present === none) growth.items++;
     else replaced.push(present);
@@ -79,7 +79,7 @@ export function roomFor(
   }
   const { mayExceedLimit } = decision;
   if (lacksDisk(decision)) return refuse("OUT_OF_MEMORY", diskFull);
-  const demand: Demand = { growth, replaced, now, largest, isLasting, mayExceedLimit };
+  const demand: Demand = { growth, replaced, now, largest, isPersistent, mayExceedLimit };
   const tooMuch =
     items.length > 1 && !mayExceedLimit
       ? exceedsBudget(namespace, { bytes: stored, items: items.length }, demand)
@@ -96,7 +96,7 @@ export function roomFor(
     if (one.shard === state.shard) evictions.push(one);
     else elsewhere.push(one);
   }
-  // Logs nothing that this node could not apply. Copies that cannot follow are left behind.
+  // Logs nothing that this node could not apply. Replicas that cannot follow are left behind.
   const version = (last + evictions.length + 1) as Sequence;
   if (!state.memory.keepRoomForAll(pages.length === 0 ? items : [...items, ...pages], version)) {
     return outOfMemory(decision, written);
@@ -157,12 +157,12 @@ function tooNew({ rules }: ShardState, item: NewItem["item"]): Refusal | undefin
 /** @param isPaged whether `max_item_bytes` does not apply, since no change writes all of it */
 function tooLarge(decision: Decision, bytes: number, isPaged: boolean): Refusal | undefined {
   const { namespace, mayExceedLimit } = decision;
-  const most = namespace.itemBytesMax(isPaged);
+  const max = namespace.itemBytesMax(isPaged);
   // One stream may be all that a full namespace holds.
-  const hasMargin = mayExceedLimit && namespace.mayRefuse && most.limit === "max_bytes";
-  if (bytes > most.bytes + (hasMargin ? marginBytesOf(most.bytes) : 0)) {
-    const text = `the item's footprint of ${bytes} bytes exceeds ${most.limit}`;
-    return refuse("ITEM_TOO_LARGE", `${text}, ${most.bytes} bytes`);
+  const hasMargin = mayExceedLimit && namespace.mayRefuse && max.limit === "max_bytes";
+  if (bytes > max.bytes + (hasMargin ? marginBytesOf(max.bytes) : 0)) {
+    const text = `the item's footprint of ${bytes} bytes exceeds ${max.limit}`;
+    return refuse("ITEM_TOO_LARGE", `${text}, ${max.bytes} bytes`);
   }
   const { maxItems } = namespace.config;
   if (maxItems === 0 || namespace.budget.itemsMax >= 1) return undefined;
@@ -181,9 +181,9 @@ function exceedsBudget(
   const lacksBytes = growth.bytes > 0 && stored.bytes > bytesMax;
   const lacksItems = isLimited && growth.items > 0 && stored.items > budget.itemsMax;
   if (!lacksBytes && !lacksItems) return undefined;
-  const most = isLimited ? `${budget.itemsMax} items and ${bytesMax} bytes` : `${bytesMax} bytes`;
+  const max = isLimited ? `${budget.itemsMax} items and ${bytesMax} bytes` : `${bytesMax} bytes`;
   const text = `the operation writes ${stored.items} items totalling ${stored.bytes} bytes`;
-  return refuse("OUT_OF_MEMORY", `${text}; the namespace's limit in this shard is ${most}`);
+  return refuse("OUT_OF_MEMORY", `${text}; the namespace's limit in this shard is ${max}`);
 }
 
 /** Whether invalidated items that count against its budget may still have to be freed. */

@@ -93,10 +93,12 @@ export function outdatedBy(
   return Math.max(loadStamp < deleted ? deleted : 0, invalidated, softened, skipped);
 }
 
-/** A set without an origin's version keeps the highest known one, to go on refusing older ones. */
+/**
+ * A set without an origin's version keeps the highest known one, to continue refusing older ones.
+ */
 function sourceVersionOf({ state }: Decision, { live }: Target, condition: SetCondition): number {
   if (condition.kind === "source-version") return condition.version;
-  return live === none ? 0 : state.items.kept(live).sourceVersion;
+  return live === none ? 0 : state.items.optionalFields(live).sourceVersion;
 }
 
 export function decideIncrement(
@@ -178,7 +180,7 @@ export function decideTouch(decision: Decision, target: Target, request: TouchRe
   return { kind: "apply", records: [record], outcome, existed: true, ...concern };
 }
 
-/** The rare fields of an item that nobody has described further. */
+/** The default values of an item's optional fields. */
 function freshFields({ config }: Namespace): RareFields {
   return { ...rareFields.usual, graceMs: config.ttlGraceMs };
 }

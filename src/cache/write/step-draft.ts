@@ -89,7 +89,9 @@ export class Draft implements StepItem {
 
   /** The pages of the stored value, unless the step has replaced it. */
   get storedPages(): PagesOf | undefined {
-    return this.exists && this.change !== "set" ? this.#storedExtras().kept.pages : undefined;
+    return this.exists && this.change !== "set"
+      ? this.#storedExtras().optionalFields.pages
+      : undefined;
   }
 
   /** @param newTags undefined = the current item is modified, not replaced */
@@ -116,7 +118,7 @@ export class Draft implements StepItem {
     if (kind === "touch") return { kind, key, expiresAt };
     const { namespace, last } = this.#decision;
     const isNew = this.#newTags !== undefined;
-    const { tags, kept } = isNew ? noExtras : this.#storedExtras();
+    const { tags, optionalFields } = isNew ? noExtras : this.#storedExtras();
     return {
       kind,
       key,
@@ -124,11 +126,11 @@ export class Draft implements StepItem {
       stamp: isNew ? last : renewedStamp(this.#decision, this.target.live),
       expiresAt,
       tags: this.#newTags ?? tags,
-      graceMs: isNew ? namespace.config.ttlGraceMs : kept.graceMs,
-      sourceVersion: kept.sourceVersion,
+      graceMs: isNew ? namespace.config.ttlGraceMs : optionalFields.graceMs,
+      sourceVersion: optionalFields.sourceVersion,
       insync,
       pages: this.pages?.state(),
-      isLoaded: isNew ? undefined : kept.isLoaded,
+      isLoaded: isNew ? undefined : optionalFields.isLoaded,
       // A new rare field fails to compile until it is named here.
     } satisfies Record<keyof typeof rareFields.usual | "kind" | "key" | "value" | "stamp", unknown>;
   }

@@ -13,7 +13,14 @@ import { type Handle, none } from "../eviction/item-access.js";
 import { plainFootprint } from "../footprint.js";
 import type { Namespace } from "../namespace.js";
 import type { NewItem } from "../node-memory.js";
-import { edited, fitsInPlace, lastingPage, pageBuffer, pageItem, viewOf } from "../page-edits.js";
+import {
+  edited,
+  fitsInPlace,
+  pageBuffer,
+  pageItem,
+  persistentPage,
+  viewOf,
+} from "../page-edits.js";
 import type { ShardState } from "../shard-state.js";
 
 /** A page that the step has used. */
@@ -45,7 +52,7 @@ class Page {
 type ReadPage = (page: Pick<Page, "number" | "handle">) => Uint8Array | undefined;
 
 /** How many earlier edits are searched for one that a new edit overwrites. */
-const lookBackMax = 8;
+const checkBackMax = 8;
 /** Unapplied edits of a page whose record will not contain them. */
 const pendingMax = 32;
 const lookupKey = pageKey(emptyBytes, 0);
@@ -122,7 +129,7 @@ export class DraftPages implements StepPages {
       if (kind === "edit" && edits !== undefined) changes.push({ kind, key, edits });
       else if (kind === "write") {
         // The record outlives the buffers of edited pages.
-        changes.push({ kind, key, value: lastingPage(this.#contents(page) ?? emptyBytes) });
+        changes.push({ kind, key, value: persistentPage(this.#contents(page) ?? emptyBytes) });
       } else if (page.charged > 0) changes.push({ kind: "remove", key });
     }
     return changes;
@@ -168,7 +175,7 @@ export class DraftPages implements StepPages {
   }
 
   #add(page: Page, edit: PageEdit): void {
-    this.#noteChanged(page);
+    this.#recordChanged(page);
     const { edits } = page;
     const earlier = edits === undefined ? -1 : overwrittenBy(edit, edits);
     if (edits === undefined) page.edits = [edit];
@@ -188,7 +195,7 @@ export class DraftPages implements StepPages {
 
   #replace(number: number, bytes: Uint8Array | undefined): void {
     const page = this.#page(number);
-    this.#noteChanged(page);
+    this.#recordChanged(page);
     page.change = bytes === undefined ? "remove" : "write";
     page.bytes = bytes;
     page.isOwn = true;
@@ -197,7 +204,7 @@ export class DraftPages implements StepPages {
     page.applied = 0;
   }
 
-  #noteChanged(page: Page): void {
+  #recordChanged(page: Page): void {
     if (page.change !== undefined) return;
     if (this.#changed.length >= limits.longStepPagesMax)
       throw tooManyPages(limits.longStepPagesMax);
@@ -214,7 +221,7 @@ export class DraftPages implements StepPages {
 /** The index of a recent edit of exactly the same bytes, such as a row's count; −1 = none. */
 function overwrittenBy({ at, removed, added }: PageEdit, edits: readonly PageEdit[]): number {
   if (added.length !== removed) return -1;
-  for (let i = edits.length - 1; i >= 0 && i >= edits.length - lookBackMax; i--) {
+  for (let i = edits.length - 1; i >= 0 && i >= edits.length - checkBackMax; i--) {
     const other = edits[i] as PageEdit;
     if (other.added.length !== other.removed) break;
     if (other.at === at && other.removed === removed) return i;

@@ -2,7 +2,7 @@
 // that fails has no effect (PROTOCOL §16). Hot path: bench:mix.
 
 import { bytesEqual, byteText, emptyBytes, utf8Length } from "../../base/bytes.js";
-import { demand } from "../../model/argument-check.js";
+import { assertValid } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { GroupChange, PageChange, PagesOf } from "../../model/data-record.js";
 import type { StepRequest, TtlChoice } from "../../model/data-request.js";
@@ -51,7 +51,7 @@ export class StepView implements StepItems {
   /** Whether a key that it read was not there. */
   hasMissed = false;
   awaits: StepWait | undefined;
-  /** See {@link StepItems.awaitCopies}. */
+  /** See {@link StepItems.awaitReplicas}. */
   awaitsReplicas = false;
   /** The key of each counted lookup of a step that only reads. */
   readonly keysRead: Uint8Array[] = [];
@@ -64,7 +64,9 @@ export class StepView implements StepItems {
   readonly #decision: Decision;
   readonly #request: StepRequest;
   readonly #slot: Slot;
-  /** Values may contain times. So after a merge, steps go on by the clock that their slot had. */
+  /**
+   * Values may contain times. So after a merge, steps continue by the clock that their slot had.
+   */
   readonly #behindMs: number;
   #drafts: Draft[] = [];
   #byKey: Map<string, Draft> | undefined;
@@ -98,7 +100,7 @@ export class StepView implements StepItems {
     const draft = this.#draftOf(key);
     if (this.#isCounting && draft.countedIn !== this.#command) {
       this.#decision.namespace.counts[draft.exists ? "hits" : "misses"]++;
-      this.#noteCounted(draft);
+      this.#recordCounted(draft);
     }
     return draft.exists ? draft : undefined;
   }
@@ -115,7 +117,7 @@ export class StepView implements StepItems {
     }
   }
 
-  #noteCounted(draft: Draft): void {
+  #recordCounted(draft: Draft): void {
     draft.countedIn = this.#command;
     if (this.#request.isRead) this.keysRead.push(draft.key);
   }
@@ -147,12 +149,12 @@ export class StepView implements StepItems {
   set(key: Uint8Array, value: Uint8Array, { ttl, tags, pages }: StepWrite): void {
     const draft = this.#draftForWrite(key);
     const distinct = tags.length < 2 ? tags : [...new Set(tags)];
-    demand(checkValue(value) ?? checkItemTags(distinct));
+    assertValid(checkValue(value) ?? checkItemTags(distinct));
     // A value that the step replaces again is not in its record.
     this.#count(value.length - (draft.change === "set" ? draft.value.length : 0));
-    const isKept = ttl === "keep" && draft.exists;
-    if (!isKept) draft.expiry = this.#expiryOf(draft, ttl === "keep" ? "default" : ttl);
-    draft.set(value, isKept ? undefined : distinct);
+    const isRetained = ttl === "keep" && draft.exists;
+    if (!isRetained) draft.expiry = this.#expiryOf(draft, ttl === "keep" ? "default" : ttl);
+    draft.set(value, isRetained ? undefined : distinct);
     draft.pages = pages as DraftPages | undefined;
   }
 
@@ -177,7 +179,7 @@ export class StepView implements StepItems {
     }
     // ⚑ shorter-ttl-awaits-replicas
     if (live !== none && isSooner(draft.expiry, this.#decision.state.items.expiresAt(live))) {
-      this.awaitCopies();
+      this.awaitReplicas();
     }
     return true;
   }
@@ -217,13 +219,13 @@ export class StepView implements StepItems {
     this.awaits = { ...wait, keys: wait.keys.map(withAlias) };
   }
 
-  awaitCopies(): void {
+  awaitReplicas(): void {
     this.awaitsReplicas = true;
     this.#reveal(this.last);
   }
 
-  /** Whether the step is answered only when all in-sync copies have it. */
-  needsCopies(): boolean {
+  /** Whether the step is answered only when all in-sync replicas have it. */
+  needsReplicas(): boolean {
     return this.#drafts.some(({ change, target, hasDeleted }) => {
       if (change === undefined) return false;
       const replaces = change === "set" && target.live !== none;
@@ -275,7 +277,7 @@ export class StepView implements StepItems {
         this.#count(sizeOf(one));
       }
     }
-    // No copy could read a record with more.
+    // No replica could read a record with more.
     const pagesMax = this.mayDefer ? limits.longStepPagesMax : limits.stepPagesMax;
     if (written.length > pagesMax) throw tooManyPages(pagesMax);
     return written;
@@ -291,7 +293,7 @@ export class StepView implements StepItems {
   }
 
   /** Tags are in the record too, and a record that fits no message would block every replica. */
-  demandRoomForTags(changes: readonly GroupChange[]): void {
+  requireRoomForTags(changes: readonly GroupChange[]): void {
     let bytes = this.#bytes;
     for (const change of changes) {
       if (change.kind === "set") for (const tag of change.tags) bytes += utf8Length(tag);
@@ -344,7 +346,7 @@ export class StepView implements StepItems {
   }
 
   #add(key: Uint8Array): Draft {
-    demand(checkKey(key));
+    assertValid(checkKey(key));
     if (key !== this.key && slotOf(key) !== this.#slot) {
       throw new CacheError(
         "INVALID_ARGUMENT",
@@ -352,8 +354,8 @@ export class StepView implements StepItems {
       );
     }
     const draft = new Draft(this.#decision, key, this.#behindMs, this.#request.isRead);
-    this.#noteRead(draft.target);
-    if (this.#isCounting) this.#noteCounted(draft);
+    this.#recordRead(draft.target);
+    if (this.#isCounting) this.#recordCounted(draft);
     else this.#decision.namespace.uncount(draft.exists);
     this.#byKey?.set(byteText(key), draft);
     if (this.#drafts.push(draft) > unindexedMax && !this.isReplay) {
@@ -362,7 +364,7 @@ export class StepView implements StepItems {
     return draft;
   }
 
-  #noteRead(target: Target): void {
+  #recordRead(target: Target): void {
     const { state, namespace, now } = this.#decision;
     const { live, hash } = target;
     if (live === none) {
@@ -383,7 +385,7 @@ export class StepView implements StepItems {
   }
 
   #expiryOf({ target }: Draft, ttl: TtlChoice): ShardTime {
-    demand(checkTtl(ttl));
+    assertValid(checkTtl(ttl));
     // A caller that names a time means it.
     return this.#decision.expiry(target, ttl, ttl === "default" ? undefined : 0);
   }

@@ -45,8 +45,8 @@ export function decideStep(
 
 /** Turns the drafts of a finished step into its record. @throws {CacheError} if it is too large */
 function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluation {
-  const needsCopies = view.needsCopies();
-  const changes = view.changes(needsCopies);
+  const needsReplicas = view.needsReplicas();
+  const changes = view.changes(needsReplicas);
   const dedupe = decision.dedupe(done);
   const { reveals, awaits } = view;
   // A result without effect is recorded too if the request may be retried.
@@ -68,19 +68,19 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
   }
   // If a failover lost a result without effect, a delayed duplicate could still take effect.
   // ⚑ empty-step-follows-write-concern
-  const isDemanded = changes.length === 0 ? decision.isInsync(false) : needsCopies;
+  const isDemanded = changes.length === 0 ? decision.isInsync(false) : needsReplicas;
   const insync = isDemanded || view.awaitsReplicas;
   const pages = view.pageChanges();
-  view.demandRoomForTags(changes);
+  view.requireRoomForTags(changes);
   const { items, deleted } = view.displaced(changes);
   const evictions = roomFor(decision, items, view.pagesToAllocate(), deleted);
   if ("kind" in evictions) return evictions;
   const { id } = decision.namespace;
-  const kept = dedupe && result.length <= limits.stepResultBytesMax ? result : undefined;
+  const retained = dedupe && result.length <= limits.stepResultBytesMax ? result : undefined;
   const group: GroupRecord =
     pages.length === 0
-      ? { kind: "group", namespace: id, changes, insync, dedupe, result: kept }
-      : { kind: "paged-group", namespace: id, changes, insync, dedupe, result: kept, pages };
+      ? { kind: "group", namespace: id, changes, insync, dedupe, result: retained }
+      : { kind: "paged-group", namespace: id, changes, insync, dedupe, result: retained, pages };
   const record = view.isReplay ? { ...group, isOwned: true } : group;
   const records = evictions.length === 0 ? [record] : [...evictions, record];
   return {

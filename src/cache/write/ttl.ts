@@ -32,9 +32,9 @@ export function expiresAt(basis: ExpiryBasis): ShardTime {
 
 /** The TTL in milliseconds after default and limit; 0 = no expiry. */
 function boundedTtl(choice: TtlChoice, config: StoredConfig): number {
-  const asked = choice === "none" ? 0 : choice === "default" ? config.ttlDefaultMs : choice;
-  if (config.ttlMaxMs === 0) return asked;
-  return asked === 0 ? config.ttlMaxMs : Math.min(asked, config.ttlMaxMs);
+  const requested = choice === "none" ? 0 : choice === "default" ? config.ttlDefaultMs : choice;
+  if (config.ttlMaxMs === 0) return requested;
+  return requested === 0 ? config.ttlMaxMs : Math.min(requested, config.ttlMaxMs);
 }
 
 /** Whether a new expiry comes before the old one; 0 = never. */

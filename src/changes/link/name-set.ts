@@ -82,13 +82,13 @@ export class NameSet {
   }
 
   /** Removes one request's worth. Groups take turns, so a failing namespace starves no other. */
-  take(most: { readonly names: number; readonly bytes: number }): Batch | undefined {
+  take(max: { readonly names: number; readonly bytes: number }): Batch | undefined {
     const [group] = this.#groups.values();
     if (group === undefined) return undefined;
     const names: string[] = [];
     let bytes = 0;
     for (const name of group.names) {
-      if (names.length >= most.names || bytes >= most.bytes) break;
+      if (names.length >= max.names || bytes >= max.bytes) break;
       group.names.delete(name);
       names.push(name);
       bytes += bytesOf(name);

@@ -40,7 +40,7 @@ import { applyPromoteFollowers } from "./promotion.js";
 import { applyOffers, applyRecoverNamespace, applyRestore } from "./recoveries.js";
 import { settleRecoverySets } from "./recovery-sets.js";
 import { applyLeaveRegionsOut } from "./region-settings.js";
-import { answerWithoutApplying, remembered } from "./requests.js";
+import { remembered, respondWithoutApplying } from "./requests.js";
 import { applyChangeSettings, applyStepLease } from "./settings.js";
 import { settleOperations } from "./settle-operations.js";
 import { applyChangeCopies, applyChangeInSync } from "./shards.js";
@@ -66,8 +66,8 @@ export type Applied = { readonly state: ControlState; readonly result: CommandRe
  */
 export function applyCommand(state: ControlState, index: number, logged: LoggedCommand): Applied {
   const unchanged = { ...state, appliedIndex: index };
-  const answer = answerWithoutApplying(state, index, logged);
-  if (answer !== undefined) return { state: unchanged, result: answer };
+  const response = respondWithoutApplying(state, index, logged);
+  if (response !== undefined) return { state: unchanged, result: response };
 
   const { basisIndex, at: time, requestId, by, command } = logged;
   const draft = new Draft(state, { index, time, basisIndex, by });

@@ -23,7 +23,7 @@ const mib = 1024 * 1024;
 
 /**
  * The part of the memory that namespaces with `max_bytes_pct` fill. The rest allows for nodes that
- * have more copies than others.
+ * have more replicas than others.
  */
 const automaticPart = 0.9;
 
@@ -36,7 +36,7 @@ export type BudgetBasis = Pick<
   "nodes" | "namespaces" | "settings" | "clusterVersion"
 >;
 
-/** Bytes at one site of the copies; see state/sites.ts. */
+/** Bytes at one site of the replicas; see state/sites.ts. */
 type BudgetBalance = {
   readonly site: Site;
   readonly needed: number;
@@ -51,7 +51,7 @@ function budgetBalances(basis: BudgetBasis, total = totalBytes(basis)): readonly
   });
 }
 
-/** The sites of the copies. Nothing is reserved for a replica that has no node to be on. */
+/** The sites of the replicas. Nothing is reserved for a replica that has no node to be on. */
 export function budgetSites(basis: BudgetBasis): readonly Site[] {
   const sites = sitesOf(basis);
   if (basis.clusterVersion < grantsSince) return sites;
@@ -73,8 +73,8 @@ function whereText({ region }: Site): string {
 }
 
 // Above 2^53 the product is rounded, the same way on every node, and exceeds any memory.
-export function withReserve(bytes: number, copies: number): number {
-  return Math.ceil((bytes * copies * (100 + fragmentationPct)) / 100);
+export function withReserve(bytes: number, replicaCount: number): number {
+  return Math.ceil((bytes * replicaCount * (100 + fragmentationPct)) / 100);
 }
 
 type Reserved = { readonly fixed: number; readonly automatic: number };
@@ -181,7 +181,9 @@ function tooLittle(what: string, { site, needed, available }: BudgetBalance): Re
   return { code: "BUDGET_EXCEEDED", message };
 }
 
-/** Explains why the namespaces' budgets do not fit with more copies, or with copies elsewhere. */
+/**
+ * Explains why the namespaces' budgets do not fit with more replicas, or with replicas elsewhere.
+ */
 export function settingsRefusal(
   basis: BudgetBasis,
   settings: Settings,
@@ -218,15 +220,15 @@ export function refitAutomatic(draft: Draft): void {
     const memory = nodes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
     return (memory * automaticPart * 100) / (site.copies * (100 + fragmentationPct));
   });
-  const most = Math.min(...rooms);
-  if (!Number.isFinite(most)) return;
+  const max = Math.min(...rooms);
+  if (!Number.isFinite(max)) return;
   const isPool = draft.clusterVersion >= grantsSince;
   // What others cannot reserve is theirs, even from the part that allows for uneven nodes.
-  const kept = Math.min(
+  const retained = Math.min(
     (isPool ? 1 : following.length) * automaticBytesMin,
-    most / automaticPart - reserved,
+    max / automaticPart - reserved,
   );
-  const room = Math.max(most - reserved, kept);
+  const room = Math.max(max - reserved, retained);
   const parts = following.reduce((sum, { config }) => sum + config.maxBytesPct, 0);
   for (const namespace of following) {
     const part = namespace.config.maxBytesPct / (isPool ? 100 : Math.max(100, parts));
@@ -278,16 +280,17 @@ export function firstBudget(basis: BudgetBasis, wanted: number): number | undefi
 }
 
 /**
- * Cuts namespace `default` anew when the copies belong elsewhere, if nobody has chosen its budget.
+ * Resizes namespace `default` again when the replicas belong elsewhere, unless its budget was set
+ * explicitly.
  * @param before the settings so far
  */
 export function recutFirstNamespace(draft: Draft, before: Settings): void {
   const first = draft.namespaces.get(defaultNamespaceName);
   if (first === undefined) return;
-  const { maxBytes: most } = firstNamespaceConfig;
+  const { maxBytes: max } = firstNamespaceConfig;
   const { nodes, namespaces, clusterVersion } = draft;
-  const automatic = firstBudget({ nodes, namespaces, clusterVersion, settings: before }, most);
-  const maxBytes = firstBudget(draft, most);
+  const automatic = firstBudget({ nodes, namespaces, clusterVersion, settings: before }, max);
+  const maxBytes = firstBudget(draft, max);
   if (first.config.maxBytes !== automatic || maxBytes === undefined) return;
   if (maxBytes === automatic) return;
   const config = { ...first.config, maxBytes };
@@ -297,9 +300,9 @@ export function recutFirstNamespace(draft: Draft, before: Settings): void {
 }
 
 /**
- * Cuts namespace `default` to what fits when the first shards are installed, unless somebody has
- * set it: a cluster of small nodes must start, and nothing is stored yet. Rounded down to whole MiB
- * if that leaves at least one.
+ * Shrinks namespace `default` to what fits when the first shards are installed, unless it was set
+ * explicitly: a cluster of small nodes must start, and nothing is stored yet. Rounded down to whole
+ * MiB if that leaves at least one.
  */
 export function clipFirstNamespace(draft: Draft): void {
   const first = draft.namespaces.get(defaultNamespaceName);

@@ -7,8 +7,8 @@ import {
   double,
   flag,
   kindSince,
-  lackable,
   list,
+  omittable,
   optional,
   outcome,
   sentAs,
@@ -58,16 +58,16 @@ const failoverItem = struct({
 });
 
 /**
- * Moves one copy of a shard between processes. It names only what it needs, so other changes of the
- * shard do not conflict with it.
+ * Moves one replica of a shard between processes. It names only what it needs, so other changes of
+ * the shard do not conflict with it.
  */
 const moveItem = struct({ shard: counter<ShardId>(), from: member, to: member });
 
 /**
- * The copies that a process kept when it ended ⚑: each as it stood after the last thing that it
+ * The replicas that a process kept when it ended ⚑: each as it stood after the last thing that it
  * applied or acknowledged. It names that process, so that it counts only as long as the shards do.
  */
-export const sealedCopies = struct({
+export const sealedReplicas = struct({
   incarnation: counter<Incarnation>(),
   copies: list(
     struct({
@@ -75,7 +75,7 @@ export const sealedCopies = struct({
       lo: counter<Slot>(),
       hi: counter<Slot>(),
       last: counter<Sequence>(),
-      /** Whether nobody before this process could still answer for the shard. */
+      /** Whether no earlier process could still serve the shard. */
       alone: flag,
     }),
   ),
@@ -93,31 +93,31 @@ const offerItem = struct({
   /** Whether the node has seen the shard closed for `recovery_timeout`. */
   isOverdue: flag,
   /** Set if it has seen the shard closed for as long as an exact offer waits for others. */
-  isComparisonOver: lackable(since(5, optional(flag), undefined), undefined),
-  problem: lackable(since(5, optional(text()), undefined), undefined),
+  isComparisonOver: omittable(since(5, optional(flag), undefined), undefined),
+  problem: omittable(since(5, optional(text()), undefined), undefined),
 });
 
 const settingsChange = struct({
   leaseMs: optional(counter()),
   copies: optional(counter()),
   autoUpgrade: optional(flag),
-  autoVoters: lackable(optional(flag), undefined),
+  autoVoters: omittable(optional(flag), undefined),
   /** Empty = none. */
-  home: lackable(optional(text()), undefined),
-  survive: lackable(optional(word(["zone", "region"])), undefined),
-  followers: lackable(optional(counter()), undefined),
-  regionPatienceMs: lackable(optional(counter()), undefined),
-  onHomeLost: lackable(optional(word(["cold", "stale"])), undefined),
-  nextRegion: lackable(optional(text()), undefined),
-  givenUp: lackable(optional(text()), undefined),
-  returnWaitMs: lackable(since(3, optional(counter()), undefined), undefined),
-  leaseUsualMs: lackable(since(3, optional(counter()), undefined), undefined),
-  autoBalance: lackable(since(3, optional(flag), undefined), undefined),
-  autoSplit: lackable(since(3, optional(flag), undefined), undefined),
-  journal: lackable(since(4, optional(word(journalModes)), undefined), undefined),
-  recoveryTimeoutMs: lackable(since(4, optional(counter()), undefined), undefined),
-  links: lackable(since(4, optional(text()), undefined), undefined),
-  redisEvents: lackable(since(5, optional(word(eventScopes)), undefined), undefined),
+  home: omittable(optional(text()), undefined),
+  survive: omittable(optional(word(["zone", "region"])), undefined),
+  followers: omittable(optional(counter()), undefined),
+  regionPatienceMs: omittable(optional(counter()), undefined),
+  onHomeLost: omittable(optional(word(["cold", "stale"])), undefined),
+  nextRegion: omittable(optional(text()), undefined),
+  givenUp: omittable(optional(text()), undefined),
+  returnWaitMs: omittable(since(3, optional(counter()), undefined), undefined),
+  leaseUsualMs: omittable(since(3, optional(counter()), undefined), undefined),
+  autoBalance: omittable(since(3, optional(flag), undefined), undefined),
+  autoSplit: omittable(since(3, optional(flag), undefined), undefined),
+  journal: omittable(since(4, optional(word(journalModes)), undefined), undefined),
+  recoveryTimeoutMs: omittable(since(4, optional(counter()), undefined), undefined),
+  links: omittable(since(4, optional(text()), undefined), undefined),
+  redisEvents: omittable(since(5, optional(word(eventScopes)), undefined), undefined),
 });
 
 /** One change of the control state. Add new kinds at the end, with their version. */
@@ -128,7 +128,7 @@ const command = union({
     settings,
     shardCount: counter(),
     /** The cluster version to start at, with the defaults of a new cluster; absent = 1. */
-    version: lackable(since(5, optional(counter<ClusterVersion>()), undefined), undefined),
+    version: omittable(since(5, optional(counter<ClusterVersion>()), undefined), undefined),
   }),
   /**
    * Registers a process; the index of this entry becomes its incarnation. `basisIndex` must be what
@@ -139,13 +139,14 @@ const command = union({
     node: text<NodeId>(),
     ...registration.fields,
     /**
-     * The copies that its predecessor left in the data directory; the process has yet to read them.
+     * The replicas that its predecessor left in the data directory; the process has yet to read
+     * them.
      */
-    sealed: lackable(since(2, optional(sealedCopies), undefined), undefined),
+    sealed: omittable(since(2, optional(sealedReplicas), undefined), undefined),
   }),
   /** Fences a node (optional) and fails over shards; each item succeeds or conflicts alone. */
   failover: struct({ fence: optional(member), items: list(failoverItem), reason }),
-  /** Lets a fenced node that came back hold copies and leases again. */
+  /** Lets a fenced node that came back hold replicas and leases again. */
   unfence: struct({ node: member }),
   /** Starts or ends the draining of a node, or removes it. */
   "set-node-state": struct({
@@ -154,10 +155,10 @@ const command = union({
     /** With DRAINING: the leader ends it once the node has kept its lease for a while. */
     resting: flag,
     reason,
-    /** With DRAINING: the process ends, and its node comes back with the copies that it keeps. */
-    returns: lackable(since(3, optional(flag), undefined), undefined),
+    /** With DRAINING: the process ends, and its node comes back with the replicas that it keeps. */
+    returns: omittable(since(3, optional(flag), undefined), undefined),
   }),
-  /** Adds joining copies and drops copies that are not in sync. Sent by the leader. */
+  /** Adds joining replicas and drops replicas that are not in sync. Sent by the leader. */
   "change-copies": struct({
     items: list(struct({ expect, join: list(member), drop: list(member) })),
   }),
@@ -179,9 +180,9 @@ const command = union({
     config,
     expectVersion: optional(counter()),
     /** Whether the operator named the read mode. */
-    setsReadMode: lackable(since(2, optional(flag), undefined), undefined),
+    setsReadMode: omittable(since(2, optional(flag), undefined), undefined),
     /** Set if a Redis client's CONFIG SET asks for it. */
-    isConfigSet: lackable(since(5, optional(flag), undefined), undefined),
+    isConfigSet: omittable(since(5, optional(flag), undefined), undefined),
   }),
   /** Raises a namespace's generation, which empties it. */
   "flush-namespace": struct({ name: text() }),
@@ -210,7 +211,7 @@ const command = union({
     parent: counter(),
     reason,
   }),
-  /** Moves all copies off a node, which stays DRAINING until an operator undoes it. */
+  /** Moves all replicas off a node, which stays DRAINING until an operator undoes it. */
   "begin-drain": struct({ node: member, reason }),
   /** Gives up an operation and everything that belongs to it. */
   "cancel-operation": struct({ id: counter(), reason }),
@@ -219,24 +220,24 @@ const command = union({
     shard: counter<ShardId>(),
     at: counter<Slot>(),
     reason,
-    /** Whether nobody asked for it, so that the halves may merge again by themselves. */
-    isAutomatic: lackable(since(3, optional(flag), undefined), undefined),
+    /** Whether the split was automatic, so that the halves may merge again automatically. */
+    isAutomatic: omittable(since(3, optional(flag), undefined), undefined),
   }),
   /**
-   * Splits a shard whose primary released it to itself. Both halves keep the copies and get a new
+   * Splits a shard whose primary released it to itself. Both halves keep the replicas and get a new
    * epoch. `lastSequence` comes from the Release: it is the sequence of the SPLIT record.
    */
   split: struct({ expect, lastSequence: counter() }),
   /**
-   * An operator asks another in-sync copy to take over a shard. It names no version of the shard,
-   * so other changes do not conflict with it. `to` undefined = any suitable copy.
+   * An operator asks another in-sync replica to take over a shard. It names no version of the
+   * shard, so other changes do not conflict with it. `to` undefined = any suitable replica.
    */
   "hand-over-shard": struct({
     shard: counter<ShardId>(),
     to: nodeOrAny,
     reason,
     /** Whether it only relieves a node with a hot key, which gets the shard back. */
-    relieves: lackable(since(3, optional(flag), undefined), undefined),
+    relieves: omittable(since(3, optional(flag), undefined), undefined),
   }),
   /**
    * Moves the cluster to a later version, `to`. Proposed only while every node supports it; nodes
@@ -288,8 +289,8 @@ const command = union({
     struct({ items: list(struct({ expect, join: list(member), drop: list(member) })) }),
   ),
   /**
-   * Makes followers the primaries of shards that lost every in-sync copy. Their items are stale at
-   * first, since nobody knows what was acknowledged without them.
+   * Makes followers the primaries of shards that lost every in-sync replica. Their items are stale
+   * at first, since it is unknown what was acknowledged without them.
    */
   "promote-followers": kindSince(
     2,
@@ -360,7 +361,7 @@ const command = union({
       items: counter(),
     }),
   ),
-  /** A node tells what its journal has of closed shards. */
+  /** A node reports what its journal has of closed shards. */
   offer: kindSince(4, struct({ by: member, items: list(offerItem) })),
   /** The chosen node has replayed its journal, and takes over the closed shard. */
   restore: kindSince(4, struct({ shard: counter<ShardId>(), since: counter<Epoch>(), by: member })),
@@ -375,7 +376,7 @@ const command = union({
 
 export type Command = ValueOf<typeof command>;
 type Of<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
-export type SealedCopies = ValueOf<typeof sealedCopies>;
+export type SealedReplicas = ValueOf<typeof sealedReplicas>;
 export type FailoverItem = ValueOf<typeof failoverItem>;
 export type MoveItem = ValueOf<typeof moveItem>;
 export type Bootstrap = Of<"bootstrap">;
@@ -455,8 +456,8 @@ export const loggedCommand = struct({
   basisIndex: counter(),
   /** Leader's wall clock, for display only; never compared. */
   at: double(),
-  /** The user who asked for it; undefined = nobody in particular. */
-  by: lackable(since(2, optional(text()), undefined), undefined),
+  /** The user who asked for it; undefined = anonymous. */
+  by: omittable(since(2, optional(text()), undefined), undefined),
   command,
 });
 export type LoggedCommand = ValueOf<typeof loggedCommand>;

@@ -69,7 +69,7 @@ function isReleasable(draft: Draft, shard: Shard, to: Member): boolean {
 }
 
 /**
- * An empty start discards what in-sync copies hold. Refused while one is on a live node; with one
+ * An empty start discards what in-sync replicas hold. Refused while one is on a live node; with one
  * on a fenced node, the settings must allow it (the leader waited `coldAfterMs`).
  */
 function coldRefusal(draft: Draft, shard: Shard, to: Member): Refusal | undefined {
@@ -93,7 +93,8 @@ function failOver(
   const { to, cold } = item;
   const from = shard.primary;
   const isFirst = shard.ordinal === 0;
-  // Its process ended after it had sealed its copy: it answers nobody, and nothing is missing.
+  // Its process ended after it had sealed its replica: it serves no requests, and nothing is
+  // missing.
   // ⚑ sealed-tail-is-kept
   const isSealed = !cold && shard.sealedAt !== undefined && item.keptThrough >= shard.sealedAt;
   // ⚑ failover-ends-operation
@@ -101,7 +102,7 @@ function failOver(
   const next = installed(shard, {
     index: draft.index,
     primary: to,
-    // Before the first epoch, too, nobody can hold a lease: nothing to wait for.
+    // Before the first epoch, too, no node can hold a lease: nothing to wait for.
     takeover: isFirst || isSealed ? "clean" : "fenced",
     beginning: cold ? "cold" : "kept",
   });

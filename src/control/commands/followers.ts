@@ -2,12 +2,12 @@
 // the in-sync set, and do not delay writes.
 
 import {
-  copiesOf,
   followersOf,
   hasMember,
   holdersOf,
   type Member,
   memberText,
+  replicasOf,
   type Shard,
   withFollowers,
 } from "../../model/shard-map.js";
@@ -36,9 +36,9 @@ function refusalOf(
   shard: Shard,
   { join, drop }: { join: readonly Member[]; drop: readonly Member[] },
 ): Refusal | undefined {
-  const stranger = drop.find((member) => !hasMember(followersOf(shard), member));
-  if (stranger !== undefined) {
-    return conflict(`${memberText(stranger)} does not follow shard ${shard.id}`);
+  const unknownMember = drop.find((member) => !hasMember(followersOf(shard), member));
+  if (unknownMember !== undefined) {
+    return conflict(`${memberText(unknownMember)} does not follow shard ${shard.id}`);
   }
   const holders = holdersOf(shard);
   for (const member of join) {
@@ -52,10 +52,10 @@ function refusalOf(
 }
 
 /**
- * The shard without these copies. One that was the last of its region goes on as a follower there:
- * a new one would need everything again, from far away.
+ * The shard without these replicas. One that was the last of its region continues as a follower
+ * there: a new one would need everything again, from far away.
  */
-export function withoutCopies(draft: Draft, shard: Shard, dropped: readonly Member[]): Shard {
+export function withoutReplicas(draft: Draft, shard: Shard, dropped: readonly Member[]): Shard {
   const stays = (member: Member) => !hasMember(dropped, member);
   const rest: Shard = {
     ...shard,
@@ -68,7 +68,7 @@ export function withoutCopies(draft: Draft, shard: Shard, dropped: readonly Memb
   const followers = [...followersOf(rest)];
   for (const member of dropped) {
     const isNear = (one: Member) => regionOf(one) === regionOf(member);
-    const isCovered = copiesOf(rest).some(isNear) || followers.filter(isNear).length >= wanted;
+    const isCovered = replicasOf(rest).some(isNear) || followers.filter(isNear).length >= wanted;
     if (!isCovered && isActive(draft.nodes, member)) followers.push(member);
   }
   return withFollowers(rest, followers);

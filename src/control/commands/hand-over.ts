@@ -29,7 +29,7 @@ import type {
   HandOverShard,
   Transfer,
 } from "./command.js";
-import { withoutMovedCopy } from "./moved-copy.js";
+import { withoutMovedReplica } from "./moved-replica.js";
 import { Batch, conflict, done, type Refusal, refused } from "./outcome.js";
 import { backupsAfter, hasEpochsLeft, installed } from "./shard-change.js";
 
@@ -51,7 +51,7 @@ export function applyBeginHandOver(draft: Draft, command: BeginHandOver): Comman
 
 /**
  * Begins the hand-over of one shard in its current state; the result's value is the operation's id.
- * Refused with NOT_FOUND for an unknown shard or node, NOT_ENOUGH_REPLICAS if no copy can take
+ * Refused with NOT_FOUND for an unknown shard or node, NOT_ENOUGH_REPLICAS if no replica can take
  * over, CONFLICT if the wanted one cannot.
  */
 export function applyHandOverShard(draft: Draft, command: HandOverShard): CommandResult {
@@ -68,7 +68,7 @@ export function applyHandOverShard(draft: Draft, command: HandOverShard): Comman
   return done(draft, begin(draft, shard, { to, reason: command.reason, chosen }));
 }
 
-/** What to note about a primary that somebody asks for. */
+/** What to record about an explicitly requested primary. */
 function choiceOf({ chosen, primary }: Shard, to: Member, relieves = false): Choice | undefined {
   const over = chosen?.over ?? primary?.node;
   if (over === undefined || over === to.node) return undefined;
@@ -168,11 +168,11 @@ export function applyTransfer(draft: Draft, command: Transfer): CommandResult {
       });
       // The old primary waited for every in-sync member, so all of them have every record.
       const backups = backupsAfter(shard, to);
-      const isMoved = chosen === undefined && isMovedByWish(draft, shard, to);
+      const isMoved = chosen === undefined && isMovedOnRequest(draft, shard, to);
       const choice = isMoved ? choiceOf(shard, to) : chosen;
       const led = choice === undefined ? next : { ...next, chosen: choice };
-      draft.putShard(withoutMovedCopy(draft, { ...led, backups }));
-      noteHandOver(draft, shard, { kind: "hand-over", to, reason });
+      draft.putShard(withoutMovedReplica(draft, { ...led, backups }));
+      recordHandOver(draft, shard, { kind: "hand-over", to, reason });
       return undefined;
     });
   }
@@ -180,7 +180,7 @@ export function applyTransfer(draft: Draft, command: Transfer): CommandResult {
 }
 
 /** Whether an operator asked to move this very shard there. */
-function isMovedByWish(draft: Draft, { id }: Shard, to: Member): boolean {
+function isMovedOnRequest(draft: Draft, { id }: Shard, to: Member): boolean {
   if (draft.clusterVersion < 3) return false;
   const move = movesByShard(draft.underWay).get(id);
   return move?.parent === 0 && sameMember(move.to, to);
@@ -211,9 +211,8 @@ export function applyAbortHandOver(draft: Draft, command: AbortHandOver): Comman
 
 /**
  * Gives up a shard's hand-over. The primary may have released, so it is installed again at a new
- * epoch.
- * The new epoch keeps the `takeover` of the present one: a primary that still waits for its
- * predecessor's lease must go on waiting, and a clean epoch would let it serve at once (I7).
+ * epoch. The new epoch keeps the `takeover` of the present one: a primary that still waits for its
+ * predecessor's lease must continue waiting, and a clean epoch would let it serve at once (I7).
  */
 export function abortHandOver(draft: Draft, shard: Shard, reason: string): Refusal | undefined {
   const { primary } = shard;
@@ -227,11 +226,11 @@ export function abortHandOver(draft: Draft, shard: Shard, reason: string): Refus
   const { takeover } = shard;
   // ⚑ abort-begins-epoch
   draft.putShard(installed(shard, { index: draft.index, primary, takeover, beginning: "kept" }));
-  noteHandOver(draft, shard, { kind: "hand-over-aborted", to: operation.to, reason });
+  recordHandOver(draft, shard, { kind: "hand-over-aborted", to: operation.to, reason });
   return undefined;
 }
 
-function noteHandOver(
+function recordHandOver(
   draft: Draft,
   shard: Shard,
   note: { kind: "hand-over" | "hand-over-aborted"; to: Member; reason: string },

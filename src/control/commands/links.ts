@@ -50,9 +50,9 @@ export function withLinks(
   links: string,
 ): Pick<Settings, "links" | "removedLinks"> {
   if (clusterVersion < linkStateSince) return { links, removedLinks: [] };
-  const kept = linksOf({ links });
+  const retained = linksOf({ links });
   const known = [...settings.removedLinks, ...linksOf(settings)];
-  return { links, removedLinks: known.filter((name) => !kept.includes(name)).slice(-linksMax) };
+  return { links, removedLinks: known.filter((name) => !retained.includes(name)).slice(-linksMax) };
 }
 
 /**

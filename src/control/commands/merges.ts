@@ -5,10 +5,10 @@
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import {
-  copiesOf,
   departedOf,
   hasMember,
   type Merge,
+  replicasOf,
   type Shard,
   sameMember,
 } from "../../model/shard-map.js";
@@ -63,7 +63,7 @@ function isLinked({ namespaces }: Pick<ControlState, "namespaces">): boolean {
 }
 
 /** Why the shards of a merge cannot pause for it now; undefined = they can. */
-export function mergeObstacle(
+export function mergeBlocker(
   state: Pick<ControlState, "shards" | "nodes" | "underWay" | "namespaces">,
   merge: MergeOperation,
 ): string | undefined {
@@ -78,8 +78,8 @@ export function mergeObstacle(
     // ⚑ closed-shards-do-not-merge
     if (shard.recovery || departedOf(shard).length > 0) return `shard ${id} is being recovered`;
     if (!hasEpochsLeft(shard)) return `shard ${id} has used up its epochs`;
-    // A node that leaves would write down a copy that no shard has any use for.
-    const unfit = copiesOf(shard).find((one) => !hasMember(inSync, one) || !isActive(nodes, one));
+    // A node that leaves would write down a replica that no shard has any use for.
+    const unfit = replicasOf(shard).find((one) => !hasMember(inSync, one) || !isActive(nodes, one));
     if (unfit !== undefined) return `the copy of shard ${id} on ${unfit.node} is not ready`;
   }
   const [shard, other] = paused;
@@ -93,12 +93,12 @@ function standTogether(a: Shard, b: Shard): boolean {
   return isSame && a.inSync.every((member) => hasMember(b.inSync, member));
 }
 
-/** Makes one shard of two. Every in-sync copy of them has all records, and can join them. */
+/** Makes one shard of two. Every in-sync replica of them has all records, and can join them. */
 export function applyMerge(draft: Draft, { items }: MergeShards): CommandResult {
   const operation = mergeOf(draft.underWay);
   if (operation === undefined) return refused(draft, "CONFLICT", "no merge is under way");
-  const obstacle = mergeObstacle(draft, operation);
-  if (obstacle !== undefined) return refused(draft, "CONFLICT", obstacle);
+  const blocker = mergeBlocker(draft, operation);
+  if (blocker !== undefined) return refused(draft, "CONFLICT", blocker);
   const released: Released[] = [];
   for (const shard of pausedBy(operation, draft.shards)) {
     const item = items.find(({ expect }) => expect.shard === shard.id);
@@ -130,15 +130,15 @@ function join(draft: Draft, operation: MergeOperation, released: readonly Releas
 }
 
 function beginningOf({ underWay, losses }: Draft, released: readonly Released[]): Beginning {
-  const most = (of: (part: Released) => number): number => Math.max(...released.map(of));
+  const max = (of: (part: Released) => number): number => Math.max(...released.map(of));
   const isCut = losses.length >= limits.lossRowsMax;
   const lossEpochs = losses.filter(({ clean }) => !clean).map(({ toEpoch }) => toEpoch);
   return {
     // The entry that began the last pause is no shard's epoch.
-    epoch: most(({ shard }) => pauseOf(underWay, shard)?.beganAt ?? 0) as Epoch,
-    last: most(({ last }) => last) as Sequence,
+    epoch: max(({ shard }) => pauseOf(underWay, shard)?.beganAt ?? 0) as Epoch,
+    last: max(({ last }) => last) as Sequence,
     // ⚑ merged-above-all-parts
-    ordinal: most(({ shard }) => shard.ordinal),
+    ordinal: max(({ shard }) => shard.ordinal),
     lossEpochs: [...new Set(lossEpochs)],
     lossesKnownAfter: (isCut ? (losses[0]?.toEpoch ?? 0) : 0) as Epoch,
   };
@@ -180,7 +180,7 @@ function putJoined(
   });
 }
 
-/** Lets the shards that have paused for a merge go on as they are. */
+/** Lets the shards that have paused for a merge continue as they are. */
 export function endPauses(
   draft: Draft,
   merge: MergeOperation,

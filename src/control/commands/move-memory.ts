@@ -49,7 +49,7 @@ export function applyMoveMemory(draft: Draft, command: MoveMemory): CommandResul
 }
 
 /** What no move takes from a namespace: all that it has, if its items may be the only copy. */
-export function keptBytesOf(config: NamespaceConfig): number {
+export function retainedBytesOf(config: NamespaceConfig): number {
   if (onlyCopySetting(config) !== undefined) return config.maxBytes;
   return Math.max(config.maxBytesPct > 0 ? automaticBytesMin : bytesMin, config.maxItemBytes);
 }
@@ -86,6 +86,6 @@ function amountRefusal(
     const instead = `to shrink it all the same, set its max_bytes`;
     return `${name} has ${setting}, so its items may be the only copy; ${instead}`;
   }
-  const spare = Math.max(0, config.maxBytes - keptBytesOf(config));
+  const spare = Math.max(0, config.maxBytes - retainedBytesOf(config));
   return bytes > spare ? `${name} can give at most ${spare} bytes, not ${bytes}` : undefined;
 }

@@ -3,10 +3,10 @@
 
 import type { NodeId } from "../../model/ids.js";
 import {
-  copiesOf,
   hasMember,
   type Member,
   memberText,
+  replicasOf,
   type Shard,
   sameMember,
 } from "../../model/shard-map.js";
@@ -14,7 +14,7 @@ import type { NodeRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import {
   drainOf,
-  isUnderWay,
+  isInProgress,
   type MoveRecord,
   movesByShard,
   type OperationRecord,
@@ -71,7 +71,7 @@ function moveRefusal(
   shard: Shard,
   { from, to }: { from: Member; to: Member },
 ): Refusal | undefined {
-  if (!hasMember(copiesOf(shard), from)) {
+  if (!hasMember(replicasOf(shard), from)) {
     return conflict(`${memberText(from)} has no copy of shard ${shard.id}`);
   }
   if (!isActive(draft.nodes, to)) return conflict(`${memberText(to)} is not active`);
@@ -84,14 +84,14 @@ function moveRefusal(
     const regions = sites.map(({ region }) => region).join(" and ");
     return conflict(`replicas must be in ${regions}, but ${to.node} is in ${target?.region}`);
   }
-  if (!copiesOf(shard).some(({ node }) => node === to.node)) return undefined;
+  if (!replicasOf(shard).some(({ node }) => node === to.node)) return undefined;
   if (sameMember(shard.primary, from) && !sameMember(from, to) && hasMember(shard.inSync, to)) {
     return undefined;
   }
   return conflict(`${to.node} has a copy of shard ${shard.id} already`);
 }
 
-/** Begins to empty a node; refused if the other nodes could not hold all copies. */
+/** Begins to empty a node; refused if the other nodes could not hold all replicas. */
 export function applyBeginDrain(draft: Draft, command: BeginDrain): CommandResult {
   const { node: member, reason } = command;
   const node = currentRecord(draft.nodes, member);
@@ -117,7 +117,7 @@ export function applyBeginDrain(draft: Draft, command: BeginDrain): CommandResul
   return done(draft, id);
 }
 
-/** Explains why the others could not hold all copies where these belong. */
+/** Explains why the others could not hold all replicas where these belong. */
 function remainderRefusal(
   draft: Draft,
   without: NodeId,
@@ -138,7 +138,7 @@ export function applyCancelOperation(draft: Draft, command: CancelOperation): Co
   const { id, reason } = command;
   const operation = draft.operations.get(id);
   if (operation === undefined) return refused(draft, "NOT_FOUND", `no operation ${id}`);
-  if (!isUnderWay(operation)) {
+  if (!isInProgress(operation)) {
     return refused(draft, "CONFLICT", `operation ${id} has ended: ${operation.phase}`);
   }
   const refusal = cancel(draft, operation, reason);
@@ -161,7 +161,7 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
   }
   const ended = { phase: "aborted", outcome: reason, endedAt: draft.index } as const;
   draft.putOperation({ ...operation, ...ended });
-  if (operation.kind === "drain") takeBack(draft, operation.node, reason);
+  if (operation.kind === "drain") revoke(draft, operation.node, reason);
   if (operation.kind === "merge") {
     draft.note({ kind: "merge-aborted", shards: [operation.shard, operation.other], reason });
   }
@@ -171,15 +171,15 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
 }
 
 /**
- * Cancels a move, unless its target serves the shard already.
- * This entry drops a copy that is still joining. One that is in sync stays until the leader asks
- * the primary to drop a superfluous copy. A pause for the move's hand-over ends.
+ * Cancels a move, unless its target serves the shard already. This entry drops a replica that is
+ * still joining. One that is in sync stays until the leader asks the primary to drop a superfluous
+ * replica. A pause for the move's hand-over ends.
  */
 export function cancelMove(draft: Draft, move: MoveRecord, reason: string): Refusal | undefined {
   const { to, from } = move;
   const shard = draft.shard(move.shard);
   if (shard !== undefined && move.what === "copy" && move.phase === "moving") {
-    const wasHandedOver = sameMember(shard.primary, to) && hasMember(copiesOf(shard), from);
+    const wasHandedOver = sameMember(shard.primary, to) && hasMember(replicasOf(shard), from);
     if (wasHandedOver) {
       return conflict(`${to.node} serves shard ${shard.id} already; move it back instead`);
     }
@@ -199,7 +199,7 @@ export function cancelMove(draft: Draft, move: MoveRecord, reason: string): Refu
   return undefined;
 }
 
-function takeBack(draft: Draft, id: Member["node"], reason: string): void {
+function revoke(draft: Draft, id: Member["node"], reason: string): void {
   const node = draft.nodes.get(id);
   if (node?.state !== "DRAINING") return;
   draft.putNode({ ...node, state: "ACTIVE", resting: false, drained: false });

@@ -21,7 +21,7 @@ export function comesAsNewcomer(draft: Draft, before: NodeRecord | undefined): b
 }
 
 /** Marks the nodes that came after the first placement, but before the version with newcomers. */
-export function noteEarlyNewcomers(draft: Draft): void {
+export function recordEarlyNewcomers(draft: Draft): void {
   for (const node of [...draft.nodes.values()]) {
     const isLate = draft.shards.every(
       ({ coldEpoch }) => 0 < coldEpoch && coldEpoch < node.incarnation,

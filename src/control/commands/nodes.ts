@@ -15,15 +15,15 @@ import type { NodeRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import { currentRecord } from "../state/registry.js";
 import { budgetRefusal } from "./budget.js";
-import type { CommandResult, Register, SealedCopies, SetNodeState, Unfence } from "./command.js";
+import type { CommandResult, Register, SealedReplicas, SetNodeState, Unfence } from "./command.js";
 import { comesAsNewcomer } from "./newcomers.js";
 import { done, type Refusal, refused } from "./outcome.js";
 import { withoutNode } from "./shard-change.js";
 
 /**
- * Registers a process in place of its node's earlier ones: their copies are gone, except those that
- * were sealed, and the shards they led have no primary. The same process gets the incarnation it
- * already has. A removed node can return only with another store.
+ * Registers a process in place of its node's earlier ones: their replicas are gone, except those
+ * that were sealed, and the shards they led have no primary. The same process gets the incarnation
+ * it already has. A removed node can return only with another store.
  */
 export function applyRegister(draft: Draft, command: Register): CommandResult {
   const malformed = malformedRegister(draft, command);
@@ -44,7 +44,7 @@ export function applyRegister(draft: Draft, command: Register): CommandResult {
     ...(comesAsNewcomer(draft, before) ? { isNewcomer: true } : {}),
   });
   // ⚑ new-process-has-no-copies
-  const left = removeCopies(draft, node, sealedBy(before, command));
+  const left = removeReplicas(draft, node, sealedBy(before, command));
   draft.note({
     kind,
     shards: left,
@@ -92,14 +92,14 @@ function malformedRegister(draft: Draft, command: Register): Refusal | undefined
  * Takes the node's processes out of every shard, or puts the new one in their place where it has
  * what they held. Returns the shards that lost their primary by it.
  */
-function removeCopies(draft: Draft, node: NodeId, sealed?: SealedCopies): ShardId[] {
+function removeReplicas(draft: Draft, node: NodeId, sealed?: SealedReplicas): ShardId[] {
   const left: ShardId[] = [];
-  const kept = new Map(sealed?.copies.map((copy) => [copy.shard, copy]));
+  const retained = new Map(sealed?.copies.map((replica) => [replica.shard, replica]));
   for (const shard of draft.shards) {
     const removed = withoutNode(shard, node);
     if (removed === shard) continue;
-    const copy = kept.get(shard.id);
-    const without = copy === undefined ? removed : inPlaceOf(node, shard, copy, draft.index);
+    const replica = retained.get(shard.id);
+    const without = replica === undefined ? removed : inPlaceOf(node, shard, replica, draft.index);
     const wasPrimary = shard.primary?.node === node;
     // Keep a hand-over that lost only its target: its primary may have released, and only an entry
     // (AbortHandOver) ends that. If the primary is gone, a failover follows.
@@ -111,14 +111,14 @@ function removeCopies(draft: Draft, node: NodeId, sealed?: SealedCopies): ShardI
 }
 
 /**
- * The copies that the new process brings, if its node's last process sealed them ⚑. Those of an
+ * The replicas that the new process brings, if its node's last process sealed them ⚑. Those of an
  * earlier one are older than what was acknowledged since: a backup of its files was put back, or
  * they are used twice.
  */
 function sealedBy(
   before: NodeRecord | undefined,
   { sealed, storeId }: Register,
-): SealedCopies | undefined {
+): SealedReplicas | undefined {
   if (before?.storeId !== storeId) return undefined;
   // ⚑ last-process-sealed
   return sealed?.incarnation === before.incarnation ? sealed : undefined;
@@ -128,7 +128,7 @@ function sealedBy(
 function inPlaceOf(
   node: NodeId,
   shard: Shard,
-  copy: SealedCopies["copies"][number],
+  replica: SealedReplicas["copies"][number],
   index: number,
 ): Shard {
   const removed = withoutNode(shard, node);
@@ -136,12 +136,12 @@ function inPlaceOf(
   const isNamed = (member: Member | undefined): boolean => member?.node === node;
   const isSettled = isNamed(primary) || backups.some(isNamed);
   const hasFollowed = followersOf(shard).some(isNamed);
-  const isSame = copy.lo === slots.lo && copy.hi === slots.hi;
+  const isSame = replica.lo === slots.lo && replica.hi === slots.hi;
   // The shard has begun empty since, under this very process, which ended before it began.
   // ⚑ sealed-before-a-cold-start
-  const isGivenUp = shard.beginning === "cold" && copy.last < firstSequence(shard.ordinal);
+  const isGivenUp = shard.beginning === "cold" && replica.last < firstSequence(shard.ordinal);
   // The same after a recovery: promoted, it would silently start without the restored data.
-  const isSuperseded = copy.last < (shard.restored?.start ?? 0);
+  const isSuperseded = replica.last < (shard.restored?.start ?? 0);
   if (!(isSettled || hasFollowed) || !isSame || isGivenUp || isSuperseded) return removed;
   const next = { node, incarnation: index as Incarnation };
   if (hasFollowed) return withFollowers(removed, [...followersOf(removed), next]);
@@ -150,7 +150,7 @@ function inPlaceOf(
     backups: [...removed.backups, next],
     inSync: inSync.some(isNamed) ? [...removed.inSync, next] : removed.inSync,
     // ⚑ sealed-alone
-    ...(isNamed(primary) && copy.alone ? { sealedAt: copy.last } : {}),
+    ...(isNamed(primary) && replica.alone ? { sealedAt: replica.last } : {}),
   };
 }
 
@@ -165,7 +165,7 @@ export function applyUnfence(draft: Draft, command: Unfence): CommandResult {
   return done(draft);
 }
 
-/** Drains a node, ends its drain, or removes it for good. */
+/** Drains a node, ends its drain, or removes it permanently. */
 export function applySetNodeState(draft: Draft, command: SetNodeState): CommandResult {
   const node = currentRecord(draft.nodes, command.node);
   if (node === undefined) {
@@ -180,13 +180,13 @@ export function applySetNodeState(draft: Draft, command: SetNodeState): CommandR
   const refusal = transitionRefusal(draft, node, command.state);
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
 
-  // The end of a rest does not end a drain.
+  // The end of a temporary drain does not end an operator's drain.
   const isRested = node.resting && node.drained && command.state === "ACTIVE";
   const state = isRested ? "DRAINING" : command.state;
   const drained = node.drained && state !== "ACTIVE";
   draft.putNode({ ...node, state, resting, drained, leftAt });
   const kind = { ACTIVE: "undrain", DRAINING: "drain", GONE: "leave" } as const;
-  const shards = command.state === "GONE" ? removeCopies(draft, node.id) : [];
+  const shards = command.state === "GONE" ? removeReplicas(draft, node.id) : [];
   draft.note({ kind: kind[command.state], shards, from: node.id, reason: command.reason });
   return done(draft);
 }

@@ -4,7 +4,7 @@
 import { grantsSince } from "../../model/memory/room.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import { homeSlotOf } from "../../model/one-slot.js";
-import { copiesOf } from "../../model/shard-map.js";
+import { replicasOf } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
 import type { ControlState } from "../state/control-state.js";
 import { withReserve } from "./budget.js";
@@ -40,7 +40,7 @@ export function oneSlotRefusal(
     const { lo, hi } = shard.slots;
     let bytes = Math.floor((spread * (hi - lo + 1)) / slotCount);
     for (const home of homes) if (lo <= home.slot && home.slot <= hi) bytes += home.bytes;
-    for (const { node } of copiesOf(shard)) reserved.set(node, (reserved.get(node) ?? 0) + bytes);
+    for (const { node } of replicasOf(shard)) reserved.set(node, (reserved.get(node) ?? 0) + bytes);
   }
   for (const { id, state, memoryBytes } of basis.nodes.values()) {
     const bytes = reserved.get(id);

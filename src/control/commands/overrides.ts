@@ -26,8 +26,10 @@ export function withOverridesUnder(
   namespace: NamespaceRecord,
   declared: NamespaceConfig,
 ): NamespaceRecord {
-  const kept = namespace.overridden?.filter(({ setting, before }) => declared[setting] === before);
-  return withOverrides(namespace, kept ?? []);
+  const retained = namespace.overridden?.filter(
+    ({ setting, before }) => declared[setting] === before,
+  );
+  return withOverrides(namespace, retained ?? []);
 }
 
 export function overridingValues({

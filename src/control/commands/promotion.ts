@@ -58,7 +58,7 @@ function promote(
   const epoch = draft.index as Epoch;
   const backups = backupsAfter(shard, to);
   const followers = withoutMember(followersOf(shard), to);
-  // Copies of the lost region stay listed: when they return, they tell what is missing here.
+  // Replicas of the lost region stay listed: when they return, they report what is missing here.
   const promoted = withFollowers({ ...next, backups, inSync: [to], staleEpoch: epoch }, followers);
   draft.putShard(withLockWait(draft, promoted));
   const loss = { shard: shard.id, fromEpoch, toEpoch: epoch, from, clean: false };

@@ -41,8 +41,8 @@ function settled(draft: Draft, shard: Shard, earlier: Shard | undefined): Shard 
   }
   if (recovery === undefined) {
     // A promoted read replica has a history of its own.
-    const kept = shard.staleEpoch === since ? restarted(draft, shard) : shard;
-    return { ...kept, recoverySet: withInSync(draft, kept, earlier) };
+    const retained = shard.staleEpoch === since ? restarted(draft, shard) : shard;
+    return { ...retained, recoverySet: withInSync(draft, retained, earlier) };
   }
   // Offers are for the slots of one shard.
   const isSplit = earlier === undefined || !isWithin(earlier.slots, shard.slots);
@@ -57,7 +57,7 @@ function settled(draft: Draft, shard: Shard, earlier: Shard | undefined): Shard 
   return { ...open, recoverySet: withInSync(draft, open, undefined) };
 }
 
-/** The shard goes on without any of its journals. */
+/** The shard continues without any of its journals. */
 function restarted(draft: Draft, shard: Shard): Shard {
   const ended = { recovery: undefined, recoveryNotes: undefined, recoverySet: undefined };
   return withGap(draft, { ...shard, ...ended }, noSequence);

@@ -23,7 +23,7 @@ type RegionSettings = Pick<
 
 /**
  * The times that distance asks for, in milliseconds. Elections take from 0.3 of a lease on: that is
- * ten round trips of 90 ms. An in-sync copy in another region may be silent for four of 375 ms.
+ * ten round trips of 90 ms. An in-sync replica in another region may be silent for four of 375 ms.
  */
 const wide = { leaseMs: 3000, inSyncTimeoutMs: 1500 } as const;
 
@@ -34,58 +34,58 @@ const wide = { leaseMs: 3000, inSyncTimeoutMs: 1500 } as const;
  */
 export function timedForRegions(settings: Settings, before: Settings): Settings {
   const { home, survive, leaseMs, leaseGoalMs = leaseMs, leaseUsualMs } = settings;
-  const usualMs = usualLease(home, before, leaseUsualMs ?? leaseGoalMs);
-  const goal = leaseUsualMs === undefined ? usualMs : Math.max(leaseGoalMs, usualMs);
-  const patienceMs =
+  const baseMs = baseLease(home, before, leaseUsualMs ?? leaseGoalMs);
+  const goal = leaseUsualMs === undefined ? baseMs : Math.max(leaseGoalMs, baseMs);
+  const timeoutMs =
     home !== "" && survive === "region" ? wide.inSyncTimeoutMs : defaultSettings.inSyncTimeoutMs;
   const timed = {
     ...settings,
-    inSyncTimeoutMs: patienceMs * (goal / usualMs),
-    leaseUsualMs: goal === usualMs ? undefined : usualMs,
+    inSyncTimeoutMs: timeoutMs * (goal / baseMs),
+    leaseUsualMs: goal === baseMs ? undefined : baseMs,
   };
   return goal === leaseGoalMs ? timed : askedForLease(timed, goal);
 }
 
 /** @param present the usual lease so far */
-function usualLease(home: string, before: Settings, present: Duration): Duration {
+function baseLease(home: string, before: Settings, present: Duration): Duration {
   if (home !== "") return Math.max(present, wide.leaseMs);
   const isWide = before.home !== "" && present === wide.leaseMs;
   return isWide ? defaultSettings.leaseMs : present;
 }
 
-type Wish = Pick<ChangeSettings["change"], Exclude<keyof RegionSettings, "leftOut">>;
+type RegionChange = Pick<ChangeSettings["change"], Exclude<keyof RegionSettings, "leftOut">>;
 
 /** The changed settings with a text for each change, or why they cannot be. */
 export function regionChange(
   draft: Draft,
-  wish: Wish,
+  change: RegionChange,
 ): { readonly settings: RegionSettings; readonly changes: readonly string[] } | Refusal {
   const { settings: before } = draft;
   const settings: RegionSettings = {
-    home: wish.home ?? before.home,
-    survive: wish.survive ?? before.survive,
-    followers: wish.followers ?? before.followers,
-    regionPatienceMs: wish.regionPatienceMs ?? before.regionPatienceMs,
-    onHomeLost: wish.onHomeLost ?? before.onHomeLost,
-    nextRegion: wish.nextRegion ?? before.nextRegion,
-    // Another home ends the wish to go on without the old one.
-    givenUp: wish.givenUp ?? (wish.home === undefined ? before.givenUp : ""),
-    // Another promise begins anew.
-    leftOut: wish.home === undefined && wish.survive === undefined ? before.leftOut : "",
+    home: change.home ?? before.home,
+    survive: change.survive ?? before.survive,
+    followers: change.followers ?? before.followers,
+    regionPatienceMs: change.regionPatienceMs ?? before.regionPatienceMs,
+    onHomeLost: change.onHomeLost ?? before.onHomeLost,
+    nextRegion: change.nextRegion ?? before.nextRegion,
+    // Changing the home region cancels the request to continue without the old one.
+    givenUp: change.givenUp ?? (change.home === undefined ? before.givenUp : ""),
+    // A different guarantee starts from scratch.
+    leftOut: change.home === undefined && change.survive === undefined ? before.leftOut : "",
   };
-  const named = [wish.home, wish.nextRegion].filter((region) => region);
-  const refusal = named.map((region = "") => strangerRefusal(draft, region)).find(Boolean);
+  const named = [change.home, change.nextRegion].filter((region) => region);
+  const refusal = named.map((region = "") => unknownRegionRefusal(draft, region)).find(Boolean);
   if (refusal !== undefined) return refusal;
   const changes = [
-    wish.home === undefined ? [] : [`home ${before.home || "none"} → ${wish.home || "none"}`],
-    wish.survive === undefined ? [] : [`survive ${before.survive} → ${wish.survive}`],
-    wish.followers === undefined ? [] : [`followers ${before.followers} → ${wish.followers}`],
-    wish.regionPatienceMs === undefined
+    change.home === undefined ? [] : [`home ${before.home || "none"} → ${change.home || "none"}`],
+    change.survive === undefined ? [] : [`survive ${before.survive} → ${change.survive}`],
+    change.followers === undefined ? [] : [`followers ${before.followers} → ${change.followers}`],
+    change.regionPatienceMs === undefined
       ? []
-      : [`region_patience ${before.regionPatienceMs} → ${wish.regionPatienceMs} ms`],
-    wish.onHomeLost === undefined ? [] : [`on_home_lost ${wish.onHomeLost}`],
-    wish.nextRegion === undefined ? [] : [`next_region ${wish.nextRegion || "none"}`],
-    wish.givenUp === undefined ? [] : [`region ${wish.givenUp || "none"} is given up`],
+      : [`region_patience ${before.regionPatienceMs} → ${change.regionPatienceMs} ms`],
+    change.onHomeLost === undefined ? [] : [`on_home_lost ${change.onHomeLost}`],
+    change.nextRegion === undefined ? [] : [`next_region ${change.nextRegion || "none"}`],
+    change.givenUp === undefined ? [] : [`region ${change.givenUp || "none"} is given up`],
   ];
   return { settings, changes: changes.flat() };
 }
@@ -133,7 +133,7 @@ export function applyLeaveRegionsOut(draft: Draft, command: LeaveRegionsOut): Co
   return done(draft);
 }
 
-function strangerRefusal({ nodes }: Draft, region: string): Refusal | undefined {
+function unknownRegionRefusal({ nodes }: Draft, region: string): Refusal | undefined {
   const present = [...nodes.values()].filter(({ state }) => state !== "GONE");
   const regions = [...new Set(present.map((node) => node.region))].sort();
   if (regions.includes(region)) return undefined;

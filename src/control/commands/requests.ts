@@ -6,8 +6,8 @@ import type { ControlState } from "../state/control-state.js";
 import { type RequestRow, RequestTable } from "../state/request-table.js";
 import type { CommandResult, LoggedCommand } from "./command.js";
 
-/** The answer to a request that is known already or invalid; undefined = apply it. */
-export function answerWithoutApplying(
+/** The response to a request that is known already or invalid; undefined = apply it. */
+export function respondWithoutApplying(
   state: ControlState,
   index: number,
   logged: LoggedCommand,

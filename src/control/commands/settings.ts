@@ -1,8 +1,8 @@
 // The control plane commands that change cluster settings and the lease duration.
 
-import { isCopies, isLease } from "../../model/cluster-settings.js";
+import { isLease, isReplicationFactor } from "../../model/cluster-settings.js";
 import type { Settings } from "../../model/settings.js";
-import { nextLeaseStep, withPatience } from "../lease/length.js";
+import { nextLeaseStep, withAdaptiveLease } from "../lease/length.js";
 import type { Draft } from "../state/draft.js";
 import { recutFirstNamespace, settingsRefusal } from "./budget.js";
 import type { ChangeSettings, CommandResult, StepLease } from "./command.js";
@@ -20,7 +20,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
       ? malformed(`a lease of ${leaseMs} ms`)
       : copies === undefined
         ? undefined
-        : refusalOfCopies(draft, copies);
+        : refusalOfReplicas(draft, copies);
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
   const regions = regionChange(draft, regional);
   if ("code" in regions) return refused(draft, regions.code, regions.message);
@@ -36,7 +36,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   if (recoveryTimeoutMs !== undefined) settings = { ...settings, recoveryTimeoutMs };
   if (redisEvents !== undefined) settings = { ...settings, redisEvents };
   if (links !== undefined) settings = { ...settings, ...withLinks(draft, links) };
-  if (leaseMs !== undefined) settings = withPatience(settings, leaseMs, leaseUsualMs);
+  if (leaseMs !== undefined) settings = withAdaptiveLease(settings, leaseMs, leaseUsualMs);
   else if (regions.changes.length > 0) settings = timedForRegions(settings, before);
   draft.changeSettings(settings);
   if (settings.home !== before.home || settings.survive !== before.survive) {
@@ -75,15 +75,19 @@ export function applyStepLease(draft: Draft, { expect }: StepLease): CommandResu
   return done(draft);
 }
 
-function refusalOfCopies(draft: Draft, copies: number): Refusal | undefined {
-  if (!isCopies(copies)) return malformed(`${copies} copies`);
+function refusalOfReplicas(draft: Draft, replicaCount: number): Refusal | undefined {
+  if (!isReplicationFactor(replicaCount)) return malformed(`${replicaCount} copies`);
   for (const { name, config } of draft.namespaces.values()) {
-    if (config.minInSync <= copies) continue;
+    if (config.minInSync <= replicaCount) continue;
     const message = `namespace ${name} has min_in_sync=${config.minInSync}: lower that first`;
     return { code: "CONFLICT", message };
   }
-  if (copies <= draft.settings.copies) return undefined;
-  return settingsRefusal(draft, { ...draft.settings, copies }, `${copies} copies`);
+  if (replicaCount <= draft.settings.copies) return undefined;
+  return settingsRefusal(
+    draft,
+    { ...draft.settings, copies: replicaCount },
+    `${replicaCount} copies`,
+  );
 }
 
 function malformed(what: string): Refusal {

@@ -2,7 +2,13 @@
 // succeed. It runs after every command, since any command may end one, so a leader change cannot
 // leave an operation dangling.
 
-import { copiesOf, hasMember, type Member, type Shard, sameMember } from "../../model/shard-map.js";
+import {
+  hasMember,
+  type Member,
+  replicasOf,
+  type Shard,
+  sameMember,
+} from "../../model/shard-map.js";
 import type { ControlState } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import {
@@ -13,7 +19,7 @@ import {
   type RebalanceRecord,
 } from "../state/operation.js";
 import { currentRecord, isCurrent, isEligible } from "../state/registry.js";
-import { copiesAt, isAt, sitesOf } from "../state/sites.js";
+import { isAt, replicasAt, sitesOf } from "../state/sites.js";
 import { handOverMoved } from "./hand-over.js";
 import { cancelMove } from "./moves.js";
 
@@ -55,7 +61,7 @@ function isTouched(draft: Draft, before: ControlState, { id, shard }: MoveRecord
 function settleMove(draft: Draft, move: MoveRecord): void {
   const shard = draft.shard(move.shard);
   const standing =
-    shard && (move.what === "copy" ? copyOf(draft, move, shard) : roleOf(draft, move, shard));
+    shard && (move.what === "copy" ? replicaOf(draft, move, shard) : roleOf(draft, move, shard));
   if (standing === undefined || standing.phase === move.phase) return;
   if (standing.phase === "moving") {
     draft.putOperation({ ...move, phase: "moving" });
@@ -63,7 +69,7 @@ function settleMove(draft: Draft, move: MoveRecord): void {
   }
   const { phase, outcome } = standing;
   draft.putOperation({ ...move, phase, outcome, endedAt: draft.index });
-  if (phase === "done") notePinned(draft, move);
+  if (phase === "done") recordPinned(draft, move);
   draft.note({
     kind: phase === "done" ? "move" : "move-aborted",
     shards: [move.shard],
@@ -73,13 +79,13 @@ function settleMove(draft: Draft, move: MoveRecord): void {
   });
 }
 
-/** Notes where an operator wants a copy. Copies that have gone since are forgotten. */
-function notePinned(draft: Draft, { shard: id, to, what, parent }: MoveRecord): void {
+/** Records where an operator wants a replica. Replicas that have gone since are forgotten. */
+function recordPinned(draft: Draft, { shard: id, to, what, parent }: MoveRecord): void {
   const shard = draft.shard(id);
   if (shard === undefined || draft.clusterVersion < 3 || what !== "copy") return;
   const isByHand = parent === 0;
   if (!isByHand && shard.pinned === undefined) return;
-  const pinned = copiesOf(shard)
+  const pinned = replicasOf(shard)
     .map(({ node }) => node)
     .filter((node) => (node === to.node ? isByHand : shard.pinned?.includes(node)));
   draft.putShard({ ...shard, pinned: pinned.length === 0 ? undefined : pinned });
@@ -97,12 +103,12 @@ function giveUpDrained(draft: Draft, { id, to }: MoveRecord): void {
 }
 
 /** undefined = unchanged. */
-function copyOf(draft: Draft, move: MoveRecord, shard: Shard): Standing | undefined {
+function replicaOf(draft: Draft, move: MoveRecord, shard: Shard): Standing | undefined {
   const { from, to, phase } = move;
-  const copies = copiesOf(shard);
-  const isHeld = hasMember(copies, from);
+  const replicas = replicasOf(shard);
+  const isHeld = hasMember(replicas, from);
   if (!isCurrent(draft.nodes, to)) return gone(`${to.node} was restarted or has left`);
-  if (hasMember(copies, to)) {
+  if (hasMember(replicas, to)) {
     if (!hasMember(shard.inSync, to)) return moving;
     // ⚑ move-ends-without-source
     if (!isHeld || isCutOff(draft, shard, from)) return done;
@@ -113,24 +119,24 @@ function copyOf(draft: Draft, move: MoveRecord, shard: Shard): Standing | undefi
 }
 
 /**
- * Whether the shard can neither spare a copy nor get another. Then the target joined while a copy
- * was missing, and the move would wait for the old copy's end for ever.
+ * Whether the shard can neither spare a replica nor get another. Then the target joined while a
+ * replica was missing, and the move would wait for the old replica's end forever.
  */
 function isNeeded(draft: Draft, shard: Shard): boolean {
   const { nodes } = draft;
   const sites = sitesOf(draft);
   const { inSync } = shard;
-  const copies = copiesOf(shard);
-  // A copy that is cut off, or whose node has no room, replaces none.
-  if (inSync.filter((member) => isEligible(nodes, member)).length > copiesAt(sites)) return false;
-  const holders = new Set(copies.map(({ node }) => node));
+  const replicas = replicasOf(shard);
+  // A replica that is partitioned, or whose node has no room, replaces none.
+  if (inSync.filter((member) => isEligible(nodes, member)).length > replicasAt(sites)) return false;
+  const holders = new Set(replicas.map(({ node }) => node));
   return [...nodes.values()].every(
     (node) =>
       node.state !== "ACTIVE" || holders.has(node.id) || !sites.some((site) => isAt(site, node)),
   );
 }
 
-/** Whether a copy no longer counts: it may only be listed until it reports a loss. */
+/** Whether a replica no longer counts: it may only be listed until it reports a loss. */
 function isCutOff(draft: Draft, shard: Shard, member: Member): boolean {
   return !isEligible(draft.nodes, member) && !hasMember(shard.inSync, member);
 }
@@ -149,7 +155,7 @@ function gone(outcome: string): Standing {
 function settleDrain(draft: Draft, drain: DrainRecord): void {
   const state = draft.nodes.get(drain.node)?.state;
   const holds = (shard: Shard) =>
-    copiesOf(shard).some((one) => one.node === drain.node && !isCutOff(draft, shard, one));
+    replicasOf(shard).some((one) => one.node === drain.node && !isCutOff(draft, shard, one));
   if (state === "ACTIVE") {
     const outcome = `${drain.node} was taken back`;
     for (const move of movesByShard(draft.underWay).values()) {

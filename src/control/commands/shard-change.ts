@@ -26,7 +26,7 @@ export function hasEpochsLeft(shard: Shard): boolean {
   return shard.ordinal + 1 < ordinalLimit;
 }
 
-/** The shard at a new epoch, without a pending operation. The caller sets the lists of copies. */
+/** The shard at a new epoch, without a pending operation. The caller sets the lists of replicas. */
 export function installed(shard: Shard, installation: Installation): Shard {
   const epoch = installation.index as Epoch;
   const isSame = installation.primary.node === shard.primary?.node;

@@ -1,11 +1,11 @@
 // The commands that change a shard's replicas and in-sync set within an epoch (PROTOCOL §5).
 
 import {
-  copiesOf,
   followersOf,
   hasMember,
   type Member,
   memberText,
+  replicasOf,
   type Shard,
   sameMember,
   withFollowers,
@@ -13,48 +13,50 @@ import {
 import type { Draft } from "../state/draft.js";
 import { isActive, isCurrent, isEligible } from "../state/registry.js";
 import type { ChangeCopies, ChangeInSync, CommandResult } from "./command.js";
-import { withoutCopies } from "./followers.js";
-import { withoutMovedCopy } from "./moved-copy.js";
+import { withoutReplicas } from "./followers.js";
+import { withoutMovedReplica } from "./moved-replica.js";
 import { Batch, conflict, type Refusal } from "./outcome.js";
 import { duplicateIn } from "./shard-change.js";
 
 /**
- * Adds joining copies on ACTIVE nodes and drops copies that are not in sync. A follower that joins
- * keeps its data.
+ * Adds joining replicas on ACTIVE nodes and drops replicas that are not in sync. A follower that
+ * joins keeps its data.
  */
 export function applyChangeCopies(draft: Draft, command: ChangeCopies): CommandResult {
   const batch = new Batch(draft);
   for (const { expect, join, drop } of command.items) {
     batch.item(expect, (shard) => {
-      const refusal = copiesRefusal(draft, shard, { join, drop });
+      const refusal = replicasRefusal(draft, shard, { join, drop });
       if (refusal !== undefined) return refusal;
       if (join.length + drop.length === 0) return undefined;
-      const kept = withoutCopies(draft, shard, drop);
-      const followers = followersOf(kept).filter((member) => !hasMember(join, member));
-      draft.putShard(withFollowers({ ...kept, joining: [...kept.joining, ...join] }, followers));
+      const retained = withoutReplicas(draft, shard, drop);
+      const followers = followersOf(retained).filter((member) => !hasMember(join, member));
+      draft.putShard(
+        withFollowers({ ...retained, joining: [...retained.joining, ...join] }, followers),
+      );
       return undefined;
     });
   }
   return batch.result();
 }
 
-function copiesRefusal(
+function replicasRefusal(
   draft: Draft,
   shard: Shard,
   { join, drop }: { join: readonly Member[]; drop: readonly Member[] },
 ): Refusal | undefined {
-  const copies = copiesOf(shard);
+  const replicas = replicasOf(shard);
   for (const member of drop) {
     if (hasMember(shard.inSync, member) || sameMember(shard.primary, member)) {
       return conflict(`${memberText(member)} is in sync in shard ${shard.id}`);
     }
-    if (!hasMember(copies, member)) {
+    if (!hasMember(replicas, member)) {
       return conflict(`${memberText(member)} has no copy of shard ${shard.id}`);
     }
   }
   for (const member of join) {
     if (!isActive(draft.nodes, member)) return conflict(`${memberText(member)} is not active`);
-    if (copies.some((copy) => copy.node === member.node)) {
+    if (replicas.some((replica) => replica.node === member.node)) {
       return conflict(`${member.node} has a copy of shard ${shard.id} already`);
     }
   }
@@ -83,7 +85,7 @@ export function applyChangeInSync(draft: Draft, command: ChangeInSync): CommandR
       recoverySet: shard.recovery ? shard.recoverySet : shard.recoverySet?.filter(caughtUp),
     };
     // Not during a hand-over: a releasing primary waits for the set that it knows.
-    draft.putShard(shard.pendingOp === undefined ? withoutMovedCopy(draft, changed) : changed);
+    draft.putShard(shard.pendingOp === undefined ? withoutMovedReplica(draft, changed) : changed);
     return undefined;
   });
   return batch.result();
@@ -98,9 +100,9 @@ function inSyncRefusal(draft: Draft, shard: Shard, command: ChangeInSync): Refus
   if (!hasMember(inSync, by)) return conflict("the in-sync set must hold the primary");
   const twice = duplicateIn(inSync);
   if (twice !== undefined) return conflict(`${memberText(twice)} is named twice`);
-  const copies = copiesOf(shard);
+  const replicas = replicasOf(shard);
   for (const member of inSync) {
-    if (!hasMember(copies, member)) {
+    if (!hasMember(replicas, member)) {
       return conflict(`${memberText(member)} has no copy of shard ${shard.id}`);
     }
     if (!isCurrent(draft.nodes, member)) return conflict(`${memberText(member)} is superseded`);

@@ -51,8 +51,8 @@ function fullRefusal(draft: Draft): Refusal | undefined {
 }
 
 /**
- * Makes two shards of one. The primary waited until every in-sync copy had its last record, so any
- * of them can follow it in either shard.
+ * Makes two shards of one. The primary waited until every in-sync replica had its last record, so
+ * any of them can follow it in either shard.
  */
 export function applySplit(draft: Draft, command: Split): CommandResult {
   const batch = new Batch(draft);
@@ -103,11 +103,11 @@ function divide(draft: Draft, shard: Shard, split: SplitOperation): void {
   draft.note({ kind: "split", shards, to: primary.node, reason: split.reason });
 }
 
-/** After a merge, the next id may have had other slots. Its sequences go on above theirs. */
+/** After a merge, the next id may have had other slots. Its sequences continue above theirs. */
 function withFreedId({ shards }: Draft, shard: Shard): Shard {
   // ⚑ freed-id-is-marked
   if (lastRenumbering(shards) === 0) return shard;
-  const highest = shards.reduce((most, { ordinal }) => Math.max(most, ordinal), shard.ordinal);
+  const highest = shards.reduce((max, { ordinal }) => Math.max(max, ordinal), shard.ordinal);
   const ordinal = highest + 1 < ordinalLimit ? highest + 1 : highest;
   return { ...shard, ordinal, idSince: shard.epoch };
 }

@@ -100,9 +100,9 @@ export function applyRevokeAccess(draft: Draft, command: RevokeAccess): CommandR
   if (missing !== undefined) {
     return refused(draft, "NOT_FOUND", `user ${name} has no token ${missing}`);
   }
-  const kept = allTokens ? [] : user.tokens.filter(({ id }) => !tokens.includes(id));
+  const retained = allTokens ? [] : user.tokens.filter(({ id }) => !tokens.includes(id));
   const certificatesSince = Math.max(user.certificatesSince, certificatesBefore);
-  draft.putUser({ ...user, tokens: kept, certificatesSince });
+  draft.putUser({ ...user, tokens: retained, certificatesSince });
   const what = [
     ...(allTokens ? ["all tokens"] : tokens.map((id) => `token ${id}`)),
     ...(certificatesBefore > 0 ? ["certificates until now"] : []),

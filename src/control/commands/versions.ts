@@ -9,7 +9,7 @@ import {
 import type { Draft } from "../state/draft.js";
 import { freeFirstNamespace, poolDatabases } from "./budget.js";
 import type { CommandResult, RaiseVersion } from "./command.js";
-import { noteEarlyNewcomers } from "./newcomers.js";
+import { recordEarlyNewcomers } from "./newcomers.js";
 import { done, refused } from "./outcome.js";
 
 export function applyRaiseVersion(draft: Draft, { to, reason }: RaiseVersion): CommandResult {
@@ -39,7 +39,7 @@ export function migrate(
   if (reaches(3) && isNew) {
     freeFirstNamespace(draft);
     draft.changeSettings({ ...draft.settings, autoBalance: true, autoSplit: true });
-    noteEarlyNewcomers(draft);
+    recordEarlyNewcomers(draft);
   }
   if (reaches(4)) {
     liftElementCaps(draft);

@@ -14,24 +14,24 @@ export type AnsweredPosition = {
   readonly staged?: boolean;
 };
 
-export type SuccessorQuestion<P extends AnsweredPosition> = {
+export type SuccessorInput<P extends AnsweredPosition> = {
   readonly nodes: ControlState["nodes"];
   readonly shard: Shard;
-  /** The answers of this round. A member without an answer is no candidate, but may be alive. */
+  /** The responses of this round. A member without a response is no candidate, but may be alive. */
   readonly positions: readonly P[];
   /** Primaries per node, including those chosen earlier in this round. */
   readonly primaries: ReadonlyMap<NodeId, number>;
 };
 
 /**
- * The answer of the member to promote: in sync, of a current incarnation, on a node that may serve
- * (the old primary included). Order: ACTIVE before DRAINING, greatest position, another zone than
- * the failed primary's, fewest primaries, id. undefined = no candidate answered; ask again.
+ * The response of the member to promote: in sync, of a current incarnation, on a node that may
+ * serve (the old primary included). Order: ACTIVE before DRAINING, greatest position, another zone
+ * than the failed primary's, fewest primaries, id. undefined = no candidate answered; ask again.
  */
 export function chooseSuccessor<P extends AnsweredPosition>(
-  question: SuccessorQuestion<P>,
+  request: SuccessorInput<P>,
 ): P | undefined {
-  const { nodes, shard, positions, primaries } = question;
+  const { nodes, shard, positions, primaries } = request;
   const failed = shard.primary === undefined ? undefined : nodes.get(shard.primary.node);
   const candidates = positions.flatMap((answer) => {
     const { member } = answer;

@@ -13,10 +13,10 @@ import type { FailoverItem } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
 import { isEligible } from "../state/registry.js";
 import { unevictableWaitMs } from "../state/unevictable-wait.js";
-import { heirlessShards } from "./failover.js";
+import { orphanedShards } from "./failover.js";
 import type { IndirectProbe } from "./indirect-probe.js";
-import { chooseColdPrimary } from "./placement/copy-plans.js";
-import type { ProposalBook } from "./proposals.js";
+import { chooseColdPrimary } from "./placement/replica-plans.js";
+import type { ProposalTracker } from "./proposals.js";
 import { isBehind, silentRegions, wasBehind } from "./regions/silent-regions.js";
 import type { LeaderView } from "./roster.js";
 
@@ -30,10 +30,10 @@ const settleMs = { first: 5000 as Duration, again: 1500 as Duration };
 const promotionMsMax: Duration = 5000;
 
 /** What the leader knows about nodes that it cannot reach. */
-export type Unheard = {
+export type SilenceEvidence = {
   /** Whether a lease has not passed yet since its election. */
   readonly quiet: boolean;
-  readonly hearing: IndirectProbe;
+  readonly probe: IndirectProbe;
   /** Nodes that were stopped and are expected back. */
   readonly awaited: ReadonlySet<NodeId>;
 };
@@ -41,9 +41,9 @@ export type Unheard = {
 /** The cold starts of one leadership. */
 export class ColdStarts {
   readonly #expectedNodes: number;
-  #lastNewsAt: Instant;
+  #lastUpdateAt: Instant;
   /** Since when the shard has had neither a primary nor a candidate. */
-  readonly #heirlessSince = new Map<ShardId, Instant>();
+  readonly #orphanedSince = new Map<ShardId, Instant>();
   /** Of these, the shards whose replicas were all in silent regions at some time. */
   readonly #behind = new Set<ShardId>();
   /** Since when a follower should take over the shard. */
@@ -51,13 +51,13 @@ export class ColdStarts {
 
   constructor(expectedNodes: number, electedAt: Instant) {
     this.#expectedNodes = expectedNodes;
-    this.#lastNewsAt = electedAt;
+    this.#lastUpdateAt = electedAt;
   }
 
-  /** Notes when nodes register. */
+  /** Records when nodes register. */
   applied(before: ControlState, state: ControlState, now: Instant): void {
     for (const node of state.nodes.values()) {
-      if (before.nodes.get(node.id)?.incarnation !== node.incarnation) this.#lastNewsAt = now;
+      if (before.nodes.get(node.id)?.incarnation !== node.incarnation) this.#lastUpdateAt = now;
     }
   }
 
@@ -65,21 +65,25 @@ export class ColdStarts {
    * Proposes what is due; until `quiet` is over, only shards that never had an epoch. Returns the
    * shards that followers should take over instead.
    */
-  plan(cluster: LeaderView, book: ProposalBook, unheard: Unheard): readonly Shard[] {
-    const heirless = heirlessShards(cluster, book);
-    this.#note(heirless, cluster, unheard.quiet);
-    if (heirless.length === 0 || this.#isSettling(cluster)) return [];
-    const due = heirless.filter((shard) => this.#isDue(shard, cluster, unheard));
+  plan(
+    cluster: LeaderView,
+    proposals: ProposalTracker,
+    evidence: SilenceEvidence,
+  ): readonly Shard[] {
+    const orphaned = orphanedShards(cluster, proposals);
+    this.#record(orphaned, cluster, evidence.quiet);
+    if (orphaned.length === 0 || this.#isSettling(cluster)) return [];
+    const due = orphaned.filter((shard) => this.#isDue(shard, cluster, evidence));
     const followed = due.filter((shard) => this.#isFollowed(shard, cluster));
     this.#begin(
       due.filter((shard) => !followed.includes(shard)),
       cluster,
-      book,
+      proposals,
     );
     return followed;
   }
 
-  #begin(due: readonly Shard[], cluster: LeaderView, book: ProposalBook): void {
+  #begin(due: readonly Shard[], cluster: LeaderView, proposals: ProposalTracker): void {
     if (due.length === 0) return;
     const excluding = unfit(cluster);
     const items: FailoverItem[] = [];
@@ -94,17 +98,17 @@ export class ColdStarts {
       ? "first placement"
       : "no in-sync replica is left, or none returned in time";
     const shards = items.map(({ expect }) => expect.shard);
-    book.propose({ kind: "failover", fence: undefined, items, reason }, { shards, nodes: [] });
+    proposals.propose({ kind: "failover", fence: undefined, items, reason }, { shards, nodes: [] });
   }
 
-  #note(heirless: readonly Shard[], cluster: LeaderView, quiet: boolean): void {
+  #record(orphaned: readonly Shard[], cluster: LeaderView, quiet: boolean): void {
     const { now } = cluster.time;
-    const present = new Set(heirless.map(({ id }) => id));
+    const present = new Set(orphaned.map(({ id }) => id));
     for (const shard of this.#behind) if (!present.has(shard)) this.#behind.delete(shard);
     // A new leader has received no heartbeats yet, which does not make a region unreachable.
-    if (!quiet && heirless.length > 0 && cluster.state.settings.home !== "") {
+    if (!quiet && orphaned.length > 0 && cluster.state.settings.home !== "") {
       const silent = silentRegions(cluster);
-      for (const shard of heirless) {
+      for (const shard of orphaned) {
         if (isBehind(silent, shard, cluster)) this.#behind.add(shard.id);
       }
     }
@@ -112,14 +116,14 @@ export class ColdStarts {
     // back there takes the lead, and has never seen it silent.
     // ⚑ patience-outlives-its-leader
     const isInherited = quiet && cluster.state.settings.home !== "";
-    for (const shard of isInherited ? heirless : []) {
+    for (const shard of isInherited ? orphaned : []) {
       if (wasBehind(shard, cluster.state)) this.#behind.add(shard.id);
     }
-    for (const shard of this.#heirlessSince.keys()) {
-      if (!present.has(shard)) this.#heirlessSince.delete(shard);
+    for (const shard of this.#orphanedSince.keys()) {
+      if (!present.has(shard)) this.#orphanedSince.delete(shard);
     }
     for (const shard of present) {
-      if (!this.#heirlessSince.has(shard)) this.#heirlessSince.set(shard, now);
+      if (!this.#orphanedSince.has(shard)) this.#orphanedSince.set(shard, now);
     }
     for (const shard of this.#followedSince.keys()) {
       if (!present.has(shard)) this.#followedSince.delete(shard);
@@ -131,13 +135,13 @@ export class ColdStarts {
     const present = roster.live.filter(({ record }) => record.state === "ACTIVE").length;
     if (present >= this.#expectedNodes) return false;
     const isFirst = state.shards.every((shard) => shard.epoch === 0);
-    if (time.hasCome(after(this.#lastNewsAt, isFirst ? settleMs.first : settleMs.again))) {
+    if (time.hasCome(after(this.#lastUpdateAt, isFirst ? settleMs.first : settleMs.again))) {
       return false;
     }
     return !state.shards.some((shard) => roster.isServed(shard));
   }
 
-  #isDue(shard: Shard, cluster: LeaderView, { quiet, hearing, awaited }: Unheard): boolean {
+  #isDue(shard: Shard, cluster: LeaderView, { quiet, probe, awaited }: SilenceEvidence): boolean {
     const { state, roster, time } = cluster;
     const { givenUp, onNoReplica, coldAfterMs, regionPatienceMs } = state.settings;
     if (shard.epoch === 0) return true;
@@ -151,18 +155,18 @@ export class ColdStarts {
     // The shard may have changes that no origin has yet: only an operator gives them up ⚑.
     // ⚑ dirty-never-starts-cold
     if (mayHoldDirtyItems(state)) return false;
-    const since = this.#heirlessSince.get(shard.id) ?? time.now;
+    const since = this.#orphanedSince.get(shard.id) ?? time.now;
     // The first node of a region that is reachable again does not end the wait for the others.
     // ⚑ region-is-awaited
     const isRegionLost = this.#behind.has(shard.id);
-    const patienceMs = isRegionLost ? Math.max(regionPatienceMs, coldAfterMs) : coldAfterMs;
+    const timeoutMs = isRegionLost ? Math.max(regionPatienceMs, coldAfterMs) : coldAfterMs;
     // ⚑ cold-start-waits
-    if (!time.hasCome(after(since, patienceMs))) return false;
+    if (!time.hasCome(after(since, timeoutMs))) return false;
     const startsEmpty = !isRegionLost || state.settings.onHomeLost === "cold";
     // ⚑ unevictable-is-awaited
     if (startsEmpty && !time.hasCome(after(since, unevictableWaitMs(state, shard)))) return false;
     // ⚑ heard-copy-is-awaited
-    return hearing.areSilent(absent, cluster);
+    return probe.areSilent(absent, cluster);
   }
 
   /** Whether a follower may take over, and is not waited for too long. */

@@ -14,7 +14,7 @@ import { type Divergence, StateHashes } from "./divergence.js";
 import { isReportAwaited } from "./effective.js";
 import type { Voters } from "./leader-choice.js";
 import { type Addressed, Leadership } from "./leadership.js";
-import { type CoordinatorProposal, ProposalBook } from "./proposals.js";
+import { type CoordinatorProposal, ProposalTracker } from "./proposals.js";
 import { LeaseRounds } from "./read-rounds.js";
 
 export type CoordinatorOptions = {
@@ -71,7 +71,7 @@ export class Coordinator {
   readonly #hashes = new StateHashes(stateHash);
   readonly #rounds = new LeaseRounds();
   readonly #announcements = new Announcements();
-  readonly #book = new ProposalBook();
+  readonly #proposals = new ProposalTracker();
   #state: ControlState = initialControlState;
   #leadership: Leadership | undefined;
   #plansLeft = plansPerTickMax;
@@ -103,7 +103,7 @@ export class Coordinator {
   stepDown(): void {
     this.#leadership = undefined;
     this.#rounds.reset();
-    this.#book.clear();
+    this.#proposals.clear();
     this.#planDueAt = undefined;
     this.#messages = [];
     this.#divergences = [];
@@ -118,7 +118,7 @@ export class Coordinator {
     const leadership = this.#leadership;
     if (leadership === undefined) return;
     if (message.kind === "heartbeat" && message.node === from) {
-      if (!leadership.heard(message, this.#state, now)) return;
+      if (!leadership.onHeartbeat(message, this.#state, now)) return;
       const divergence = this.#hashes.compare(message);
       if (divergence !== undefined) this.#divergences.push(divergence);
       if (readIndex !== undefined) {
@@ -129,9 +129,9 @@ export class Coordinator {
       this.#beginRound(leadership, now, readIndex !== undefined);
       if (isUrgent(message) || isReportAwaited(this.#state)) this.#planDueAt = now;
     } else if (message.kind === "position-answer") {
-      if (leadership.positionAnswered(from, message)) this.#planDueAt = now;
+      if (leadership.onPositionResponse(from, message)) this.#planDueAt = now;
     } else if (message.kind === "hearing-answer") {
-      if (leadership.hearingAnswered(from, message)) this.#planDueAt = now;
+      if (leadership.onProbeResponse(from, message)) this.#planDueAt = now;
     }
   }
 
@@ -179,7 +179,7 @@ export class Coordinator {
    * of its log may still be committed.
    */
   proposalDone(token: number, result: CommandResult | "lost", now: Instant): void {
-    if (this.#book.done(token, result, now)) this.#planDueAt = now;
+    if (this.#proposals.done(token, result, now)) this.#planDueAt = now;
   }
 
   /**
@@ -191,7 +191,7 @@ export class Coordinator {
     if (leadership === undefined) return;
     if (voters !== undefined) leadership.votersAre(voters);
     leadership.detector.tick(now);
-    this.#book.tick(now);
+    this.#proposals.tick(now);
     this.#plansLeft = plansPerTickMax;
     this.#shardsLeft = Math.min(0, this.#shardsLeft) + shardsPerTick;
     for (const token of this.#rounds.expire(now, this.#state.settings.leaseMs)) {
@@ -212,7 +212,7 @@ export class Coordinator {
   ready(): CoordinatorReady | undefined {
     // One plan for all events of a turn: each would find most of the others' work.
     if (this.#planDueAt !== undefined) this.#plan(this.#planDueAt);
-    const proposals = this.#book.drain();
+    const proposals = this.#proposals.drain();
     const readIndex = this.#rounds.drain();
     const [messages, divergences] = [this.#messages, this.#divergences];
     const successor = this.#leadership?.takeSuccessor();
@@ -247,7 +247,7 @@ export class Coordinator {
     if (this.#plansLeft === 0 || this.#shardsLeft <= 0) return;
     this.#planDueAt = undefined;
     this.#lookedAt = now;
-    const messages = this.#leadership.plan(this.#state, now, this.#book);
+    const messages = this.#leadership.plan(this.#state, now, this.#proposals);
     if (messages === undefined) return;
     this.#plansLeft--;
     this.#shardsLeft -= this.#state.shards.length;

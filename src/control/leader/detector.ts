@@ -22,7 +22,7 @@ export class Detector {
   #unproved: Duration = 0;
   #lastTick: Instant;
   /** `#counted + #unproved` at the process's last heartbeat. */
-  readonly #heardAt = new Map<string, Duration>();
+  readonly #lastContactAt = new Map<string, Duration>();
 
   constructor(limits: DetectorLimits, now: Instant) {
     this.#limits = limits;
@@ -35,10 +35,10 @@ export class Detector {
    */
   changeLimits(limits: DetectorLimits, leaseMs: Duration): void {
     this.#limits = limits;
-    for (const [member, heardAt] of this.#heardAt) {
+    for (const [member, lastContactAt] of this.#lastContactAt) {
       // ⚑ silence-counts-anew
-      if (this.#counted - heardAt < leaseMs) {
-        this.#heardAt.set(member, this.#counted + this.#unproved);
+      if (this.#counted - lastContactAt < leaseMs) {
+        this.#lastContactAt.set(member, this.#counted + this.#unproved);
       }
     }
   }
@@ -58,21 +58,21 @@ export class Detector {
   }
 
   /** A heartbeat of this process arrived, or its silence is counted from now on. */
-  heard(member: Member): void {
-    this.#heardAt.set(memberText(member), this.#counted + this.#unproved);
+  recordContact(member: Member): void {
+    this.#lastContactAt.set(memberText(member), this.#counted + this.#unproved);
   }
 
   knows(member: Member): boolean {
-    return this.#heardAt.has(memberText(member));
+    return this.#lastContactAt.has(memberText(member));
   }
 
   /** How long this process has been silent, in counted time; 0 if it is not watched. */
   silence(member: Member): Duration {
-    const heardAt = this.#heardAt.get(memberText(member));
-    return heardAt === undefined ? 0 : Math.max(0, this.#counted - heardAt);
+    const lastContactAt = this.#lastContactAt.get(memberText(member));
+    return lastContactAt === undefined ? 0 : Math.max(0, this.#counted - lastContactAt);
   }
 
   forget(member: Member): void {
-    this.#heardAt.delete(memberText(member));
+    this.#lastContactAt.delete(memberText(member));
   }
 }

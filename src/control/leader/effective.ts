@@ -5,21 +5,25 @@ import type { NamespaceId, ShardId } from "../../model/ids.js";
 import { sameMember } from "../../model/shard-map.js";
 import type { PrimaryReport } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
-import type { ProposalBook } from "./proposals.js";
+import type { ProposalTracker } from "./proposals.js";
 import type { LeaderView } from "./roster.js";
 import type { ServeTimes } from "./serve-times.js";
 
 /** Proposes Effective for every namespace whose newest version runs in all shards. */
-export function planEffective(cluster: LeaderView, times: ServeTimes, book: ProposalBook): void {
+export function planEffective(
+  cluster: LeaderView,
+  times: ServeTimes,
+  proposals: ProposalTracker,
+): void {
   const { namespaces } = cluster.state;
-  if (!isReportAwaited(cluster.state) || book.isTopicBusy("effective")) return;
+  if (!isReportAwaited(cluster.state) || proposals.isTopicBusy("effective")) return;
   const reached = versionReached(cluster, times);
   const items: { namespace: NamespaceId; version: number }[] = [];
   for (const { id, version, effectiveVersion } of namespaces.values()) {
     if (effectiveVersion < version && version <= reached) items.push({ namespace: id, version });
   }
   if (items.length === 0) return;
-  book.propose({ kind: "effective", items }, { shards: [], nodes: [], topic: "effective" });
+  proposals.propose({ kind: "effective", items }, { shards: [], nodes: [], topic: "effective" });
 }
 
 /** By the namespaces, whether some change is not known to be in effect yet. */
@@ -43,7 +47,8 @@ function versionReached(cluster: LeaderView, times: ServeTimes): number {
     // reports meanwhile ⚑.
     const deposedMayServe = shard.takeover === "fenced" || shard.primary === undefined;
     if (deposedMayServe && !cluster.time.hasCome(times.notBefore(shard.id))) return 0;
-    // Without a primary nobody serves, and the next one first logs every config below its epoch.
+    // Without a primary nothing is served, and the next one first logs every config below its
+    // epoch.
     if (shard.primary === undefined) continue;
     const report = reports.get(shard.id);
     if (report?.epoch !== shard.epoch) return 0;

@@ -11,10 +11,10 @@ import {
 } from "../../model/shard-map.js";
 import type { FailoverItem } from "../commands/command.js";
 import type { LeaseGrantor } from "../lease/grantor.js";
-import type { PositionAnswer, PositionQuery } from "../lease/message.js";
+import type { PositionQuery, PositionResponse } from "../lease/message.js";
 import { chooseSuccessor, primaryCounts } from "./candidates.js";
-import { type PositionQuestion, PositionRounds } from "./positions.js";
-import type { ProposalBook } from "./proposals.js";
+import { type PositionRequest, PositionRounds } from "./positions.js";
+import type { ProposalTracker } from "./proposals.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
 
 /** Unanswered rounds after which a suspected node is fenced even without a successor. */
@@ -27,7 +27,7 @@ type Suspect = { readonly view: RosterEntry; readonly reason: string };
 export class Failovers {
   readonly #positions: PositionRounds;
   readonly #grantor: LeaseGrantor;
-  /** Rounds that brought no answer about a suspect's shards, by suspect. */
+  /** Rounds that brought no response about a suspect's shards, by suspect. */
   readonly #silentRounds = new Map<string, number>();
 
   constructor(term: Term, grantor: LeaseGrantor) {
@@ -35,9 +35,9 @@ export class Failovers {
     this.#grantor = grantor;
   }
 
-  /** Returns false for an answer from an older round. */
-  answered(from: NodeId, answer: PositionAnswer): boolean {
-    return this.#positions.answered(from, answer);
+  /** Returns false for a response from an older round. */
+  answered(from: NodeId, response: PositionResponse): boolean {
+    return this.#positions.answered(from, response);
   }
 
   /**
@@ -45,13 +45,13 @@ export class Failovers {
    * No node is suspected while `quiet` holds (a full lease after the election). Returns true if any
    * node's status changed.
    */
-  judgeNodes(cluster: LeaderView, book: ProposalBook, quiet: boolean): boolean {
+  evaluateNodes(cluster: LeaderView, proposals: ProposalTracker, quiet: boolean): boolean {
     let hasChanged = false;
     for (const view of cluster.roster.all) {
       const suspect = quiet ? undefined : suspicion(view, cluster);
       if (suspect !== undefined) {
         if (this.#grantor.freeze(view.member)) hasChanged = true;
-      } else if (!book.isNodeBusy(view.record.id)) {
+      } else if (!proposals.isNodeBusy(view.record.id)) {
         if (this.#grantor.thaw(view.member)) hasChanged = true;
       }
     }
@@ -61,36 +61,36 @@ export class Failovers {
   /** Proposes what the last round decided and begins the next one if needed. */
   plan(
     cluster: LeaderView,
-    book: ProposalBook,
+    proposals: ProposalTracker,
   ): readonly { readonly to: NodeId; readonly message: PositionQuery }[] {
-    const suspects = this.#suspects(cluster, book);
+    const suspects = this.#suspects(cluster, proposals);
     const needs = cluster.state.shards.filter(
-      (shard) => !book.isShardBusy(shard.id) && needsPrimary(shard, cluster, suspects),
+      (shard) => !proposals.isShardBusy(shard.id) && needsPrimary(shard, cluster, suspects),
     );
-    const questions = questionsOf(needs, cluster);
+    const questions = requestsOf(needs, cluster);
     if (this.#positions.shards !== undefined) {
       const isWide = cluster.state.settings.home !== "";
       if (!this.#positions.isOver(cluster.time, isWide)) return [];
-      this.#decide({ suspects, questions }, cluster, book);
+      this.#decide({ suspects, questions }, cluster, proposals);
     } else {
-      this.#fenceWithoutSuccessor({ suspects, questions }, book);
+      this.#fenceWithoutSuccessor({ suspects, questions }, proposals);
     }
-    const open = questions.filter(({ shard }) => !book.isShardBusy(shard.id));
+    const open = questions.filter(({ shard }) => !proposals.isShardBusy(shard.id));
     return open.length === 0 ? [] : this.#positions.begin(open, cluster.time.now);
   }
 
-  #suspects(cluster: LeaderView, book: ProposalBook): readonly Suspect[] {
+  #suspects(cluster: LeaderView, proposals: ProposalTracker): readonly Suspect[] {
     const suspects: Suspect[] = [];
     for (const view of cluster.roster.all) {
       const reason = suspicion(view, cluster);
       const trusted = reason === undefined || !this.#grantor.isFrozen(view.member);
-      if (!trusted && !book.isNodeBusy(view.record.id)) suspects.push({ view, reason });
+      if (!trusted && !proposals.isNodeBusy(view.record.id)) suspects.push({ view, reason });
     }
     return suspects;
   }
 
-  /** One entry for each suspect, and one for shards whose primary is cut off already. */
-  #decide(plan: FailoverPlan, cluster: LeaderView, book: ProposalBook): void {
+  /** One entry for each suspect, and one for shards whose primary is already unreachable. */
+  #decide(plan: FailoverPlan, cluster: LeaderView, proposals: ProposalTracker): void {
     const reports = this.#positions.finish();
     const { nodes, shards } = cluster.state;
     const primaries = primaryCounts(shards);
@@ -123,17 +123,17 @@ export class Failovers {
     }
     for (const suspect of plan.suspects) {
       const name = memberText(suspect.view.member);
-      this.#fence(suspect, items.get(name) ?? [], plan, book);
+      this.#fence(suspect, items.get(name) ?? [], plan, proposals);
       items.delete(name);
     }
     const rest = [...items.values()].flat();
-    if (rest.length > 0) proposeFailover(undefined, rest, "its primary is gone", book);
+    if (rest.length > 0) proposeFailover(undefined, rest, "its primary is gone", proposals);
   }
 
   /** Fences suspected nodes whose shards have no candidate whose position could be queried. */
-  #fenceWithoutSuccessor(plan: FailoverPlan, book: ProposalBook): void {
+  #fenceWithoutSuccessor(plan: FailoverPlan, proposals: ProposalTracker): void {
     for (const suspect of plan.suspects) {
-      if (!hasSuccessor(suspect, plan)) this.#fence(suspect, [], plan, book);
+      if (!hasSuccessor(suspect, plan)) this.#fence(suspect, [], plan, proposals);
     }
   }
 
@@ -141,7 +141,7 @@ export class Failovers {
     suspect: Suspect,
     items: readonly FailoverItem[],
     plan: FailoverPlan,
-    book: ProposalBook,
+    proposals: ProposalTracker,
   ): void {
     const { member } = suspect.view;
     const name = memberText(member);
@@ -152,13 +152,13 @@ export class Failovers {
       if (silent < silentRoundsMax) return;
     }
     this.#silentRounds.delete(name);
-    proposeFailover(member, items, suspect.reason, book);
+    proposeFailover(member, items, suspect.reason, proposals);
   }
 }
 
 type FailoverPlan = {
   readonly suspects: readonly Suspect[];
-  readonly questions: readonly PositionQuestion[];
+  readonly questions: readonly PositionRequest[];
 };
 
 /** Whether some shard of the suspect has a candidate that could be asked. */
@@ -170,11 +170,11 @@ function proposeFailover(
   fence: Member | undefined,
   items: readonly FailoverItem[],
   reason: string,
-  book: ProposalBook,
+  proposals: ProposalTracker,
 ): void {
   const shards = items.map(({ expect }) => expect.shard);
   const nodes = fence === undefined ? [] : [fence.node];
-  book.propose({ kind: "failover", fence, items, reason }, { shards, nodes });
+  proposals.propose({ kind: "failover", fence, items, reason }, { shards, nodes });
 }
 
 /**
@@ -206,13 +206,13 @@ function needsPrimary(shard: Shard, cluster: LeaderView, suspects: readonly Susp
   return suspects.some(({ view }) => view === primary);
 }
 
-function questionsOf(shards: readonly Shard[], cluster: LeaderView): readonly PositionQuestion[] {
+function requestsOf(shards: readonly Shard[], cluster: LeaderView): readonly PositionRequest[] {
   return shards
     .map((shard) => ({ shard, candidates: candidatesOf(shard, cluster) }))
     .filter(({ candidates }) => candidates.length > 0);
 }
 
-/** Live in-sync members of a current incarnation, without the present primary. */
+/** Live in-sync members of a current incarnation, without the current primary. */
 function candidatesOf(shard: Shard, { roster }: LeaderView): readonly Member[] {
   return shard.inSync.filter(
     (member) => !sameMember(member, shard.primary) && roster.isLive(member),
@@ -220,9 +220,9 @@ function candidatesOf(shard: Shard, { roster }: LeaderView): readonly Member[] {
 }
 
 /** Shards without a usable primary and without any live candidate. */
-export function heirlessShards(cluster: LeaderView, book: ProposalBook): readonly Shard[] {
+export function orphanedShards(cluster: LeaderView, proposals: ProposalTracker): readonly Shard[] {
   return cluster.state.shards.filter((shard) => {
-    if (book.isShardBusy(shard.id)) return false;
+    if (proposals.isShardBusy(shard.id)) return false;
     if (shard.epoch === 0) return true;
     const primary = cluster.roster.current(shard.primary);
     const cutOff = primary === undefined || primary.record.state === "FENCED";

@@ -4,21 +4,21 @@
 import { defaultNamespaceName, firstNamespaceConfig } from "../../model/namespace-config.js";
 import { firstBudget } from "../commands/budget.js";
 import type { ControlState, NodeRecord } from "../state/control-state.js";
-import type { ProposalBook } from "./proposals.js";
+import type { ProposalTracker } from "./proposals.js";
 
 const topic = "first-budget";
 
 /** Raises the first namespace's budget as far as the nodes allow, unless an operator has set it. */
-export function planFirstBudget(state: ControlState, book: ProposalBook): void {
+export function planFirstBudget(state: ControlState, proposals: ProposalTracker): void {
   const first = state.namespaces.get(defaultNamespaceName);
-  if (first === undefined || book.isTopicBusy(topic)) return;
+  if (first === undefined || proposals.isTopicBusy(topic)) return;
   const { config, name, version } = first;
   if (config.maxBytes >= firstNamespaceConfig.maxBytes || !wasCut(state)) return;
   const maxBytes = firstBudget(state, firstNamespaceConfig.maxBytes);
   if (maxBytes === undefined || maxBytes <= config.maxBytes) return;
   const next = { ...config, maxBytes };
   const command = { kind: "set-namespace", name, config: next, expectVersion: version } as const;
-  book.propose(command, { shards: [], nodes: [], topic });
+  proposals.propose(command, { shards: [], nodes: [], topic });
 }
 
 /**

@@ -7,24 +7,24 @@ import { type Member, memberText } from "../../model/shard-map.js";
 import type { IndirectProbeQuery, IndirectProbeResponse } from "../lease/message.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
 
-/** The first cluster version whose nodes know the question. */
+/** The first cluster version whose nodes know the request. */
 const version = 3;
-/** Rounds after which an answer is too old to prove anything. */
+/** Rounds after which a response is too old to prove anything. */
 const freshRounds = 3;
 
 export type Addressed = { readonly to: NodeId; readonly message: IndirectProbeQuery };
 
-type Answer = { readonly round: number; readonly heard: ReadonlySet<string> };
+type Reply = { readonly round: number; readonly heard: ReadonlySet<string> };
 
 /** Which nodes can reach which, as known in one leader's term. */
 export class IndirectProbe {
   readonly #term: Term;
   #round = 0;
-  #askedAt: Instant = longAgo;
-  /** The last answer of each process, for as long as it proves anything. */
-  readonly #answers = new Map<string, Answer>();
+  #requestedAt: Instant = longAgo;
+  /** The last response of each process, for as long as it proves anything. */
+  readonly #responses = new Map<string, Reply>();
   /** The last round in which any node reached a process. */
-  readonly #heardIn = new Map<string, number>();
+  readonly #seenInRound = new Map<string, number>();
 
   constructor(term: Term) {
     this.#term = term;
@@ -33,16 +33,18 @@ export class IndirectProbe {
   /** Whether the last round is over, so that the next one can begin. */
   isOver({ state, time }: LeaderView): boolean {
     if (state.clusterVersion < version) return false;
-    return time.hasCome(after(this.#askedAt, everyMs(state.settings.leaseMs)));
+    return time.hasCome(after(this.#requestedAt, everyMs(state.settings.leaseMs)));
   }
 
   /** Begins a round: asks these nodes which peers they can reach. */
-  ask(asked: readonly RosterEntry[], { state, time }: LeaderView): readonly Addressed[] {
-    this.#askedAt = time.now;
+  ask(requested: readonly RosterEntry[], { state, time }: LeaderView): readonly Addressed[] {
+    this.#requestedAt = time.now;
     this.#round++;
     const since = this.#round - freshRounds;
-    for (const [name, round] of this.#heardIn) if (round < since) this.#heardIn.delete(name);
-    for (const [name, { round }] of this.#answers) if (round < since) this.#answers.delete(name);
+    for (const [name, round] of this.#seenInRound)
+      if (round < since) this.#seenInRound.delete(name);
+    for (const [name, { round }] of this.#responses)
+      if (round < since) this.#responses.delete(name);
     const nodes = [...state.nodes.values()].flatMap((node) => {
       return node.state === "GONE" ? [] : [node.id];
     });
@@ -50,32 +52,32 @@ export class IndirectProbe {
       kind: "hearing-query",
       term: this.#term,
       round: this.#round,
-      // The answers must be here before the next round.
+      // The responses must be here before the next round.
       withinMs: Math.floor(everyMs(state.settings.leaseMs) / 2),
       nodes,
     };
-    return asked.map(({ record }) => ({ to: record.id, message }));
+    return requested.map(({ record }) => ({ to: record.id, message }));
   }
 
-  /** Returns false for an answer that came too late to count. */
+  /** Returns false for a response that came too late to count. */
   answered(from: NodeId, { term, round, incarnation, heard }: IndirectProbeResponse): boolean {
     if (term !== this.#term || round > this.#round || round <= this.#round - freshRounds) {
       return false;
     }
     const name = memberText({ node: from, incarnation });
-    if ((this.#answers.get(name)?.round ?? 0) >= round) return false;
+    if ((this.#responses.get(name)?.round ?? 0) >= round) return false;
     const names = heard.map(memberText);
-    this.#answers.set(name, { round, heard: new Set(names) });
+    this.#responses.set(name, { round, heard: new Set(names) });
     for (const one of names) {
-      this.#heardIn.set(one, Math.max(round, this.#heardIn.get(one) ?? 0));
+      this.#seenInRound.set(one, Math.max(round, this.#seenInRound.get(one) ?? 0));
     }
     return true;
   }
 
   /** The processes that this one reached in the last round; undefined = it has not reported. */
   by(member: Member): ReadonlySet<string> | undefined {
-    const answer = this.#answers.get(memberText(member));
-    return answer?.round === this.#round ? answer.heard : undefined;
+    const response = this.#responses.get(memberText(member));
+    return response?.round === this.#round ? response.heard : undefined;
   }
 
   /**
@@ -86,17 +88,17 @@ export class IndirectProbe {
     if (state.clusterVersion < version) return true;
     const since = this.#round - freshRounds;
     if (since < 0) return false;
-    const hasSaid = ({ member }: RosterEntry): boolean =>
-      (this.#answers.get(memberText(member))?.round ?? 0) > since;
+    const hasReported = ({ member }: RosterEntry): boolean =>
+      (this.#responses.get(memberText(member))?.round ?? 0) > since;
     const reached = roster.all.filter(({ live, returned }) => live || returned);
     return (
-      reached.every(hasSaid) &&
-      members.every((one) => (this.#heardIn.get(memberText(one)) ?? 0) <= since)
+      reached.every(hasReported) &&
+      members.every((one) => (this.#seenInRound.get(memberText(one)) ?? 0) <= since)
     );
   }
 }
 
-/** Two rounds fit into a lease: who leads can change before any lease has ended. */
+/** Two rounds fit into a lease: leadership can change before any lease has ended. */
 function everyMs(leaseMs: Duration): Duration {
   return leaseMs / 4;
 }

@@ -7,14 +7,16 @@ import { type Member, memberText, type Shard } from "../../model/shard-map.js";
 import type { IndirectProbe } from "./indirect-probe.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
 
-/** Who votes, and which of them leads. */
+/** The voters and their leader. */
 export type Voters = { readonly self: NodeId; readonly ids: readonly NodeId[] };
 
 /** How long the home region must have had a better leader before that one takes over. */
-const restMs: Duration = 3000;
+const cooldownMs: Duration = 3000;
 /** After a transfer that did not work: how long until the next one. */
 const pauseMs: Duration = 5000;
-/** Rounds in which another voter must have reached more than the leader: one answer may be lost. */
+/**
+ * Rounds in which another voter must have reached more than the leader: one response may be lost.
+ */
 const roundsMin = 2;
 
 /** What a voter reaches. Compared from left to right. */
@@ -28,7 +30,7 @@ export class LeaderChoice {
   #triedAt: Instant = longAgo;
 
   /** Whether another voter may be a better leader although every shard is served. */
-  isAbroad({ state, roster }: LeaderView, { self, ids }: Voters): boolean {
+  isRemote({ state, roster }: LeaderView, { self, ids }: Voters): boolean {
     const { home } = state.settings;
     if (home === "" || ids.length < 2 || state.nodes.get(self)?.region === home) return false;
     return roster.all.some(({ record, live }) => {
@@ -39,12 +41,12 @@ export class LeaderChoice {
 
   /**
    * The voter that should lead instead; undefined = none, or not yet. Call it once after each round
-   * of `hearing`.
+   * of `probe`.
    */
-  next(cluster: LeaderView, hearing: IndirectProbe, { self, ids }: Voters): NodeId | undefined {
+  next(cluster: LeaderView, probe: IndirectProbe, { self, ids }: Voters): NodeId | undefined {
     const { roster, time } = cluster;
     const voters = roster.all.filter(({ record }) => ids.includes(record.id));
-    const reachOf = (entry: RosterEntry) => reach(entry, voters, cluster, hearing);
+    const reachOf = (entry: RosterEntry) => reach(entry, voters, cluster, probe);
     const leader = voters.find(({ record }) => record.id === self);
     const own = leader && reachOf(leader);
     const [best] = voters
@@ -66,7 +68,7 @@ export class LeaderChoice {
     const { rounds, since } = this.#better;
     // The leader cannot reach part of the cluster, so the transfer must not wait.
     const isUrgent = best.its[0] > own[0] || best.its[1] > own[1];
-    const isSure = isUrgent ? rounds >= roundsMin : time.hasCome(after(since, restMs));
+    const isSure = isUrgent ? rounds >= roundsMin : time.hasCome(after(since, cooldownMs));
     // ⚑ lead-where-copies-are
     if (!isSure || !time.hasCome(after(this.#triedAt, pauseMs))) return undefined;
     this.#triedAt = time.now;
@@ -74,24 +76,26 @@ export class LeaderChoice {
   }
 }
 
-/** undefined = it has not said, or could not lead: it does not reach a majority of the voters. */
+/**
+ * undefined = it has not reported, or could not lead: it does not reach a majority of the voters.
+ */
 function reach(
   { member, record }: RosterEntry,
   voters: readonly RosterEntry[],
   { state, roster }: LeaderView,
-  hearing: IndirectProbe,
+  probe: IndirectProbe,
 ): Reach | undefined {
-  const heard = hearing.by(member);
+  const heard = probe.by(member);
   if (heard === undefined) return undefined;
-  const hears = (one: Member): boolean => heard.has(memberText(one));
+  const reaches = (one: Member): boolean => heard.has(memberText(one));
   const majority = Math.floor(voters.length / 2) + 1;
-  if (voters.filter((one) => hears(one.member)).length < majority) return undefined;
+  if (voters.filter((one) => reaches(one.member)).length < majority) return undefined;
   const { home } = state.settings;
-  const isServable = ({ inSync }: Shard): boolean => inSync.some(hears);
+  const isServable = ({ inSync }: Shard): boolean => inSync.some(reaches);
   const atHome = roster.all.filter((one) => home !== "" && one.record.region === home);
   return [
     state.shards.filter(isServable).length,
-    atHome.filter((one) => hears(one.member)).length,
+    atHome.filter((one) => reaches(one.member)).length,
     Number(home !== "" && record.region === home),
   ];
 }

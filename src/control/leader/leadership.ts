@@ -11,7 +11,7 @@ import type {
   Heartbeat,
   IndirectProbeResponse,
   LeaseMessage,
-  PositionAnswer,
+  PositionResponse,
 } from "../lease/message.js";
 import { PermitLender } from "../origin/lender.js";
 import type { ControlState } from "../state/control-state.js";
@@ -19,24 +19,24 @@ import { Absences, type Announcements } from "./absences.js";
 import { ColdStarts } from "./cold-shards.js";
 import { Detector, type DetectorLimits } from "./detector.js";
 import { planEffective } from "./effective.js";
-import { Failovers, heirlessShards } from "./failover.js";
+import { Failovers, orphanedShards } from "./failover.js";
 import { planFirstBudget } from "./first-budget.js";
 import { IndirectProbe } from "./indirect-probe.js";
 import { LeaderChoice, type Voters } from "./leader-choice.js";
 import { NodeStates } from "./node-states.js";
-import { CopyRepair } from "./placement/copy-repair.js";
 import { HandOvers } from "./placement/hand-over.js";
 import { Merging } from "./placement/merging.js";
 import { MoveSchedule } from "./placement/move-schedule.js";
 import { Newcomers } from "./placement/newcomers.js";
 import { PrimaryBalance } from "./placement/primary-balance.js";
+import { ReplicaRepair } from "./placement/replica-repair.js";
 import { ReturnedNodes } from "./placement/returned-nodes.js";
 import { SlowJoins } from "./placement/slow-joins.js";
 import { PlanTime } from "./plan-time.js";
-import type { ProposalBook } from "./proposals.js";
+import type { ProposalTracker } from "./proposals.js";
+import { ExcludedRegions } from "./regions/excluded-regions.js";
 import { FollowerPlan } from "./regions/follower-plan.js";
-import { planEndOfGivingUp } from "./regions/given-up.js";
-import { LeftOutRegions } from "./regions/left-out.js";
+import { planEndOfGivingUp } from "./regions/lost-region.js";
 import { Promotions } from "./regions/promotions.js";
 import { type PlanBasis, Replanning } from "./replanning.js";
 import { type LeaderView, Roster, type RosterEntry } from "./roster.js";
@@ -65,17 +65,17 @@ export class Leadership {
   readonly #promotions: Promotions;
   readonly #handOvers = new HandOvers();
   readonly #merging = new Merging();
-  readonly #hearing: IndirectProbe;
+  readonly #probe: IndirectProbe;
   readonly #leaderChoice = new LeaderChoice();
   readonly #nodes = new NodeStates();
   readonly #absences: Absences;
-  readonly #copies = new CopyRepair();
-  readonly #leftOut = new LeftOutRegions();
+  readonly #replicas = new ReplicaRepair();
+  readonly #leftOut = new ExcludedRegions();
   readonly #followers: FollowerPlan;
   readonly #moves = new MoveSchedule();
   readonly #returned: ReturnedNodes;
   readonly #newcomers = new Newcomers();
-  readonly #leveling: PrimaryBalance;
+  readonly #primaryBalance: PrimaryBalance;
   readonly #slowJoins = new SlowJoins();
   readonly #leaseChange = new LeaseChange();
   readonly #lender: PermitLender;
@@ -95,15 +95,15 @@ export class Leadership {
     this.#failovers = new Failovers(term, this.grantor);
     this.#colds = new ColdStarts(expectedNodes, electedAt);
     this.#promotions = new Promotions(term);
-    this.#hearing = new IndirectProbe(term);
+    this.#probe = new IndirectProbe(term);
     this.#followers = new FollowerPlan(term);
     this.#returned = new ReturnedNodes(expectedNodes);
-    this.#leveling = new PrimaryBalance(electedAt);
+    this.#primaryBalance = new PrimaryBalance(electedAt);
     this.#lender = new PermitLender(state, electedAt);
     this.#watch(state);
   }
 
-  /** Who votes now: one of them may be a better leader. */
+  /** The current voters: one of them may be a better leader. */
   votersAre(voters: Voters): void {
     this.#voters = voters;
   }
@@ -116,12 +116,12 @@ export class Leadership {
   }
 
   /** Returns false for a heartbeat older than one already received. */
-  heard(heartbeat: Heartbeat, state: ControlState, now: Instant): boolean {
+  onHeartbeat(heartbeat: Heartbeat, state: ControlState, now: Instant): boolean {
     if (!this.grantor.arrived(heartbeat)) return false;
-    this.#lender.heard(heartbeat, state, now);
+    this.#lender.onHeartbeat(heartbeat, state, now);
     // A process that no confirmation reaches cannot serve, so its heartbeats do not count.
-    if (this.grantor.hears(heartbeat)) this.detector.heard(heartbeat);
-    this.#nodes.heard(heartbeat, now);
+    if (this.grantor.isInContact(heartbeat)) this.detector.recordContact(heartbeat);
+    this.#nodes.onHeartbeat(heartbeat, now);
     return true;
   }
 
@@ -130,25 +130,25 @@ export class Leadership {
     return this.grantor.heartbeatOf(member)?.leaving === true || this.grantor.gaveUp(member);
   }
 
-  /** Returns false for an answer from an older round. */
-  positionAnswered(from: NodeId, answer: PositionAnswer): boolean {
+  /** Returns false for a response from an older round. */
+  onPositionResponse(from: NodeId, response: PositionResponse): boolean {
     const isAwaited =
-      this.#failovers.answered(from, answer) ||
-      this.#promotions.answered(from, answer) ||
-      this.#followers.answered(from, answer);
+      this.#failovers.answered(from, response) ||
+      this.#promotions.answered(from, response) ||
+      this.#followers.answered(from, response);
     // ⚑ plan-follows-answers
     if (isAwaited) this.#replanning.changed();
     return isAwaited;
   }
 
-  /** Returns false for an answer that no longer counts. */
-  hearingAnswered(from: NodeId, answer: IndirectProbeResponse): boolean {
-    const isNew = this.#hearing.answered(from, answer);
+  /** Returns false for a response that no longer counts. */
+  onProbeResponse(from: NodeId, response: IndirectProbeResponse): boolean {
+    const isNew = this.#probe.answered(from, response);
     if (isNew) this.#replanning.changed();
     return isNew;
   }
 
-  /** Notes the changes of an applied batch. Call it before planning or granting. */
+  /** Records the changes of an applied batch. Call it before planning or granting. */
   applied(before: ControlState, state: ControlState, now: Instant): void {
     const leaseEnd = (member: Member) => this.#leaseEnd(member, state);
     this.#times.observe({ before, after: state, now, leaseEnd });
@@ -157,10 +157,10 @@ export class Leadership {
       this.detector.changeLimits(detectorLimits(state.settings), before.settings.leaseMs);
     }
     if (before.nodes === state.nodes) return;
-    this.#noteFences(before, state);
+    this.#recordFences(before, state);
     this.#nodes.applied(before, state);
     this.#colds.applied(before, state, now);
-    this.#leveling.applied(before, state, now);
+    this.#primaryBalance.applied(before, state, now);
     this.#watch(state);
     this.grantor.prune(state, now);
   }
@@ -176,52 +176,56 @@ export class Leadership {
    * Checks everything once, if anything has changed since the last time; adds proposals to the book
    * and returns the messages to send. undefined = nothing has changed.
    */
-  plan(state: ControlState, now: Instant, book: ProposalBook): readonly Addressed[] | undefined {
+  plan(
+    state: ControlState,
+    now: Instant,
+    proposals: ProposalTracker,
+  ): readonly Addressed[] | undefined {
     const roster = new Roster(state, this.detector, this.grantor);
-    const basis: PlanBasis = { state, roster, proposals: book.changes };
+    const basis: PlanBasis = { state, roster, proposals: proposals.changes };
     if (!this.#plansAlways && !this.#replanning.isDue(basis, now)) return undefined;
     const time = new PlanTime(now);
     const slow = this.#slowJoins.among(state.shards, time);
-    const messages = this.#planAll({ state, roster, slow, time }, book);
+    const messages = this.#planAll({ state, roster, slow, time }, proposals);
     this.#replanning.planned(basis, time);
     // A request is repeated after a while, which only the next plan knows.
     if (messages.length > 0) this.#replanning.changed();
     return messages;
   }
 
-  #planAll(before: LeaderView, book: ProposalBook): readonly Addressed[] {
+  #planAll(before: LeaderView, proposals: ProposalTracker): readonly Addressed[] {
     const { state, time } = before;
     const quiet = !time.hasCome(after(this.#electedAt, fullLease(state.settings)));
-    const isNew = this.#failovers.judgeNodes(before, book, quiet);
+    const isNew = this.#failovers.evaluateNodes(before, proposals, quiet);
     // Rebuild the roster: a node that has just become suspected must not be assigned anything.
     const roster = isNew ? new Roster(state, this.detector, this.grantor) : before.roster;
     const cluster: LeaderView = { ...before, roster };
     const messages: Addressed[] = [];
-    if (!quiet) messages.push(...this.#failovers.plan(cluster, book));
-    const hearing = this.#hearing;
-    messages.push(...this.#listen(cluster, book));
+    if (!quiet) messages.push(...this.#failovers.plan(cluster, proposals));
+    const probe = this.#probe;
+    messages.push(...this.#listen(cluster, proposals));
     const absent = this.#absences.at(cluster);
     const { awaited } = absent;
-    const followed = this.#colds.plan(cluster, book, { quiet, hearing, awaited });
-    messages.push(...this.#promotions.plan(followed, cluster, book));
-    this.#nodes.plan(cluster, book);
-    messages.push(...this.#handOvers.plan(cluster, book));
-    this.#merging.plan(cluster, book);
+    const followed = this.#colds.plan(cluster, proposals, { quiet, probe, awaited });
+    messages.push(...this.#promotions.plan(followed, cluster, proposals));
+    this.#nodes.plan(cluster, proposals);
+    messages.push(...this.#handOvers.plan(cluster, proposals));
+    this.#merging.plan(cluster, proposals);
     const isGiving = (node: NodeId) => this.#handOvers.isGiving(node);
-    messages.push(...this.#copies.plan(cluster, book, absent, isGiving));
-    messages.push(...this.#followers.plan(cluster, book, absent.lost));
-    this.#moves.plan(cluster, book);
+    messages.push(...this.#replicas.plan(cluster, proposals, absent, isGiving));
+    messages.push(...this.#followers.plan(cluster, proposals, absent.lost));
+    this.#moves.plan(cluster, proposals);
     // ⚑ returned-node-works
-    this.#returned.plan(cluster, book);
+    this.#returned.plan(cluster, proposals);
     // ⚑ newcomer-gets-its-share
-    this.#newcomers.plan(cluster, book);
-    this.#leftOut.plan(cluster, book);
-    planEndOfGivingUp(cluster, book);
+    this.#newcomers.plan(cluster, proposals);
+    this.#leftOut.plan(cluster, proposals);
+    planEndOfGivingUp(cluster, proposals);
     // ⚑ primaries-return
-    this.#leveling.plan(cluster, book, absent.awaited.size > 0);
-    planFirstBudget(state, book);
-    planEffective(cluster, this.#times, book);
-    this.#stepLease(state.settings, time, book);
+    this.#primaryBalance.plan(cluster, proposals, absent.awaited.size > 0);
+    planFirstBudget(state, proposals);
+    planEffective(cluster, this.#times, proposals);
+    this.#stepLease(state.settings, time, proposals);
     return messages;
   }
 
@@ -229,30 +233,30 @@ export class Leadership {
    * Sends indirect probes while a node that the shards need is unreachable: to the voters, since
    * one of them may be a better leader, and to all nodes while a shard may have to restart empty.
    */
-  #listen(cluster: LeaderView, book: ProposalBook): readonly Addressed[] {
+  #listen(cluster: LeaderView, proposals: ProposalTracker): readonly Addressed[] {
     const { roster } = cluster;
-    const areAwaited = heirlessShards(cluster, book).some(({ epoch, inSync }) => {
+    const areAwaited = orphanedShards(cluster, proposals).some(({ epoch, inSync }) => {
       return epoch > 0 && inSync.some((member) => roster.mayReturn(member));
     });
-    if (!areAwaited && !this.#leaderChoice.isAbroad(cluster, this.#voters)) return [];
-    if (!this.#hearing.isOver(cluster)) return [];
-    this.#successor = this.#leaderChoice.next(cluster, this.#hearing, this.#voters);
+    if (!areAwaited && !this.#leaderChoice.isRemote(cluster, this.#voters)) return [];
+    if (!this.#probe.isOver(cluster)) return [];
+    this.#successor = this.#leaderChoice.next(cluster, this.#probe, this.#voters);
     const areAllAsked = areAwaited && cluster.state.settings.onNoReplica === "cold";
     const isAsked = ({ live, returned, record }: RosterEntry): boolean =>
       (live || returned) && (areAllAsked || this.#voters.ids.includes(record.id));
-    return this.#hearing.ask(roster.all.filter(isAsked), cluster);
+    return this.#probe.ask(roster.all.filter(isAsked), cluster);
   }
 
-  #stepLease(settings: Settings, time: PlanTime, book: ProposalBook): void {
+  #stepLease(settings: Settings, time: PlanTime, proposals: ProposalTracker): void {
     const topic = "lease";
     const dueAt = this.#leaseChange.dueAt(settings, time.now);
-    if (!time.hasCome(dueAt) || book.isTopicBusy(topic)) return;
+    if (!time.hasCome(dueAt) || proposals.isTopicBusy(topic)) return;
     const { leaseMs, leaseWaitMs, leaseGoalMs } = settings;
     const expect = { leaseMs, leaseWaitMs, leaseGoalMs };
-    book.propose({ kind: "step-lease", expect }, { shards: [], nodes: [], topic });
+    proposals.propose({ kind: "step-lease", expect }, { shards: [], nodes: [], topic });
   }
 
-  #noteFences(before: ControlState, state: ControlState): void {
+  #recordFences(before: ControlState, state: ControlState): void {
     for (const { id, incarnation, state: now } of state.nodes.values()) {
       if (now !== "FENCED" || before.nodes.get(id)?.state === "FENCED") continue;
       this.grantor.fenced({ node: id, incarnation }, state.appliedIndex);
@@ -263,7 +267,7 @@ export class Leadership {
   #watch(state: ControlState): void {
     for (const { id, incarnation } of state.nodes.values()) {
       const member = { node: id, incarnation };
-      if (!this.detector.knows(member)) this.detector.heard(member);
+      if (!this.detector.knows(member)) this.detector.recordContact(member);
     }
   }
 

@@ -10,7 +10,7 @@ import type { Heartbeat } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
 import { isEligible, memberOf } from "../state/registry.js";
 import type { PlanTime } from "./plan-time.js";
-import type { ProposalBook } from "./proposals.js";
+import type { ProposalTracker } from "./proposals.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
 
 /** A node that gives up its lease twice within this time is drained, so that it does not flap. */
@@ -31,7 +31,7 @@ export class NodeStates {
   readonly #resume = new Map<ShardId, Epoch>();
 
   /** Counts how often a process gives up its lease. */
-  heard(heartbeat: Heartbeat, now: Instant): void {
+  onHeartbeat(heartbeat: Heartbeat, now: Instant): void {
     if (heartbeat.gaveUpThrough === 0) return;
     const name = memberText(heartbeat);
     const given = this.#givenUp.get(name) ?? { through: 0, times: [] };
@@ -42,7 +42,7 @@ export class NodeStates {
     this.#givenUp.set(name, given);
   }
 
-  /** Notes the nodes that the applied batch unfenced. */
+  /** Records the nodes that the applied batch unfenced. */
   applied(before: ControlState, after: ControlState): void {
     for (const node of after.nodes.values()) {
       const was = before.nodes.get(node.id);
@@ -55,30 +55,30 @@ export class NodeStates {
     }
   }
 
-  plan(cluster: LeaderView, book: ProposalBook): void {
+  plan(cluster: LeaderView, proposals: ProposalTracker): void {
     for (const view of cluster.roster.all) {
-      if (book.isNodeBusy(view.record.id)) continue;
-      if (view.returned) this.#unfence(view, cluster, book);
-      else if (view.live) this.#setState(view, cluster, book);
+      if (proposals.isNodeBusy(view.record.id)) continue;
+      if (view.returned) this.#unfence(view, cluster, proposals);
+      else if (view.live) this.#setState(view, cluster, proposals);
     }
-    this.#resumeShards(cluster, book);
+    this.#resumeShards(cluster, proposals);
   }
 
   /** Not while a failover of its shards is pending. */
-  #unfence(view: RosterEntry, { state }: LeaderView, book: ProposalBook): void {
+  #unfence(view: RosterEntry, { state }: LeaderView, proposals: ProposalTracker): void {
     const pending = state.shards.some(
-      (shard) => sameMember(shard.primary, view.member) && book.isShardBusy(shard.id),
+      (shard) => sameMember(shard.primary, view.member) && proposals.isShardBusy(shard.id),
     );
     if (pending) return;
     const nodes = [view.record.id];
-    book.propose({ kind: "unfence", node: view.member }, { shards: [], nodes });
+    proposals.propose({ kind: "unfence", node: view.member }, { shards: [], nodes });
   }
 
-  #setState(view: RosterEntry, cluster: LeaderView, book: ProposalBook): void {
+  #setState(view: RosterEntry, cluster: LeaderView, proposals: ProposalTracker): void {
     const { member, record, heartbeat } = view;
     const propose = (to: Omit<SetNodeState, "kind" | "node">): void => {
       const nodes = [record.id];
-      book.propose({ kind: "set-node-state", node: member, ...to }, { shards: [], nodes });
+      proposals.propose({ kind: "set-node-state", node: member, ...to }, { shards: [], nodes });
     };
     const returns = cluster.state.clusterVersion >= announcingVersion;
     const isAnnounced = record.leftAt !== undefined || record.drained || !returns;
@@ -95,13 +95,13 @@ export class NodeStates {
       return;
     }
     this.#resting.delete(memberText(member));
-    if (flapping && this.#canRest(view, cluster, book)) {
+    if (flapping && this.#canRest(view, cluster, proposals)) {
       const reason = "the node relinquished its lease twice within a minute";
       propose({ state: "DRAINING", resting: true, reason });
     }
   }
 
-  /** Whether it has rested long enough while this leader watched. */
+  /** Whether its temporary drain has lasted long enough under this leader. */
   #hasRested(member: Member, time: PlanTime): boolean {
     const name = memberText(member);
     const since = this.#resting.get(name) ?? time.now;
@@ -117,15 +117,15 @@ export class NodeStates {
   }
 
   /** Whether enough others can hold all replicas: a busy machine must not drain itself. */
-  #canRest(view: RosterEntry, { roster, state }: LeaderView, book: ProposalBook): boolean {
+  #canRest(view: RosterEntry, { roster, state }: LeaderView, proposals: ProposalTracker): boolean {
     const others = roster.active.filter(({ member, record }) => {
       // A node that is about to be drained does not count.
-      return !book.isNodeBusy(record.id) && !sameMember(member, view.member);
+      return !proposals.isNodeBusy(record.id) && !sameMember(member, view.member);
     });
     return others.length >= state.settings.copies;
   }
 
-  #resumeShards({ state, roster }: LeaderView, book: ProposalBook): void {
+  #resumeShards({ state, roster }: LeaderView, proposals: ProposalTracker): void {
     const items = [];
     for (const [id, epoch] of this.#resume) {
       const shard = state.shards[id];
@@ -133,13 +133,13 @@ export class NodeStates {
         this.#resume.delete(id);
         continue;
       }
-      if (book.isShardBusy(id) || !roster.isLive(shard.primary)) continue;
+      if (proposals.isShardBusy(id) || !roster.isLive(shard.primary)) continue;
       const to = shard.primary;
       items.push({ expect: expectationOf(shard), to, cold: false, keptThrough: 0 });
     }
     if (items.length === 0) return;
     const reason = "its primary came back";
     const shards = items.map(({ expect }) => expect.shard);
-    book.propose({ kind: "failover", fence: undefined, items, reason }, { shards, nodes: [] });
+    proposals.propose({ kind: "failover", fence: undefined, items, reason }, { shards, nodes: [] });
   }
 }

@@ -4,7 +4,7 @@
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { NodeId, ShardId, Term } from "../../model/ids.js";
 import type { Member, Shard } from "../../model/shard-map.js";
-import type { PositionAnswer, PositionQuery, PositionReport } from "../lease/message.js";
+import type { PositionQuery, PositionReport, PositionResponse } from "../lease/message.js";
 import type { PlanTime } from "./plan-time.js";
 
 /**
@@ -18,7 +18,7 @@ const positionWaitMs: { readonly first: Duration; readonly most: Duration } = {
 
 export type CandidatePosition = PositionReport & { readonly member: Member };
 
-export type PositionQuestion = { readonly shard: Shard; readonly candidates: readonly Member[] };
+export type PositionRequest = { readonly shard: Shard; readonly candidates: readonly Member[] };
 
 type Round = {
   readonly number: number;
@@ -35,7 +35,7 @@ export class PositionRounds {
   #round: Round | undefined;
   #waitMs = positionWaitMs.first;
   /** How long a round waits at least, now and in the one before. */
-  #patience = { now: positionWaitMs.first, before: positionWaitMs.first };
+  #timeouts = { now: positionWaitMs.first, before: positionWaitMs.first };
 
   /** @param numbersAfter distinguishes these rounds from others of the same leader */
   constructor(term: Term, numbersAfter = 0) {
@@ -50,38 +50,38 @@ export class PositionRounds {
 
   /** Begins a round and forgets the one before. */
   begin(
-    questions: readonly PositionQuestion[],
+    requests: readonly PositionRequest[],
     now: Instant,
   ): readonly { readonly to: NodeId; readonly message: PositionQuery }[] {
-    const asked = new Map<NodeId, { member: Member; shards: Shard[] }>();
-    for (const { shard, candidates } of questions) {
+    const requested = new Map<NodeId, { member: Member; shards: Shard[] }>();
+    for (const { shard, candidates } of requests) {
       for (const member of candidates) {
-        const entry = asked.get(member.node) ?? { member, shards: [] };
+        const entry = requested.get(member.node) ?? { member, shards: [] };
         entry.shards.push(shard);
-        asked.set(member.node, entry);
+        requested.set(member.node, entry);
       }
     }
     this.#lastNumber++;
     this.#round = {
       number: this.#lastNumber,
       startedAt: now,
-      shards: new Map(questions.map(({ shard }) => [shard.id, shard])),
-      awaited: new Map([...asked].map(([node, { member }]) => [node, member])),
+      shards: new Map(requests.map(({ shard }) => [shard.id, shard])),
+      awaited: new Map([...requested].map(([node, { member }]) => [node, member])),
       reports: new Map(),
     };
-    return [...asked].map(([to, { shards }]) => ({ to, message: this.#query(shards) }));
+    return [...requested].map(([to, { shards }]) => ({ to, message: this.#query(shards) }));
   }
 
   /** Returns false if the current round does not await this answer ⚑. */
-  answered(from: NodeId, answer: PositionAnswer): boolean {
+  answered(from: NodeId, response: PositionResponse): boolean {
     const round = this.#round;
-    if (round === undefined || answer.term !== this.#term || answer.round !== round.number) {
+    if (round === undefined || response.term !== this.#term || response.round !== round.number) {
       return false;
     }
     const member = round.awaited.get(from);
-    if (member === undefined || member.incarnation !== answer.incarnation) return false;
+    if (member === undefined || member.incarnation !== response.incarnation) return false;
     round.awaited.delete(from);
-    for (const report of answer.answers) {
+    for (const report of response.answers) {
       if (round.shards.get(report.shard)?.epoch !== report.epoch) continue;
       const reports = round.reports.get(report.shard) ?? [];
       reports.push({ ...report, member });
@@ -97,16 +97,16 @@ export class PositionRounds {
   isOver(time: PlanTime, isWide: boolean): boolean {
     const round = this.#round;
     if (round === undefined) return false;
-    const waitMs = Math.max(this.#patience.now, isWide ? this.#waitMs : positionWaitMs.first);
+    const waitMs = Math.max(this.#timeouts.now, isWide ? this.#waitMs : positionWaitMs.first);
     return round.awaited.size === 0 || time.hasCome(after(round.startedAt, waitMs));
   }
 
-  /** Ends the round and returns its answers. */
+  /** Ends the round and returns its responses. */
   finish(): ReadonlyMap<ShardId, readonly CandidatePosition[]> {
     const reports = this.#round?.reports ?? new Map<ShardId, CandidatePosition[]>();
     this.#waitMs =
       reports.size > 0 ? positionWaitMs.first : Math.min(2 * this.#waitMs, positionWaitMs.most);
-    this.#patience = { now: positionWaitMs.first, before: this.#patience.now };
+    this.#timeouts = { now: positionWaitMs.first, before: this.#timeouts.now };
     this.#round = undefined;
     return reports;
   }
@@ -116,7 +116,7 @@ export class PositionRounds {
    * records. The next one waits longer for it; otherwise its response would always be too late.
    */
   waitLonger(): void {
-    this.#patience.now = Math.min(2 * this.#patience.before, positionWaitMs.most);
+    this.#timeouts.now = Math.min(2 * this.#timeouts.before, positionWaitMs.most);
   }
 
   #query(shards: readonly Shard[]): PositionQuery {

@@ -22,7 +22,7 @@ const pauseMaxMs: Duration = 2000;
 type Entry = { readonly scope: ProposalScope; heldUntil: Instant | undefined };
 
 /** Keeps proposals from their creation until their result is known. */
-export class ProposalBook {
+export class ProposalTracker {
   #lastToken = 0;
   /** In flight, or recently rejected. */
   readonly #entries = new Map<number, Entry>();

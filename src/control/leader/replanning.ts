@@ -9,7 +9,7 @@ import type { PlanTime } from "./plan-time.js";
 import type { Roster, RosterEntry } from "./roster.js";
 
 /** However little happens, a plan is made this often: an overlooked change must not last. */
-const restMsMax: Duration = 30_000;
+const pauseMsMax: Duration = 30_000;
 
 /** Everything that plans read, apart from time and their own notes. */
 export type PlanBasis = {
@@ -45,10 +45,10 @@ export class Replanning {
    */
   planned(basis: PlanBasis, time: PlanTime): void {
     this.#basis = basis;
-    this.#next = earlier(time.next, after(time.now, restMsMax));
+    this.#next = earlier(time.next, after(time.now, pauseMsMax));
   }
 
-  /** Something else changed that plans read: an answer came, or a request was sent. */
+  /** Something else changed that plans read: a response came, or a request was sent. */
   changed(): void {
     this.#basis = undefined;
   }
@@ -67,11 +67,11 @@ function isUnchanged(
     entry.missing === last.missing &&
     entry.gaveUp === last.gaveUp &&
     (entry.heartbeat === last.heartbeat ||
-      (!areReportsRead && saysNothingNew(entry.heartbeat, last.heartbeat)))
+      (!areReportsRead && isRepeat(entry.heartbeat, last.heartbeat)))
   );
 }
 
-function saysNothingNew(heartbeat: Heartbeat | undefined, last: Heartbeat | undefined): boolean {
+function isRepeat(heartbeat: Heartbeat | undefined, last: Heartbeat | undefined): boolean {
   return (
     heartbeat !== undefined &&
     last !== undefined &&

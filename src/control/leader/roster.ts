@@ -92,14 +92,14 @@ function viewOf(
   const member = { node: record.id, incarnation: record.incarnation };
   const heartbeat = grantor.heartbeatOf(member);
   const silent = detector.silence(member) >= leaseMs;
-  const heard = heartbeat !== undefined && !silent;
+  const onHeartbeat = heartbeat !== undefined && !silent;
   const inService = record.state === "ACTIVE" || record.state === "DRAINING";
   return {
     record,
     member,
     heartbeat,
-    live: inService && heard && !grantor.isFrozen(member),
-    returned: record.state === "FENCED" && heard,
+    live: inService && onHeartbeat && !grantor.isFrozen(member),
+    returned: record.state === "FENCED" && onHeartbeat,
     missing: inService && silent,
     gaveUp: grantor.gaveUp(member),
   };

@@ -8,7 +8,7 @@ import { type Member, type Shard, sameMember } from "../../model/shard-map.js";
 import type { ServeAfter } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
 
-/** A shard's bound, and when this leader saw the present epoch begin. */
+/** A shard's bound, and when this leader saw the current epoch begin. */
 type ServeTime = { notBefore: Instant; epochSeenAt: Instant };
 
 /** For how long a new primary is sent the takeover wait of its shard. */
@@ -39,7 +39,7 @@ export class ServeTimes {
     this.#floor = after(electedAt, fullLease(state.settings));
     for (const shard of state.shards) {
       this.#times.set(shard.id, this.#unknown(shard, electedAt));
-      this.#noteFresh(shard);
+      this.#recordFresh(shard);
     }
   }
 
@@ -50,12 +50,12 @@ export class ServeTimes {
       const earlier = seen.before.shards[shard.id];
       if (earlier === shard) continue;
       const time = this.#times.get(shard.id);
-      this.#noteFresh(shard);
+      this.#recordFresh(shard);
       if (earlier === undefined || time === undefined) {
         this.#times.set(shard.id, this.#unknown(shard, seen.now));
         continue;
       }
-      time.notBefore = judge(time.notBefore, earlier, shard, seen);
+      time.notBefore = evaluate(time.notBefore, earlier, shard, seen);
       if (earlier.epoch !== shard.epoch) time.epochSeenAt = seen.now;
     }
   }
@@ -88,7 +88,7 @@ export class ServeTimes {
     return waits;
   }
 
-  #noteFresh({ id, primary, takeover }: Shard): void {
+  #recordFresh({ id, primary, takeover }: Shard): void {
     if (primary === undefined || takeover !== "fenced") return;
     const shards = this.#fresh.get(primary.node) ?? new Set();
     this.#fresh.set(primary.node, shards.add(id));
@@ -101,7 +101,7 @@ export class ServeTimes {
 }
 
 /** The shard's new bound after it changed from `earlier` to `shard`. */
-function judge(bound: Instant, earlier: Shard, shard: Shard, seen: ServeObservation): Instant {
+function evaluate(bound: Instant, earlier: Shard, shard: Shard, seen: ServeObservation): Instant {
   const old = earlier.primary;
   const replaced = old !== undefined && !sameMember(old, shard.primary);
   if (earlier.epoch === shard.epoch) {

@@ -12,7 +12,7 @@ import type { RaiseVersion } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
 
 /** Why a node keeps the cluster from the next version. */
-export type UpgradeObstacle = {
+export type UpgradeBlocker = {
   readonly node: NodeId;
   /** `down`: no connection. `old`: its release does not speak the next version. */
   readonly why: "down" | "old" | "held";
@@ -33,7 +33,7 @@ export type UpgradeFacts = {
 /** The next version, and the nodes that block it. */
 export type NextVersion = {
   readonly version: ClusterVersion;
-  readonly obstacles: readonly UpgradeObstacle[];
+  readonly obstacles: readonly UpgradeBlocker[];
 };
 
 /** How long every node must have spoken the next version, milliseconds. */
@@ -45,28 +45,28 @@ const bootstrapWaitMs: Duration = 2000;
 export function nextVersion(facts: UpgradeFacts, newest: ClusterVersion): NextVersion | undefined {
   const following = facts.state.clusterVersion + 1;
   if (following > newest) return undefined;
-  const obstacles = obstaclesTo(newest, facts);
+  const obstacles = blockersTo(newest, facts);
   if (newest >= directVersionsSince && !obstacles.some(({ why }) => why === "old")) {
     return { version: newest, obstacles };
   }
-  return { version: following, obstacles: obstaclesTo(following, facts) };
+  return { version: following, obstacles: blockersTo(following, facts) };
 }
 
-export function obstaclesTo(
+export function blockersTo(
   version: ClusterVersion,
   { state, members, see }: UpgradeFacts,
-): UpgradeObstacle[] {
+): UpgradeBlocker[] {
   const present = new Set([...state.nodes.keys(), ...members]);
-  const obstacles: UpgradeObstacle[] = [];
+  const blockers: UpgradeBlocker[] = [];
   for (const node of [...present].sort()) {
     if (state.nodes.get(node)?.state === "GONE") continue;
-    const why = hindrance(see(node), version);
-    if (why !== undefined) obstacles.push({ node, why });
+    const why = blockerOf(see(node), version);
+    if (why !== undefined) blockers.push({ node, why });
   }
-  return obstacles;
+  return blockers;
 }
 
-function hindrance(seen: SeenNode, version: ClusterVersion): UpgradeObstacle["why"] | undefined {
+function blockerOf(seen: SeenNode, version: ClusterVersion): UpgradeBlocker["why"] | undefined {
   // ⚑ raise-waits-for-missing
   if (seen === undefined) return "down";
   // ⚑ raise-waits-for-old
@@ -74,7 +74,7 @@ function hindrance(seen: SeenNode, version: ClusterVersion): UpgradeObstacle["wh
   return seen.holdsVersion ? "held" : undefined;
 }
 
-export function obstacleText({ node, why }: UpgradeObstacle): string {
+export function blockerText({ node, why }: UpgradeBlocker): string {
   switch (why) {
     case "down":
       return `${node} cannot be reached`;
@@ -102,14 +102,14 @@ export class Upgrades {
 
   /** The version at which to start a new cluster; undefined = not known yet. */
   firstVersion(facts: UpgradeFacts, now: Instant): ClusterVersion | undefined {
-    const obstacles = obstaclesTo(this.#newest, facts);
-    if (this.#newest < directVersionsSince || obstacles.some(({ why }) => why !== "down")) return 1;
+    const blockers = blockersTo(this.#newest, facts);
+    if (this.#newest < directVersionsSince || blockers.some(({ why }) => why !== "down")) return 1;
     this.#bootstrapBy ??= after(now, bootstrapWaitMs);
-    return obstacles.length === 0 || now >= this.#bootstrapBy ? this.#newest : undefined;
+    return blockers.length === 0 || now >= this.#bootstrapBy ? this.#newest : undefined;
   }
 
   /** The command that is due now. */
-  look(facts: UpgradeFacts, now: Instant): RaiseVersion | undefined {
+  check(facts: UpgradeFacts, now: Instant): RaiseVersion | undefined {
     const { state } = facts;
     if (state.clusterId === undefined || !state.settings.autoUpgrade) return undefined;
     const next = nextVersion(facts, this.#newest);

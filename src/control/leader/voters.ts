@@ -93,7 +93,7 @@ function crowdAt(node: NodeRecord, placed: readonly NodeRecord[]): number {
 
 /**
  * The region without which the voters are no majority any more; undefined = any one may be lost.
- * Cut off from the others it could not decide anything, but neither could they.
+ * Partitioned from the others it could not decide anything, but neither could they.
  */
 export function decisiveRegion(
   { nodes }: Pick<ControlState, "nodes">,

@@ -149,7 +149,7 @@ export class LeaseGrantor {
    * Whether its last heartbeat shows that the leader's messages arrive. A process that sends but
    * does not receive cannot hold a lease, and must not count as healthy.
    */
-  hears(member: Member): boolean {
+  isInContact(member: Member): boolean {
     const record = this.#records.get(memberText(member));
     if (record === undefined) return false;
     return record.unheardSeq === 0 && record.heartbeat.appliedIndex >= record.fencedAt;

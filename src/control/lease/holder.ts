@@ -59,7 +59,7 @@ export class LeaseHolder {
 
   changeSettings(settings: Settings): void {
     // The next heartbeat may be due only after a shorter lease has ended.
-    if (settings.heartbeatMs < this.#settings.heartbeatMs) this.hurry();
+    if (settings.heartbeatMs < this.#settings.heartbeatMs) this.expedite();
     this.#settings = settings;
   }
 
@@ -73,7 +73,7 @@ export class LeaseHolder {
   }
 
   /** Makes a heartbeat due at once, for information that the leader needs soon. */
-  hurry(): void {
+  expedite(): void {
     this.#nextAt = longAgo;
   }
 
@@ -88,7 +88,7 @@ export class LeaseHolder {
     readonly lagMs: Duration;
     readonly content: HeartbeatContent;
   }): Heartbeat {
-    this.#judgeLag(input.lagMs);
+    this.#evaluateLag(input.lagMs);
     this.#lastSeq++;
     this.#remember(this.#lastSeq, { at: input.now, wall: input.wall });
     this.#nextAt = (input.now + this.#settings.heartbeatMs) as Instant;
@@ -125,8 +125,8 @@ export class LeaseHolder {
   }
 
   /**
-   * Whether this process holds a lease. Ask AFTER the read and before the answer, and again before
-   * every OK of a write.
+   * Whether this process holds a lease. Ask AFTER the read and before the response, and again
+   * before every OK of a write.
    */
   holds(query: LeaseQuery): boolean {
     for (const grant of this.#grants) {
@@ -143,7 +143,7 @@ export class LeaseHolder {
     // ⚑ lease-given-up
     this.#grants = [];
     this.#sent.clear();
-    this.hurry();
+    this.expedite();
   }
 
   /** The last heartbeat whose lease was relinquished, until the lease is renewed; otherwise 0. */
@@ -161,7 +161,7 @@ export class LeaseHolder {
   }
 
   /** Relinquishes the lease after two consecutive high lag samples with no renewal in between. */
-  #judgeLag(lagMs: Duration): void {
+  #evaluateLag(lagMs: Duration): void {
     const lagged = lagMs > Math.max(this.#settings.leaseMs / 4, lagFloorMs);
     if (lagged && this.#laggedBefore && !this.#renewed) this.giveUp();
     this.#laggedBefore = lagged;

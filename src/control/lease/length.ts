@@ -8,25 +8,25 @@ import { fullLease, type Settings, settingsForLease } from "../../model/settings
 
 /** The settings after a request for another length. */
 export function askedForLease(settings: Settings, goal: Duration): Settings {
-  const asked = { ...settings, leaseGoalMs: goal };
+  const request = { ...settings, leaseGoalMs: goal };
   // ⚑ longer-lease-is-awaited-first
-  if (goal > settings.leaseWaitMs) return { ...asked, leaseWaitMs: goal };
-  return goal < settings.leaseMs ? granting(asked, goal) : asked;
+  if (goal > settings.leaseWaitMs) return { ...request, leaseWaitMs: goal };
+  return goal < settings.leaseMs ? granting(request, goal) : request;
 }
 
 /**
  * The same, with the replica timeouts extended as much as the lease is.
- * @param usualMs the usual lease while a slow machine needs longer ones; undefined = this is it
+ * @param baseMs the usual lease while a slow machine needs longer ones; undefined = this is it
  */
-export function withPatience(
+export function withAdaptiveLease(
   settings: Settings,
   goal: Duration,
-  usualMs: Duration | undefined,
+  baseMs: Duration | undefined,
 ): Settings {
   const { leaseMs, leaseGoalMs = leaseMs, leaseUsualMs = leaseGoalMs } = settings;
   const inSyncTimeoutMs =
-    ((settings.inSyncTimeoutMs * leaseUsualMs) / leaseGoalMs) * (goal / (usualMs ?? goal));
-  return askedForLease({ ...settings, inSyncTimeoutMs, leaseUsualMs: usualMs }, goal);
+    ((settings.inSyncTimeoutMs * leaseUsualMs) / leaseGoalMs) * (goal / (baseMs ?? goal));
+  return askedForLease({ ...settings, inSyncTimeoutMs, leaseUsualMs: baseMs }, goal);
 }
 
 /** The settings after the next step; unchanged if no change is in progress. */
@@ -46,7 +46,7 @@ function granting(settings: Settings, leaseMs: Duration): Settings {
 /** Tells a leader when the next step is due. */
 export class LeaseChange {
   #settings: Settings | undefined;
-  /** Since when this leader has granted by the present settings. */
+  /** Since when this leader has granted by the current settings. */
   #since: Instant = longAgo;
 
   /** When to take the next step; `never` if no change is in progress. */

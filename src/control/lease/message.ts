@@ -6,8 +6,8 @@ import {
   counter,
   flag,
   kindSince,
-  lackable,
   list,
+  omittable,
   optional,
   since,
   struct,
@@ -51,7 +51,7 @@ const releasedShard = struct({
   operation: counter(),
   lastSequence: counter<Sequence>(),
   /** The shard's time, read at the same instant for all shards of the heartbeat. */
-  time: lackable(since(3, optional(counter<ShardTime>()), undefined), undefined),
+  time: omittable(since(3, optional(counter<ShardTime>()), undefined), undefined),
 });
 
 /** How much longer the shard must not be served, in milliseconds from receipt. */
@@ -115,10 +115,10 @@ const heartbeatContent = struct({
   /** Unused since the first format; always false. */
   lagging: flag,
   /** One for every namespace whose origin has a budget. */
-  origins: lackable(since(2, optional(list(originReport)), undefined), undefined),
+  origins: omittable(since(2, optional(list(originReport)), undefined), undefined),
   /** The node's Raft term when it sent this: then it had not voted for a later leader. */
-  raftTerm: lackable(since(2, optional(counter<Term>()), undefined), undefined),
-  memory: lackable(since(5, optional(memoryReport), undefined), undefined),
+  raftTerm: omittable(since(2, optional(counter<Term>()), undefined), undefined),
+  memory: omittable(since(5, optional(memoryReport), undefined), undefined),
 });
 
 /** Every message of peer kind "lease". Add new kinds at the end: the position is the number. */
@@ -149,8 +149,8 @@ const leaseMessage = union(
       /** It counts once the node's own map has reached this version. */
       mapVersion: counter<MapVersion>(),
       serveAfter: list(serveAfter),
-      /** The answer to the heartbeat's `origins`. */
-      origins: lackable(since(2, optional(list(originGrant)), undefined), undefined),
+      /** The response to the heartbeat's `origins`. */
+      origins: omittable(since(2, optional(list(originGrant)), undefined), undefined),
     }),
     /** Asks a candidate for the positions of its replicas. */
     "position-query": struct({
@@ -231,7 +231,7 @@ type Of<Kind extends LeaseMessage["kind"]> = Extract<LeaseMessage, { kind: Kind 
 export type Heartbeat = Of<"heartbeat">;
 export type Confirmation = Of<"confirmation">;
 export type PositionQuery = Of<"position-query">;
-export type PositionAnswer = Of<"position-answer">;
+export type PositionResponse = Of<"position-answer">;
 export type ReleaseRequest = Of<"release-request">;
 export type DropRequest = Of<"drop-request">;
 export type IndirectProbeQuery = Of<"hearing-query">;

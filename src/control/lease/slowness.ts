@@ -6,7 +6,9 @@ import type { Settings } from "../../model/settings.js";
 
 /** A lease that is shorter than this many times the delay of the event loop is too short. */
 const lagsMin = 8;
-/** One that is lengthened covers so many: the next burst may be worse, and each step takes time. */
+/**
+ * One that is lengthened covers this many: the next burst may be worse, and each step takes time.
+ */
 const lagsAimed = 12;
 /** The most doublings of the usual lease. */
 const doublingsMax = 3;
@@ -29,7 +31,7 @@ export class Slowness {
   #seconds: Second[] = [];
   #since: Instant = longAgo;
 
-  /** Notes how late a timer was. */
+  /** Records how late a timer was. */
   note(lateMs: Duration, now: Instant): void {
     if (this.#since === longAgo) this.#since = now;
     const last = this.#seconds.at(-1);
@@ -43,24 +45,24 @@ export class Slowness {
 
   /** Another lease for the cluster that this process leads; undefined = the present one suits. */
   wanted(settings: Settings, now: Instant): WantedLease | undefined {
-    const { leaseMs: present, leaseGoalMs, leaseUsualMs: usual = present } = settings;
+    const { leaseMs: present, leaseGoalMs, leaseUsualMs: normal = present } = settings;
     if (leaseGoalMs !== undefined) return undefined;
-    const needed = this.#leaseFor(usual, now, recentMs);
-    if (needed > present) return { leaseMs: needed, leaseUsualMs: usual };
+    const needed = this.#leaseFor(normal, now, recentMs);
+    if (needed > present) return { leaseMs: needed, leaseUsualMs: normal };
     const isWatched = now >= after(this.#since, calmMs);
-    const enough = isWatched ? this.#leaseFor(usual, now, calmMs) : present;
+    const enough = isWatched ? this.#leaseFor(normal, now, calmMs) : present;
     if (enough >= present) return undefined;
-    return { leaseMs: enough, leaseUsualMs: enough === usual ? undefined : usual };
+    return { leaseMs: enough, leaseUsualMs: enough === normal ? undefined : normal };
   }
 
   /** The usual lease, doubled until it covers all delays within this time but the longest. */
-  #leaseFor(usual: Duration, now: Instant, withinMs: Duration): Duration {
+  #leaseFor(normal: Duration, now: Instant, withinMs: Duration): Duration {
     const delays = this.#seconds
       .filter(({ from }) => now < after(from, withinMs))
       .map(({ lateMs }) => lateMs)
       .sort((a, b) => b - a);
     const lateMs = delays[1] ?? 0;
-    let leaseMs = usual;
+    let leaseMs = normal;
     if (leaseMs >= lateMs * lagsMin) return leaseMs;
     for (let i = 0; i < doublingsMax && leaseMs < lateMs * lagsAimed; i++) leaseMs *= 2;
     return leaseMs;

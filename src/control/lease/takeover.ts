@@ -26,8 +26,8 @@ export class TakeoverWaits {
   }
 
   /**
-   * This process applied that it is the primary of `shard`, at its present epoch. If it also led
-   * the epoch just before, nobody else served in between, and its own wait continues: an aborted
+   * This process applied that it is the primary of `shard`, at its current epoch. If it also led
+   * the epoch just before, no other node served in between, and its own wait continues: an aborted
    * handover or a resumption neither extends nor shortens it ⚑. A clean takeover needs no wait.
    */
   learned(shard: TakenOver, now: Instant): void {

@@ -5,11 +5,11 @@
 import type { Duration } from "../../base/time.js";
 
 /** Loads whose average counts as usual. */
-const usualLoads = 300;
-/** Loads may last so many times as long as usual before the limit falls. */
+const baselineLoads = 300;
+/** Loads may last this many times as long as usual before the limit falls. */
 const tolerance = 1.5;
 /** The most by which the limit falls at once, and the part of each step that is taken. */
-const leastGradient = 0.5;
+const minGradient = 0.5;
 const stepPart = 0.2;
 /** The limit also falls by this factor when a load fails. */
 const afterFailure = 0.9;
@@ -18,7 +18,7 @@ type Bounds = { readonly granted: number; readonly ceiling: number };
 
 export class AdaptiveLimit {
   #limit = Number.POSITIVE_INFINITY;
-  #usualMs = 0;
+  #baselineMs = 0;
   #loads = 0;
 
   /** At least 1. Infinite until loads were measured. */
@@ -34,14 +34,14 @@ export class AdaptiveLimit {
    */
   worked(tookMs: Duration, running: number, { granted, ceiling }: Bounds): void {
     const present = Math.max(1, Math.min(this.#limit, granted));
-    this.#loads = Math.min(this.#loads + 1, usualLoads);
-    this.#usualMs += (tookMs - this.#usualMs) / this.#loads;
+    this.#loads = Math.min(this.#loads + 1, baselineLoads);
+    this.#baselineMs += (tookMs - this.#baselineMs) / this.#loads;
     // After a hard time, what was usual there must not stay so for long.
-    if (this.#usualMs > 2 * tookMs) this.#usualMs *= 0.95;
-    const gradient = Math.min(1, (tolerance * this.#usualMs) / Math.max(tookMs, 0.001));
+    if (this.#baselineMs > 2 * tookMs) this.#baselineMs *= 0.95;
+    const gradient = Math.min(1, (tolerance * this.#baselineMs) / Math.max(tookMs, 0.001));
     // A limit that is not reached says nothing about a greater one.
     if (gradient === 1 && running < present / 2) return;
-    const next = present * Math.max(leastGradient, gradient) + Math.sqrt(present);
+    const next = present * Math.max(minGradient, gradient) + Math.sqrt(present);
     const limit = present + (next - present) * stepPart;
     this.#limit = Math.max(1, Math.min(ceiling, limit));
   }

@@ -11,7 +11,7 @@ type Counts = { worked: number; failed: number; readonly failedKeys: Set<KeyAddr
 const noCounts = (): Counts => ({ worked: 0, failed: 0, failedKeys: new Set() });
 
 const windowMs: Duration = 2000;
-/** With fewer failures, or if only these few keys fail, the origin itself is not in trouble. */
+/** With fewer failures, or if only these few keys fail, the origin itself counts as healthy. */
 const failuresMin = 8;
 const failedKeysMin = 4;
 /** Loads that try the origin after each rest, and how many of them must work. */
@@ -23,8 +23,8 @@ export class Breaker {
   #since: Instant = longAgo;
   #last = noCounts();
   #present = noCounts();
-  /** When the present rest ends; undefined = the origin works. */
-  #restsUntil: Instant | undefined;
+  /** When the current rest ends; undefined = the origin works. */
+  #backoffUntil: Instant | undefined;
   /** While it is tried: loads that may still begin before the next rest. */
   #trialsLeft = 0;
   #worked = 0;
@@ -34,16 +34,16 @@ export class Breaker {
   }
 
   get isOpen(): boolean {
-    return this.#restsUntil !== undefined;
+    return this.#backoffUntil !== undefined;
   }
 
   /** How many loads may begin now; infinite while the origin works. */
-  allows(restMs: Duration, now: Instant): number {
-    if (this.#restsUntil === undefined) return Number.POSITIVE_INFINITY;
-    if (now >= this.#restsUntil) {
+  allows(backoffMs: Duration, now: Instant): number {
+    if (this.#backoffUntil === undefined) return Number.POSITIVE_INFINITY;
+    if (now >= this.#backoffUntil) {
       // Some of the last trials may hang. Others must be able to find out that it works again.
       this.#trialsLeft = trials;
-      this.#rest(restMs, now);
+      this.#open(backoffMs, now);
     }
     return this.#trialsLeft;
   }
@@ -55,15 +55,15 @@ export class Breaker {
   worked(now: Instant): void {
     this.#turnOver(now);
     this.#present.worked++;
-    if (this.#restsUntil === undefined || ++this.#worked < workingMin) return;
-    this.#restsUntil = undefined;
+    if (this.#backoffUntil === undefined || ++this.#worked < workingMin) return;
+    this.#backoffUntil = undefined;
     this.#trialsLeft = 0;
     this.#last = noCounts();
     this.#present = noCounts();
   }
 
   /**
-   * @param pct the part of failed loads from which on the origin rests; 0 = never
+   * @param pct the percentage of failed loads that opens the breaker; 0 = never
    * @param restMs how long, more or less
    */
   failed(
@@ -75,7 +75,7 @@ export class Breaker {
     const { failedKeys } = this.#present;
     this.#present.failed++;
     if (failedKeys.size < failedKeysMin) failedKeys.add(address);
-    if (this.#restsUntil !== undefined) {
+    if (this.#backoffUntil !== undefined) {
       this.#worked = 0;
       return;
     }
@@ -83,12 +83,12 @@ export class Breaker {
     const failed = this.#last.failed + this.#present.failed;
     const keys = new Set([...this.#last.failedKeys, ...failedKeys]).size;
     if (pct === 0 || failed < failuresMin || keys < failedKeysMin) return;
-    if (failed * 100 >= pct * (worked + failed)) this.#rest(restMs, now);
+    if (failed * 100 >= pct * (worked + failed)) this.#open(restMs, now);
   }
 
-  #rest(restMs: Duration, now: Instant): void {
+  #open(backoffMs: Duration, now: Instant): void {
     this.#worked = 0;
-    this.#restsUntil = after(now, restMs * (0.75 + this.#random.float() / 2));
+    this.#backoffUntil = after(now, backoffMs * (0.75 + this.#random.float() / 2));
   }
 
   #turnOver(now: Instant): void {

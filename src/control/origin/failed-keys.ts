@@ -6,40 +6,40 @@ import { after, type Duration, type Instant, longAgo } from "../../base/time.js"
 import { limits } from "../../model/limits.js";
 import type { KeyAddress } from "./key-address.js";
 
-type Rest = { readonly failures: number; readonly until: Instant };
+type Backoff = { readonly failures: number; readonly until: Instant };
 
-const firstRestMs: Duration = 50;
+const firstBackoffMs: Duration = 50;
 
 export class FailedKeys {
   readonly #random: Random;
   /** In the order of their last failures. */
-  readonly #rests = new Map<KeyAddress, Rest>();
+  readonly #backoffs = new Map<KeyAddress, Backoff>();
 
   constructor(random: Random) {
     this.#random = random;
   }
 
-  /** Until when nobody should load the key; `longAgo` if its last load did not fail. */
-  restsUntil(address: KeyAddress): Instant {
-    return this.#rests.get(address)?.until ?? longAgo;
+  /** The end of the key's backoff; `longAgo` if its last load did not fail. */
+  backoffUntil(address: KeyAddress): Instant {
+    return this.#backoffs.get(address)?.until ?? longAgo;
   }
 
   worked(address: KeyAddress): void {
-    this.#rests.delete(address);
+    this.#backoffs.delete(address);
   }
 
-  /** @param restMs the longest rest. It is shortened at random: keys must not wake together */
-  failed(address: KeyAddress, restMs: Duration, now: Instant): void {
-    const failures = (this.#rests.get(address)?.failures ?? 0) + 1;
-    this.#rests.delete(address);
-    if (this.#rests.size >= limits.restingKeysMax) {
-      for (const oldest of this.#rests.keys()) {
-        this.#rests.delete(oldest);
+  /** @param backoffMs the longest rest. It is shortened at random: keys must not wake together */
+  failed(address: KeyAddress, backoffMs: Duration, now: Instant): void {
+    const failures = (this.#backoffs.get(address)?.failures ?? 0) + 1;
+    this.#backoffs.delete(address);
+    if (this.#backoffs.size >= limits.restingKeysMax) {
+      for (const oldest of this.#backoffs.keys()) {
+        this.#backoffs.delete(oldest);
         break;
       }
     }
-    const most = Math.min(restMs, firstRestMs * 4 ** (failures - 1));
-    const until = after(now, most * (0.5 + this.#random.float() / 2));
-    this.#rests.set(address, { failures, until });
+    const max = Math.min(backoffMs, firstBackoffMs * 4 ** (failures - 1));
+    const until = after(now, max * (0.5 + this.#random.float() / 2));
+    this.#backoffs.set(address, { failures, until });
   }
 }

@@ -22,7 +22,7 @@ export type FlushEnd =
     }
   /** Nothing was written, but through no fault of this batch. */
   | { readonly kind: "again" }
-  /** Nothing was written, or nobody knows. */
+  /** Nothing was written, or the outcome is unknown. */
   | { readonly kind: "failed" };
 
 type Batch = {
@@ -35,24 +35,26 @@ type Batch = {
 type Refused = { readonly version: Sequence; readonly message: string };
 
 /** Milliseconds before the next attempt after one failure, and after many. */
-const restMs = { first: 100, most: 10_000 };
+const backoffMs = { first: 100, most: 10_000 };
 /** Milliseconds before the origin is asked again to take an item that it could not take. */
 const delayMs = 2000;
 
 export class FlushQueue {
   #batch: Batch | undefined;
-  #restsUntil: Instant = longAgo;
-  #restMs = restMs.first;
-  /** By key: what the origin refused for good. A newer change of the item is tried again. */
+  #backoffUntil: Instant = longAgo;
+  #backoffMs = backoffMs.first;
+  /**
+   * By key: writes that the origin rejected permanently. A newer change of the item is tried again.
+   */
   readonly #refused = new Map<string, Refused>();
-  /** By key: until when items rest that somebody held in the origin. */
+  /** By key: the end of the backoff for items that were locked in the origin. */
   readonly #delayed = new Map<string, Instant>();
 
   /**
    * Whether a batch may begin: one at a time, since a later one must find the earlier one's end.
    */
   isFree(now: Instant): boolean {
-    return this.#batch === undefined && now >= this.#restsUntil;
+    return this.#batch === undefined && now >= this.#backoffUntil;
   }
 
   /** What the next batch should have: the oldest changes first. */
@@ -60,18 +62,18 @@ export class FlushQueue {
     const chosen: Dirty[] = [];
     for (const item of dirty) {
       if (chosen.length >= limits.flushItemsMax) break;
-      if (this.refusalOf(item) === undefined && !this.#rests(item, now)) chosen.push(item);
+      if (this.refusalOf(item) === undefined && !this.#isBackingOff(item, now)) chosen.push(item);
     }
     return chosen;
   }
 
-  /** A batch was logged with the present values of these items. */
+  /** A batch was logged with the current values of these items. */
   begin(name: Sequence, items: readonly Item[]): void {
     this.#batch = { name, items, isSent: false };
   }
 
   /**
-   * The name of the batch that is to be sent now. Before all in-sync copies have its record, its
+   * The name of the batch that is to be sent now. Before all in-sync replicas have its record, its
    * values may be lost with this primary, and the origin must not have them.
    */
   due(acked: Sequence): Sequence | undefined {
@@ -90,11 +92,11 @@ export class FlushQueue {
     this.#batch = undefined;
     if (end.kind === "again") return [];
     if (end.kind === "failed") {
-      this.#restsUntil = after(now, this.#restMs);
-      this.#restMs = Math.min(2 * this.#restMs, restMs.most);
+      this.#backoffUntil = after(now, this.#backoffMs);
+      this.#backoffMs = Math.min(2 * this.#backoffMs, backoffMs.most);
       return [];
     }
-    this.#restMs = restMs.first;
+    this.#backoffMs = backoffMs.first;
     return batch.items.filter((item, at) => {
       if (end.delayed?.has(at)) {
         this.#delayed.set(byteText(item.key), after(now, delayMs));
@@ -118,7 +120,7 @@ export class FlushQueue {
     return undefined;
   }
 
-  #rests({ key }: Item, now: Instant): boolean {
+  #isBackingOff({ key }: Item, now: Instant): boolean {
     if (this.#delayed.size === 0) return false;
     const name = byteText(key);
     const until = this.#delayed.get(name);

@@ -18,7 +18,7 @@ type Namespace = {
   longestMs: Duration;
 };
 
-/** Lends permits during one leadership. */
+/** Grants permits during one leadership. */
 export class PermitLender {
   readonly #namespaces = new Map<NamespaceId, Namespace>();
   readonly #members = new Map<string, Member>();
@@ -32,7 +32,7 @@ export class PermitLender {
     }
   }
 
-  heard(heartbeat: Heartbeat, state: ControlState, now: Instant): void {
+  onHeartbeat(heartbeat: Heartbeat, state: ControlState, now: Instant): void {
     const { node, incarnation, heardSeq, origins = [] } = heartbeat;
     const member = { node, incarnation };
     if (origins.length === 0 || !isEligible(state.nodes, member)) return;
@@ -45,13 +45,13 @@ export class PermitLender {
       const existing = this.#namespaces.get(namespace);
       if (existing === undefined) continue;
       // Each process on the way has stretched the time a little.
-      const most = fullLease(settings) + loadMsMax(existing.longestMs, settings);
-      const until = after(now, Math.min(stretched(lostMs, settings), most));
-      existing.loans.heard(name, { report, heardSeq, lost: { permits, until } }, nodes);
+      const max = fullLease(settings) + loadMsMax(existing.longestMs, settings);
+      const until = after(now, Math.min(stretched(lostMs, settings), max));
+      existing.loans.onReport(name, { report, heardSeq, lost: { permits, until } }, nodes);
     }
   }
 
-  /** @param leaseEnd when a process has surely stopped serving */
+  /** @param leaseEnd when a process has definitely stopped serving */
   applied(
     before: ControlState,
     state: ControlState,
@@ -88,7 +88,7 @@ export class PermitLender {
     const namespaceIds = new Set<NamespaceId>();
     for (const { id, config } of namespaces.values()) {
       const present = this.#namespaces.get(id);
-      // A new budget: nothing was lent of it before.
+      // A new budget has no outstanding permits.
       if (present === undefined) this.#open(id, config, longAgo);
       else {
         present.loans.total = permitsOf(config);

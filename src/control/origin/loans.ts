@@ -12,7 +12,7 @@ type Sent = { readonly seq: number; readonly permits: number; readonly lost: num
 /** The permits of one process. */
 type Loan = {
   report: Pick<OriginReport, "held" | "wanted">;
-  /** The confirmation that it heard last, and all later ones, the oldest first. */
+  /** The confirmation that it received last, and all later ones, the oldest first. */
   sent: Sent[];
   /** The most that it may have, whichever of them arrive. */
   held: number;
@@ -22,19 +22,19 @@ type Loan = {
   turn: number;
 };
 
-/** Permits whose loads may run until a time, although nobody can say when they end. */
+/** Permits whose loads may run until a time, although their actual end is unknown. */
 export type LostPermits = { readonly permits: number; readonly until: Instant };
 
 /** The report of a process in a heartbeat. */
-export type Heard = {
+export type ReceivedReport = {
   readonly report: Pick<OriginReport, "held" | "wanted">;
-  /** The newest of its heartbeats whose confirmation it has heard. */
+  /** The newest of its heartbeats whose confirmation it has received. */
   readonly heardSeq: number;
-  /** The lost permits that an earlier leader told it of. */
+  /** The lost permits that an earlier leader reported to it. */
   readonly lost: LostPermits;
 };
 
-/** If permits do not suffice for all nodes that want one, they change hands this often. */
+/** If permits do not suffice for all nodes that want one, they rotate this often. */
 const turnMs: Duration = 1000;
 /** Confirmations remembered for each process. The oldest ones are joined. */
 const sentMax = 16;
@@ -51,9 +51,9 @@ export class Loans {
   readonly #ended = new Map<string, { readonly loan: Loan; readonly until: Instant }>();
   /** The permits that earlier leaders had lost. */
   #inherited: LostPermits = { permits: 0, until: longAgo };
-  /** The permits that processes had when this leader first heard of them. */
+  /** The permits that processes had when this leader received their first reports. */
   #permitsAtFirst = 0;
-  /** The lost permits that a later leader would hear of, too. */
+  /** The lost permits that a later leader would learn of, too. */
   #lostRecorded = 0;
   #sharedAt: Instant = longAgo;
   #shares: ReadonlyMap<string, number> = new Map();
@@ -69,16 +69,16 @@ export class Loans {
   }
 
   /** @param nodes how many nodes the cluster has */
-  heard(member: string, { report, heardSeq, lost }: Heard, nodes: number): void {
+  onReport(member: string, { report, heardSeq, lost }: ReceivedReport, nodes: number): void {
     const loan = this.#loans.get(member) ?? this.#meet(member, report, lost);
     loan.report = report;
     loan.knows = loan.sent.findLast(({ seq }) => seq <= heardSeq)?.lost ?? loan.knows;
     loan.sent = loan.sent.filter(({ seq }) => seq >= heardSeq);
     this.#weigh(loan);
-    // Every later leader hears a majority, too.
+    // Every later leader reaches a majority, too.
     if (this.#loans.size * 2 <= nodes) return;
-    const least = Math.min(...[...this.#loans.values()].map(({ knows }) => knows));
-    this.#lostRecorded = Math.max(this.#lostRecorded, least);
+    const min = Math.min(...[...this.#loans.values()].map(({ knows }) => knows));
+    this.#lostRecorded = Math.max(this.#lostRecorded, min);
   }
 
   /** A process has ended, or must be treated so. Its loads may run until then. */
@@ -107,9 +107,9 @@ export class Loans {
     loan.sent.push({ seq, permits, lost: lost.permits });
     const [oldest, next] = loan.sent;
     if (loan.sent.length > sentMax && oldest !== undefined && next !== undefined) {
-      const most = Math.max(oldest.permits, next.permits);
-      const least = Math.min(oldest.lost, next.lost);
-      loan.sent.splice(0, 2, { seq: next.seq, permits: most, lost: least });
+      const max = Math.max(oldest.permits, next.permits);
+      const min = Math.min(oldest.lost, next.lost);
+      loan.sent.splice(0, 2, { seq: next.seq, permits: max, lost: min });
     }
     this.#weigh(loan);
     return { permits, lost };
@@ -138,8 +138,8 @@ export class Loans {
     const { total } = this;
     this.#lostRecorded = Math.min(this.#lostRecorded, lost);
     // ⚑ lost-loads-are-known
-    const unheard = lost - this.#lostRecorded;
-    return Math.max(0, Math.min(total - unheard, 2 * total - lost));
+    const unreported = lost - this.#lostRecorded;
+    return Math.max(0, Math.min(total - unreported, 2 * total - lost));
   }
 
   #lostAt(now: Instant): LostPermits {
@@ -148,8 +148,8 @@ export class Loans {
       if (until <= now) this.#ended.delete(member);
       else lost.push({ permits: loan.held, until });
     }
-    // All permits are lent at any time. So those that nobody reports to a new leader were lent to
-    // processes that are gone.
+    // All permits are always granted to some process. So those not reported to a new leader belong
+    // to dead processes.
     // ⚑ unreported-loads-count
     lost.push({
       permits: Math.max(0, this.total - this.#permitsAtFirst),

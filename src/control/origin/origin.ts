@@ -12,7 +12,7 @@ import { FailedKeys } from "./failed-keys.js";
 import type { KeyAddress } from "./key-address.js";
 import { permitsOf } from "./shares.js";
 
-type Load = { readonly address: KeyAddress; begunAt: Instant; until: Instant };
+type Load = { readonly address: KeyAddress; startedAt: Instant; until: Instant };
 
 /**
  * How a load ended. `unused` = it never asked the origin, or its caller has left: that says nothing
@@ -27,7 +27,7 @@ const averagedLoads = 50;
 
 export class Origin {
   #config: NamespaceConfig;
-  /** The permits that the leader lent last. */
+  /** The permits that the leader granted last. */
   #granted = 0;
   readonly #loads = new Map<string, Load>();
   /** Keys whose callers wait, in the order of their arrival, and keys that rest meanwhile. */
@@ -54,7 +54,7 @@ export class Origin {
     this.#changeRate(now);
   }
 
-  /** The leader lends so many permits from now on. */
+  /** The leader grants this many permits from now on. */
   granted(permits: number, now: Instant): void {
     if (permits === this.#granted) return;
     this.#granted = permits;
@@ -100,7 +100,7 @@ export class Origin {
   /** Whether a load of this key may begin now. Keys that wait already come first. */
   mayLoad(address: KeyAddress, now: Instant): boolean {
     if (this.#admitted.has(address)) return true;
-    if (this.#failedKeys.restsUntil(address) > now) return false;
+    if (this.#failedKeys.backoffUntil(address) > now) return false;
     return this.#queue.size === 0 && this.#hasRoom(now);
   }
 
@@ -109,14 +109,14 @@ export class Origin {
     this.forget(address);
     this.#rate.take(now);
     this.#breaker.began();
-    this.#loads.set(load, { address, begunAt: now, until });
+    this.#loads.set(load, { address, startedAt: now, until });
   }
 
-  /** The caller is told only now that it may load, and may do so until then. */
+  /** The caller learns only now that it may load, and may do so until then. */
   announced(load: string, until: Instant, now: Instant): void {
     const begun = this.#loads.get(load);
     if (begun === undefined) return;
-    begun.begunAt = now;
+    begun.startedAt = now;
     begun.until = until;
   }
 
@@ -124,12 +124,12 @@ export class Origin {
   end(load: string, how: LoadEnd, now: Instant): boolean {
     const ended = this.#loads.get(load);
     if (ended === undefined) return false;
-    const { address, begunAt } = ended;
+    const { address, startedAt } = ended;
     const running = this.#loads.size;
     this.#loads.delete(load);
-    const { originBreakerPct: pct, originRestMs: restMs, originAdaptive } = this.#config;
+    const { originBreakerPct: pct, originRestMs: backoffMs, originAdaptive } = this.#config;
     if (how === "worked") {
-      const tookMs = now - begunAt;
+      const tookMs = now - startedAt;
       this.#failedKeys.worked(address);
       this.#breaker.worked(now);
       const bounds = { granted: this.#granted, ceiling: this.#total() };
@@ -137,8 +137,8 @@ export class Origin {
       this.#measured = Math.min(this.#measured + 1, averagedLoads);
       this.#loadMs += (tookMs - this.#loadMs) / this.#measured;
     } else if (how === "failed") {
-      this.#failedKeys.failed(address, restMs, now);
-      this.#breaker.failed(address, { pct, restMs }, now);
+      this.#failedKeys.failed(address, backoffMs, now);
+      this.#breaker.failed(address, { pct, restMs: backoffMs }, now);
       if (originAdaptive) this.#adaptive.failed(this.#granted);
     }
     return true;
@@ -147,7 +147,7 @@ export class Origin {
   /** Callers wait for their turn to load this key. */
   await(address: KeyAddress, now: Instant): void {
     this.#admitted.delete(address);
-    if (this.#failedKeys.restsUntil(address) > now) this.#resting.add(address);
+    if (this.#failedKeys.backoffUntil(address) > now) this.#resting.add(address);
     else this.#queue.add(address);
   }
 
@@ -155,7 +155,7 @@ export class Origin {
     return this.#queue.has(address) || this.#resting.has(address) || this.#admitted.has(address);
   }
 
-  /** Nobody waits for this key any more. */
+  /** This key has no more waiters. */
   forget(address: KeyAddress): void {
     this.#queue.delete(address);
     this.#resting.delete(address);
@@ -168,17 +168,17 @@ export class Origin {
     for (const address of this.#queue) {
       if (!this.#hasRoom(now)) break;
       this.#queue.delete(address);
-      if (this.#failedKeys.restsUntil(address) > now) this.#resting.add(address);
+      if (this.#failedKeys.backoffUntil(address) > now) this.#resting.add(address);
       else this.#admitted.add(address);
     }
     return this.#admitted;
   }
 
-  /** Ends loads whose time is up, and the rests of keys. */
+  /** Expires overdue loads and per-key backoffs. */
   tick(now: Instant): void {
     for (const [load, { until }] of this.#loads) if (until <= now) this.end(load, "failed", now);
     for (const address of this.#resting) {
-      if (this.#failedKeys.restsUntil(address) > now) continue;
+      if (this.#failedKeys.backoffUntil(address) > now) continue;
       this.#resting.delete(address);
       this.#queue.add(address);
     }
@@ -191,9 +191,9 @@ export class Origin {
   #hasRoom(now: Instant): boolean {
     const admitted = this.#admitted.size;
     const { originConcurrency, originRate, originRestMs } = this.#config;
-    const most = Math.min(this.#granted, this.#adaptive.limit);
+    const max = Math.min(this.#granted, this.#adaptive.limit);
     // ⚑ load-needs-permit
-    if (originConcurrency > 0 && this.#loads.size + admitted >= most) return false;
+    if (originConcurrency > 0 && this.#loads.size + admitted >= max) return false;
     if (originRate > 0 && this.#rate.available(now) <= admitted) return false;
     return this.#breaker.allows(originRestMs, now) > admitted;
   }

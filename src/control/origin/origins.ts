@@ -14,9 +14,9 @@ import { permitsOf } from "./shares.js";
 
 type OriginState = {
   readonly origin: Origin;
-  /** The leader's newest count of lost permits; the next leader must hear of them. */
+  /** The leader's newest count of lost permits; the next leader must learn of them. */
   lost: LostPermits;
-  /** The newest report that the leader heard. */
+  /** The newest report that the leader received. */
   reported: Origin["report"];
 };
 
@@ -96,8 +96,8 @@ export class Origins {
     }
   }
 
-  /** Whether the leader should hear at once: permits are free, or needed and not there. */
-  hasNews(): boolean {
+  /** Whether to report to the leader at once: permits are unused or lacking. */
+  hasUpdates(): boolean {
     for (const { origin, reported } of this.#states.values()) {
       const { held, wanted } = origin.report;
       if (held < reported.held || (wanted > held && reported.wanted <= reported.held)) return true;

@@ -5,7 +5,7 @@ import type { NamespaceConfig } from "../../model/namespace-config.js";
 
 type Budget = Pick<NamespaceConfig, "originConcurrency" | "originRate">;
 
-/** Without a limit on concurrent loads, permits only divide the rate, in so many parts. */
+/** Without a limit on concurrent loads, permits only divide the rate, in this many parts. */
 const rateParts = 1000;
 
 /** The permits of a namespace's origin; 0 = it has no budget. */
@@ -18,10 +18,10 @@ export function permitsOf({ originConcurrency, originRate }: Budget): number {
 export type Shares = { readonly shares: readonly number[]; readonly favoured: readonly number[] };
 
 /**
- * Divides whole permits: first by what the nodes want, the smallest wishes first, and then what is
+ * Divides whole permits: first by what the nodes want, the smallest demands first, and then what is
  * left equally, so that a node has some when its first load comes.
- * @param order the nodes by their places in `wanted`. If a permit cannot be divided among those who
- * want it, the first ones get it
+ * @param order the nodes by their places in `wanted`. If a permit cannot be divided among the nodes
+ * that want it, the first ones get it
  */
 export function fairShares(
   total: number,

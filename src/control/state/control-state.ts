@@ -8,8 +8,8 @@ import {
   flag,
   flags,
   joined,
-  lackable,
   list,
+  omittable,
   optional,
   type Shape,
   sentAs,
@@ -53,9 +53,9 @@ const node = joined(
      * The leader's wall clock when the process announced a graceful shutdown, after which its node
      * returns with its replicas; undefined = it did not.
      */
-    leftAt: lackable(since(3, optional(double()), undefined), undefined),
+    leftAt: omittable(since(3, optional(double()), undefined), undefined),
     /** Set from when it joins until it has its share of the shards, or an operator objects. */
-    isNewcomer: lackable(since(3, optional(flag), undefined), undefined),
+    isNewcomer: omittable(since(3, optional(flag), undefined), undefined),
   }),
   flags({
     /** DRAINING for a limited time: the leader ends it. */
@@ -87,13 +87,13 @@ const namespace = struct({
    * Whether reads that name no mode follow the config's. Not for a mode that was stored when it had
    * no effect: applications would suddenly read older values.
    */
-  hasReadMode: lackable(since(2, optional(flag), undefined), undefined),
+  hasReadMode: omittable(since(2, optional(flag), undefined), undefined),
   /** No lock with a longer TTL was granted; undefined = none was granted. */
-  lockTtlMs: lackable(since(4, optional(counter()), undefined), undefined),
+  lockTtlMs: omittable(since(4, optional(counter()), undefined), undefined),
   /** The index of the entry that last linked it; undefined = unknown, or it never was. */
-  linkedAt: lackable(since(5, optional(counter()), undefined), undefined),
+  linkedAt: omittable(since(5, optional(counter()), undefined), undefined),
   /** The settings that CONFIG SET has changed, with the values that they had before. */
-  overridden: lackable(since(5, optional(list(override)), undefined), undefined),
+  overridden: omittable(since(5, optional(list(override)), undefined), undefined),
 });
 export type NamespaceRecord = ValueOf<typeof namespace>;
 
@@ -123,11 +123,11 @@ const loss = struct({
     from: (count) => count ?? "unknown",
   }),
   /** Set if no failover happened, but an outage made items of these namespaces stale. */
-  staleIn: lackable(since(4, optional(list(text())), undefined), undefined),
+  staleIn: omittable(since(4, optional(list(text())), undefined), undefined),
   /** What became of the shard's durable namespaces; undefined = as of the others. */
-  durable: lackable(since(4, optional(word(durableOutcomes)), undefined), undefined),
+  durable: omittable(since(4, optional(word(durableOutcomes)), undefined), undefined),
   /** Set if an exact journal could not be checked against those of all other in-sync replicas. */
-  isUnconfirmed: lackable(since(5, optional(flag), undefined), undefined),
+  isUnconfirmed: omittable(since(5, optional(flag), undefined), undefined),
 });
 export type LossRecord = ValueOf<typeof loss>;
 
@@ -142,7 +142,7 @@ const historyRow = struct({
   to: text(),
   reason: text(),
   /** The user who asked for it; undefined = the cluster itself, or an anonymous user. */
-  by: lackable(since(2, optional(text()), undefined), undefined),
+  by: omittable(since(2, optional(text()), undefined), undefined),
 });
 export type HistoryRow = ValueOf<typeof historyRow>;
 

@@ -21,14 +21,14 @@ import {
   type BegunOperation,
   type HandOverRecord,
   handOverOf,
-  isUnderWay,
+  isInProgress,
   type OperationRecord,
   type Operations,
 } from "./operation.js";
 import { appended, withEntry } from "./ordered.js";
 
 /** The fields that only bootstrap sets. */
-export type Foundation = Pick<ControlState, "clusterId" | "settings" | "shards">;
+export type InitialState = Pick<ControlState, "clusterId" | "settings" | "shards">;
 
 /** A control state while the command at `index` changes it. */
 export class Draft {
@@ -98,8 +98,8 @@ export class Draft {
     return this.#state.losses;
   }
 
-  foundCluster(foundation: Foundation): void {
-    this.#change(foundation);
+  foundCluster(initial: InitialState): void {
+    this.#change(initial);
     this.#mapChanged = true;
   }
 
@@ -174,11 +174,11 @@ export class Draft {
     const underWay = SortedMap.of(this.underWay);
     this.#change({
       operations: SortedMap.of(this.operations).with(id, operation),
-      underWay: isUnderWay(operation) ? underWay.with(id, operation) : underWay.without(id),
+      underWay: isInProgress(operation) ? underWay.with(id, operation) : underWay.without(id),
     });
   }
 
-  /** Ends the shard's hand-over, if one is under way; the caller clears the shard's pendingOp. */
+  /** Ends the shard's hand-over, if one is in flight; the caller clears the shard's pendingOp. */
   endHandOver(shard: Shard, phase: "done" | "aborted" | "superseded", outcome = ""): void {
     const operation = this.handOverOf(shard);
     if (operation === undefined) return;
@@ -228,13 +228,13 @@ export class Draft {
 }
 
 /**
- * Removes the operations that ended first, beyond the limit. Operations under way stay, and so do
+ * Removes the operations that ended first, beyond the limit. Operations in progress stay, and so do
  * their parts, which show their progress.
  */
 function withoutOldest(operations: Operations, underWay: Operations): Operations {
   if (operations.size - underWay.size <= limits.operationRowsMax) return operations;
   const ended = [...operations.values()]
-    .filter((one) => !isUnderWay(one) && !(one.kind === "move" && underWay.has(one.parent)))
+    .filter((one) => !isInProgress(one) && !(one.kind === "move" && underWay.has(one.parent)))
     .sort((a, b) => (a.endedAt ?? 0) - (b.endedAt ?? 0));
   const surplus = ended.length - limits.operationRowsMax;
   if (surplus <= 0) return operations;

@@ -73,13 +73,13 @@ export function historyWith(
   let surplus = all.length - max;
   if (surplus <= 0) return all;
   let spare = all.filter(({ kind }) => routine.has(kind)).length - max / 2;
-  const kept = all.filter(({ kind }) => {
+  const retained = all.filter(({ kind }) => {
     if (surplus <= 0 || spare <= 0 || !routine.has(kind)) return true;
     surplus--;
     spare--;
     return false;
   });
-  return kept.slice(-max);
+  return retained.slice(-max);
 }
 
 /** A row without its position; `from` and `to` are node ids, or empty. */

@@ -5,18 +5,18 @@
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import {
-  copiesOf,
   hasMember,
   holdersOf,
   isReplaced,
   lastRenumbering,
   type Member,
   memberText,
+  replicasOf,
   type Shard,
 } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
 import type { ControlState } from "./control-state.js";
-import { handOverOf, isUnderWay } from "./operation.js";
+import { handOverOf, isInProgress } from "./operation.js";
 import { isCurrent } from "./registry.js";
 
 /** The first broken invariant, in words; undefined when all hold. */
@@ -94,9 +94,9 @@ function brokenShards(before: ControlState, after: ControlState): Broken {
   return undefined;
 }
 
-/** The sets of one shard: in-sync members have copies, no node is twice, none is stale (I15). */
+/** The sets of one shard: in-sync members have replicas, no node is twice, none is stale (I15). */
 function brokenShard(state: ControlState, shard: Shard): Broken {
-  const copies = copiesOf(shard);
+  const replicas = replicasOf(shard);
   const holders = holdersOf(shard);
   const nodes = new Set(holders.map((member) => member.node));
   if (nodes.size !== holders.length) return "a node has two replicas of it";
@@ -106,7 +106,7 @@ function brokenShard(state: ControlState, shard: Shard): Broken {
     return "the primary is not in its in-sync set";
   }
   const settled = (member: Member) =>
-    hasMember(copies, member) && !hasMember(shard.joining, member);
+    hasMember(replicas, member) && !hasMember(shard.joining, member);
   const outside = shard.inSync.find((member) => !settled(member));
   if (outside !== undefined) return `${memberText(outside)} is in sync but has no complete replica`;
   if (new Set(shard.inSync.map(memberText)).size !== shard.inSync.length) {
@@ -165,7 +165,7 @@ function brokenUnderWay({ operations, underWay }: ControlState): Broken {
   for (const operation of operations.values()) {
     const { id, phase } = operation;
     const isOpen = phase === "releasing" || phase === "queued" || phase === "moving";
-    if (isOpen !== isUnderWay(operation))
+    if (isOpen !== isInProgress(operation))
       return `operation ${id} has an inconsistent phase: ${phase}`;
     if (!isOpen) continue;
     if (underWay.get(id) !== operation)
@@ -175,7 +175,7 @@ function brokenUnderWay({ operations, underWay }: ControlState): Broken {
   return open === underWay.size ? undefined : "a finished operation is listed as running";
 }
 
-/** Hand-overs under way and shards name each other; a shard has one move at a time. */
+/** Hand-overs in progress and shards name each other; a shard has one move at a time. */
 function brokenPending(state: ControlState): Broken {
   let pending = 0;
   for (const shard of state.shards) {
@@ -202,7 +202,7 @@ function brokenPending(state: ControlState): Broken {
     if (moving.has(operation.shard)) return `shard ${operation.shard} has two concurrent moves`;
     moving.add(operation.shard);
     const shard = state.shards[operation.shard];
-    if (phase === "moving" && shard !== undefined && !hasMember(copiesOf(shard), operation.to)) {
+    if (phase === "moving" && shard !== undefined && !hasMember(replicasOf(shard), operation.to)) {
       return `operation ${id} is running without its target node`;
     }
   }

@@ -7,7 +7,7 @@ import {
   flag,
   joined,
   kindSince,
-  lackable,
+  omittable,
   optional,
   since,
   struct,
@@ -33,7 +33,7 @@ const course = {
   reason: text(),
   /** Log index of the entry that ended it. */
   endedAt: optional(counter()),
-  /** Why it did not end as requested; empty while it is under way and when it is done. */
+  /** Why it did not end as requested; empty while it is in flight and when it is done. */
   outcome: text(),
 };
 const onShard = {
@@ -48,20 +48,20 @@ export const operation = joined(
   head,
   union({
     /**
-     * The primary of a shard gives its role to another in-sync copy; the shard names it
+     * The primary of a shard gives its role to another in-sync replica; the shard names it
      * `pendingOp`.
      */
     "hand-over": struct({
       ...onShard,
       to: member,
       phase: word(["releasing", "done", "aborted", "superseded"]),
-      /** What the shard's record then says about its primary; undefined = nobody asked for it. */
-      chosen: lackable(since(3, optional(choice), undefined), undefined),
+      /** What the shard's record then says about its primary; undefined = not requested. */
+      chosen: omittable(since(3, optional(choice), undefined), undefined),
     }),
     /**
-     * Moves a copy of a shard between processes, and the primary's role if `from` has it. Queued
+     * Moves a replica of a shard between processes, and the primary's role if `from` has it. Queued
      * until the leader lets `to` join; done once `to` is in sync and `from` holds nothing. If `to`
-     * already has an in-sync copy, only the primary's role moves, and `from` keeps its copy.
+     * already has an in-sync replica, only the primary's role moves, and `from` keeps its replica.
      */
     move: struct({
       ...onShard,
@@ -72,7 +72,7 @@ export const operation = joined(
       parent: counter(),
       phase: word(["queued", "moving", "done", "aborted"]),
     }),
-    /** A node gives all its copies to others. */
+    /** A node gives all its replicas to others. */
     drain: struct({ ...course, node: text<NodeId>(), phase: word(["moving", "done", "aborted"]) }),
     /** Moves that were planned together. */
     rebalance: struct({
@@ -92,7 +92,7 @@ export const operation = joined(
       /** The new shard, once it exists. */
       into: optional(counter<ShardId>()),
       phase: word(["queued", "done", "aborted"]),
-      isAutomatic: lackable(since(3, optional(flag), undefined), undefined),
+      isAutomatic: omittable(since(3, optional(flag), undefined), undefined),
     }),
     /**
      * Makes one shard of two neighbours. Queued while `other` moves to the nodes of `shard`, and
@@ -130,22 +130,22 @@ type Begun<T> = T extends OperationRecord
 /** The fields that the beginner of an operation provides. */
 export type BegunOperation = Begun<OperationRecord>;
 
-export function isUnderWay(operation: OperationRecord): boolean {
+export function isInProgress(operation: OperationRecord): boolean {
   return operation.endedAt === undefined;
 }
 
 export function underWayOf(operations: Operations): Operations {
-  return SortedMap.of([...operations].filter(([, operation]) => isUnderWay(operation)));
+  return SortedMap.of([...operations].filter(([, operation]) => isInProgress(operation)));
 }
 
-/** The moves under way, by shard: at most one each. */
+/** The moves in progress, by shard: at most one each. */
 export function movesByShard(underWay: Operations): ReadonlyMap<ShardId, MoveRecord> {
   const moves = new Map<ShardId, MoveRecord>();
   for (const one of underWay.values()) if (one.kind === "move") moves.set(one.shard, one);
   return moves;
 }
 
-/** The splits under way, by shard: at most one each. */
+/** The splits in progress, by shard: at most one each. */
 export function splitsByShard(underWay: Operations): ReadonlyMap<ShardId, SplitOperation> {
   const splits = new Map<ShardId, SplitOperation>();
   for (const one of underWay.values()) if (one.kind === "split") splits.set(one.shard, one);
@@ -158,7 +158,7 @@ export function cutOf(underWay: Operations, shard: Shard | undefined): Slot | un
   return splitsByShard(underWay).get(shard.id)?.at;
 }
 
-/** The merge that is under way. There is at most one, and no split beside it. */
+/** The merge that is in progress. There is at most one, and no split beside it. */
 export function mergeOf(underWay: Operations): MergeOperation | undefined {
   for (const one of underWay.values()) if (one.kind === "merge") return one;
   return undefined;
@@ -176,7 +176,7 @@ export function pauseOf(underWay: Operations, shard: Shard): HandOverRecord | un
   return sameMember(handOver?.to, shard.primary) ? handOver : undefined;
 }
 
-/** The drain of a node that is under way. */
+/** The drain of a node that is in progress. */
 export function drainOf(underWay: Operations, node: NodeId): DrainRecord | undefined {
   for (const one of underWay.values()) {
     if (one.kind === "drain" && one.node === node) return one;
@@ -184,7 +184,7 @@ export function drainOf(underWay: Operations, node: NodeId): DrainRecord | undef
   return undefined;
 }
 
-/** The hand-over that a shard names as under way. */
+/** The hand-over that a shard names as in progress. */
 export function handOverOf(
   operations: Operations,
   shard: { readonly pendingOp: number | undefined },

@@ -10,7 +10,7 @@ export const checkedRecoverySince = 5;
 
 const gapsMax = 8;
 
-/** Notes that the shard may lack the records between `after` and its present epoch. */
+/** Records that the shard may lack the records between `after` and its current epoch. */
 export function withGap(
   { clusterVersion, index }: { readonly clusterVersion: number; readonly index: number },
   shard: Shard,

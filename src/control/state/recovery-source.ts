@@ -23,11 +23,11 @@ export function sourceOf(cluster: Cluster, shard: Shard): Source {
   const { nodes, clusterVersion } = cluster;
   const { recovery } = shard;
   if (recovery === undefined) return { kind: "wait", nodes: [] };
-  const answers = answersOf(cluster, shard);
-  const offers = answers.filter(({ last, isFailed }) => last > 0 && !isFailed);
+  const responses = responsesOf(cluster, shard);
+  const offers = responses.filter(({ last, isFailed }) => last > 0 && !isFailed);
   // ⚑ newest-offer-wins
   const ranked = offers.toSorted((a, b) => +b.isWhole - +a.isWhole || b.last - a.last);
-  const awaited = recovery.isForced ? [] : awaitedNodes(cluster, shard, answers);
+  const awaited = recovery.isForced ? [] : awaitedNodes(cluster, shard, responses);
   const compares = clusterVersion >= checkedRecoverySince;
   // ⚑ exact-offer-first
   const exact = (compares ? ranked : offers).find(({ isExact }) => isExact);
@@ -41,7 +41,7 @@ export function sourceOf(cluster: Cluster, shard: Shard): Source {
   }
 
   const unanswered = [...nodes.values()]
-    .filter((node) => isEligible(nodes, memberOf(node)) && !isAmong(answers, node.id))
+    .filter((node) => isEligible(nodes, memberOf(node)) && !isAmong(responses, node.id))
     .map(({ id }) => id);
   // ⚑ live-nodes-are-awaited
   if (unanswered.length > 0 && !recovery.isOverdue) return { kind: "wait", nodes: unanswered };
@@ -52,7 +52,7 @@ export function sourceOf(cluster: Cluster, shard: Shard): Source {
   if (awaited.length > 0 && (!recovery.isOverdue || best === undefined)) {
     return { kind: "wait", nodes: awaited };
   }
-  const damaged = unrepairable(shard, answers, best);
+  const damaged = unrepairable(shard, responses, best);
   // ⚑ damage-awaits-the-operator
   if (damaged.length > 0 && !recovery.isForced) return { kind: "wait", nodes: damaged };
   return best === undefined ? { kind: "empty" } : { kind: "restore", offer: best };
@@ -77,7 +77,7 @@ export function offersOf(shard: Shard): Offer[] {
   });
 }
 
-function answersOf({ nodes }: Cluster, shard: Shard): Offer[] {
+function responsesOf({ nodes }: Cluster, shard: Shard): Offer[] {
   return offersOf(shard).filter(({ by }) => isEligible(nodes, by));
 }
 
@@ -85,22 +85,26 @@ function answersOf({ nodes }: Cluster, shard: Shard): Offer[] {
 function awaitedNodes(
   { nodes, settings }: Cluster,
   { recoverySet = [] }: Shard,
-  answers: readonly Offer[],
+  responses: readonly Offer[],
 ): NodeId[] {
   const absent = recoverySet.filter(({ node, storeId }) => {
     const record = nodes.get(node);
     const mayReturn = record?.storeId === storeId && record.state !== "GONE";
-    return mayReturn && !isAmong(answers, node) && settings.journal !== "off";
+    return mayReturn && !isAmong(responses, node) && settings.journal !== "off";
   });
-  const failed = answers.filter(({ isFailed }) => isFailed).map(({ by }) => by);
+  const failed = responses.filter(({ isFailed }) => isFailed).map(({ by }) => by);
   return [...absent, ...failed].map(({ node }) => node);
 }
 
 /** The nodes with damaged journals for which no other member's journal can stand in. */
-function unrepairable(shard: Shard, answers: readonly Offer[], best: Offer | undefined): NodeId[] {
-  const ofMembers = answers.filter(({ by }) => isMember(shard, by.node));
+function unrepairable(
+  shard: Shard,
+  responses: readonly Offer[],
+  best: Offer | undefined,
+): NodeId[] {
+  const ofMembers = responses.filter(({ by }) => isMember(shard, by.node));
   if (ofMembers.some((offer) => offer.isWhole && isSound(offer))) return [];
-  return answers
+  return responses
     .filter((offer) => best === undefined || offer === best || ofMembers.includes(offer))
     .flatMap(({ by, problem, isFailed }) => (problem === undefined || isFailed ? [] : by.node));
 }
@@ -113,8 +117,8 @@ function isMember({ recoverySet = [] }: Shard, node: NodeId): boolean {
   return recoverySet.some((member) => member.node === node);
 }
 
-function isAmong(answers: readonly Offer[], node: NodeId): boolean {
-  return answers.some(({ by }) => by.node === node);
+function isAmong(responses: readonly Offer[], node: NodeId): boolean {
+  return responses.some(({ by }) => by.node === node);
 }
 
 /** A namespace that some shards do not fully serve, because they lost all in-sync replicas. */
@@ -143,9 +147,9 @@ export function recoveringNamespaces(state: ControlState): RecoveringNamespace[]
     if (shards.length === 0) return [];
     const sources = closed.map((shard) => sourceOf(state, shard));
     const awaited = [...new Set(sources.flatMap((one) => (one.kind === "wait" ? one.nodes : [])))];
-    const answers = closed.flatMap((shard) => answersOf(state, shard));
-    const damage = problemsOf(answers.filter(({ isFailed }) => !isFailed));
-    const failures = problemsOf(answers.filter(({ isFailed }) => isFailed));
+    const responses = closed.flatMap((shard) => responsesOf(state, shard));
+    const damage = problemsOf(responses.filter(({ isFailed }) => !isFailed));
+    const failures = problemsOf(responses.filter(({ isFailed }) => isFailed));
     const ids = shards.map(({ id }) => id);
     return { name: namespace.name, shards: ids, awaited, damage, failures, locksOnly };
   });

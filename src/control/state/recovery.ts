@@ -5,7 +5,7 @@ import type { ClusterId, ConfigVersion, MapVersion } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { ordinalLimit } from "../../model/sequence.js";
 import type { ControlState } from "./control-state.js";
-import { isUnderWay, type Operations } from "./operation.js";
+import { isInProgress, type Operations } from "./operation.js";
 import { appended } from "./ordered.js";
 
 /**
@@ -52,7 +52,7 @@ export function recoveredState(
     operations: ended(lost.operations, index, reason),
     underWay: new Map(),
     history: appended(lost.history, [row], limits.historyRowsMax),
-    // It is unknown whether requests under way at that time were applied.
+    // It is unknown whether requests in flight at that time were applied.
     // ⚑ recovery-expires-requests
     requestFloor: index,
   };
@@ -66,7 +66,7 @@ function laterOrdinal(ordinal: number): number {
 function ended(operations: Operations, index: number, outcome: string): Operations {
   return new Map(
     [...operations].map(([id, one]) => {
-      return [id, isUnderWay(one) ? { ...one, phase: "aborted", outcome, endedAt: index } : one];
+      return [id, isInProgress(one) ? { ...one, phase: "aborted", outcome, endedAt: index } : one];
     }),
   );
 }

@@ -18,7 +18,7 @@ export function currentRecord<T extends Standing>(
   return record?.incarnation === member.incarnation ? record : undefined;
 }
 
-/** Whether the process is its node's current one and has not left for good. */
+/** Whether the process is its node's current one and has not left permanently. */
 export function isCurrent(nodes: Registry, member: Member): boolean {
   const record = currentRecord(nodes, member);
   return record !== undefined && record.state !== "GONE";
@@ -30,7 +30,7 @@ export function isEligible(nodes: Registry, member: Member): boolean {
   return state === "ACTIVE" || state === "DRAINING";
 }
 
-/** Whether the process may be given new copies and primaries. */
+/** Whether the process may be given new replicas and primaries. */
 export function isActive(nodes: Registry, member: Member): boolean {
   return currentRecord(nodes, member)?.state === "ACTIVE";
 }
@@ -39,7 +39,7 @@ export function memberOf(record: { id: NodeId; incarnation: Incarnation }): Memb
   return { node: record.id, incarnation: record.incarnation };
 }
 
-/** Whether the node may hold copies. A witness only votes; it registers without memory. */
+/** Whether the node may hold replicas. A witness only votes; it registers without memory. */
 export function holdsItems(node: { readonly memoryBytes: number }): boolean {
   return node.memoryBytes > 0;
 }

@@ -77,7 +77,7 @@ export function slotRanges(shardCount: number): SlotRange[] {
 export type ShardServiceState = "serving" | "failing-over" | "handing-over" | "no-primary";
 
 /**
- * The shard's state by its record: failing-over if its primary is lost and an in-sync copy can
+ * The shard's state by its record: failing-over if its primary is lost and an in-sync replica can
  * follow, no-primary if none can. It does not say whether a lease is held.
  */
 export function shardStateOf(shard: Shard, nodes: Registry): ShardServiceState {

@@ -5,11 +5,11 @@ import type { NodeId } from "../../model/ids.js";
 import type { ControlState, NodeRecord } from "./control-state.js";
 import { holdsItems } from "./registry.js";
 
-/** A part of every shard's copies. */
+/** A part of every shard's replicas. */
 export type Site = {
   /** undefined = any region. */
   readonly region: string | undefined;
-  /** Copies of each shard that belong there. */
+  /** Replicas of each shard that belong there. */
   readonly wanted: number;
   /** As many of them as there are nodes. */
   readonly copies: number;
@@ -18,7 +18,7 @@ export type Site = {
 type SiteBasis = Pick<ControlState, "settings" | "nodes">;
 
 /**
- * The sites of all shards' copies, the primaries' first. While the home region has no node that
+ * The sites of all shards' replicas, the primaries' first. While the home region has no node that
  * counts, the next region takes its place.
  * @param excluding nodes that do not count, besides those that are gone
  */
@@ -33,7 +33,7 @@ export function sitesOf(
   );
   const [first, second] = regionsFrom([home, nextRegion], counted);
   if (first === undefined) return [{ region: home, wanted: copies, copies }];
-  // A region cannot hold more copies than it has nodes.
+  // A region cannot hold more replicas than it has nodes.
   const site = (region: string, wanted: number): Site => {
     const present = counted.filter((node) => node.region === region).length;
     return { region, wanted, copies: Math.min(wanted, present) };
@@ -43,7 +43,7 @@ export function sitesOf(
     : [site(first, copies)];
 }
 
-/** Whether a node may hold this part of the copies. */
+/** Whether a node may hold this part of the replicas. */
 export function isAt({ region }: Site, node: { readonly region: string } | undefined): boolean {
   return region === undefined || node?.region === region;
 }
@@ -55,8 +55,8 @@ export function countAt(site: Site, ids: readonly NodeId[], nodes: SiteBasis["no
     : ids.filter((id) => isAt(site, nodes.get(id))).length;
 }
 
-/** The copies of each shard that all sites have together. */
-export function copiesAt(sites: readonly Site[]): number {
+/** The replicas of each shard that all sites have together. */
+export function replicasAt(sites: readonly Site[]): number {
   return sites.reduce((sum, { copies }) => sum + copies, 0);
 }
 

@@ -103,8 +103,8 @@ class StateHasher {
 
   /**
    * Hashes maps of such records, each of which shares most of its parts with the previous one. Maps
-   * on other nodes may be parted elsewhere, so the hashes are added: that needs no look at a part
-   * that was seen before. Version 1 chains them.
+   * on other nodes may be partitioned differently, so the hashes are added: that avoids rehashing a
+   * part that was seen before. Version 1 chains them.
    */
   #hasherOf<K extends string | number, T extends object>(shape: Shape<T>): HashOfMap<K, T> {
     const hashesOf = ofPart(({ values }: MapPart<K, T>) => {

@@ -21,7 +21,7 @@ export type HotKey = {
   readonly writes: number;
   readonly bytes: number;
   readonly since: Instant;
-  /** Whether clients are told to keep it. */
+  /** Whether clients are advised to cache it. */
   readonly isKept: boolean;
 };
 
@@ -32,10 +32,10 @@ const staysFrom = 0.05;
 /** How long clients help with a key after it was last hot. */
 const hintMs = 30_000;
 /** How many reads a write must pay for before keeping the value is worth it, and stays so. */
-const readsToBeKept = 8;
-const readsToStayKept = 4;
+const readsToCache = 8;
+const readsToStayCached = 4;
 /**
- * Every node can answer so many small requests a second. A lower measurement tells only of other
+ * Every node can answer this many small requests a second. A lower measurement only reflects other
  * work: a node with twenty requests a second is busy with its own heartbeats.
  */
 const abilityMin = 5000;
@@ -44,11 +44,11 @@ const fade = 0.995;
 
 type Treated = HotKey & { readonly until: Instant; readonly hint: HotHint };
 
-const kept: HotHint = { ms: hintMs, keep: true };
+const retained: HotHint = { ms: hintMs, keep: true };
 const spread: HotHint = { ms: hintMs, keep: false };
 
 export class HotKeys {
-  /** Sees every request of the primaries and copies here. */
+  /** Sees every request of the primaries and replicas here. */
   readonly sampler = new KeySampler();
   readonly #busyShare: () => number;
   #hot: readonly Treated[] = [];
@@ -61,13 +61,13 @@ export class HotKeys {
 
   /**
    * @param busyShare the part of the time since its last call in which the process was working
-   * @param least the small requests that the node can surely answer in a second
+   * @param min the small requests that the node can definitely answer in a second
    */
-  constructor(busyShare: () => number, least = abilityMin) {
+  constructor(busyShare: () => number, min = abilityMin) {
     this.#busyShare = busyShare;
     // Weights are divided by it, and must stay finite to be reported.
-    this.#abilityMin = Math.max(least, 0.001);
-    this.#ability = least;
+    this.#abilityMin = Math.max(min, 0.001);
+    this.#ability = min;
   }
 
   /** The keys that are hot now, the heaviest first. */
@@ -101,10 +101,10 @@ export class HotKeys {
     const seconds = (now - from) / 1000;
     const measured = busy > 0 ? cost / seconds / busy : 0;
     this.#ability = Math.max(this.#abilityMin, this.#ability * fade, measured);
-    this.#judge(uses, seconds, now);
+    this.#evaluate(uses, seconds, now);
   }
 
-  #judge(uses: readonly KeyUse[], seconds: number, now: Instant): void {
+  #evaluate(uses: readonly KeyUse[], seconds: number, now: Instant): void {
     const hot: Treated[] = [];
     const before = new Set(this.#hot);
     for (const use of uses) {
@@ -121,7 +121,7 @@ export class HotKeys {
         hot.push(treated(use, { previous, weight, load, seconds, now, until }));
       }
     }
-    // Hardly used in this window, but clients go on helping for a while.
+    // Hardly used in this window, but clients continue helping for a while.
     for (const one of before) if (one.until > now) hot.push({ ...one, ...nothing });
     hot.sort((a, b) => b.weight - a.weight);
     this.#hot = hot.slice(0, limits.hotKeysMax);
@@ -146,7 +146,7 @@ function treated(
   },
 ): Treated {
   const { previous, weight, load, seconds, now, until } = at;
-  const perWrite = previous?.isKept === true ? readsToStayKept : readsToBeKept;
+  const perWrite = previous?.isKept === true ? readsToStayCached : readsToCache;
   // ⚑ rewritten-is-not-kept
   const isKept = reads + nearReads >= perWrite * writes;
   return {
@@ -161,6 +161,6 @@ function treated(
     since: previous?.since ?? now,
     isKept,
     until,
-    hint: isKept ? kept : spread,
+    hint: isKept ? retained : spread,
   };
 }

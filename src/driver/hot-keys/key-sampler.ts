@@ -1,4 +1,4 @@
-// Estimates how much of a node's work each key makes up. It looks at a few thousand requests a
+// Estimates how much of a node's work each key makes up. It samples a few thousand requests a
 // second, however many there are, and remembers only the heaviest keys. Hot path: bench:engine.
 
 import { hash32 } from "../../base/hash.js";
@@ -22,7 +22,7 @@ export type KeyUse = {
 
 /** Keys that are counted at once. One that makes up more than a 64th of the work is found. */
 const capacity = 64;
-/** After so many requests, the sampler skips every second one, then three of four, and so on. */
+/** After this many requests, the sampler skips every second one, then three of four, and so on. */
 const samplesPerStep = 1024;
 /** Bytes of a value that cost as much as a small request. */
 const bytesPerUnit = 8192;
@@ -35,13 +35,13 @@ export class KeySampler {
   readonly #heaviest = new SpaceSaving(capacity);
   readonly #uses: SampledKey[] = [];
   readonly #random = new Random(1);
-  /** One of so many requests is looked at. The gaps vary, so that no client's rhythm fits them. */
+  /** One in this many requests is sampled. The gaps vary, so that no client's rhythm fits them. */
   #interval = 1;
   #skip = 1;
   #samples = 0;
   #cost = 0;
 
-  /** Whether to look at this request. Call it once for each. */
+  /** Whether to sample this request. Call it once for each. */
   isNext(): boolean {
     return --this.#skip <= 0;
   }

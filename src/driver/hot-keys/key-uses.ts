@@ -14,14 +14,14 @@ export class KeyUses {
     this.#store = store;
   }
 
-  /** Counts a read that found so many bytes. Returns the advice for its caller about the key. */
+  /** Counts a read that found this many bytes. Returns the advice for its caller about the key. */
   read(namespace: ResolvedNamespace, key: Uint8Array, bytes: number): HotHint | undefined {
     const { sampler } = this.#hotKeys;
     if (sampler.isNext()) sampler.read(namespace, key, bytes);
     return this.#hotKeys.hint(namespace, key);
   }
 
-  /** Counts a plain request with a value of so many bytes, which the sampler wants to see. */
+  /** Counts a plain request with a value of this many bytes, which the sampler wants to see. */
   plain(item: PlainItem, use: "read" | "write", bytes: number): void {
     const namespace = this.#store.configOf(item.namespace);
     if (namespace !== undefined) this.#hotKeys.sampler[use](namespace, item.key, bytes);

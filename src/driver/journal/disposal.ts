@@ -76,7 +76,7 @@ export class Disposal {
     }
   }
 
-  /** Without a header, nothing tells whose data it has. */
+  /** Without a header, the owner of its data is unknown. */
   *#setAsideUnreadable(segment: Segment): Task<void> {
     yield* this.#setAside([segment.file], "unreadable");
     this.#parts.catalog.remove(segment);

@@ -25,8 +25,8 @@ import { Disposal } from "./disposal.js";
 import { Recoveries, type RecoveriesParts } from "./recoveries.js";
 import {
   type Inheritance,
+  type JournalEnvironment,
   type JournalPace,
-  type JournalSurroundings,
   ShardJournal,
 } from "./shard-journal.js";
 import { overlapOf } from "./slot-ranges.js";
@@ -39,7 +39,7 @@ type JournaledShard = {
   readonly store: ShardStore;
   readonly replica: Replica;
   readonly journal: ShardJournal;
-  readonly row: { withdraw(): void };
+  readonly fastPath: { withdraw(): void };
 };
 
 export type JournalsOptions = Omit<RecoveriesParts, "catalog" | "onProgress"> & {
@@ -50,9 +50,9 @@ export type JournalsOptions = Omit<RecoveriesParts, "catalog" | "onProgress"> & 
   readonly copies: ReadonlyMap<ShardId, JournaledShard>;
 };
 
-const usualPace = { slackBytes: 8 * 1024 * 1024, chunkBytes: 256 * 1024, chunkPauseMs: 0 };
+const defaultPace = { slackBytes: 8 * 1024 * 1024, chunkBytes: 256 * 1024, chunkPauseMs: 0 };
 /** Milliseconds between two passes while there is work. */
-const tendMs = 250;
+const maintenanceMs = 250;
 
 export class Journals {
   readonly recoveries: Recoveries;
@@ -60,7 +60,7 @@ export class Journals {
   readonly #catalog: Catalog;
   readonly #disposal: Disposal;
   readonly #space: DiskSpace;
-  readonly #surroundings: JournalSurroundings;
+  readonly #environment: JournalEnvironment;
   readonly #cancelLoad: () => void;
   #timer: Timer | undefined;
   #lastError = "";
@@ -73,27 +73,31 @@ export class Journals {
     const catalog = new Catalog(files, storeId);
     this.#catalog = catalog;
     this.#disposal = new Disposal({ catalog, clock, logger });
-    this.recoveries = new Recoveries({ ...options, catalog, onProgress: this.#tendSoon });
+    this.recoveries = new Recoveries({
+      ...options,
+      catalog,
+      onProgress: this.#scheduleMaintenance,
+    });
     const journals = (): ShardJournal[] =>
       Array.from(options.copies.values(), (one) => one.journal);
-    this.#space = new DiskSpace({ files, clock, journals, onChange: this.#tendSoon });
-    this.#surroundings = {
+    this.#space = new DiskSpace({ files, clock, journals, onChange: this.#scheduleMaintenance });
+    this.#environment = {
       space: this.#space,
       catalog,
       clock,
       timers,
       writer: { storeId, incarnation: self.incarnation },
-      pace: options.pace ?? usualPace,
+      pace: options.pace ?? defaultPace,
       needsSyncs: (ids) =>
         durableNamespaces(options.state()).some(({ id, config }) => {
           return config.onLoss === "empty" && ids.includes(id);
         }),
-      onClosed: this.#tendSoon,
+      onClosed: this.#scheduleMaintenance,
       onError: ({ message: reason }) => {
         this.#lastError = reason;
         metrics.count("holdfast_journal_errors_total");
         logger.error("cannot write the journal (write-ahead log); retrying", { reason });
-        this.#tendSoon();
+        this.#scheduleMaintenance();
       },
     };
     this.#cancelLoad = catalog.isLoaded ? () => undefined : runTask(this.#load());
@@ -101,7 +105,7 @@ export class Journals {
 
   /** A journal for a replica; see {@link ShardJournal}. */
   open(onChange: () => void, inheritance: Inheritance | undefined): ShardJournal {
-    return new ShardJournal(this.#surroundings, onChange, inheritance);
+    return new ShardJournal(this.#environment, onChange, inheritance);
   }
 
   now(): Instant {
@@ -129,7 +133,7 @@ export class Journals {
   follow(state: ControlState, before: ControlState, now: Instant): void {
     if (state.shards !== before.shards || state.nodes !== before.nodes)
       this.recoveries.follow(state, now);
-    if (this.recoveries.isBusy) this.#tendSoon();
+    if (this.recoveries.isBusy) this.#scheduleMaintenance();
     if (state.namespaces === before.namespaces) return;
     for (const { journal } of this.#options.copies.values()) {
       journal.changeMode(state.settings.journal);
@@ -152,42 +156,42 @@ export class Journals {
 
   *#load(): Task<void> {
     yield* this.#catalog.load();
-    this.#tendSoon();
+    this.#scheduleMaintenance();
   }
 
-  readonly #tendSoon = (): void => {
+  readonly #scheduleMaintenance = (): void => {
     if (this.#isDue) return;
     this.#isDue = true;
     this.#options.timers.soon(() => {
       this.#isDue = false;
-      this.#tend();
+      this.#maintain();
     });
   };
 
-  #tend(): void {
+  #maintain(): void {
     if (this.#isStopped) return;
     const { clock, timers, state } = this.#options;
     const catalog = this.#catalog;
-    this.recoveries.tend(clock.now());
+    this.recoveries.maintain(clock.now());
     if (catalog.isLoaded) {
       const obsolete = catalog.obsolete((slots) => this.#neededOf(slots, state()));
       this.#disposal.dispose(obsolete, state().shards);
     }
     this.#followSpace();
-    const isTroubled = this.problem !== undefined || this.#space.isCompacting;
-    if (!isTroubled && !this.recoveries.isBusy && !catalog.hasClosed) return;
-    this.#timer ??= timers.after(tendMs, () => {
+    const hasProblem = this.problem !== undefined || this.#space.isCompacting;
+    if (!hasProblem && !this.recoveries.isBusy && !catalog.hasClosed) return;
+    this.#timer ??= timers.after(maintenanceMs, () => {
       this.#timer = undefined;
       this.#handOverFailed();
-      this.#tend();
+      this.#maintain();
     });
   }
 
   #followSpace(): void {
     this.#space.review();
-    for (const { journal, row } of this.#options.copies.values()) {
+    for (const { journal, fastPath } of this.#options.copies.values()) {
       journal.followSpace();
-      if (journal.isShortOfSpace) row.withdraw();
+      if (journal.isShortOfSpace) fastPath.withdraw();
     }
   }
 

@@ -29,7 +29,7 @@ export type RecoveriesParts = Omit<ReplayParts, "files" | "scratch"> & {
   readonly logger: Logger;
   readonly state: () => ControlState;
   readonly submit: (command: Command, retry: boolean) => void;
-  /** Asks for a call of {@link Recoveries.tend}. */
+  /** Asks for a call of {@link Recoveries.maintain}. */
   readonly onProgress: () => void;
 };
 
@@ -119,7 +119,7 @@ export class Recoveries {
   }
 
   /** Starts due work, and submits what the control state lacks. */
-  tend(now: Instant): void {
+  maintain(now: Instant): void {
     const { catalog, self, submit } = this.#parts;
     const state = this.#parts.state();
     const items: OfferItem[] = [];
@@ -248,7 +248,7 @@ export class Recoveries {
   *#replay({ id }: Shard, attempt: Attempt): Task<void> {
     const { engine, timers, isFull, catalog, clock, logger } = this.#parts;
     const { pieces = [], scans = new Map() } = attempt.survey ?? {};
-    const began = clock.now();
+    const startedAt = clock.now();
     const parts = { engine, timers, isFull, files: catalog.files, scratch: this.#scratch };
     const replay = new Replay(parts, scans);
     attempt.replay = replay;
@@ -256,7 +256,7 @@ export class Recoveries {
     for (const piece of pieces) replayed.push({ ...piece, store: yield* replay.storeOf(piece) });
     attempt.replayed = replayed;
     attempt.phase = "replayed";
-    logger.info("journal replayed", { shard: id, tookMs: Math.round(clock.now() - began) });
+    logger.info("journal replayed", { shard: id, tookMs: Math.round(clock.now() - startedAt) });
   }
 }
 

@@ -30,7 +30,7 @@ export type ReplayParts = {
 
 /** Items that are moved between two pauses. */
 const movesPerTurn = 8192;
-/** A replay without room checks at this interval, and continues anyway after so many checks. */
+/** A replay without room checks at this interval, and continues anyway after this many checks. */
 const roomWait = { everyMs: 20, looksMax: 150 };
 
 export class Replay {
@@ -73,7 +73,7 @@ export class Replay {
     return store;
   }
 
-  /** Frees the stores that nobody has merged into a shard. */
+  /** Frees the stores that were not merged into a shard. */
   discard(): void {
     for (const id of this.#stores.keys()) this.#parts.engine.drop(id);
     this.#stores.clear();
@@ -104,11 +104,11 @@ export class Replay {
     }
     const [first] = parts;
     if (first === undefined || header.merge === undefined) return first?.store ?? this.#open();
-    const pasts = parts.map(({ store, slots, behindMs }) => {
+    const histories = parts.map(({ store, slots, behindMs }) => {
       return { shard: store.shard, slots, behindMs, lost: [] };
     });
-    const merged = this.#parts.engine.merge(this.#nextId(), pasts, header.merge);
-    for (const { shard } of pasts) this.#stores.delete(shard);
+    const merged = this.#parts.engine.merge(this.#nextId(), histories, header.merge);
+    for (const { shard } of histories) this.#stores.delete(shard);
     this.#stores.set(merged.shard, merged);
     merged.countFor(false);
     yield* this.#settle(merged);

@@ -12,8 +12,8 @@ import { isWithin, type Shard } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
 import type { StoreError } from "../../ports/log-store.js";
 import type { Timer, Timers } from "../../ports/timers.js";
-import type { CopyJournal, JournaledCopy } from "../../replication/copy-journal.js";
 import type { StreamRecord } from "../../replication/message.js";
+import type { JournaledReplica, ReplicaJournal } from "../../replication/replica-journal.js";
 import type { Catalog, Segment } from "./catalog.js";
 import type { DiskSpace } from "./disk-space.js";
 import type { Position, SegmentHeader } from "./segment-format.js";
@@ -36,7 +36,7 @@ export type JournalPace = {
 };
 
 /** What the journals of one process share. */
-export type JournalSurroundings = {
+export type JournalEnvironment = {
   readonly catalog: Catalog;
   readonly space: Pick<DiskSpace, "isLow" | "isCompacting" | "review" | "admit">;
   readonly clock: Clock;
@@ -63,7 +63,7 @@ const slackPerItem = 16;
 /** The most chunks that a base writes in one turn to keep up with the records. */
 const chunksPerTurnMax = 32;
 
-export class ShardJournal implements CopyJournal {
+export class ShardJournal implements ReplicaJournal {
   /** Whether the disk failed, and no later segment is ready yet. */
   hasFailed = false;
   /** True during the call of `onChange` that reports the first of a series of failures. */
@@ -73,9 +73,9 @@ export class ShardJournal implements CopyJournal {
   isShortOfSpace = false;
   /** Whether items that have just become durable are not on disk yet. */
   isEnabling = false;
-  readonly #parts: JournalSurroundings;
+  readonly #parts: JournalEnvironment;
   readonly #onChange: () => void;
-  #attached: JournaledCopy | undefined;
+  #attached: JournaledReplica | undefined;
   #shard: Shard | undefined;
   #mode: JournalMode = "off";
   #writer: SegmentWriter | undefined;
@@ -103,14 +103,14 @@ export class ShardJournal implements CopyJournal {
   #retryMs = retryMs.first;
 
   /** @param onChange called when `isReady`, `hasFailed` or `safeThrough` changes by itself */
-  constructor(parts: JournalSurroundings, onChange: () => void, inheritance?: Inheritance) {
+  constructor(parts: JournalEnvironment, onChange: () => void, inheritance?: Inheritance) {
     this.#parts = parts;
     this.#onChange = onChange;
     this.#inheritance = inheritance;
   }
 
-  attach(copy: JournaledCopy): void {
-    this.#attached = copy;
+  attach(replica: JournaledReplica): void {
+    this.#attached = replica;
   }
 
   /** Call it before the replica gets the shard's new record. */
@@ -179,7 +179,7 @@ export class ShardJournal implements CopyJournal {
 
   /** Call it when the disk has become nearly full, regularly while it is, and when that is over. */
   followSpace(): void {
-    const { store } = this.#copy();
+    const { store } = this.#replica();
     const writer = this.#writer;
     const isShort = this.#parts.space.isLow && (this.#wantedMode() ?? "off") !== "off";
     // Every time, since a split or a refill replaces the store's state.
@@ -195,7 +195,7 @@ export class ShardJournal implements CopyJournal {
   }
 
   liveBytes(): number {
-    const { store } = this.#copy();
+    const { store } = this.#replica();
     const stats = store.durable.length === 0 ? [] : store.stats();
     const durable = stats.filter(({ namespace }) => store.durable.includes(namespace));
     return durable.reduce((sum, { bytes }) => sum + bytes, 0);
@@ -215,7 +215,7 @@ export class ShardJournal implements CopyJournal {
 
   /** With `journal=off`, the data would be gone from memory, so it is written now, all at once. */
   retain(): void {
-    const { store } = this.#copy();
+    const { store } = this.#replica();
     if (this.#wantedMode() !== "off" || store.durable.length === 0) return;
     this.#closeSegment();
     this.#attempt(() => {
@@ -240,10 +240,10 @@ export class ShardJournal implements CopyJournal {
     this.#forgetPending();
   }
 
-  /** Closes the segment, and tells how another one can continue it after a split or merge. */
+  /** Closes the segment, and returns how another one can continue it after a split or merge. */
   handOff(): Inheritance | undefined {
     if (this.#inheritance !== undefined || this.hasFailed) return this.#inheritance;
-    const lacking = new Set(this.#copy().store.populated());
+    const lacking = new Set(this.#replica().store.populated());
     const writer = this.#writer;
     const isUsable = writer !== undefined && writer.header.mode !== "off" && this.isReady;
     if (writer !== undefined && !this.#attempt(() => this.#writeBuffered(writer))) return undefined;
@@ -266,14 +266,14 @@ export class ShardJournal implements CopyJournal {
     this.#retryTimer?.cancel();
   }
 
-  #copy(): JournaledCopy {
+  #replica(): JournaledReplica {
     assert(this.#attached !== undefined, "a journal belongs to a replica");
     return this.#attached;
   }
 
   /** undefined = the replica is incomplete, or from before the shard's last cold start. */
   #wantedMode(): JournalMode | undefined {
-    const { complete, lineage, store } = this.#copy();
+    const { complete, lineage, store } = this.#replica();
     // ⚑ journal-follows-valid-data
     const isValid = complete && lineage[0]?.epoch === (this.#shard?.coldEpoch ?? -1);
     if (!isValid || this.isClosed) return undefined;
@@ -285,7 +285,7 @@ export class ShardJournal implements CopyJournal {
 
   /** Starts a new segment if the open one does not match the mode and the namespaces. */
   #review(): void {
-    const { durable } = this.#copy().store;
+    const { durable } = this.#replica().store;
     const header = this.#writer?.header;
     const isInherited = (this.#inheritance?.parents.length ?? 0) > 0;
     if (header === undefined && durable.length === 0 && !isInherited && !this.hasFailed) return;
@@ -297,7 +297,7 @@ export class ShardJournal implements CopyJournal {
   }
 
   #rotate(mode: JournalMode): void {
-    const { store } = this.#copy();
+    const { store } = this.#replica();
     const inherited = this.handOff();
     this.#inheritance = undefined;
     if (this.#retryTimer !== undefined) return;
@@ -311,7 +311,7 @@ export class ShardJournal implements CopyJournal {
       const from = mode === "off" ? empty : isContinued ? inherited : undefined;
       const writer = this.#openSegment(mode, from);
       writer.begin(mode === "off" ? undefined : store);
-      this.#wrote(this.#copy().last);
+      this.#wrote(this.#replica().last);
       if (mode !== "off") this.#beginBase(writer);
     });
     this.#parts.timers.soon(this.#onChange);
@@ -325,7 +325,7 @@ export class ShardJournal implements CopyJournal {
       bootId: catalog.files.bootId,
       mode,
       slots: this.#shard.slots,
-      namespaces: this.#copy().store.durable,
+      namespaces: this.#replica().store.durable,
       needsBase: from === undefined,
       parents: from?.parents ?? [],
       merge: from?.merge,
@@ -339,8 +339,8 @@ export class ShardJournal implements CopyJournal {
 
   readonly #position = (): Position => {
     const { clock } = this.#parts;
-    const copy = this.#copy();
-    return { last: copy.last, time: copy.clock.now(clock.now()), wall: clock.wall() };
+    const replica = this.#replica();
+    return { last: replica.last, time: replica.clock.now(clock.now()), wall: clock.wall() };
   };
 
   #closeSegment(): void {
@@ -395,7 +395,7 @@ export class ShardJournal implements CopyJournal {
         // The chunk shows their effects, and a page edit must not be applied twice.
         this.#writeBuffered(writer);
         let chunks = 0;
-        do writer.writeChunk(this.#copy().store, pace.chunkBytes);
+        do writer.writeChunk(this.#replica().store, pace.chunkBytes);
         while (writer.isBaseBehind && ++chunks < chunksPerTurnMax);
         this.#wrote(none);
         if (!writer.hasBase) this.#continueBase(writer);
@@ -412,7 +412,7 @@ export class ShardJournal implements CopyJournal {
     if (segment.bytes <= slackBytes) return;
     const limit = this.#limit();
     // The live data may be larger than it seems, by one record at most.
-    if (this.#copy().store.hasDeferred && segment.bytes <= limit + 2 * limits.longStepBytesMax) {
+    if (this.#replica().store.hasDeferred && segment.bytes <= limit + 2 * limits.longStepBytesMax) {
       this.#reviewAtBytes = segment.bytes;
       this.#watchSize(writer);
       return;
@@ -437,7 +437,7 @@ export class ShardJournal implements CopyJournal {
   }
 
   #limit(): number {
-    const { store } = this.#copy();
+    const { store } = this.#replica();
     let limit = this.#parts.pace.slackBytes;
     for (const { namespace, bytes, items } of store.stats()) {
       limit += store.durable.includes(namespace) ? 2 * bytes : slackPerItem * items;

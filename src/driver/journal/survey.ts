@@ -45,7 +45,7 @@ export type Survey = {
   readonly scans: ReadonlyMap<number, Scan>;
 };
 
-export type SurveyQuestion = {
+export type SurveyRequest = {
   readonly slots: SlotRange;
   readonly namespaces: readonly NamespaceRecord[];
   /** That of this process. */
@@ -58,25 +58,25 @@ type Verdict = "usable" | "unfinished" | "broken";
 const missing = Number.POSITIVE_INFINITY;
 
 /** @throws {Error} when a file cannot be read */
-export function* survey(catalog: Catalog, question: SurveyQuestion): Task<Survey> {
+export function* survey(catalog: Catalog, request: SurveyRequest): Task<Survey> {
   yield* catalog.reload();
   const scanner = new Scanner(catalog);
   const namespacesIn = (slots: SlotRange): NamespaceRecord[] =>
-    question.namespaces.filter((namespace) => hasItemsIn(namespace, slots));
+    request.namespaces.filter((namespace) => hasItemsIn(namespace, slots));
   const pieces: Piece[] = [];
-  let open = [question.slots];
+  let open = [request.slots];
   const lacking = new Set<NamespaceId>();
   let isIntact = true;
   for (const segment of catalog.newestFirst()) {
     const shared = open.flatMap((range) => overlapOf(range, slotsOf(segment)) ?? []);
     for (const slots of shared.filter((range) => namespacesIn(range).length > 0)) {
-      const verdict = yield* scanner.judge(segment.file, slots);
+      const verdict = yield* scanner.evaluate(segment.file, slots);
       const scan = scanner.scans.get(segment.file);
       // ⚑ damage-is-never-exact
       if (verdict === "broken" || scan?.damage !== undefined) isIntact = false;
       if (verdict !== "usable" || scan?.position === undefined) continue;
       const error = yield* syncOf(catalog, segment);
-      isIntact &&= error === undefined && hasKeptItsTail(scan, catalog, question);
+      isIntact &&= error === undefined && hasIntactTail(scan, catalog, request);
       const absent = namespacesIn(slots).filter(({ id }) => !scan.header.namespaces.includes(id));
       for (const { id } of absent) lacking.add(id);
       pieces.push({ ...scan.position, file: segment.file, bytes: scan.bytes, slots });
@@ -105,10 +105,10 @@ function* syncOf(catalog: Catalog, segment: Segment): Task<unknown> {
   return yield* resultOf((done) => catalog.files.sync(segment.file, done));
 }
 
-function hasKeptItsTail(
+function hasIntactTail(
   { header, isEnded }: Scan,
   { files }: Catalog,
-  { incarnation }: SurveyQuestion,
+  { incarnation }: SurveyRequest,
 ): boolean {
   if (header.mode === "off") return header.incarnation === incarnation;
   // ⚑ written-needs-its-boot
@@ -126,7 +126,7 @@ export class Scanner {
   }
 
   /** Whether a segment yields the items of these slots. @param bytes default: all valid ones */
-  *judge(file: number, slots: SlotRange, bytes?: number): Task<Verdict> {
+  *evaluate(file: number, slots: SlotRange, bytes?: number): Task<Verdict> {
     const scan = yield* this.scan(file);
     if (scan === undefined) return "broken";
     const { header } = scan;
@@ -134,7 +134,7 @@ export class Scanner {
     if (bytes !== undefined && scan.bytes < bytes) {
       // After a power cut, a segment may exist although the end of its parent was never synced.
       const isCut = scan.damage === undefined && header.bootId !== this.#catalog.files.bootId;
-      if (!isCut && scan.damage === undefined) this.#noteDamage(file, "truncated", scan.bytes);
+      if (!isCut && scan.damage === undefined) this.#recordDamage(file, "truncated", scan.bytes);
       return isCut ? "unfinished" : "broken";
     }
     const end = bytes ?? scan.bytes;
@@ -145,7 +145,7 @@ export class Scanner {
     if (header.needsBase || scan.tablesAt > end) return "unfinished";
     for (const parent of header.parents) {
       const shared = overlapOf(parent.slots, slots);
-      const verdict = shared && (yield* this.judge(parent.file, shared, parent.bytes));
+      const verdict = shared && (yield* this.evaluate(parent.file, shared, parent.bytes));
       if (verdict !== undefined && verdict !== "usable") return verdict;
     }
     return "usable";
@@ -156,7 +156,7 @@ export class Scanner {
     const { files } = this.#catalog;
     const segment = this.#catalog.get(file);
     const header = segment?.header;
-    if (segment !== undefined && header === undefined) this.#noteDamage(file, "unreadable", 0);
+    if (segment !== undefined && header === undefined) this.#recordDamage(file, "unreadable", 0);
     if (header === undefined || this.scans.has(file)) return this.scans.get(file);
     const offsets = { bytes: 0, tablesAt: missing, baseEndAt: missing };
     const scan: Scan = {
@@ -186,12 +186,12 @@ export class Scanner {
       const mayBeTorn = header.mode === "written" && header.bootId !== files.bootId;
       scan.damage = mayBeTorn && synced > 0 && scan.bytes >= synced ? "torn" : "corrupt";
     }
-    if (scan.damage && scan.damage !== "torn") this.#noteDamage(file, scan.damage, scan.bytes);
+    if (scan.damage && scan.damage !== "torn") this.#recordDamage(file, scan.damage, scan.bytes);
     this.scans.set(file, scan);
     return scan;
   }
 
-  #noteDamage(file: number, how: string, offset: number): void {
+  #recordDamage(file: number, how: string, offset: number): void {
     this.damage ??= `journal file ${this.#catalog.files.pathOf(file)} is ${how} at byte ${offset}`;
   }
 }

@@ -7,7 +7,13 @@ import type { MemoryReport } from "../../control/lease/message.js";
 import { type ControlState, initialControlState } from "../../control/state/control-state.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { grantsSince, pinnedOf } from "../../model/memory/room.js";
-import { copiesOf, hasMember, holdersOf, type Member, type Shard } from "../../model/shard-map.js";
+import {
+  hasMember,
+  holdersOf,
+  type Member,
+  replicasOf,
+  type Shard,
+} from "../../model/shard-map.js";
 import type { CacheEngine } from "../../model/shard-store.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
@@ -159,7 +165,7 @@ export class MemoryDriver {
   #take(from: NodeId, message: MemoryMessage, now: Instant): void {
     if (message.kind === "reads") {
       for (const { shard, hashes } of message.shards)
-        this.#drivers.get(shard)?.store.noteReads(hashes);
+        this.#drivers.get(shard)?.store.recordReads(hashes);
       return;
     }
     const { self, wake } = this.#options;
@@ -196,7 +202,7 @@ export class MemoryDriver {
     const { self, engine } = this.#options;
     const replicas = [...this.#drivers.values()].flatMap(({ shard, record, store, replica }) => {
       if (record === undefined || !hasMember(holdersOf(record), self)) return [];
-      const isFollower = !hasMember(copiesOf(record), self);
+      const isFollower = !hasMember(replicasOf(record), self);
       const primary = isFollower ? undefined : record.primary?.node;
       const { slots } = record;
       return {
@@ -241,7 +247,9 @@ export class MemoryDriver {
     metrics.gauge("holdfast_unevictable_ratio", Math.max(pinnedFill, this.#fixedFill));
   }
 
-  /** Limits the shards' contents to the memory available here and on the nodes of their copies. */
+  /**
+   * Limits the shards' contents to the memory available here and on the nodes of their replicas.
+   */
   #allowShares(): void {
     const { allowances } = this;
     const isRoomAwaited = [...this.#drivers.values()].some(({ replica }) => replica.lacksRoom);
@@ -250,7 +258,7 @@ export class MemoryDriver {
     if (!allowances.areShort && !this.#areLimited) return;
     this.#areLimited = allowances.areShort;
     for (const { record, store } of this.#drivers.values()) {
-      store.allow(record === undefined ? allowances.own : allowances.of(copiesOf(record)));
+      store.allow(record === undefined ? allowances.own : allowances.of(replicasOf(record)));
     }
   }
 }

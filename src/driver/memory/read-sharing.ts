@@ -3,7 +3,7 @@
 
 import { type Instant, longAgo } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import { copiesOf, type Shard } from "../../model/shard-map.js";
+import { replicasOf, type Shard } from "../../model/shard-map.js";
 import type { CacheEngine } from "../../model/shard-store.js";
 import type { MemoryMessage } from "./messages.js";
 
@@ -33,7 +33,7 @@ export class ReadSharing {
     for (const [shard, hashes] of engine.reads.take()) {
       const record = recordOf(shard);
       // Read replicas in other regions are left out: they hardly ever choose victims.
-      for (const { node } of record === undefined ? [] : copiesOf(record)) {
+      for (const { node } of record === undefined ? [] : replicasOf(record)) {
         if (node === self) continue;
         const part = { shard, hashes };
         if (byNode.get(node)?.push(part) === undefined) byNode.set(node, [part]);

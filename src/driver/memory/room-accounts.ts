@@ -5,7 +5,7 @@
 import { type Instant, longAgo } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { RoomAccount } from "../../model/memory/room.js";
-import { copiesOf, type Member, type Shard, sameMember } from "../../model/shard-map.js";
+import { type Member, replicasOf, type Shard, sameMember } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
 import { type Grant, type Report, repeatMs, silentMs } from "./messages.js";
 
@@ -25,10 +25,10 @@ class Link {
   stores: LocalReplica["store"][] = [];
   /** Grants for earlier reports refer to the counters of an earlier account. */
   readonly firstReport: number;
-  /** The first report that lists the present shards. */
+  /** The first report that lists the current shards. */
   listedFrom = 0;
   grant: Grant | undefined = undefined;
-  /** The first report that wants an answer and has none, and when it was sent. */
+  /** The first report that wants a response and has none, and when it was sent. */
   asked = 0;
   unansweredSince: Instant | undefined = undefined;
   sent = { at: longAgo, grown: 0, evicted: 0, wanted: 0, room: 0 };
@@ -84,7 +84,7 @@ export class RoomAccounts {
     for (const { record, store } of replicas) {
       const leads = record !== undefined && sameMember(record.primary, this.#self);
       // This node comes last, since evictions for the others free room here too.
-      const own = (leads ? copiesOf(record).toReversed() : []).map((member) => {
+      const own = (leads ? replicasOf(record).toReversed() : []).map((member) => {
         const known = links.get(member.node) ?? this.#links.get(member.node);
         const isSame = known !== undefined && sameMember(known.member, member);
         const link = isSame ? known : new Link(member, this.#reports + 1);
@@ -109,7 +109,7 @@ export class RoomAccounts {
   }
 
   /** No write waits any more, or all are about to be tried again. */
-  forgetWishes(): void {
+  forgetRequests(): void {
     for (const { account } of this.#links.values()) account.wanted = 0;
   }
 
@@ -156,9 +156,9 @@ export class RoomAccounts {
   /** Sends the reports that are due. Call it at the end of a turn. */
   settle(now: Instant): void {
     for (const link of this.#links.values()) {
-      const hasNews = link.unansweredSince === undefined && isWorthReporting(link);
-      if (hasNews || link.due !== undefined)
-        this.#report(link, hasNews || link.due === "report", now);
+      const hasUpdates = link.unansweredSince === undefined && isWorthReporting(link);
+      if (hasUpdates || link.due !== undefined)
+        this.#report(link, hasUpdates || link.due === "report", now);
     }
   }
 
@@ -200,9 +200,9 @@ function shardsOf({ stores }: Link): string {
 }
 
 function isWorthReporting({ account, sent }: Link): boolean {
-  const least = account.terms.capacity * reportedPart;
+  const min = account.terms.capacity * reportedPart;
   if (account.wanted > sent.wanted || (sent.room < 0 && account.room >= 0)) return true;
   // The attempts of a waiting write count too, although they have evicted nothing.
-  if (account.wanted === 0 && account.evicted - sent.evicted > least) return true;
-  return Math.abs(account.grown - sent.grown) > Math.max(least, Math.min(8 * least, sent.room / 4));
+  if (account.wanted === 0 && account.evicted - sent.evicted > min) return true;
+  return Math.abs(account.grown - sent.grown) > Math.max(min, Math.min(8 * min, sent.room / 4));
 }

@@ -12,9 +12,10 @@ import { type Grant, type Report, repeatMs, silentMs } from "./messages.js";
 /** Milliseconds for which a primary counts as evicting. */
 const evictingMs = 1000;
 /**
- * A limit that moves by less than this part of the memory, or a quarter of its room, is not news.
+ * A limit that moves by less than this fraction of the memory, or a quarter of its room, is not
+ * sent.
  */
-const toldPart = 1 / 1024;
+const reportedPart = 1 / 1024;
 
 /** What is here, as far as this node knows by itself. */
 export type NodeContents = {
@@ -32,8 +33,8 @@ type Claim = {
   evictedAt: Instant;
   sent: Grant | undefined;
   sentAt: Instant;
-  /** When the first grant was sent that wants an answer and has none. */
-  askedAt: Instant | undefined;
+  /** When the first grant was sent that wants a response and has none. */
+  requestedAt: Instant | undefined;
   asked: number;
   /** The grants that the primary may obey, oldest first. */
   inForce: { readonly number: number; readonly limit: number }[];
@@ -67,7 +68,7 @@ export class RoomGrants {
       evictedAt: report.isEvicting ? now : (before?.evictedAt ?? longAgo),
       sent,
       sentAt: before?.sentAt ?? longAgo,
-      askedAt: report.grant >= asked ? undefined : before?.askedAt,
+      requestedAt: report.grant >= asked ? undefined : before?.requestedAt,
       asked,
       // ⚑ lower-limit-is-confirmed
       inForce: inForce.filter(({ number }) => number >= report.grant),
@@ -75,7 +76,7 @@ export class RoomGrants {
     this.isStale = true;
   }
 
-  /** Plans anew, and sends the grants that are owed or have changed. */
+  /** Plans again, and sends the grants that are owed or have changed. */
   settle(contents: NodeContents, now: Instant): RoomPlan {
     this.isStale = false;
     const { capacity, bytesHere } = contents;
@@ -87,12 +88,12 @@ export class RoomGrants {
       const usage = (claim ? claim.usage.get(replica.shard) : undefined) ?? replica.usage;
       return { ...replica, usage, bytesHere: replica.usage.bytes };
     });
-    const claimants = claims.map(([node, { report, inForce, evictedAt, askedAt = now }]) => ({
+    const claimants = claims.map(([node, { report, inForce, evictedAt, requestedAt = now }]) => ({
       node,
       wanted: report.wanted,
       isEvicting: now - evictedAt < evictingMs,
       held: Math.max(0, ...inForce.map(({ limit }) => limit - report.grown)),
-      isSilent: now - askedAt >= silentMs,
+      isSilent: now - requestedAt >= silentMs,
     }));
     const plan = planRoom({ capacity, bytesHere, replicas, claimants });
     const { largestWrite, evictsFrom, isFull, evictsFixed } = plan;
@@ -138,8 +139,8 @@ export class RoomGrants {
       ...granted,
     };
     claim.sentAt = now;
-    if (claim.sent.wantsAnswer && claim.askedAt === undefined) {
-      claim.askedAt = now;
+    if (claim.sent.wantsAnswer && claim.requestedAt === undefined) {
+      claim.requestedAt = now;
       claim.asked = number;
     }
     claim.isAnswerOwed = false;
@@ -157,16 +158,17 @@ function isDue(
   if (claim.isAnswerOwed || sent === undefined) return true;
   if (paused.join() !== sent.paused.join() || rejected.join() !== sent.rejected.join()) return true;
   // One push at a time, so that confirmations can catch up.
-  if (claim.askedAt !== undefined) return now - claim.sentAt >= repeatMs;
-  const told = sent.terms;
-  if (told.isFull !== terms.isFull || told.evictsFixed !== terms.evictsFixed) return true;
-  if (terms.isFull && told.defersToPeer !== terms.defersToPeer) return true;
-  const [room, roomTold] = [terms.limit - report.grown, told.limit - report.grown];
-  if (report.wanted > 0 && room >= report.wanted && roomTold < report.wanted) return true;
+  if (claim.requestedAt !== undefined) return now - claim.sentAt >= repeatMs;
+  const reported = sent.terms;
+  if (reported.isFull !== terms.isFull || reported.evictsFixed !== terms.evictsFixed) return true;
+  if (terms.isFull && reported.defersToPeer !== terms.defersToPeer) return true;
+  const [room, roomReported] = [terms.limit - report.grown, reported.limit - report.grown];
+  if (report.wanted > 0 && room >= report.wanted && roomReported < report.wanted) return true;
   // Another primary may wait for these bytes, however few they are.
-  if (terms.isFull && room < roomTold && isAwaited) return true;
-  const least = terms.capacity * toldPart;
+  if (terms.isFull && room < roomReported && isAwaited) return true;
+  const min = terms.capacity * reportedPart;
   const pinnedRoom = Math.abs(terms.pinnedLimit - report.pinned);
-  if (Math.abs(terms.pinnedLimit - told.pinnedLimit) > Math.max(least, pinnedRoom / 4)) return true;
-  return Math.abs(room - roomTold) > Math.max(least, Math.abs(room) / 4);
+  if (Math.abs(terms.pinnedLimit - reported.pinnedLimit) > Math.max(min, pinnedRoom / 4))
+    return true;
+  return Math.abs(room - roomReported) > Math.max(min, Math.abs(room) / 4);
 }

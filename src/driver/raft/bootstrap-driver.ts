@@ -7,12 +7,12 @@ import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeId } from "../../model/ids.js";
 import type { StoreBatch } from "../../ports/log-store.js";
 import {
+  type BootstrapStatus,
   type BootstrapStep,
+  bootstrapRequest,
+  bootstrapStatus,
   ClusterBootstrap,
-  type FounderWord,
   forEarlierRelease,
-  founderQuestion,
-  founderWord,
   type GivenUp,
 } from "../../raft/bootstrap.js";
 import { decodeMessage } from "../../raft/codec.js";
@@ -28,20 +28,20 @@ export type BootstrapDriverOptions = {
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
   /** The state on the node's disk; undefined = it already belongs to a group. */
-  readonly recovered: RecoveredLog["founding"];
+  readonly recovered: RecoveredLog["bootstrap"];
   readonly onFatal: (reason: string) => void;
 };
 
-/** Milliseconds between two questions to each node, and for each answer. */
-const askEveryMs: Duration = 100;
-const answerMsMax: Duration = 400;
+/** Milliseconds between two requests to each node, and for each response. */
+const pollMs: Duration = 100;
+const responseMsMax: Duration = 400;
 
-const wordFormat = message(founderWord);
-const questionFormat = message(founderQuestion);
+const statusFormat = message(bootstrapStatus);
+const requestFormat = message(bootstrapRequest);
 
 export class BootstrapDriver {
   readonly #options: BootstrapDriverOptions;
-  readonly #founding: ClusterBootstrap | undefined;
+  readonly #bootstrap: ClusterBootstrap | undefined;
   #isOpen: boolean;
   #askAt: Instant = longAgo;
   #storing = false;
@@ -51,13 +51,13 @@ export class BootstrapDriver {
     const { node, calls, recovered } = options;
     this.#isOpen = recovered !== undefined;
     const addresses = [node.address, node.firstAddresses.get(node.self.id) ?? node.address];
-    this.#founding =
+    this.#bootstrap =
       recovered && new ClusterBootstrap(node.self, node.founders, { ...recovered, addresses });
     calls.serve("found", ({ from, payload, reply }) => {
-      const question = payload.length === 0 ? undefined : questionFormat.decode(payload);
-      this.#founding?.asked(from, question);
-      const word = this.#wordFor(from, question === undefined);
-      if (word !== undefined) reply(wordFormat.encode(word));
+      const request = payload.length === 0 ? undefined : requestFormat.decode(payload);
+      this.#bootstrap?.onRequest(from, request);
+      const status = this.#statusFor(from, request === undefined);
+      if (status !== undefined) reply(statusFormat.encode(status));
     });
   }
 
@@ -68,24 +68,24 @@ export class BootstrapDriver {
 
   /** The reason why it waits, as text for operators; undefined once it belongs to a group. */
   get waitsFor(): string | undefined {
-    return this.#isOpen ? this.#founding?.waitsFor() : undefined;
+    return this.#isOpen ? this.#bootstrap?.waitsFor() : undefined;
   }
 
   /** Asks the others, and takes the next step. */
   tick(now: Instant): void {
     this.#act();
     if (!this.#isOpen || now < this.#askAt) return;
-    this.#askAt = after(now, askEveryMs);
+    this.#askAt = after(now, pollMs);
     const { calls } = this.#options;
-    if (this.#founding === undefined) return;
-    const { members } = this.#founding;
-    const payload = questionFormat.encode(this.#founding.question);
-    for (const to of this.#founding.others) {
-      const deadline = after(now, answerMsMax);
-      const question = { to, method: "found", payload, deadline } as const;
-      calls.call({ ...question, decode: wordFormat.decode }, (outcome) => {
-        if (outcome.kind === "answered") this.#founding?.hear(to, outcome.answer, members);
-        else this.#founding?.silent(to);
+    if (this.#bootstrap === undefined) return;
+    const { members } = this.#bootstrap;
+    const payload = requestFormat.encode(this.#bootstrap.request);
+    for (const to of this.#bootstrap.others) {
+      const deadline = after(now, responseMsMax);
+      const request = { to, method: "found", payload, deadline } as const;
+      calls.call({ ...request, decode: statusFormat.decode }, (outcome) => {
+        if (outcome.kind === "answered") this.#bootstrap?.receive(to, outcome.answer, members);
+        else this.#bootstrap?.silent(to);
         this.#act();
       });
     }
@@ -99,50 +99,51 @@ export class BootstrapDriver {
   holdsBack(payload: Uint8Array): boolean {
     if (!this.#isOpen) return false;
     const { from: id, fromStoreId: storeId } = decodeMessage(payload);
-    const word = this.#founding?.word;
-    if (word?.kind === "agreed" && !this.#storing && this.#founding?.isWith({ id, storeId })) {
-      this.#begin(word.voters);
+    const status = this.#bootstrap?.status;
+    if (status?.kind === "agreed" && !this.#storing && this.#bootstrap?.isWith({ id, storeId })) {
+      this.#begin(status.voters);
     }
     return this.#isOpen;
   }
 
-  #wordFor(asker: NodeId, isOfEarlierRelease: boolean): FounderWord | undefined {
+  #statusFor(requester: NodeId, isOfEarlierRelease: boolean): BootstrapStatus | undefined {
     const { node, state, raft } = this.#options;
     const { clusterId: id = "", nodes } = state();
     const { voters } = raft.membership();
     if (id === "") {
-      // With a log it belongs to a cluster, although nobody there has told it yet what is
-      // committed.
-      const hasLog = this.#founding === undefined && raft.status().lastIndex > 0;
+      // With a log it belongs to a cluster, even if it does not know the commit index yet.
+      const hasLog = this.#bootstrap === undefined && raft.status().lastIndex > 0;
       if (!hasLog || isOfEarlierRelease) {
         const hasBegun = !this.#isOpen && voters.some((one) => one.id === node.self.id);
         const { self } = node;
-        const word = hasBegun ? ({ kind: "begun", self, voters } as const) : this.#founding?.word;
-        return isOfEarlierRelease && word ? forEarlierRelease(word) : word;
+        const status = hasBegun
+          ? ({ kind: "begun", self, voters } as const)
+          : this.#bootstrap?.status;
+        return isOfEarlierRelease && status ? forEarlierRelease(status) : status;
       }
     }
     if (isOfEarlierRelease) return { kind: "member", voters };
-    const address = nodes.get(asker)?.address ?? node.firstAddresses.get(asker) ?? "";
+    const address = nodes.get(requester)?.address ?? node.firstAddresses.get(requester) ?? "";
     return { kind: "cluster", id, voters, address };
   }
 
   #act(): void {
     if (!this.#isOpen || this.#storing) return;
-    const step = this.#founding?.next();
-    if (step !== undefined) this.#carryOut(step);
+    const step = this.#bootstrap?.next();
+    if (step !== undefined) this.#execute(step);
   }
 
-  #carryOut(step: BootstrapStep): void {
+  #execute(step: BootstrapStep): void {
     switch (step.kind) {
       case "agree": {
         const { voters: agreed } = step;
-        const promise = promiseBatch({ agreed, gone: this.#founding?.gone ?? [] });
-        this.#store(promise, () => this.#founding?.agreed(agreed));
+        const promise = promiseBatch({ agreed, gone: this.#bootstrap?.gone ?? [] });
+        this.#store(promise, () => this.#bootstrap?.agreed(agreed));
         return;
       }
       case "give-up":
-        this.#tellOfLoss(step);
-        this.#store(promiseBatch(step), () => this.#founding?.gaveUp(step));
+        this.#reportLoss(step);
+        this.#store(promiseBatch(step), () => this.#bootstrap?.gaveUp(step));
         return;
       case "begin":
         this.#begin(step.voters);
@@ -156,7 +157,7 @@ export class BootstrapDriver {
     }
   }
 
-  #tellOfLoss({ gone }: GivenUp): void {
+  #reportLoss({ gone }: GivenUp): void {
     const nodes = [...new Set(gone.map(({ id }) => id))].join(",");
     const { logger } = this.#options.node.ports;
     logger.warn("a data directory was lost during bootstrap; restarting bootstrap", { nodes });

@@ -4,13 +4,13 @@
 import type { Instant } from "../../base/time.js";
 import type { Command, CommandResult, RaiseVersion } from "../../control/commands/command.js";
 import {
+  blockersTo,
+  blockerText,
   type NextVersion,
   nextVersion,
-  obstaclesTo,
-  obstacleText,
   type SeenNode,
+  type UpgradeBlocker,
   type UpgradeFacts,
-  type UpgradeObstacle,
   Upgrades,
 } from "../../control/leader/upgrade.js";
 import { type ClusterVersion, spokenVersions } from "../../model/cluster-version.js";
@@ -44,8 +44,8 @@ export class ClusterUpgrade {
   /** This node has become the leader, or is no longer. */
   changeRole(leading: boolean): void {
     const { machine, expectedNodes } = this.#options;
-    const isFounder = machine.state.clusterId === undefined;
-    const awaited = isFounder ? expectedNodes : 0;
+    const isInitialVoter = machine.state.clusterId === undefined;
+    const awaited = isInitialVoter ? expectedNodes : 0;
     this.#upgrades = leading ? new Upgrades(this.#newest(), awaited) : undefined;
   }
 
@@ -56,7 +56,7 @@ export class ClusterUpgrade {
 
   /** The command that raises the version, if it is due and this node leads. */
   due(now: Instant): RaiseVersion | undefined {
-    return this.#upgrades?.look(this.#facts(), now);
+    return this.#upgrades?.check(this.#facts(), now);
   }
 
   /**
@@ -65,15 +65,15 @@ export class ClusterUpgrade {
    */
   refusal(command: Command): CommandResult | undefined {
     if (command.kind !== "raise-version" || this.#upgrades === undefined) return undefined;
-    const obstacle = this.#obstacle(command.to);
-    if (obstacle === undefined) return undefined;
-    const message = `cannot upgrade to version ${command.to} yet: ${obstacleText(obstacle)}`;
+    const blocker = this.#blocker(command.to);
+    if (blocker === undefined) return undefined;
+    const message = `cannot upgrade to version ${command.to} yet: ${blockerText(blocker)}`;
     return { ok: false, index: 0, code: "CONFLICT", message };
   }
 
-  #obstacle(to: ClusterVersion): UpgradeObstacle | undefined {
+  #blocker(to: ClusterVersion): UpgradeBlocker | undefined {
     if (to > this.#newest()) return { node: this.#options.self, why: "old" };
-    return obstaclesTo(to, this.#facts()).find(({ why }) => why !== "held");
+    return blockersTo(to, this.#facts()).find(({ why }) => why !== "held");
   }
 
   #newest(): ClusterVersion {

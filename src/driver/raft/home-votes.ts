@@ -22,30 +22,32 @@ export type HomeVotesOptions = {
 };
 
 const version = 3;
-const question = message(struct({ home: text() }), undefined, version);
+const requestFormat = message(struct({ home: text() }), undefined, version);
 /** Empty = the votes suit that home. */
-const answer = message(struct({ missing: text() }), undefined, version);
+const responseFormat = message(struct({ missing: text() }), undefined, version);
 
-/** How long the leader keeps a wish that nobody repeats. */
-const wishMs: Duration = 3000;
+/** How long a placement request lasts unless it is renewed. */
+const requestTtlMs: Duration = 3000;
 
 export class HomeVotes {
   readonly #options: HomeVotesOptions;
-  #wished = { home: "", until: longAgo };
+  #requested = { home: "", until: longAgo };
 
   constructor(options: HomeVotesOptions) {
     this.#options = options;
     options.calls.serve("home-votes", ({ payload, reply }) => {
-      reply(answer.encode({ missing: this.#missingFor(question.decode(payload).home) }));
+      reply(
+        responseFormat.encode({ missing: this.#missingFor(requestFormat.decode(payload).home) }),
+      );
     });
   }
 
   /** The region that votes belong to now: the next home, or the present one. */
   regionAt(now: Instant): string {
-    const { home, until } = this.#wished;
+    const { home, until } = this.#requested;
     // ⚑ forgotten-home-wish-ends
-    const isWished = now < until;
-    return isWished ? home : this.#options.state().settings.home;
+    const isRequested = now < until;
+    return isRequested ? home : this.#options.state().settings.home;
   }
 
   /**
@@ -58,8 +60,14 @@ export class HomeVotes {
     if (to === undefined) done("there is no Raft leader");
     else if (to === self) done(this.#missingFor(home));
     else {
-      const payload = question.encode({ home });
-      const call = { to, method: "home-votes", payload, deadline, decode: answer.decode } as const;
+      const payload = requestFormat.encode({ home });
+      const call = {
+        to,
+        method: "home-votes",
+        payload,
+        deadline,
+        decode: responseFormat.decode,
+      } as const;
       calls.call(call, (outcome) => {
         done(
           outcome.kind === "answered"
@@ -73,7 +81,7 @@ export class HomeVotes {
   #missingFor(home: string): string {
     const { self, raft, clock, state, wake } = this.#options;
     if (raft.status().role !== "leader") return `${self} is not the Raft leader`;
-    this.#wished = { home, until: after(clock.now(), wishMs) };
+    this.#requested = { home, until: after(clock.now(), requestTtlMs) };
     wake();
     // A change that is not committed may still be undone.
     const { voters, votersOutgoing } = raft.committedMembership();

@@ -16,7 +16,7 @@ export type LostVotesOptions = {
 export class LostVotes {
   readonly #options: LostVotesOptions;
   #reported: readonly NodeId[] = [];
-  /** What the last look was based on. */
+  /** The inputs of the last check. */
   #seen: readonly unknown[] = [];
 
   constructor(options: LostVotesOptions) {
@@ -33,7 +33,7 @@ export class LostVotes {
   }
 
   /** Logs a warning for each new one. Called often, since nodes and voters change separately. */
-  tell(state: ControlState): void {
+  report(state: ControlState): void {
     const voters = this.#options.voters();
     if (this.#seen[0] === state.nodes && this.#seen[1] === voters) return;
     this.#seen = [state.nodes, voters];

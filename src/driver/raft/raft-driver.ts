@@ -20,7 +20,7 @@ import { LogVersion } from "./log-version.js";
 import { SlowDisk } from "./slow-disk.js";
 
 export type StateMachine = {
-  /** The cluster version in the applied state, which the transport was told. */
+  /** The cluster version in the applied state, as passed to the transport. */
   readonly version: ClusterVersion;
   /** Applies committed entries in order. */
   apply(entries: readonly LogEntry[]): void;
@@ -74,7 +74,7 @@ const harmless: ReadonlySet<MessageKind> = new Set([
 ]);
 
 /** If a write takes longer than this many milliseconds, a leader stops sending to its group. */
-const diskPatienceMs = 500;
+const diskTimeoutMs = 500;
 
 /** Rare enough to cost nothing, and often enough for a restart within a second. */
 const defaultCompaction: CompactionPolicy = {
@@ -110,7 +110,7 @@ export class RaftDriver {
     const { snapshot, entries } = options.stored;
     this.#slowDisk = new SlowDisk(options.logger);
     this.#log = new LogVersion(snapshot === undefined ? 1 : versionNeeded(snapshot.state));
-    this.#noteEntries(entries);
+    this.#recordEntries(entries);
   }
 
   /**
@@ -139,7 +139,7 @@ export class RaftDriver {
   tick(now: Instant): void {
     this.#options.raft.tick(now);
     if (this.#writing) this.#slowDisk.waits(now - this.#writingSince);
-    this.#tellOfLoss();
+    this.#reportLoss();
     this.#options.wake();
   }
 
@@ -179,14 +179,14 @@ export class RaftDriver {
     if (this.#stopped) return;
     const messages = this.#options.raft.takeMessages();
     // A leader with a hanging disk can neither commit nor confirm, so its heartbeats must not
-    // prevent the election of another. Raft repeats the messages dropped here.
-    // Answers to the leader go on: with another node away, they may be all that a leader gets.
-    const isHanging = this.#writing && now - this.#writingSince >= diskPatienceMs;
+    // prevent the election of another. Raft repeats the messages dropped here. Responses to the
+    // leader continue: with another node away, they may be all that a leader gets.
+    const isHanging = this.#writing && now - this.#writingSince >= diskTimeoutMs;
     if (!isHanging || this.#options.raft.status().role !== "leader") this.#send(messages);
     while (!this.#writing) {
       const ready = this.#options.raft.ready();
       if (ready === undefined) break;
-      this.#noteLog(ready);
+      this.#recordLog(ready);
       this.#send(ready.messages);
       if (ready.hardState === undefined) {
         this.#finish(ready);
@@ -207,7 +207,7 @@ export class RaftDriver {
     this.#reads.clear();
   }
 
-  #tellOfLoss(): void {
+  #reportLoss(): void {
     const { raft, logger } = this.#options;
     if (raft.hasLostEntries === this.#hasLost) return;
     this.#hasLost = raft.hasLostEntries;
@@ -258,7 +258,7 @@ export class RaftDriver {
     // Others should learn of new commits before this node spends time on applying them.
     this.#send(this.#options.raft.takeMessages());
     this.#applyCommitted();
-    for (const read of ready.readStates) this.#answerRead(read);
+    for (const read of ready.readStates) this.#completeRead(read);
   }
 
   #applyCommitted(): void {
@@ -282,7 +282,7 @@ export class RaftDriver {
     }
   }
 
-  #answerRead(read: ReadState): void {
+  #completeRead(read: ReadState): void {
     const done = this.#reads.get(read.token);
     this.#reads.delete(read.token);
     done?.(read.outcome === "confirmed" ? read.index : undefined);
@@ -300,22 +300,22 @@ export class RaftDriver {
   }
 
   /** Updates the log's version from the Ready. */
-  #noteLog({ truncateFrom, snapshot, entries }: Ready): void {
+  #recordLog({ truncateFrom, snapshot, entries }: Ready): void {
     if (truncateFrom !== undefined) this.#log.truncated(truncateFrom);
     if (snapshot !== undefined) {
       this.#log.appended(snapshot.meta.lastIndex, versionNeeded(snapshot.state));
     }
-    this.#noteEntries(entries);
+    this.#recordEntries(entries);
   }
 
-  #noteEntries(entries: readonly LogEntry[]): void {
+  #recordEntries(entries: readonly LogEntry[]): void {
     for (const { index, kind, data } of entries) {
       if (kind === "command") this.#log.appended(index, versionNeeded(data));
     }
   }
 
   /** Whether a peer may get the message. It may not if it cannot read this node's log. */
-  #mayHear(message: RaftMessage): boolean {
+  #mayReceive(message: RaftMessage): boolean {
     const { machine, transport } = this.#options;
     const { needed } = this.#log;
     // ⚑ log-for-readers
@@ -327,7 +327,7 @@ export class RaftDriver {
   #send(messages: readonly RaftMessage[]): void {
     if (messages.length > 0 && this.#options.isSilent()) return;
     for (const message of messages) {
-      if (!this.#mayHear(message)) continue;
+      if (!this.#mayReceive(message)) continue;
       const payload = encodeMessage(message);
       const lane = message.kind === "snapshotChunk" ? "bulk" : "control";
       this.#options.transport.send(message.to as NodeId, lane, { kind: "raft", payload });

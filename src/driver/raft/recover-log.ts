@@ -7,18 +7,18 @@ import { CacheError } from "../../model/cache-error.js";
 import { logIndex, type Term } from "../../model/ids.js";
 import type { StoreBatch } from "../../ports/log-store.js";
 import type { GivenUp } from "../../raft/bootstrap.js";
-import { type GroupMember, isRightfulVoter, type Membership } from "../../raft/membership.js";
+import { type GroupMember, isLegitimateVoter, type Membership } from "../../raft/membership.js";
 import { initialHardState, type StoredState } from "../../raft/ready.js";
 import { encodeHardState, encodeSnapshot } from "../../raft/record-codec.js";
 import { recover } from "../../raft/recovery.js";
 import { makeSnapshot } from "../../raft/snapshot.js";
 import type { NodeOptions } from "../node-options.js";
 
-/** A node's log, and whether its group still has to be founded or found. */
+/** A node's log, and whether its group still has to be bootstrapped or discovered. */
 export type RecoveredLog = {
   readonly stored: StoredState;
   /** Present when this node does not know its group yet. */
-  readonly founding: GivenUp | undefined;
+  readonly bootstrap: GivenUp | undefined;
 };
 
 /**
@@ -45,14 +45,14 @@ export function recoverLog(options: NodeOptions): RecoveredLog {
   }
   const { snapshot, ...log } = recovery.stored;
   if (snapshot !== undefined && snapshot.meta.lastIndex > 0) {
-    return { stored: recovery.stored, founding: undefined };
+    return { stored: recovery.stored, bootstrap: undefined };
   }
   const membership = snapshot?.meta.membership;
   if (voters.length > 0) {
     // Fully configured members override the stored ones, which lets an operator correct a mistake.
     const bootstrap = { voters, learners: [] };
     if (!hasVoters(membership, voters)) write(firstBatch(voters, options.stored.hardState));
-    return { stored: { ...log, snapshot: undefined, bootstrap }, founding: undefined };
+    return { stored: { ...log, snapshot: undefined, bootstrap }, bootstrap: undefined };
   }
   const isEmpty = log.entries.length === 0;
   if (membership === undefined && !isEmpty) {
@@ -62,22 +62,22 @@ export function recoverLog(options: NodeOptions): RecoveredLog {
   const bootstrap = membership ?? { voters: [], learners: [] };
   const stored = { ...log, snapshot: undefined, bootstrap };
   // A node that has voted was part of a group, so the group exists.
-  const isFounded = !isEmpty || log.hardState.term > 0 || founders.length === 0;
+  const isBootstrapped = !isEmpty || log.hardState.term > 0 || founders.length === 0;
   const { voters: agreed, learners: gone } = bootstrap;
-  if (isFounded || (agreed.length > 0 && !isRightfulVoter(bootstrap, self))) {
-    return { stored, founding: undefined };
+  if (isBootstrapped || (agreed.length > 0 && !isLegitimateVoter(bootstrap, self))) {
+    return { stored, bootstrap: undefined };
   }
-  // Its Raft core knows nobody before the group begins, or it would campaign.
+  // Its Raft core knows no members before the group begins, or it would campaign.
   const idle = { ...stored, bootstrap: { voters: [], learners: [] } };
-  return { stored: idle, founding: { agreed: agreed.length > 0 ? agreed : undefined, gone } };
+  return { stored: idle, bootstrap: { agreed: agreed.length > 0 ? agreed : undefined, gone } };
 }
 
-/** A founder's promises: what it agreed to as voters, and the lost ones as learners. */
+/** An initial voter's promises: what it agreed to as voters, and the lost ones as learners. */
 export function promiseBatch({ agreed, gone }: GivenUp): StoreBatch {
   return firstBatch(agreed ?? [], undefined, gone);
 }
 
-/** The group begins with these voters. The first term shows that for ever (`recoverLog`). */
+/** The group begins with these voters. The first term shows that forever (`recoverLog`). */
 export function beginningBatch(voters: readonly GroupMember[]): StoreBatch {
   return firstBatch(voters, encodeHardState({ ...initialHardState, term: 1 as Term }));
 }
@@ -100,6 +100,6 @@ export function firstBatch(
 function hasVoters(membership: Membership | undefined, voters: readonly GroupMember[]): boolean {
   return (
     membership?.voters.length === voters.length &&
-    voters.every((one) => isRightfulVoter(membership, one))
+    voters.every((one) => isLegitimateVoter(membership, one))
   );
 }

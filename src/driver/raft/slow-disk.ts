@@ -6,36 +6,36 @@ import type { Logger } from "../../ports/logger.js";
 /** A sync that takes longer delays failovers and changes noticeably. */
 const slowMs: Duration = 500;
 /** Quick syncs after which the disk counts as well again. */
-const quickSyncsMin = 10;
+const fastSyncsMin = 10;
 
 export class SlowDisk {
   readonly #logger: Logger;
   #lastMs: Duration | undefined;
-  #quickSyncs = 0;
+  #fastSyncs = 0;
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
-  /** A sync has been under way for so long. */
+  /** A sync has been in progress for so long. */
   waits(milliseconds: Duration): void {
-    if (milliseconds >= slowMs) this.#noteSlow(milliseconds);
+    if (milliseconds >= slowMs) this.#recordSlow(milliseconds);
   }
 
   /** A sync has ended. */
   wrote(milliseconds: Duration): void {
     if (milliseconds >= slowMs) {
-      this.#noteSlow(milliseconds);
-    } else if (this.#lastMs !== undefined && ++this.#quickSyncs >= quickSyncsMin) {
+      this.#recordSlow(milliseconds);
+    } else if (this.#lastMs !== undefined && ++this.#fastSyncs >= fastSyncsMin) {
       this.#lastMs = undefined;
       this.#logger.info("Raft log sync latency is back to normal");
     }
   }
 
-  #noteSlow(milliseconds: Duration): void {
+  #recordSlow(milliseconds: Duration): void {
     const isNew = this.#lastMs === undefined;
     this.#lastMs = Math.round(milliseconds);
-    this.#quickSyncs = 0;
+    this.#fastSyncs = 0;
     if (!isNew) return;
     const hint = "failovers and admin changes wait for this disk; check its I/O load";
     this.#logger.warn("slow disk: Raft log sync is taking too long", {

@@ -66,17 +66,17 @@ const searchMs = 200;
 /** Milliseconds before the next attempt. */
 const pauseMs = 50;
 
-/** The first cluster version in which nodes come back with copies that they kept. */
-const keptCopiesVersion = 2;
+/** The first cluster version in which nodes come back with replicas that they kept. */
+const checkpointVersion = 2;
 
-/** `not-leader` = this attempt surely did not add it to the log. */
+/** `not-leader` = this attempt definitely did not add it to the log. */
 type AttemptCode = "done" | "not-leader" | "unknown";
 
 const codes: readonly AttemptCode[] = ["done", "not-leader", "unknown"];
 
 type Settle = (code: AttemptCode, result: CommandResult | undefined) => void;
 
-type Answer = { readonly code: AttemptCode; readonly result: CommandResult | undefined };
+type Reply = { readonly code: AttemptCode; readonly result: CommandResult | undefined };
 
 export class Submitter {
   readonly #options: SubmitterOptions;
@@ -89,7 +89,7 @@ export class Submitter {
     options.calls.serve("submit", ({ from, payload, reply }) => {
       const logged = decodeLoggedCommand(payload);
       const settle: Settle = (code, result) =>
-        reply(encodeAnswer({ code, result }, options.machine.version));
+        reply(encodeResponse({ code, result }, options.machine.version));
       const leader = options.leader();
       // A registering node may know only the first voters, of which none may lead any more.
       const isLost = logged.command.kind === "register" && logged.command.node === from;
@@ -136,14 +136,14 @@ export class Submitter {
     const { clock, self } = this.#options;
     const now = clock.now();
     const leaderless = this.#options.leader() === undefined;
-    const hopeless = leaderless && now >= leaderBy(submission);
-    if (now >= submission.deadline || hopeless) {
+    const cannotSucceed = leaderless && now >= leaderBy(submission);
+    if (now >= submission.deadline || cannotSucceed) {
       done({ ok: false, error: this.#tooLate(maybeDone) });
       return;
     }
     if (leaderless && submission.requestId !== undefined) {
-      // A registered node hears of every leader that it can reach. So it asks nobody else, and the
-      // later refusal leaves no doubt about the outcome.
+      // A registered node learns of every leader that it can reach. So it asks no other node, and
+      // the later refusal leaves no doubt about the outcome.
       this.#later(submission, maybeDone, done);
       return;
     }
@@ -164,23 +164,23 @@ export class Submitter {
       this.#proposeHere(logged, settleOnce);
       return;
     }
-    const patience = leaderless ? searchMs : attemptMs;
-    const deadline = earlier(submission.deadline, after(now, patience));
+    const timeout = leaderless ? searchMs : attemptMs;
+    const deadline = earlier(submission.deadline, after(now, timeout));
     this.#ask(target, encodeLoggedCommand(logged, this.#versionFor(logged)), deadline, settle);
   }
 
   /** The version to send a command in. */
   #versionFor({ command }: LoggedCommand): ClusterVersion {
     const { version } = this.#options.machine;
-    // A process that has just started may have applied nothing yet. But copies are kept only from
+    // A process that has just started may have applied nothing yet. But replicas are kept only from
     // this version on, and versions never fall.
-    const keepsCopies = command.kind === "register" && command.sealed !== undefined;
-    return keepsCopies ? Math.max(version, keptCopiesVersion) : version;
+    const keepsReplicas = command.kind === "register" && command.sealed !== undefined;
+    return keepsReplicas ? Math.max(version, checkpointVersion) : version;
   }
 
   #ask(to: NodeId, payload: Uint8Array, deadline: Instant, settle: Settle): void {
-    const question = { to, method: "submit", payload, deadline, decode: decodeAnswer } as const;
-    this.#options.calls.call(question, (outcome) => {
+    const request = { to, method: "submit", payload, deadline, decode: decodeResponse } as const;
+    this.#options.calls.call(request, (outcome) => {
       if (outcome.kind === "answered") settle(outcome.answer.code, outcome.answer.result);
       else settle(outcome.kind === "unsent" ? "not-leader" : "unknown", undefined);
     });
@@ -227,9 +227,9 @@ export class Submitter {
   #proposeHere(logged: LoggedCommand, settle: Settle): void {
     const { raft, machine, clock, refusal, leader, self } = this.#options;
     const registration = leader() === self ? registered(logged.command, machine.state) : undefined;
-    const answer = refusal(logged.command) ?? registration;
-    if (answer !== undefined) {
-      settle("done", answer);
+    const response = refusal(logged.command) ?? registration;
+    if (response !== undefined) {
+      settle("done", response);
       return;
     }
     // The sender has applied an upgrade that this node has not: it asks again.
@@ -263,15 +263,15 @@ function leaderBy({ leaderBy: by, deadline }: Submission): Instant {
   return by === undefined ? deadline : earlier(by, deadline);
 }
 
-/** The leader's answer to a forwarded command. */
-export function encodeAnswer({ code, result }: Answer, version: ClusterVersion): Uint8Array {
+/** The leader's response to a forwarded command. */
+export function encodeResponse({ code, result }: Reply, version: ClusterVersion): Uint8Array {
   const writer = new Writer(64).u8(codes.indexOf(code));
   const write = (to: Writer, value: CommandResult) => to.raw(encodeCommandResult(value, version));
   return writer.optional(result, write).finish();
 }
 
 /** @throws {DecodeError} when the bytes are malformed */
-export function decodeAnswer(bytes: Uint8Array): Answer {
+export function decodeResponse(bytes: Uint8Array): Reply {
   const reader = new Reader(bytes);
   const code = codes[reader.u8()] ?? "unknown";
   return { code, result: reader.optional((from) => decodeCommandResult(from.raw(from.remaining))) };

@@ -1,7 +1,7 @@
 // Tracks how long each voter has been unreachable, so that a short absence does not replace it.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
-import type { VoterQuestion } from "../../control/leader/gone-voters.js";
+import type { VoterInput } from "../../control/leader/voter-replacement.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeId, Term } from "../../model/ids.js";
 import { majority } from "../../raft/quorum.js";
@@ -25,7 +25,7 @@ export class VoterAbsences {
     { term, membership, peers }: RaftStatus,
     { nodes, settings }: ControlState,
     now: Instant,
-  ): Pick<VoterQuestion, "gone" | "wiped" | "leaving"> {
+  ): Pick<VoterInput, "gone" | "wiped" | "leaving"> {
     if (term !== this.#term) this.#since.clear();
     this.#term = term;
     const { voters } = membership;
@@ -35,13 +35,13 @@ export class VoterAbsences {
     });
     const others = voters.filter((one) => one.id !== this.#self && !wiped.includes(one));
     const isAway = (id: NodeId): boolean => {
-      const heardAt = peers.find((peer) => peer.id === id)?.heardAt;
-      return heardAt === undefined || heardAt < after(now, -silenceMs);
+      const lastContactAt = peers.find((peer) => peer.id === id)?.lastContactAt;
+      return lastContactAt === undefined || lastContactAt < after(now, -silenceMs);
     };
     const away = others.map(({ id }) => id).filter(isAway);
     for (const id of this.#since.keys()) if (!away.includes(id)) this.#since.delete(id);
     for (const id of away) if (!this.#since.has(id)) this.#since.set(id, now);
-    // Nobody waits for a node that was emptied.
+    // A drained node is not awaited.
     // ⚑ drained-voter-is-not-awaited
     const isDrained = (id: NodeId): boolean => nodes.get(id)?.drained === true;
     // ⚑ short-absence-keeps-the-vote

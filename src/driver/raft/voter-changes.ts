@@ -4,8 +4,8 @@
 import { message, sentAs, struct, text, type ValueOf } from "../../base/shape.js";
 import { after, type Instant, longAgo } from "../../base/time.js";
 import { type Command, firstVersionOf } from "../../control/commands/command.js";
-import { nextVoterStep } from "../../control/leader/gone-voters.js";
 import { nextSwap } from "../../control/leader/vote-spread.js";
+import { nextVoterStep } from "../../control/leader/voter-replacement.js";
 import { bySpread, nextVoters, nextZoneSwap } from "../../control/leader/voters.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -13,7 +13,7 @@ import { type NodeId, nodeNameOrNone } from "../../model/ids.js";
 import type { Clock } from "../../ports/clock.js";
 import type { GroupMember } from "../../raft/membership.js";
 import type { Raft } from "../../raft/raft.js";
-import { planVoters, voterWish } from "../../raft/voter-change.js";
+import { planVoters, voterRequest } from "../../raft/voter-change.js";
 import type { NodeOptions } from "../node-options.js";
 import type { PeerCalls } from "../peer-calls.js";
 import { HomeVotes } from "./home-votes.js";
@@ -33,13 +33,13 @@ export type VoterChangesOptions = {
   readonly wake: () => void;
 };
 
-const wish = struct({ ...voterWish.fields, lead: nodeNameOrNone });
+const request = struct({ ...voterRequest.fields, lead: nodeNameOrNone });
 /** A request to the leader: other voters, or another leader. */
-export type ControlPlaneWish = ValueOf<typeof wish>;
-export const controlPlaneWish = message(wish);
+export type ControlPlaneRequest = ValueOf<typeof request>;
+export const controlPlaneRequest = message(request);
 
-/** The leader's answer: an error, or undefined. */
-export const voterAnswer = message(
+/** The leader's response: an error, or undefined. */
+export const voterResponse = message(
   sentAs<CacheError | undefined, { readonly code: string; readonly message: string }>(
     struct({ code: text(), message: text() }),
     {
@@ -75,7 +75,7 @@ export class VoterChanges {
     this.home = new HomeVotes(options);
     this.#absences = new VoterAbsences(options.self);
     options.calls.serve("voters", ({ payload, reply }) =>
-      reply(voterAnswer.encode(this.#make(controlPlaneWish.decode(payload)))),
+      reply(voterResponse.encode(this.#make(controlPlaneRequest.decode(payload)))),
     );
   }
 
@@ -92,18 +92,18 @@ export class VoterChanges {
 
   /** Asks the leader. `done` gets an error, or undefined once the change is in the log. */
   ask(
-    wish: ControlPlaneWish,
+    request: ControlPlaneRequest,
     deadline: Instant,
     done: (error: CacheError | undefined) => void,
   ): void {
     const { self, calls, leader } = this.#options;
     const to = leader();
     if (to === undefined) done(new CacheError("NO_LEADER", "there is no Raft leader"));
-    else if (to === self) done(this.#make(wish));
+    else if (to === self) done(this.#make(request));
     else {
-      const payload = controlPlaneWish.encode(wish);
-      const question = { to, method: "voters", payload, deadline } as const;
-      calls.call({ ...question, decode: voterAnswer.decode }, (outcome) => {
+      const payload = controlPlaneRequest.encode(request);
+      const query = { to, method: "voters", payload, deadline } as const;
+      calls.call({ ...query, decode: voterResponse.decode }, (outcome) => {
         if (outcome.kind === "answered") done(outcome.answer);
         else done(new CacheError("INDETERMINATE", `the Raft leader ${to} did not respond`));
       });
@@ -111,7 +111,7 @@ export class VoterChanges {
   }
 
   /** Continues a running change. True = there was something to do. */
-  tend(state: ControlState, now: Instant): boolean {
+  maintain(state: ControlState, now: Instant): boolean {
     const { raft } = this.#options;
     const { votersOutgoing, learners } = raft.membership();
     // ⚑ joint-ends
@@ -124,15 +124,15 @@ export class VoterChanges {
     const { peers } = raft.status();
     // A removed node learns of its removal from the log and ends. Only then does it leave the log.
     const gone = learners.find(({ id }) => {
-      const heardAt = peers.find((peer) => peer.id === id)?.heardAt ?? longAgo;
-      return state.nodes.get(id)?.state === "GONE" && heardAt < after(now, -silenceMs);
+      const lastContactAt = peers.find((peer) => peer.id === id)?.lastContactAt ?? longAgo;
+      return state.nodes.get(id)?.state === "GONE" && lastContactAt < after(now, -silenceMs);
     });
     if (gone === undefined) return this.#giveVotes(state, now);
     raft.proposeMembership({ kind: "removeLearner", id: gone.id }, now);
     return true;
   }
 
-  /** Passes on, or takes away, votes that nobody will cast. One change at a time. */
+  /** Reassigns or removes votes that will never be cast. One change at a time. */
   #replaceGone(state: ControlState, now: Instant): boolean {
     const { clusterVersion, settings } = state;
     // What operators decided stays.
@@ -142,14 +142,14 @@ export class VoterChanges {
     const { voters, learners } = status.membership;
     const lost = this.#absences.of(status, state, now);
     if (lost.gone.length + lost.wiped.length + lost.leaving.length === 0) return false;
-    const heardSince = after(now, -silenceMs);
+    const activeSince = after(now, -silenceMs);
     const isAble = ({ id }: GroupMember): boolean =>
       state.nodes.get(id)?.state === "ACTIVE" &&
-      planVoters(status, self, { add: [id], remove: [], force: true }, heardSince).ok;
+      planVoters(status, self, { add: [id], remove: [], force: true }, activeSince).ok;
     const able = learners.filter(isAble).map(({ id }) => id);
     const step = nextVoterStep(state, { voters: voters.map(({ id }) => id), ...lost, able });
     if (step === undefined) return false;
-    const plan = planVoters(status, self, { ...step, force: false }, heardSince);
+    const plan = planVoters(status, self, { ...step, force: false }, activeSince);
     if (!plan.ok) return false;
     const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
     if (!begun.ok && begun.reason === "LEADER_LEAVES") this.#handOver(now, plan.voters);
@@ -167,14 +167,14 @@ export class VoterChanges {
       this.#decide(this.#areFirst(voters), now);
       return false;
     }
-    const heardSince = after(now, -silenceMs);
+    const activeSince = after(now, -silenceMs);
     const candidates = status.membership.learners.flatMap(({ id }) => {
-      const wish = { add: [id], remove: [], force: true };
-      return planVoters(status, self, wish, heardSince).ok ? [id] : [];
+      const request = { add: [id], remove: [], force: true };
+      return planVoters(status, self, request, activeSince).ok ? [id] : [];
     });
     const add = nextVoters(state, voters, candidates);
     if (add.length === 0) return this.#spreadVotes(state, candidates, now);
-    const plan = planVoters(status, self, { add, remove: [], force: false }, heardSince);
+    const plan = planVoters(status, self, { add, remove: [], force: false }, activeSince);
     if (!plan.ok) return false;
     return raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now).ok;
   }
@@ -195,8 +195,8 @@ export class VoterChanges {
     // ⚑ votes-leave-crowded-zones
     const swap = forHome ?? nextZoneSwap(wanted, voters, candidates, self);
     if (swap === undefined) return false;
-    const wish = { add: [swap.add], remove: [swap.remove], force: false };
-    const plan = planVoters(status, self, wish, after(now, -silenceMs));
+    const request = { add: [swap.add], remove: [swap.remove], force: false };
+    const plan = planVoters(status, self, request, after(now, -silenceMs));
     if (!plan.ok) return false;
     const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
     if (!begun.ok && begun.reason === "LEADER_LEAVES") this.#handOver(now, plan.voters);
@@ -204,8 +204,8 @@ export class VoterChanges {
   }
 
   /**
-   * Whether the voters are those that founded the cluster. If not, operators have changed them
-   * before the setting existed.
+   * Whether the voters are still the initial ones. If not, operators have changed them before the
+   * setting existed.
    */
   #areFirst(voters: readonly NodeId[]): boolean {
     const { node } = this.#options;
@@ -240,8 +240,8 @@ export class VoterChanges {
     const rest = able.filter((id) => !ranked.includes(id));
     const successors = [...ranked, ...rest].map((id) => [id]);
     for (const add of successors.length > 0 ? successors : [[]]) {
-      const wish = { add, remove: [removed.id], force: false };
-      const plan = planVoters(status, self, wish, after(now, -silenceMs));
+      const request = { add, remove: [removed.id], force: false };
+      const plan = planVoters(status, self, request, after(now, -silenceMs));
       if (!plan.ok) continue;
       const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
       if (begun.ok || begun.reason !== "LEADER_LEAVES") return true;
@@ -254,7 +254,7 @@ export class VoterChanges {
     return false;
   }
 
-  #make({ lead, ...wish }: ControlPlaneWish): CacheError | undefined {
+  #make({ lead, ...request }: ControlPlaneRequest): CacheError | undefined {
     const { raft, self, clock, wake } = this.#options;
     const now = clock.now();
     const status = raft.status();
@@ -269,14 +269,14 @@ export class VoterChanges {
       );
     }
     // The removed node's process is ending or has ended, so it could never vote.
-    const removed = wish.add.find((id) => this.#options.state().nodes.get(id)?.state === "GONE");
+    const removed = request.add.find((id) => this.#options.state().nodes.get(id)?.state === "GONE");
     if (removed !== undefined) {
       return new CacheError(
         "CONFLICT",
         `cannot promote ${removed}: it was removed from the cluster`,
       );
     }
-    const plan = planVoters(status, self, wish, after(now, -silenceMs));
+    const plan = planVoters(status, self, request, after(now, -silenceMs));
     if (!plan.ok) return new CacheError("CONFLICT", plan.reason);
     this.#takeOver();
     const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
@@ -288,7 +288,7 @@ export class VoterChanges {
       const text = `${self} is the Raft leader, and no current voter would remain`;
       return new CacheError(
         "CONFLICT",
-        `${text}; add ${wish.add.join(", ")} first, then remove ${self}`,
+        `${text}; add ${request.add.join(", ")} first, then remove ${self}`,
       );
     }
     this.#handOver(now, plan.voters);

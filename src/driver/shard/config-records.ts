@@ -14,18 +14,18 @@ import type { ShardStore } from "../../model/shard-store.js";
 type Namespaces = ControlState["namespaces"];
 
 /** The difference between the namespaces of two control states. */
-export type NamespaceNews = {
+export type NamespaceUpdate = {
   readonly changed: readonly NamespaceRecord[];
   readonly removed: readonly NamespaceId[];
 };
 
 /** The changes since the namespaces were `before`. */
-export type LatestNews = { readonly before: Namespaces; readonly news: NamespaceNews };
+export type LatestUpdate = { readonly before: Namespaces; readonly update: NamespaceUpdate };
 
 /** What one shard's primary has logged of the control state's namespaces. */
 export class ConfigLog {
   readonly #store: ShardStore;
-  /** Configs committed up to this control index are logged at the present epoch; 0 = none. */
+  /** Configs committed up to this control index are logged at the current epoch; 0 = none. */
   loggedTo = 0;
   /** The namespaces at that index; undefined while some configs may be missing. */
   #namespaces: Namespaces | undefined;
@@ -38,7 +38,7 @@ export class ConfigLog {
     this.#namespaces = undefined;
   }
 
-  /** This copy is no primary, so it logs nothing. */
+  /** This replica is no primary, so it logs nothing. */
   retire(): void {
     this.loggedTo = 0;
   }
@@ -50,7 +50,7 @@ export class ConfigLog {
   take(
     { namespaces, appliedIndex }: ControlState,
     slots: SlotRange,
-    latest: LatestNews | undefined,
+    latest: LatestUpdate | undefined,
   ): readonly DataRecord[] {
     const store = this.#store;
     const before = this.#namespaces;
@@ -58,13 +58,13 @@ export class ConfigLog {
     this.loggedTo = appliedIndex;
     if (before === namespaces) return [];
     const isNext = latest !== undefined && latest.before === before;
-    const news = isNext ? latest.news : allNamespaces(namespaces, store);
-    return missingConfigs(news, slots, store, appliedIndex);
+    const update = isNext ? latest.update : allNamespaces(namespaces, store);
+    return missingConfigs(update, slots, store, appliedIndex);
   }
 }
 
 /** The difference since `before`. Computed once for all shards. */
-export function namespaceNews(after: Namespaces, before: Namespaces): NamespaceNews {
+export function namespaceUpdate(after: Namespaces, before: Namespaces): NamespaceUpdate {
   const [now, then] = [SortedMap.of(after), SortedMap.of(before)];
   const removed: NamespaceId[] = [];
   for (const [name, { id }] of then.unlike(now)) if (now.get(name)?.id !== id) removed.push(id);
@@ -72,7 +72,7 @@ export function namespaceNews(after: Namespaces, before: Namespaces): NamespaceN
 }
 
 /** Everything that may be new to a shard whose namespaces are unknown. */
-function allNamespaces(after: Namespaces, store: ShardStore): NamespaceNews {
+function allNamespaces(after: Namespaces, store: ShardStore): NamespaceUpdate {
   const removed = new Set(store.namespaces().map(({ id }) => id));
   for (const { id } of after.values()) removed.delete(id);
   return { changed: [...after.values()], removed: [...removed] };
@@ -87,13 +87,13 @@ export function partOf(total: number, { id, config }: NamespaceRecord, slots: Sl
 
 /** The CONFIG and DROP records that a shard with these slots lacks. */
 function missingConfigs(
-  news: NamespaceNews,
+  update: NamespaceUpdate,
   slots: SlotRange,
   store: ShardStore,
   appliedIndex: number,
 ): readonly DataRecord[] {
   const records: DataRecord[] = [];
-  for (const record of news.changed) {
+  for (const record of update.changed) {
     const { id: namespace, name, version, generation, config } = record;
     const present = store.configOf(namespace);
     const shareBytes = partOf(config.maxBytes, record, slots);
@@ -106,7 +106,7 @@ function missingConfigs(
     const streamed = { config: firstSettingsOf(config), ...shares };
     records.push({ kind: "config", namespace, name, version, generation, ...streamed });
   }
-  for (const namespace of news.removed) {
+  for (const namespace of update.removed) {
     if (store.configOf(namespace) === undefined) continue;
     records.push({ kind: "drop", namespace, version: appliedIndex });
   }

@@ -23,7 +23,7 @@ export class DurableGate {
     this.#parts = { store, journal, state };
   }
 
-  /** Whether no request has an {@link obstacle}, or needs the check for a full disk. */
+  /** Whether no request has an {@link blocker}, or needs the check for a full disk. */
   isOpen(shard: Shard | undefined): boolean {
     const { isReady, isShortOfSpace } = this.#parts.journal;
     return shard?.recovery === undefined && isReady && !isShortOfSpace;
@@ -37,7 +37,7 @@ export class DurableGate {
   }
 
   /** Why the primary cannot run a request; `wait` = it soon will. */
-  obstacle({ kind, namespace }: DataRequest, shard?: Shard): CacheError | "wait" | undefined {
+  blocker({ kind, namespace }: DataRequest, shard?: Shard): CacheError | "wait" | undefined {
     if (shard === undefined || this.isOpen(shard)) return undefined;
     const { store, journal } = this.#parts;
     // The restore empties the shard again, and nothing else would have a write-behind write.

@@ -52,16 +52,16 @@ export class Evictor {
     return this.trims.left < trimsPerTick || this.waits.length > 0 || this.#memory.accounts.hasDebt;
   }
 
-  /** Runs a change by which copies may begin or cease to lead. */
-  reassign(change: () => void, now: Instant, areCopiesAwaited: boolean): void {
-    const isSet = this.#engine.reassign(change, areCopiesAwaited);
+  /** Runs a change by which replicas may begin or cease to lead. */
+  reassign(change: () => void, now: Instant, areReplicasAwaited: boolean): void {
+    const isSet = this.#engine.reassign(change, areReplicasAwaited);
     if (isSet) this.#overdraftsEnd = after(now, overdraftMs);
   }
 
-  /** Ends overdrafts whose time is up. It does not run while copies are read from the disk. */
-  expireOverdrafts(now: Instant, areCopiesAwaited: boolean): void {
+  /** Ends overdrafts whose time is up. It does not run while replicas are read from the disk. */
+  expireOverdrafts(now: Instant, areReplicasAwaited: boolean): void {
     if (this.#overdraftsEnd === undefined) return;
-    if (areCopiesAwaited) this.#overdraftsEnd = after(now, overdraftMs);
+    if (areReplicasAwaited) this.#overdraftsEnd = after(now, overdraftMs);
     if (now < this.#overdraftsEnd) return;
     this.#overdraftsEnd = undefined;
     this.#engine.endOverdrafts();
@@ -72,7 +72,7 @@ export class Evictor {
     this.#futileRetries = 0;
     this.waits.expire(now);
     this.#isRoomMade = this.waits.length > 0;
-    if (!this.#isRoomMade) this.#memory.accounts.forgetWishes();
+    if (!this.#isRoomMade) this.#memory.accounts.forgetRequests();
   }
 
   /** Call it at the end of a turn, when all shards have logged their configs. */
@@ -101,7 +101,7 @@ export class Evictor {
     this.#engine.endCrowding();
     if (!this.#isRoomMade) return;
     this.#isRoomMade = false;
-    this.#memory.accounts.forgetWishes();
+    this.#memory.accounts.forgetRequests();
     const waiting = this.waits.length;
     // A backup needs the evictions of other shards before the write that takes their memory.
     if (waiting > 0) this.#replicate();

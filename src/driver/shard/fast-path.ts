@@ -11,7 +11,7 @@ import type { KeySampler } from "../hot-keys/key-sampler.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { Waiter, WritePromise } from "./held-replies.js";
 import type { LinkRecords } from "./link-records.js";
-import type { ShardAnswers } from "./shard-answers.js";
+import type { ShardResponses } from "./shard-responses.js";
 import type { ShardWrites } from "./shard-writes.js";
 
 type ShardFastPathParts = {
@@ -19,7 +19,7 @@ type ShardFastPathParts = {
   readonly replica: Replica;
   readonly uses: KeyUses;
   readonly sampler: KeySampler;
-  readonly answers: ShardAnswers;
+  readonly responses: ShardResponses;
   readonly writes: ShardWrites;
   readonly links: LinkRecords;
   readonly driver: { readonly hasBlockedClients: boolean };
@@ -30,12 +30,12 @@ type ShardFastPathParts = {
 export type BatchChange = "set" | "touch" | "delete";
 
 export class ShardFastPath {
-  /** The epoch at which it was found to serve; 0 = it has to be judged anew. */
+  /** The epoch at which it was found to serve; 0 = it has to be checked again. */
   #epoch = 0;
   readonly store: ShardStore;
   readonly replica: Replica;
   readonly #sampler: KeySampler;
-  /** False = nobody waits for a load, or for a key to change. */
+  /** False = no caller waits for a load, or for a key to change. */
   mayBeAwaited = false;
   readonly shard: ShardId;
   readonly uses: KeyUses;
@@ -103,7 +103,7 @@ export class ShardFastPath {
 
   /**
    * Logs a set in the same way. False = it needs the general path, and nothing has changed.
-   * @param mayWait whether the caller answers by {@link awaitCopies} if the item is `insync`
+   * @param mayWait whether the caller answers by {@link awaitReplicas} if the item is `insync`
    */
   set(item: PlainItem, now: Instant, mayWait: boolean): boolean {
     const evictions = this.#decide(item, now);
@@ -168,14 +168,14 @@ export class ShardFastPath {
     return true;
   }
 
-  /** Tells the waiter when the copies have the `insync` set that was just logged. */
-  awaitCopies({ sequence }: PlainItem, deadline: Instant, waiter: Waiter, ticket = 0): void {
+  /** Notifies the waiter when the replicas have the `insync` set that was just logged. */
+  awaitReplicas({ sequence }: PlainItem, deadline: Instant, waiter: Waiter, ticket = 0): void {
     // ⚑ plain-ack-needs-copies
     const need = sequence;
-    this.#parts.answers.hold({ need, deadline, promise: this.#promise, waiter, ticket });
+    this.#parts.responses.hold({ need, deadline, promise: this.#promise, waiter, ticket });
   }
 
-  /** Logs a set whose record has rare fields, unless its answer must wait. */
+  /** Logs a set whose record has rare fields, unless its response must wait. */
   #evaluate(item: PlainItem, now: Instant): boolean {
     const { store } = this;
     const namespace = store.configOf(item.namespace);

@@ -8,14 +8,14 @@ import type { Shard, SlotRange } from "../../model/shard-map.js";
 
 type Former = { readonly node: NodeId; readonly slots: SlotRange; readonly until: Instant };
 
-/** Enough for every shard of the largest map to change hands twice. */
+/** Enough for every shard of the largest map to change its primary twice. */
 const formersMax = 2 * limits.shardsMax;
 
 export class FormerPrimaries {
   /** The oldest first. */
   readonly #formers: Former[] = [];
 
-  /** Notes the primaries that a change of the map takes slots from, to be remembered `until`. */
+  /** Records the primaries that a change of the map takes slots from, to be remembered `until`. */
   follow(next: readonly Shard[], before: readonly Shard[], until: Instant): void {
     for (const was of before) {
       const is = next[was.id];

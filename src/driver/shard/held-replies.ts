@@ -11,12 +11,12 @@ import { type HeldFailure, staleRead, unconfirmed } from "./refusals.js";
 
 /** What was promised to the caller of a write. */
 export type WritePromise = {
-  /** Whether all in-sync copies must have it. */
+  /** Whether all in-sync replicas must have it. */
   readonly insync: boolean;
   readonly minInSync: number;
 };
 
-/** Hears once what becomes of each of its replies, which it tells apart by their tickets. */
+/** Receives the outcome of each of its replies once, identified by ticket. */
 export type Waiter = {
   /** @param need the sequence that it has waited for */
   release(need: number, ticket: number): void;
@@ -96,7 +96,7 @@ export class HeldReplies {
     for (const reply of all) if (reply.deadline <= now) fail(reply, "deadline");
   }
 
-  /** Ends all replies, because this copy is no longer the primary that created them. */
+  /** Ends all replies, because this replica is no longer the primary that created them. */
   demote(): void {
     for (const reply of this.#takeAll()) fail(reply, "demoted");
   }

@@ -16,7 +16,7 @@ export type IncomingFramesParts = {
   readonly drivers: ReadonlyMap<ShardId, ShardDriver>;
   readonly frames: PairFrames;
   readonly allowances: Allowances;
-  /** Carries out a copy's effects: at once, or at the end of the turn. */
+  /** Carries out a replica's effects: at once, or at the end of the turn. */
   readonly drain: (driver: ShardDriver) => void;
   readonly drainSoon: (driver: ShardDriver) => void;
   readonly onDropped: OnDropped;
@@ -47,7 +47,7 @@ export class IncomingFrames {
     frames.send();
   }
 
-  /** Takes the messages of a frame whose appends get one answer. */
+  /** Takes the messages of a frame whose appends get one response. */
   #takeNumbered(
     from: Member,
     number: number,
@@ -73,7 +73,7 @@ export class IncomingFrames {
         exceptions.push(appends);
       }
       appends++;
-      if (driver !== undefined) this.#carryOn(driver);
+      if (driver !== undefined) this.#resume(driver);
     }
     if (appends === (exceptions?.length ?? 0)) return;
     this.#parts.frames.owe(from, number, exceptions, isAwaited);
@@ -84,11 +84,14 @@ export class IncomingFrames {
     if (driver === undefined) return;
     driver.receive(from, message, now);
     driver.settleReplies();
-    this.#carryOn(driver);
+    this.#resume(driver);
   }
 
-  /** Most messages leave nothing to do. A copy at rest has to show that it still is. */
-  #carryOn(driver: ShardDriver): void {
+  /**
+   * Most messages leave nothing to do. An idle replica must be checked again before it counts as
+   * idle.
+   */
+  #resume(driver: ShardDriver): void {
     if (driver.replica.isAckAwaited) this.#parts.drain(driver);
     else if (driver.isResting || driver.replica.isBusy) this.#parts.drainSoon(driver);
   }

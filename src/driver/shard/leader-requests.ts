@@ -7,7 +7,7 @@ import type { Epoch, ShardId } from "../../model/ids.js";
 import type { ShardDriver } from "./shard-driver.js";
 
 export type LeaderRequestsOptions = {
-  /** This process's copy of a shard, if any. */
+  /** This process's replica of a shard, if any. */
   readonly shard: (id: ShardId) => ShardDriver | undefined;
   /** Whether this process, as primary at the epoch, need not wait for its predecessor's lease. */
   readonly isTakeoverWaitOver: (shard: ShardId, epoch: Epoch) => boolean;
@@ -38,24 +38,25 @@ export class LeaderRequests {
   }
 
   #release({ shard, epoch, operation }: ReleaseRequest["items"][number], now: Instant): void {
-    const copy = this.#options.shard(shard);
-    const record = copy?.record;
+    const replica = this.#options.shard(shard);
+    const record = replica?.record;
     if (record === undefined || record.epoch > epoch) this.#releases.delete(shard);
     if (record?.epoch !== epoch || record.pendingOp !== operation) return;
     this.#releases.delete(shard);
     // The successor does not wait for earlier leases, so this primary must not release the shard
     // while it still waits itself (§6.4). The leader asks again.
     // ⚑ release-after-wait
-    if (this.#options.isTakeoverWaitOver(shard, epoch)) copy?.beginRelease(operation, now);
+    if (this.#options.isTakeoverWaitOver(shard, epoch)) replica?.beginRelease(operation, now);
   }
 
   #drop({ shard, configVersion, member }: DropRequest["items"][number], now: Instant): void {
-    const copy = this.#options.shard(shard);
-    const record = copy?.record;
+    const replica = this.#options.shard(shard);
+    const record = replica?.record;
     if (record !== undefined && record.configVersion < configVersion) return;
     this.#drops.delete(shard);
-    // After a later change of the shard, the request may mean a copy that has joined again since.
+    // After a later change of the shard, the request may mean a replica that has joined again
+    // since.
     // ⚑ drop-as-meant
-    if (record?.configVersion === configVersion) copy?.doWithout(member, now);
+    if (record?.configVersion === configVersion) replica?.doWithout(member, now);
   }
 }

@@ -42,26 +42,28 @@ export class LoadEnds {
     this.#options = options;
   }
 
-  /** Notes who loses slots, for as long as a load may run that has its permit from there. */
+  /**
+   * Records which node loses slots, for as long as a load may run that has its permit from there.
+   */
   follow(next: readonly Shard[], before: readonly Shard[], now: Instant): void {
     this.#formers.follow(next, before, after(now, 2 * limits.loadLeaseMsMax));
   }
 
-  /** Frees a load's permit here, or else at the nodes that have lately led its key's slot. */
+  /** Frees a load's permit here, or else at the nodes that have recently led its key's slot. */
   report(ended: EndedLoad, slot: Slot): void {
     if (this.#free(ended)) return;
     const { self, calls, clock } = this.#options;
     const now = clock.now();
-    const question = { method: "end-load", deadline: after(now, callMs), decode: ignore } as const;
+    const request = { method: "end-load", deadline: after(now, callMs), decode: ignore } as const;
     for (const to of this.#formers.of(slot, now)) {
       if (to === self) continue;
       // ⚑ permit-returns-after-hand-over
-      calls.call({ to, payload: endedLoad.encode(ended), ...question }, ignore);
+      calls.call({ to, payload: endedLoad.encode(ended), ...request }, ignore);
     }
   }
 
   /** Serves the call of a later primary. */
-  readonly told: CallServer = ({ payload, reply }) => {
+  readonly onLoadEnded: CallServer = ({ payload, reply }) => {
     if (this.#free(endedLoad.decode(payload))) this.#options.wake();
     reply(emptyBytes);
   };

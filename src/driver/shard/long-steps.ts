@@ -263,8 +263,8 @@ export class LongSteps {
     running.attempts.push(reads);
     running.run = this.#options.stepRunner.start({
       job,
-      fetch: (asked) => {
-        const found = inspect(running, startedAt, (_call, items) => reads.serve(asked, items));
+      fetch: (requested) => {
+        const found = inspect(running, startedAt, (_call, items) => reads.serve(requested, items));
         if (!(found instanceof CacheError)) return found;
         return fetchResponse.encode([{ kind: "error", code: found.code, message: found.message }]);
       },

@@ -19,8 +19,8 @@ export function nearTerms(
 }
 
 /**
- * When the leases of all earlier primaries have surely ended, for a copy that learns now of the
- * shard's present epoch. A primary that handed over has answered nothing since.
+ * When the leases of all earlier primaries have definitely ended, for a replica that learns now of
+ * the shard's present epoch. A primary that handed over has answered nothing since.
  */
 export function leaseEndOf({ takeover }: Shard, settings: Settings, now: Instant): Instant {
   return after(now, takeover === "fenced" ? fullLease(settings) : 0);

@@ -10,7 +10,7 @@ import type { Shard } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
 
 export type Outage = {
-  /** For how long nobody served the shard. */
+  /** How long the shard was unavailable. */
   readonly outageMs: number;
   /** Whether the shard continues from a read replica, which may lack acknowledged writes. */
   readonly beganStale: boolean;
@@ -54,7 +54,7 @@ export function staleReport(
 type Scope = "none" | "loaded" | "all";
 
 function scopeOf(config: NamespaceConfig, { outageMs, beganStale }: Outage): Scope {
-  // The promotion's loss record tells that durable items may be older.
+  // The promotion's loss record indicates that durable items may be older.
   if (beganStale) return config.durable && config.onLoss === "restore" ? "none" : "all";
   if (config.trustedOutageMs === 0 || outageMs <= config.trustedOutageMs) return "none";
   const hasWorker = config.origin !== "none" || config.writePolicy !== "cache";

@@ -7,13 +7,13 @@ import type { NodeId } from "../../model/ids.js";
 import type { Member } from "../../model/shard-map.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
 import { FrameEncoder } from "../../replication/codec.js";
-import type { Ack, Answer, ReplicationMessage } from "../../replication/message.js";
-import { Ledger, OwedAnswer } from "../../replication/pair-stream.js";
+import type { Ack, ReplicationMessage, Result } from "../../replication/message.js";
+import { Ledger, PendingAck } from "../../replication/pair-stream.js";
 
-/** A frame leaves before the end of its turn once it has so many bytes. */
+/** A frame leaves before the end of its turn once it has this many bytes. */
 const frameBytes = 96 * 1024;
 /** Frames that keep their memory between turns. */
-const framesKeptMax = 8;
+const framesRetainedMax = 8;
 /** The cluster version from which on every node understands numbered frames. */
 const numberedSince = 3;
 
@@ -21,7 +21,7 @@ const numberedSince = 3;
 type Pair = {
   readonly other: Member;
   readonly ledger: Ledger;
-  readonly owed: OwedAnswer;
+  readonly owed: PendingAck;
   /** What leaves at the end of this turn. */
   frame: FrameEncoder | undefined;
 };
@@ -36,7 +36,7 @@ export class PairFrames {
   readonly #sending: Pair[] = [];
   readonly #spare: FrameEncoder[] = [];
   #isNumbered = false;
-  #mayOweAnswers = false;
+  #mayOweAcks = false;
 
   constructor(
     self: Member,
@@ -65,27 +65,27 @@ export class PairFrames {
     if (frame.length >= frameBytes) this.#send(pair, frame);
   };
 
-  /** Hands out the acks that an answer stands for. */
-  redeem(from: Member, answer: Answer, take: (ack: Ack) => void): void {
-    this.#pairWith(from).ledger.redeem(answer, take);
+  /** Hands out the acks that a response stands for. */
+  redeem(from: Member, response: Result, take: (ack: Ack) => void): void {
+    this.#pairWith(from).ledger.redeem(response, take);
   }
 
   /**
-   * Owes the answer to a frame. It leaves with the next one to that process.
-   * @param isAwaited whether that must not be left to {@link answerAll}
+   * Owes the response to a frame. It leaves with the next one to that process.
+   * @param isAwaited whether that must not be left to {@link respondToAll}
    */
   owe(to: Member, number: number, exceptions: number[] | undefined, isAwaited: boolean): void {
     const pair = this.#pairWith(to);
     if (!pair.owed.extendsTo(number)) this.#send(pair, pair.frame ?? this.#beginFrame(pair));
     pair.owed.add(number, exceptions);
-    this.#mayOweAnswers = true;
+    this.#mayOweAcks = true;
     if (isAwaited && pair.frame === undefined) this.#beginFrame(pair);
   }
 
-  /** Makes all answers that are owed leave at the end of this turn. */
-  answerAll(): void {
-    if (!this.#mayOweAnswers) return;
-    this.#mayOweAnswers = false;
+  /** Makes all responses that are owed leave at the end of this turn. */
+  respondToAll(): void {
+    if (!this.#mayOweAcks) return;
+    this.#mayOweAcks = false;
     for (const pair of this.#pairs.values()) {
       if (pair.owed.isOwed && pair.frame === undefined) this.#beginFrame(pair);
     }
@@ -97,21 +97,21 @@ export class PairFrames {
       if (frame === undefined) continue;
       if (frame.length > 0 || pair.owed.isOwed) this.#send(pair, frame);
       pair.frame = undefined;
-      if (this.#spare.length < framesKeptMax) this.#spare.push(frame);
+      if (this.#spare.length < framesRetainedMax) this.#spare.push(frame);
     }
   }
 
-  /** The node was removed. Its process is no copy any more, so its acks would not count. */
+  /** The node was removed. Its process is no replica any more, so its acks would not count. */
   forget(node: NodeId): void {
     this.#pairs.delete(node);
   }
 
-  /** An earlier process of a node gets a pair that is not kept: its answers count for nothing. */
+  /** An earlier process of a node gets a pair that is not kept: its responses count for nothing. */
   #pairWith(other: Member): Pair {
     const latest = this.#pairs.get(other.node);
     // ⚑ ledger-is-of-one-process
     if (latest?.other.incarnation === other.incarnation) return latest;
-    const pair = { other, ledger: new Ledger(), owed: new OwedAnswer(), frame: undefined };
+    const pair = { other, ledger: new Ledger(), owed: new PendingAck(), frame: undefined };
     const isLater = latest === undefined || latest.other.incarnation < other.incarnation;
     if (isLater) this.#pairs.set(other.node, pair);
     return pair;

@@ -49,10 +49,10 @@ export class ReadSet {
   }
 
   /** Serves the first read, and as many others as fit. @throws {CacheError} on a conflict */
-  serve(asked: Uint8Array, items: StepItems): Uint8Array {
+  serve(requested: Uint8Array, items: StepItems): Uint8Array {
     const responses: Fetched[] = [];
     let bytes = 0;
-    for (const request of fetchRequest.decode(asked)) {
+    for (const request of fetchRequest.decode(requested)) {
       // Read-ahead must not fail the operation for a key that it may never use.
       const isAhead = responses.length > 0 && request.kind === "item";
       if (isAhead && slotOf(request.key) !== slotOf(items.key)) break;
@@ -114,7 +114,7 @@ export class ReadSet {
     if (outcome.kind === "error") throw new CacheError(outcome.code, outcome.message);
     if (outcome.awaits !== undefined) items.wait(outcome.awaits);
     if (outcome.allowsOverLimit) items.allowOverLimit();
-    if (outcome.awaitsReplicas) items.awaitCopies();
+    if (outcome.awaitsReplicas) items.awaitReplicas();
     // Before any write, which may replace the item that has the pages.
     const stored = new Map<LongWrite, StepPages | undefined>();
     for (const [write, owner] of pageOwners) {
@@ -142,9 +142,9 @@ export class ReadSet {
     if (isUnchanged(read, item)) return;
     // As in Redis, time stands still for the operation. Otherwise one that reads many keys with
     // a TTL would never commit.
-    const isExcused = item === undefined && hasExpired(read, items) && !isModified;
+    const isExempt = item === undefined && hasExpired(read, items) && !isModified;
     // ⚑ long-step-validates-reads
-    if (!isExcused) throw this.#conflict();
+    if (!isExempt) throw this.#conflict();
   }
 
   #conflict(): CacheError {

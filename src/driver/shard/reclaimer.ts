@@ -8,7 +8,7 @@ import type { Timers } from "../../ports/timers.js";
 
 /** Ticks between two checks while there is nothing to free. */
 const ticksPerStep = 2;
-/** The most copies checked in one step. */
+/** The most replicas checked in one step. */
 const lookedAtOnce = 5;
 /**
  * The longest time for a step. It is measured, because the first thousand items that a process
@@ -16,24 +16,24 @@ const lookedAtOnce = 5;
  */
 const stepMs: Duration = 1;
 /** Items between two readings of the clock, and the most in one check. */
-const itemsPerGlance = 64;
-const itemsPerLook = 1024;
-/** If at least this share of the checked items was dead, the copy has more. */
+const itemsPerQuickScan = 64;
+const itemsPerCheck = 1024;
+/** If at least this share of the checked items was dead, the replica has more. */
 const richShare = 1 / 8;
 /**
  * Milliseconds for requests between two steps if all checked items are freed. Four times as much if
  * only half of them are, and so on, since checking live items gains little.
  */
-const restMs: Duration = 1;
-const restMsMax: Duration = 20;
+const pauseMs: Duration = 1;
+const pauseMsMax: Duration = 20;
 /** The most maintenance steps of the engine in one tick, and their longest time. */
 const tidyStepsMax = 64;
 const tidyMs: Duration = 1;
 
 export type ReclaimerOptions = {
-  /** The shards with a copy here. */
+  /** The shards with a replica here. */
   readonly shards: () => Iterable<ShardId>;
-  /** Frees dead items of one copy and checks about `max`. Returns how many it freed. */
+  /** Frees dead items of one replica and checks about `max`. Returns how many it freed. */
   readonly reclaim: (shard: ShardId, max: number) => number;
   /** Runs one maintenance step of the engine. Returns false when there is nothing to do. */
   readonly tidy: () => boolean;
@@ -45,15 +45,17 @@ export type ReclaimerOptions = {
 
 export class Reclaimer {
   readonly #options: ReclaimerOptions;
-  /** The index of the copy to check next. */
+  /** The index of the replica to check next. */
   #next = 0;
-  /** Copies to check before the next tick. Items that expire together are usually in all copies. */
+  /**
+   * Replicas to check before the next tick. Items that expire together are usually in all replicas.
+   */
   #left = 0;
   #isResting = false;
   #isUntidy = false;
   #isUrgent = false;
   #ticks = 0;
-  /** Items that the present step has checked, and freed. */
+  /** Items that the current step has checked, and freed. */
   #looked = 0;
   #freed = 0;
 
@@ -83,34 +85,36 @@ export class Reclaimer {
     }
   }
 
-  /** Checks some copies until one has much to free, and continues soon if one had recently. */
-  #step(looksMax = lookedAtOnce): void {
+  /** Checks some replicas until one has much to free, and continues soon if one had recently. */
+  #step(visitsMax = lookedAtOnce): void {
     const until = after(this.#options.clock.now(), stepMs);
     this.#looked = 0;
     this.#freed = 0;
     this.#isUrgent = this.#options.isUrgent?.() === true;
     const shards = [...this.#options.shards()];
-    for (let looks = 0; looks < looksMax && !this.#look(shards, until); looks++);
+    for (let visits = 0; visits < visitsMax && !this.#check(shards, until); visits++);
     if (this.#left <= 0 && !this.#isUrgent) return;
     this.#isResting = true;
     const lookedPerFreed = this.#isUrgent ? 1 : this.#looked / Math.max(1, this.#freed);
-    const rest = Math.min(restMsMax, restMs * Math.max(1, lookedPerFreed) ** 2);
+    const rest = Math.min(pauseMsMax, pauseMs * Math.max(1, lookedPerFreed) ** 2);
     this.#options.timers.after(rest, () => {
       this.#isResting = false;
       this.#step();
     });
   }
 
-  /** Checks the next copy. Returns whether the step ends, because much was dead or time is up. */
-  #look(shards: readonly ShardId[], until: Instant): boolean {
+  /**
+   * Checks the next replica. Returns whether the step ends, because much was dead or time is up.
+   */
+  #check(shards: readonly ShardId[], until: Instant): boolean {
     const { clock, reclaim } = this.#options;
     const shard = shards[this.#next];
     let isRich = false;
-    for (let items = 0; shard !== undefined && items < itemsPerLook; items += itemsPerGlance) {
-      const freed = reclaim(shard, itemsPerGlance);
-      this.#looked += itemsPerGlance;
+    for (let items = 0; shard !== undefined && items < itemsPerCheck; items += itemsPerQuickScan) {
+      const freed = reclaim(shard, itemsPerQuickScan);
+      this.#looked += itemsPerQuickScan;
       this.#freed += freed;
-      isRich = freed >= itemsPerGlance * richShare;
+      isRich = freed >= itemsPerQuickScan * richShare;
       if (clock.now() >= until || !(isRich || this.#isUrgent)) break;
     }
     if (isRich) this.#left = shards.length;

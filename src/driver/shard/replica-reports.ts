@@ -25,7 +25,7 @@ export type ReplicaReportsOptions = {
   readonly logger: Logger;
   readonly metrics: Metrics;
   /** Whether the leader has recently confirmed this process's lease. */
-  readonly confirmedLately: () => boolean;
+  readonly confirmedRecently: () => boolean;
   /** Submits a command. With `retry`, repeats it until it is in the Raft log. */
   readonly submit: (command: Command, retry: boolean) => void;
 };
@@ -50,7 +50,7 @@ export class ReplicaReports {
       // proposal is repeated later.
       const shrinks = record?.inSync.some((member) => !hasMember(inSync, member));
       // ⚑ in-sync-kept-while-deaf
-      if (shrinks && !this.#options.confirmedLately()) continue;
+      if (shrinks && !this.#options.confirmedRecently()) continue;
       submit({ kind: "change-in-sync", expect, by: self, inSync }, false);
     }
     for (const loss of ready.lossReports) {
@@ -63,14 +63,14 @@ export class ReplicaReports {
       const event = { level: "warn", message, fields, counts: { lostCount } } as const;
       this.events.note(shard, event, clock.now());
     }
-    for (const event of ready.events) this.#note(shard, event);
+    for (const event of ready.events) this.#record(shard, event);
     for (const dropped of ready.dropped) {
       metrics.count("holdfast_replication_dropped_total", 1, { reason: dropped.reason });
     }
   }
 
   /** Logs the replicas that left the in-sync set of a shard whose primary is this process. */
-  noteShrink(before: Shard | undefined, shard: Shard, now: Instant): void {
+  recordShrink(before: Shard | undefined, shard: Shard, now: Instant): void {
     const { self } = this.#options;
     if (before?.epoch !== shard.epoch || !sameMember(shard.primary, self)) return;
     for (const member of before.inSync) {
@@ -81,7 +81,7 @@ export class ReplicaReports {
     }
   }
 
-  noteDroppedItems(shard: ShardId, items: number): void {
+  recordDroppedItems(shard: ShardId, items: number): void {
     const { clock, metrics } = this.#options;
     metrics.count("holdfast_invalid_items_dropped_total", items);
     const message = "dropped items with invalid tags that an older release stored";
@@ -99,7 +99,7 @@ export class ReplicaReports {
     );
   }
 
-  #note(shard: ShardId, event: ReplicaEvent): void {
+  #record(shard: ShardId, event: ReplicaEvent): void {
     const { clock, metrics } = this.#options;
     const now = clock.now();
     metrics.count("holdfast_replication_events_total", 1, { kind: event.kind });

@@ -18,7 +18,7 @@ import type { Evaluation, MutationRequest, ReadResult } from "../../model/shard-
 /** The parts of a read's reply that do not come from the item. */
 export type ReadContext = {
   readonly now: ShardTime;
-  /** The copy's last sequence. */
+  /** The replica's last sequence. */
   readonly last: Sequence;
   readonly servedBy: ServedBy;
   readonly origin: Omit<ReplyFence, "sequence">;
@@ -44,7 +44,7 @@ export function replyToRead(read: ReadResult, hit: boolean, context: ReadContext
 /** The parts of a reply that do not come from the evaluation. */
 export type ReplyContext = {
   readonly fence: ReplyFence;
-  /** The sequence of the mutation's record, or what an answer without effect reveals. */
+  /** The sequence of the mutation's record, or what a response without effect reveals. */
   readonly sequence: Sequence;
   readonly achieved: number;
   readonly now: ShardTime;

@@ -7,7 +7,7 @@ import { WaitQueue } from "../../model/wait-queue.js";
 import { movedMeanwhile } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 
-/** How many try again at once. If memory is short, each attempt may be in vain. */
+/** How many try again at once. If memory is short, each attempt may fail. */
 const retriesMax = 256;
 
 /**
@@ -18,9 +18,9 @@ const reclaimMs = 1000;
 type Waiting = {
   readonly call: ShardCall;
   readonly bytes: number;
-  /** The answer when there is no room in time. */
+  /** The response when there is no room in time. */
   readonly error: CacheError;
-  /** Runs it again. Returns false when its shard's copy here may not serve any more. */
+  /** Runs it again. Returns false when its shard's replica here may not serve any more. */
   readonly again: (call: ShardCall) => boolean;
 };
 
@@ -35,7 +35,7 @@ export class RoomWaits {
     return this.#waiting.length;
   }
 
-  /** Whether a write has lately waited for dead items to be freed. */
+  /** Whether a write has recently waited for dead items to be freed. */
   needsReclaiming(now: Instant): boolean {
     return now < this.#reclaimsUntil;
   }

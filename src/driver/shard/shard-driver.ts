@@ -1,5 +1,5 @@
 // Drives one shard replica: its store and its replication. Requests run synchronously: evaluate,
-// append, then respond once replication and the lease allow it (shard-answers.ts).
+// append, then respond once replication and the lease allow it (shard-responses.ts).
 
 import { assert } from "../../base/assert.js";
 import { type Instant, longAgo } from "../../base/time.js";
@@ -7,14 +7,14 @@ import type { ControlState } from "../../control/state/control-state.js";
 import { cutOf } from "../../control/state/operation.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type {
-  CopyRead,
-  CopyReply,
   DataRequest,
   GetReply,
   GetRequest,
   LoadRequest,
   PrimaryPosition,
   RefusedRequest,
+  ReplicaRead,
+  ReplicaReply,
   RequestIdentity,
   ScanReply,
   ScanRequest,
@@ -38,44 +38,44 @@ import { slotOf } from "../../model/slot.js";
 import { tagSkipsSince } from "../../model/tag-skips.js";
 import type { ReplicationMessage } from "../../replication/message.js";
 import { Replica } from "../../replication/replica.js";
-import type { SealedParts } from "../../replication/sealed-copy.js";
+import type { SealedParts } from "../../replication/sealed-replica.js";
 import { KeyUses } from "../hot-keys/key-uses.js";
 import type { ShardJournal } from "../journal/shard-journal.js";
-import { ConfigLog, type LatestNews } from "./config-records.js";
-import { CopyDemands } from "./copy-demands.js";
+import { ConfigLog, type LatestUpdate } from "./config-records.js";
 import { DurableGate } from "./durable-gate.js";
 import { ShardFastPath } from "./fast-path.js";
 import { type Cause, LinkRecords } from "./link-records.js";
 import { leaseEndOf, nearTerms } from "./near-terms.js";
 import { outageRecords, staleReport } from "./outage.js";
 import { unknownNamespace } from "./refusals.js";
+import { ReplicaRequirements } from "./replica-requirements.js";
 import { type ReplyContext, replyTo, replyToRead } from "./replies.js";
-import { ShardAnswers } from "./shard-answers.js";
 import { refuse, type ShardCall } from "./shard-call.js";
 import { type FlushStats, type ReadyFlush, ShardFlushes } from "./shard-flushes.js";
 import { ShardLoads } from "./shard-loads.js";
 import type { ShardOptions } from "./shard-options.js";
+import { ShardResponses } from "./shard-responses.js";
 import { ShardWaits } from "./shard-waits.js";
 import { ShardWrites } from "./shard-writes.js";
 
 export type ShardDriverOptions = ShardOptions<ShardDriver>;
 
-/** The copy of one shard on one node. */
+/** The replica of one shard on one node. */
 export class ShardDriver {
   readonly shard: ShardId;
   readonly replica: Replica;
   readonly store: ShardStore;
   readonly journal: ShardJournal;
-  /** Whether it is on the list of copies with effects to carry out. */
+  /** Whether it is on the list of replicas with effects to carry out. */
   isListed = false;
-  /** Whether it {@link isAtRest} since its last tick, so that it needs few of them. */
+  /** Whether it {@link isIdle} since its last tick, so that it needs few of them. */
   isResting = false;
-  /** The same copy for plain gets and sets. */
-  readonly row: ShardFastPath;
-  /** When all earlier primaries have surely stopped answering. */
+  /** The same replica for plain gets and sets. */
+  readonly fastPath: ShardFastPath;
+  /** When all earlier primaries have definitely stopped answering. */
   predecessorGoneAt: Instant = longAgo;
   readonly #options: ShardDriverOptions;
-  readonly #answers: ShardAnswers;
+  readonly #responses: ShardResponses;
   readonly #gate: DurableGate;
   readonly #loads: ShardLoads;
   readonly #writes: ShardWrites;
@@ -83,13 +83,13 @@ export class ShardDriver {
   readonly #flushes: ShardFlushes;
   readonly #read = new ReadResult();
   #record: Shard | undefined;
-  readonly #demands: CopyDemands;
-  /** How often the keys of this copy are used. */
+  readonly #requirements: ReplicaRequirements;
+  /** How often the keys of this replica are used. */
   readonly uses: KeyUses;
-  /** The nodes of the cluster when this copy was last configured. */
+  /** The nodes of the cluster when this replica was last configured. */
   #nodes: ControlState["nodes"] = new Map();
-  /** When this copy last heard from its primary. */
-  #heardAt: Instant = longAgo;
+  /** When this replica last heard from its primary. */
+  #lastContactAt: Instant = longAgo;
   readonly #configs: ConfigLog;
   readonly #links: LinkRecords;
   /** The last record at the last tick. */
@@ -131,9 +131,9 @@ export class ShardDriver {
     // Never spread it first: V8 would give each shard's options a hidden class of their own.
     const shared = { store, replica, mayServe, append };
     this.uses = new KeyUses(hotKeys, store);
-    this.#demands = new CopyDemands({ store, replica, settings, regionOf });
-    this.#answers = new ShardAnswers({
-      demands: this.#demands,
+    this.#requirements = new ReplicaRequirements({ store, replica, settings, regionOf });
+    this.#responses = new ShardResponses({
+      requirements: this.#requirements,
       hasLease: () => this.hasLease(),
       dirty: () => options.dirty(this),
       ...shared,
@@ -148,16 +148,16 @@ export class ShardDriver {
       waiters,
       read: this.#read,
       reply: (request, hit, now) => this.#replyTo(request, hit, now),
-      answer: (call, reply, need) => this.#answers.read(call, reply, need),
+      answer: (call, reply, need) => this.#responses.read(call, reply, need),
       ...shared,
     });
     this.#waits = this.#createWaits(options);
     this.#flushes = new ShardFlushes({ slots: () => this.#slots(), ...shared });
     this.#writes = this.#createWrites(options);
-    this.row = new ShardFastPath({
+    this.fastPath = new ShardFastPath({
       uses: this.uses,
       sampler: hotKeys.sampler,
-      answers: this.#answers,
+      responses: this.#responses,
       writes: this.#writes,
       driver: this,
       links: this.#links,
@@ -177,8 +177,8 @@ export class ShardDriver {
     return new ShardWrites({
       driver: this,
       node: options,
-      answers: this.#answers,
-      demands: this.#demands,
+      responses: this.#responses,
+      requirements: this.#requirements,
       loads: this.#loads,
       waits: this.#waits,
       dirty: () => options.dirty(this),
@@ -189,7 +189,7 @@ export class ShardDriver {
     });
   }
 
-  /** The shard's record when this copy was last configured. */
+  /** The shard's record when this replica was last configured. */
   get record(): Shard | undefined {
     return this.#record;
   }
@@ -205,24 +205,24 @@ export class ShardDriver {
   }
 
   get heldReplies(): number {
-    return this.#answers.held;
+    return this.#responses.held;
   }
 
   /**
-   * Whether nothing happens here: nobody waits, no copy lacks anything, and the last change was
+   * Whether the shard is idle: no request waits, no replica lacks anything, and the last change was
    * followed by a tick.
    */
-  get isAtRest(): boolean {
+  get isIdle(): boolean {
     const { replica, store } = this;
-    if (replica.last() !== this.#tickedTo || !replica.isAtRest) return false;
+    if (replica.last() !== this.#tickedTo || !replica.isIdle) return false;
     const isAwaited = this.#loads.isAwaited || this.#waits.isAwaited;
-    return this.#answers.held === 0 && !isAwaited && !store.hasDirty();
+    return this.#responses.held === 0 && !isAwaited && !store.hasDirty();
   }
 
   /** Applies a changed record of the control state. */
   configure(shard: Shard, state: ControlState, now: Instant): void {
     // ⚑ new-record-is-judged-anew
-    this.row.withdraw();
+    this.fastPath.withdraw();
     const newEpoch = this.#record?.epoch !== shard.epoch;
     if (newEpoch) this.predecessorGoneAt = leaseEndOf(shard, state.settings, now);
     if (newEpoch) this.store.skips.reset();
@@ -237,11 +237,11 @@ export class ShardDriver {
     // ⚑ parked-end-with-epoch
     if (wasPrimary && (newEpoch || !this.#isPrimary())) this.stop();
     if (newEpoch) this.#configs.beginEpoch();
-    if (newEpoch || !this.#isPrimary()) this.#flushes.beginAnew();
+    if (newEpoch || !this.#isPrimary()) this.#flushes.restart();
     if (!this.#isPrimary()) this.#configs.retire();
     else {
       this.#links.follow(state, shard.slots);
-      if (newEpoch) this.#noteOutage(shard, state, now);
+      if (newEpoch) this.#recordOutage(shard, state, now);
       if (newEpoch) this.#loads.beginEpoch(shard.takeover, now);
       this.logConfigs(state, now);
     }
@@ -249,8 +249,8 @@ export class ShardDriver {
   }
 
   changeSettings(settings: Settings): void {
-    this.#demands.changeSettings(settings);
-    this.row.withdraw();
+    this.#requirements.changeSettings(settings);
+    this.fastPath.withdraw();
     this.journal.changeMode(settings.journal);
     this.replica.changeSettings({ inSyncTimeoutMs: settings.inSyncTimeoutMs });
   }
@@ -260,18 +260,18 @@ export class ShardDriver {
    * is wrong until all shards have done so.
    * @param latest the changes since the namespaces were `before`; otherwise the shard compares all
    */
-  logConfigs(state: ControlState, now: Instant, latest?: LatestNews): void {
+  logConfigs(state: ControlState, now: Instant, latest?: LatestUpdate): void {
     if (!this.replica.isPrimary()) return;
     this.#links.follow(state, this.#slots());
     const records = this.#configs.take(state, this.#slots(), latest);
     if (records.length > 0) this.#append(records, now);
     const journaled = this.#record && this.#gate.missingRecord(state, this.#record);
     if (journaled === undefined) return;
-    this.row.withdraw();
+    this.fastPath.withdraw();
     this.#append([journaled], now);
   }
 
-  /** Whether this copy can answer requests as primary now. */
+  /** Whether this replica can answer requests as primary now. */
   mayServe(): boolean {
     // ⚑ released-serves-no-more
     const serves = this.replica.isPrimary() && this.#configs.loggedTo > 0 && this.hasLease();
@@ -284,34 +284,35 @@ export class ShardDriver {
     return serves;
   }
 
-  /** Whether lease and takeover wait allow the primary to answer at the present epoch now (§4). */
+  /** Whether lease and takeover wait allow the primary to answer at the current epoch now (§4). */
   hasLease(): boolean {
     const record = this.#record;
     return record !== undefined && this.#options.hasLease(this.shard, record.epoch);
   }
 
   /**
-   * Runs a request as primary. Returns false, without calling `respond`, when this copy may not
+   * Runs a request as primary. Returns false, without calling `respond`, when this replica may not
    * serve now. Otherwise calls `respond` once, by the deadline at the latest.
    */
   execute(request: DataRequest, call: ShardCall): boolean {
     if (!this.mayServe()) return false;
-    const obstacle = this.#gate.obstacle(request, this.#record);
-    if (obstacle !== undefined) return obstacle !== "wait" && refuse(call, obstacle);
+    const blocker = this.#gate.blocker(request, this.#record);
+    if (blocker !== undefined) return blocker !== "wait" && refuse(call, blocker);
     if (request.kind === "get") return this.#get(request, call);
     if (request.kind === "scan") return this.#scan(request, call);
     if (request.kind === "refused") return this.#settleRefused(request, call);
-    if (request.kind === "load" || request.kind === "step") this.row.mayBeAwaited = true;
+    if (request.kind === "load" || request.kind === "step") this.fastPath.mayBeAwaited = true;
     if (request.kind === "load") {
       const isTaken = this.#loads.ask(request, call);
-      // A copy at rest is looked at too seldom for those who wait.
+      // An idle replica ticks too rarely for waiting requests.
       if (this.#loads.isAwaited) this.#options.dirty(this);
       return isTaken;
     }
     if (request.kind === "fill") this.#loads.returned(request);
     // Replicas cannot advance their load stamps, so the next load would be rejected as well.
     // ⚑ rejected-load-advances-stamp
-    if (request.kind === "set" && request.loadStamp !== undefined) this.row.loadStamp(call.now);
+    if (request.kind === "set" && request.loadStamp !== undefined)
+      this.fastPath.loadStamp(call.now);
     const admitted = this.#admit(request, call.now);
     const isTaken = admitted !== undefined && this.#writes.run(admitted, call);
     this.#waits.serve();
@@ -336,11 +337,11 @@ export class ShardDriver {
   }
 
   /**
-   * Reads from this copy, primary or backup. undefined when it is incomplete or lacks the
+   * Reads from this replica, primary or backup. undefined when it is incomplete or lacks the
    * namespace.
    * @param atLeast a lower bound for the shard's present time
    */
-  readAny(request: CopyRead, now: Instant, atLeast = 0): CopyReply | undefined {
+  readAny(request: ReplicaRead, now: Instant, atLeast = 0): ReplicaReply | undefined {
     const namespace = this.store.resolve(request.namespace);
     const record = this.#record;
     if (namespace === undefined || record === undefined) return undefined;
@@ -367,27 +368,27 @@ export class ShardDriver {
     return hot === undefined && !request.near ? reply : { ...reply, hot: hint, position };
   }
 
-  /** Whether this copy is exact at the epoch, and has everything up to the sequence. */
+  /** Whether this replica is exact at the epoch, and has everything up to the sequence. */
   has(epoch: Epoch, sequence: Sequence): boolean {
     const { epoch: present, last, staged, complete } = this.replica.position();
     return complete && !staged && present === epoch && last >= sequence;
   }
 
   /** The oldest allowed answer to a bounded read, in milliseconds of this node's clock. */
-  allowedAge({ namespace, maxStalenessMs }: CopyRead): number {
+  allowedAge({ namespace, maxStalenessMs }: ReplicaRead): number {
     const { driftPct } = this.#options.settings;
     const allowed = maxStalenessMs ?? this.store.resolve(namespace)?.config.maxStalenessMs ?? 0;
     return allowed * (1 - driftPct / 100);
   }
 
-  /** Whether this copy's past lacks something that a session has seen of the key's shard. */
+  /** Whether this replica's history lacks something that a session has seen of the key's shard. */
   hasLost({ key, seen }: GetRequest): boolean {
     const { replica, store } = this;
     // ⚑ merged-knows-losses
     return seen?.some((one) => replica.lost(one) || store.hadLost(slotOf(key), one)) === true;
   }
 
-  /** As primary: whether something that a session has seen is missing in the shard's past. */
+  /** As primary: whether something that a session has seen is missing from the shard's history. */
   surelyLost(request: GetRequest): boolean {
     const isLost =
       this.hasLost(request) || Math.max(0, ...(request.seen ?? [])) > this.replica.last();
@@ -396,7 +397,7 @@ export class ShardDriver {
     return isLost && this.mayServe();
   }
 
-  /** As primary: the shard's position, for a copy that wants to answer a read. */
+  /** As primary: the shard's position, for a replica that wants to answer a read. */
   position(now: Instant): PrimaryPosition | undefined {
     const { replica } = this;
     const position = { epoch: replica.epoch(), last: replica.last(), time: replica.shardTime(now) };
@@ -407,7 +408,7 @@ export class ShardDriver {
 
   /** Handles a peer's replication message. The caller carries out its effects. */
   receive(from: Member, message: ReplicationMessage, now: Instant): void {
-    if (sameMember(from, this.#record?.primary)) this.#heardAt = now;
+    if (sameMember(from, this.#record?.primary)) this.#lastContactAt = now;
     this.replica.receive(from, message, now);
   }
 
@@ -416,16 +417,16 @@ export class ShardDriver {
     this.replica.tick(now);
     // Frees nothing, but tells the store what is acknowledged.
     this.replica.sweep(0);
-    this.#answers.expire(now);
+    this.#responses.expire(now);
     this.#options.retained.expire(now);
     this.#loads.tick(now);
     this.#waits.tick(now);
     this.trim(now);
-    // Most copies are idle most of the time, and a node may have thousands.
-    if (this.replica.isBusy || this.#answers.held > 0 || this.#loads.isAwaited) {
+    // Most replicas are idle most of the time, and a node may have thousands.
+    if (this.replica.isBusy || this.#responses.held > 0 || this.#loads.isAwaited) {
       this.#options.dirty(this);
     }
-    this.row.mayBeAwaited = this.#loads.isAwaited || this.#waits.isAwaited;
+    this.fastPath.mayBeAwaited = this.#loads.isAwaited || this.#waits.isAwaited;
     this.#tickedTo = this.replica.last();
   }
 
@@ -457,10 +458,10 @@ export class ShardDriver {
 
   /** Whether callers have long waited for acknowledgements. Call it once a tick. */
   isSlow(): boolean {
-    return this.#answers.isSlow();
+    return this.#responses.isSlow();
   }
 
-  /** Takes a copy out of the in-sync set, since the leader asks for that. */
+  /** Takes a replica out of the in-sync set, since the leader asks for that. */
   doWithout(member: Member, now: Instant): void {
     this.replica.shrink(member, now);
     this.#options.dirty(this);
@@ -470,7 +471,7 @@ export class ShardDriver {
   beginRelease(operation: number, now: Instant): void {
     if (!this.replica.isPrimary()) return;
     // ⚑ release-ends-plain-requests
-    this.row.withdraw();
+    this.fastPath.withdraw();
     if (this.#cutAt !== undefined) this.#append([{ kind: "split", at: this.#cutAt }], now);
     this.replica.beginRelease(operation, now);
     this.store.countFor(true, true);
@@ -481,12 +482,12 @@ export class ShardDriver {
   settleReplies(): void {
     this.#loads.settle();
     this.#waits.serve();
-    this.#answers.settle();
+    this.#responses.settle();
   }
 
-  /** Ends all that waits here and every change of the copy; see {@link Replica.seal}. */
+  /** Ends all that waits here and every change of the replica; see {@link Replica.seal}. */
   seal(now: Instant): SealedParts | undefined {
-    this.row.withdraw();
+    this.fastPath.withdraw();
     this.stop();
     this.journal.retain();
     this.journal.close();
@@ -495,7 +496,7 @@ export class ShardDriver {
 
   /** Ends everything that waits here. */
   stop(): void {
-    this.#answers.demote();
+    this.#responses.demote();
     this.#loads.demote();
     // ⚑ waits-end-with-epoch
     this.#waits.demote();
@@ -503,18 +504,18 @@ export class ShardDriver {
     this.#options.longSteps.abort(this);
   }
 
-  /** Milliseconds since this copy last heard from its primary; it may lack newer records. */
+  /** Milliseconds since this replica last heard from its primary; it may lack newer records. */
   #lagMs(now: Instant): number {
-    return Math.min(Math.ceil(now - this.#heardAt), Number.MAX_SAFE_INTEGER);
+    return Math.min(Math.ceil(now - this.#lastContactAt), Number.MAX_SAFE_INTEGER);
   }
 
   #journalChanged(): void {
     const { journal } = this;
     if (journal.isClosed) return;
-    if (!journal.isReady) this.row.withdraw();
+    if (!journal.isReady) this.fastPath.withdraw();
     // Their records may be missing on disk, and a failed journal holds nothing back.
     // ⚑ failed-journal-ends-replies
-    if (journal.hasJustFailed) this.#answers.demote();
+    if (journal.hasJustFailed) this.#responses.demote();
     this.replica.journalAdvanced(this.#options.journals.now());
     this.#options.dirty(this);
   }
@@ -531,21 +532,21 @@ export class ShardDriver {
   }
 
   /**
-   * The first primary after an outage of the whole cluster says so before anything else: meanwhile
-   * the database may have changed, and nobody could be told. So does a follower that takes over: it
-   * may lack what was acknowledged.
+   * The first primary after a full cluster outage logs the outage first: the database may have
+   * changed meanwhile, without any invalidation. So does a follower that takes over: it may lack
+   * what was acknowledged.
    */
-  #noteOutage(shard: Shard, state: ControlState, now: Instant): void {
+  #recordOutage(shard: Shard, state: ControlState, now: Instant): void {
     const { outageMs, beganStale } = this.replica;
     if (outageMs === undefined && !beganStale) return;
     const outage = { outageMs: this.#options.trustsOutages ? 0 : (outageMs ?? 0), beganStale };
     const records = outageRecords(state, outage);
-    const doubtful = records.flatMap(({ namespaces }) => namespaces);
+    const suspect = records.flatMap(({ namespaces }) => namespaces);
     // ⚑ long-outage-is-distrusted
     this.#append(records, now);
     const report = staleReport(state, outage, { store: this.store, shard });
     if (report !== undefined) this.#options.submit(report, true);
-    const links = this.#links.ofDistrusted(doubtful, beganStale);
+    const links = this.#links.ofDistrusted(suspect, beganStale);
     if (links.length > 0) this.#append(links, now);
   }
 
@@ -556,7 +557,7 @@ export class ShardDriver {
   }
 
   #appended(records: readonly DataRecord[], now: Instant): void {
-    if (this.row.mayBeAwaited) {
+    if (this.fastPath.mayBeAwaited) {
       this.#loads.noted(records, now);
       this.#waits.noted(records, now);
     }
@@ -570,14 +571,14 @@ export class ShardDriver {
     const hit = this.store.read(namespace.id, request.key, shardTime, this.#read);
     // ⚑ read-waits-for-copies
     const need = this.#read.reveals;
-    return this.#answers.read(call, this.#replyTo(request, hit, call.now), need);
+    return this.#responses.read(call, this.#replyTo(request, hit, call.now), need);
   }
 
   #scan(request: ScanRequest, call: ShardCall): boolean {
     const namespace = this.store.resolve(request.namespace);
     if (namespace === undefined) return refuse(call, unknownNamespace(request.namespace));
     const reply = this.#list(request, namespace.id, this.replica.shardTime(call.now), call.now);
-    return this.#answers.read(call, reply, reply.fence.sequence);
+    return this.#responses.read(call, reply, reply.fence.sequence);
   }
 
   #list(request: ScanRequest, id: NamespaceId, shardTime: ShardTime, now: Instant): ScanReply {
@@ -588,7 +589,7 @@ export class ShardDriver {
     return { kind: "scan", fence, entries, cursor: to, slots };
   }
 
-  /** Runs a step that only reads, on whatever copy this is; undefined = it is refused. */
+  /** Runs a step that only reads, on whatever replica this is; undefined = it is refused. */
   #readInStep(request: StepRequest, shardTime: ShardTime, now: Instant): StepReply | undefined {
     const evaluation = this.store.evaluate(request, { now: shardTime, last: this.replica.last() });
     if (evaluation.kind !== "answer") return undefined;
@@ -601,7 +602,7 @@ export class ShardDriver {
     if (id === undefined) return refuse(call, unknownNamespace(request.namespace));
     const { items, need } = this.#flushes.settle(id, request, call.now);
     const { fence, slots } = this.#replyContext(call.now, need);
-    return this.#answers.read(call, { kind: "refused", fence, items, slots }, need);
+    return this.#responses.read(call, { kind: "refused", fence, items, slots }, need);
   }
 
   /** See {@link LockGuard.admit}. */
@@ -653,7 +654,7 @@ export class ShardDriver {
     const role = isPrimary ? "primary" : "backup";
     return replyToRead(this.#read, hit, {
       now: replica.shardTime(now),
-      last: hit ? replica.last() : this.row.loadStamp(now),
+      last: hit ? replica.last() : this.fastPath.loadStamp(now),
       servedBy: { node: self.node, role, lagMs: isPrimary ? 0 : this.#lagMs(now) },
       origin: { shard: this.shard, epoch: replica.epoch(), mapVersion: mapVersion() },
     });

@@ -23,7 +23,7 @@ export type ReadyFlush = FlushPart & {
 export type FlushStats = {
   readonly namespace: string;
   readonly waiting: number;
-  /** Of these, how many the origin has refused for good. */
+  /** Of these, how many the origin has refused permanently. */
   readonly refused: number;
   /** Milliseconds since the first change that the origin lacks. */
   readonly oldestMs: number;
@@ -52,8 +52,8 @@ export class ShardFlushes {
     this.#options = options;
   }
 
-  /** This copy leads another epoch, or none. What is dirty is sent again. */
-  beginAnew(): void {
+  /** This replica leads another epoch, or none. What is dirty is sent again. */
+  restart(): void {
     this.#queues.clear();
     this.#ready.clear();
   }
@@ -82,7 +82,9 @@ export class ShardFlushes {
     return ready;
   }
 
-  /** Lists what origins have refused for good, and settles it. Returns what the answer reveals. */
+  /**
+   * Lists what origins have refused permanently, and settles it. Returns what the response reveals.
+   */
   settle(
     id: NamespaceId,
     { action, key }: Pick<RefusedRequest, "action" | "key">,
@@ -168,7 +170,7 @@ export class ShardFlushes {
   ): void {
     const { id, queue, batch, isFence } = flush;
     const clean = queue.end(batch, end, now);
-    // If another copy leads the shard by now, it sends them again.
+    // If another replica leads the shard by now, it sends them again.
     if (this.#queues.get(id) !== queue || !this.#options.mayServe()) return;
     const records: DataRecord[] = [];
     if (this.#options.store.configOf(id) === undefined) return;

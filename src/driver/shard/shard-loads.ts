@@ -61,7 +61,7 @@ export type ShardLoadsOptions = {
   readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
   /** The reply to the last read. */
   readonly reply: (request: LoadRequest, hit: boolean, now: Instant) => GetReply;
-  /** Answers when `need` is acknowledged. Returns false when this copy may not serve now. */
+  /** Answers when `need` is acknowledged. Returns false when this replica may not serve now. */
   readonly answer: (call: ShardCall, reply: GetReply, need: number) => boolean;
 };
 
@@ -92,26 +92,28 @@ type Decision =
 
 type LoadOutcome = "hit" | "stale" | "negative" | "miss";
 
-/** The time of a turn may be so many milliseconds old. */
+/** The time of a turn may be this many milliseconds old. */
 const tickMs = 25;
 
-/** Milliseconds of a caller's time reserved for the answer that the load is still running. */
-const answerMs = 50;
+/** Milliseconds of a caller's time reserved for the response that the load is still running. */
+const responseMs = 50;
 
-/** A single lease may end without a value for many reasons. This many in a row mean trouble. */
-const vainMin = 2;
-/** As if so many had: then sixteen callers load at once. */
-const vainSurely = vainMin + 2;
+/**
+ * A single lease may end without a value for many reasons. This many in a row indicate a problem.
+ */
+const unfilledMin = 2;
+/** As if this many had: then sixteen callers load at once. */
+const unfilledCertain = unfilledMin + 2;
 
 export class ShardLoads {
   readonly #options: ShardLoadsOptions;
   /** By the hash of the key, in the order of arrival. */
   readonly #queues = new Map<number, Waiting[]>();
   /** For hashes with a queue: the number of leases in a row that ended without a value. */
-  readonly #vain = new Map<number, number>();
+  readonly #unfilled = new Map<number, number>();
   /** Hashes whose callers must try again. */
   readonly #woken = new Set<number>();
-  /** Leases whose callers could not be told of them. */
+  /** Leases that could not be delivered to their callers. */
   #undelivered: Given[] = [];
   #now: Instant = longAgo;
 
@@ -119,7 +121,7 @@ export class ShardLoads {
     this.#options = options;
   }
 
-  /** Answers a load, now or later. Returns false when this copy may not serve now. */
+  /** Answers a load, now or later. Returns false when this replica may not serve now. */
   ask(request: LoadRequest, call: ShardCall): boolean {
     const decision = this.#decide(request, call.now);
     if (decision.kind !== "wait") return this.#finish(decision, call);
@@ -138,13 +140,13 @@ export class ShardLoads {
   }
 
   /**
-   * The value that a caller loaded can never be stored, so those who wait would all load it in the
+   * The value that a caller loaded can never be stored, so the waiters would all load it in the
    * end: many of them may begin as soon as the lease has ended.
    */
   cannotStore({ namespace, key }: FillRequest): void {
     const id = this.#options.store.resolve(namespace)?.id;
     const hash = id && this.#options.store.hashOf({ namespace: id, key });
-    if (hash !== undefined && this.#queues.has(hash)) this.#vain.set(hash, vainSurely);
+    if (hash !== undefined && this.#queues.has(hash)) this.#unfilled.set(hash, unfilledCertain);
   }
 
   /** It is the key's turn to be loaded. */
@@ -159,7 +161,7 @@ export class ShardLoads {
     for (const record of records.flatMap(recordsIn)) {
       switch (record.kind) {
         case "set":
-          this.#vain.delete(this.#options.store.hashOf(record));
+          this.#unfilled.delete(this.#options.store.hashOf(record));
           this.#wake(this.#options.store.hashOf(record));
           break;
         case "delete":
@@ -167,7 +169,7 @@ export class ShardLoads {
           this.#wake(this.#options.store.hashOf(record));
           break;
         case "lease-end":
-          this.#endedInVain(record.hash);
+          this.#recordUnfilled(record.hash);
           this.#wake(record.hash);
           break;
         case "invalidate-namespace":
@@ -224,7 +226,7 @@ export class ShardLoads {
   demote(): void {
     const queues = [...this.#queues.values()];
     this.#queues.clear();
-    this.#vain.clear();
+    this.#unfilled.clear();
     this.#woken.clear();
     for (const { call } of queues.flat()) {
       this.#options.waiters.leave();
@@ -233,7 +235,7 @@ export class ShardLoads {
   }
 
   /**
-   * Looks the key up. Gives the caller the lease if it wants one and nobody has it.
+   * Looks the key up. Gives the caller the lease if it wants one and it is free.
    * @param mayWait whether the caller may wait for the lease's holder, or else loads as well
    */
   #decide(request: LoadRequest, now: Instant, mayWait = true): Decision {
@@ -241,7 +243,7 @@ export class ShardLoads {
     const id = store.resolve(request.namespace)?.id;
     if (id === undefined) return { kind: "refuse", error: unknownNamespace(request.namespace) };
     const time = replica.shardTime(now);
-    const outcome = this.#look(request, id, time);
+    const outcome = this.#lookUp(request, id, time);
     // ⚑ fill-waits-for-copies
     const need = read.reveals;
     const { expiresAt } = read;
@@ -259,7 +261,7 @@ export class ShardLoads {
     const isPermitted = origin === undefined || origin.mayLoad(this.#addressOf(request), now);
     if (right.kind === "free" && isPermitted) {
       const stamp = append([right.record], now);
-      // Until the caller is told, its time has not begun.
+      // The lease's time starts when the caller receives it.
       const until = after(now, 2 * limits.loadLeaseMsMax);
       origin?.begin(this.#nameOf(request, stamp), this.#addressOf(request), until, now);
       const leading = { lease: { stamp, leaseMs }, ...reply, loadStamp: stamp };
@@ -267,14 +269,14 @@ export class ShardLoads {
     }
     const lacks = outcome === "miss" || (outcome === "stale" && !request.acceptStale);
     if (right.kind === "taken" && lacks && mayWait) return { kind: "wait" };
-    // Nobody may load beside the budget, not even where loads keep failing.
+    // No load may bypass the budget, even if loads keep failing.
     if (origin !== undefined && lacks) {
       return { kind: "wait", origin: right.kind === "taken" ? undefined : origin };
     }
     return { kind: "answer", reply, need };
   }
 
-  #look({ key, lease, acceptStale }: LoadRequest, id: NamespaceId, time: ShardTime): LoadOutcome {
+  #lookUp({ key, lease, acceptStale }: LoadRequest, id: NamespaceId, time: ShardTime): LoadOutcome {
     const { store, read } = this.#options;
     if (store.read(id, key, time, read)) return "hit";
     const revealed = read.reveals;
@@ -294,37 +296,41 @@ export class ShardLoads {
     if (decision.kind === "answer") {
       const { reply, need, given } = decision;
       if (given === undefined) return this.#options.answer(call, reply, need);
-      const isAnswered = this.#options.answer(this.#telling(call, given, reply), reply, need);
-      if (!isAnswered) this.#takeBack(given, call.now);
+      const isAnswered = this.#options.answer(
+        this.#startOnDelivery(call, given, reply),
+        reply,
+        need,
+      );
+      if (!isAnswered) this.#revoke(given, call.now);
       return isAnswered;
     }
     call.respond({ ok: false, error: decision.error });
     return true;
   }
 
-  /** The load's time begins when its caller is told, which may have to wait for copies. */
-  #telling(call: ShardCall, given: Given, { lease }: GetReply): ShardCall {
+  /** Starts the load's timer when the lease is delivered, which may have to wait for replicas. */
+  #startOnDelivery(call: ShardCall, given: Given, { lease }: GetReply): ShardCall {
     const { settings } = this.#options;
     return {
       ...call,
-      respond: (answer) => {
+      respond: (response) => {
         const now = later(call.now, this.#now);
         const until = after(now, loadMsMax(lease?.leaseMs ?? 0, settings) + tickMs);
-        if (answer.ok)
+        if (response.ok)
           given.origin?.announced(this.#nameOf(given.request, given.lease), until, now);
-        else this.#takeBack(given, now);
-        call.respond(answer);
+        else this.#revoke(given, now);
+        call.respond(response);
       },
     };
   }
 
-  /** The caller will never hear of its lease, and others would wait for a load that nobody does. */
-  #takeBack(given: Given, now: Instant): void {
+  /** The caller will never receive its lease, so others would wait for a load that never runs. */
+  #revoke(given: Given, now: Instant): void {
     given.origin?.end(this.#nameOf(given.request, given.lease), "unused", now);
     this.#undelivered.push(given);
   }
 
-  /** Ends such leases as soon as this copy serves again. */
+  /** Ends such leases as soon as this replica serves again. */
   #endUndelivered(now: Instant): void {
     const { store, replica, append, mayServe } = this.#options;
     if (this.#undelivered.length === 0) return;
@@ -341,7 +347,7 @@ export class ShardLoads {
 
   /** Returns false if the caller had to be answered at once. */
   #wait(request: LoadRequest, call: ShardCall): boolean {
-    const until = earlier(after(call.now, request.waitMs), after(call.deadline, -answerMs));
+    const until = earlier(after(call.now, request.waitMs), after(call.deadline, -responseMs));
     const hash = this.#hashOf(request);
     const queue = this.#queues.get(hash) ?? [];
     const hasRoom = queue.length < limits.loadWaitersPerKeyMax;
@@ -354,20 +360,20 @@ export class ShardLoads {
     return true;
   }
 
-  #endedInVain(hash: number): void {
+  #recordUnfilled(hash: number): void {
     if (!this.#queues.has(hash)) return;
-    this.#vain.set(hash, (this.#vain.get(hash) ?? 0) + 1);
+    this.#unfilled.set(hash, (this.#unfilled.get(hash) ?? 0) + 1);
   }
 
   /**
    * How many callers may load without the lease. If loads fail, or their values cannot be kept, the
-   * number doubles each time. Otherwise the last caller would wait for ever.
+   * number doubles each time. Otherwise the last caller would wait forever.
    */
   #besides(hash: number): number {
-    const vain = this.#vain.get(hash) ?? 0;
-    return vain < vainMin
+    const unfilled = this.#unfilled.get(hash) ?? 0;
+    return unfilled < unfilledMin
       ? 0
-      : Math.min(2 ** (vain - vainMin + 1) - 1, limits.loadWaitersPerKeyMax);
+      : Math.min(2 ** (unfilled - unfilledMin + 1) - 1, limits.loadWaitersPerKeyMax);
   }
 
   #wake(hash: number): void {
@@ -392,19 +398,19 @@ export class ShardLoads {
       const isForAll = decision.kind === "answer" && isFresh(decision.reply);
       const served = isForAll ? queue.filter((one) => isSameKey(one.request, request)) : [first];
       this.#remove(hash, queue, served);
-      this.#answerAll(decision, served, now);
+      this.#respondToAll(decision, served, now);
     }
   }
 
-  #answerAll(
+  #respondToAll(
     decision: Exclude<Decision, { kind: "wait" }>,
     served: readonly Waiting[],
     now: Instant,
   ): void {
     let deadline = longAgo;
     for (const { call } of served) if (call.deadline > deadline) deadline = call.deadline;
-    const respond: ShardCall["respond"] = (answer) => {
-      for (const { call } of served) call.respond(answer);
+    const respond: ShardCall["respond"] = (response) => {
+      for (const { call } of served) call.respond(response);
     };
     const answered = this.#finish(decision, { deadline, now, respond });
     if (!answered) respond({ ok: false, error: changedHands() });
@@ -426,7 +432,7 @@ export class ShardLoads {
     queue.splice(0, queue.length, ...rest);
     if (rest.length === 0) {
       this.#queues.delete(hash);
-      this.#vain.delete(hash);
+      this.#unfilled.delete(hash);
     }
     for (const _ of gone) this.#options.waiters.leave();
   }
@@ -451,7 +457,7 @@ export class ShardLoads {
     return keyAddress(this.#options.shard, hash);
   }
 
-  /** Names a load on all nodes. Its shard is no part of that: it may be split or merged. */
+  /** Names a load on all nodes. Its shard is not part of that: it may be split or merged. */
   #nameOf(request: LoadRequest | FillRequest, stamp: number): string {
     return `${this.#hashOf(request)} ${stamp}`;
   }
@@ -487,7 +493,7 @@ function isSameKey(one: LoadRequest, other: LoadRequest): boolean {
   return one.namespace === other.namespace && bytesEqual(one.key, other.key);
 }
 
-/** Gives back a lease with which nobody will load. */
+/** Releases a lease that will not be used. */
 export function unusedLoad({
   namespace,
   key,

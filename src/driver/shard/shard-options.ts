@@ -14,8 +14,8 @@ import type { CatchUpPacer } from "../../replication/catch-up-pacer.js";
 import type { Contacts } from "../../replication/contacts.js";
 import type { LogMemory } from "../../replication/log-memory.js";
 import type { Send } from "../../replication/ready.js";
-import type { MergedCopy } from "../../replication/replica.js";
-import type { RestoredCopy } from "../../replication/sealed-copy.js";
+import type { MergedReplica } from "../../replication/replica.js";
+import type { RestoredReplica } from "../../replication/sealed-replica.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
 import type { Journals } from "../journal/journals.js";
 import type { Inheritance } from "../journal/shard-journal.js";
@@ -33,23 +33,23 @@ export type ShardOptions<Driver> = {
   readonly store: ShardStore;
   readonly settings: Settings;
   readonly metrics: Metrics;
-  /** The copy that this one was split from. */
+  /** The replica that this one was split from. */
   readonly origin?: Driver | undefined;
-  readonly merged?: MergedCopy | undefined;
-  readonly recovered?: Omit<MergedCopy, "merge"> | undefined;
+  readonly merged?: MergedReplica | undefined;
+  readonly recovered?: Omit<MergedReplica, "merge"> | undefined;
   /** How its journal continues others after a split, merge or recovery. */
   readonly inheritance?: Inheritance | undefined;
   readonly journals: Pick<Journals, "open" | "now">;
   readonly state: () => ControlState;
-  /** The copy as the node's process before this one left it, and the time when it was read. */
-  readonly restored?: { readonly copy: RestoredCopy; readonly now: Instant } | undefined;
+  /** The replica as the node's process before this one left it, and the time when it was read. */
+  readonly restored?: { readonly copy: RestoredReplica; readonly now: Instant } | undefined;
   /** Whether items count after an outage of any length. */
   readonly trustsOutages: boolean;
   readonly send: Send;
   readonly rounds?: RoundCounter;
-  /** Limits the catch-up traffic of all copies that this process feeds. */
+  /** Limits the catch-up traffic of all replicas that this process feeds. */
   readonly pacer: CatchUpPacer;
-  /** What all copies that this process feeds tell of their nodes. */
+  /** The liveness of the nodes that this process replicates to. */
   readonly contacts: Contacts;
   readonly logMemory: LogMemory;
   /** Evictions that all shards of this process together may still log for shrunk budgets. */
@@ -73,7 +73,7 @@ export type ShardOptions<Driver> = {
   readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
   /** The map version of this node's control state. */
   readonly mapVersion: () => MapVersion;
-  /** The copy of another shard in this process. */
+  /** The replica of another shard in this process. */
   readonly copyOf: (shard: ShardId) => Driver | undefined;
   /** Reports that there are effects to carry out. */
   readonly dirty: (driver: Driver) => void;

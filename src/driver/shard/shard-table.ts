@@ -4,7 +4,7 @@
 import { assert } from "../../base/assert.js";
 import { after, type Duration, type Instant, isSameBeat, longAgo } from "../../base/time.js";
 import { WorkList } from "../../base/work-list.js";
-import type { SealedCopies } from "../../control/commands/command.js";
+import type { SealedReplicas } from "../../control/commands/command.js";
 import type {
   HeartbeatContent,
   PositionReport,
@@ -37,18 +37,18 @@ import { CatchUpPacer } from "../../replication/catch-up-pacer.js";
 import { Contacts, contactMs } from "../../replication/contacts.js";
 import { LogMemory } from "../../replication/log-memory.js";
 import type { ReplicaReady } from "../../replication/ready.js";
-import type { RestoredCopy, SealedParts } from "../../replication/sealed-copy.js";
+import type { RestoredReplica, SealedParts } from "../../replication/sealed-replica.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
 import { Journals, type JournalsOptions, mergedInheritance } from "../journal/journals.js";
 import { MemoryDriver } from "../memory/memory-driver.js";
-import { type NamespaceNews, namespaceNews } from "./config-records.js";
+import { type NamespaceUpdate, namespaceUpdate } from "./config-records.js";
 import { Evictor } from "./evictor.js";
 import type { ShardFastPath } from "./fast-path.js";
 import { IncomingFrames } from "./incoming-frames.js";
 import type { LoadEnds } from "./load-ends.js";
 import type { LockGuard } from "./lock-guard.js";
 import { LongSteps } from "./long-steps.js";
-import { join, joiningsOf } from "./merged-copies.js";
+import { join, joiningsOf } from "./merged-replicas.js";
 import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
 import { ReplicaReports, type ReplicaReportsOptions } from "./replica-reports.js";
@@ -75,20 +75,20 @@ export type ShardTableOptions = ReplicaReportsOptions & {
   /** Whether no earlier primary may still answer for the shard. */
   readonly isAlone: (shard: ShardId, epoch: Epoch) => boolean;
   readonly mapVersion: () => MapVersion;
-  /** Called with news for the leader: a release is complete, or a config is effective. */
-  readonly onNews: () => void;
+  /** Called with updates for the leader: a release is complete, or a config is effective. */
+  readonly onUpdate: () => void;
   readonly wake: () => void;
 };
 
-/** If a tick comes so many milliseconds late, the event loop counts as overloaded. */
+/** If a tick comes this many milliseconds late, the event loop counts as overloaded. */
 const lateTickMs = 25;
 
-/** Copies that rest get a tick in so many milliseconds: expired items and heartbeats can wait. */
-const restMs = contactMs / 2;
+/** Idle replicas get a tick in this many milliseconds: expired items and heartbeats can wait. */
+const pauseMs = contactMs / 2;
 
-/** A sealed copy: what the next process registers it with, and all of it, part after part. */
+/** A sealed replica: what the next process registers it with, and all of it, part after part. */
 export type SealedShard = {
-  readonly copy: SealedCopies["copies"][number];
+  readonly copy: SealedReplicas["copies"][number];
   readonly parts: SealedParts;
 };
 
@@ -97,8 +97,8 @@ export class ShardTable {
   readonly #options: ShardTableOptions;
   readonly #drivers = new Map<ShardId, ShardDriver>();
   /** Their rows, by shard. */
-  readonly #rows: (ShardFastPath | undefined)[] = [];
-  /** They outlast the copies: a shard may return to this process within one epoch. */
+  readonly #fastPaths: (ShardFastPath | undefined)[] = [];
+  /** They outlast the replicas: a shard may return to this process within one epoch. */
   readonly #rounds = new Map<ShardId, RoundCounter>();
   readonly #dirty = new WorkList<ShardDriver>();
   readonly #pacer = new CatchUpPacer();
@@ -109,7 +109,7 @@ export class ShardTable {
   readonly memory: MemoryDriver;
   readonly throttles = new WriteThrottles();
   readonly longSteps: LongSteps;
-  /** When to drop copies that the map no longer assigns to this process. */
+  /** When to drop replicas that the map no longer assigns to this process. */
   readonly #dropAt = new Map<ShardId, Instant>();
   readonly #frames: PairFrames;
   readonly #incoming: IncomingFrames;
@@ -117,21 +117,21 @@ export class ShardTable {
   readonly #reclaimer: Reclaimer;
   readonly #reports: ReplicaReports;
   readonly #logMemory: LogMemory;
-  /** Copies still to be read from the disk, with their shards' epochs, and those being read. */
+  /** Replicas still to be read from the disk, with their shards' epochs, and those being read. */
   #awaited = new Map<ShardId, Epoch>();
   readonly #reading = new Set<ShardId>();
   /** The namespaces before changes that are still to be logged. */
   #configsSince: ControlState["namespaces"] | undefined;
-  /** Whether nothing has happened to any copy since the last tick. */
-  isAtRest = false;
-  /** The last tick, the last one for all copies, and how many in a row have left all alone. */
+  /** Whether nothing has happened to any replica since the last tick. */
+  isIdle = false;
+  /** The last tick, the last one for all replicas, and how many in a row have left all alone. */
   #tickedAt: Instant = longAgo;
   #allTickedAt: Instant = longAgo;
   #quietTicks = 0;
   #deferredTimer: Timer | undefined;
-  /** Whether all copies are sealed, since the node ends. */
+  /** Whether all replicas are sealed, since the node ends. */
   isSealed = false;
-  /** Whether its copies have been given up. */
+  /** Whether its replicas have been given up. */
   isStopped = false;
 
   constructor(options: ShardTableOptions) {
@@ -149,7 +149,7 @@ export class ShardTable {
       allowances,
       drain: this.#drain,
       drainSoon,
-      onDropped: (shard, items) => this.#reports.noteDroppedItems(shard, items),
+      onDropped: (shard, items) => this.#reports.recordDroppedItems(shard, items),
     });
     const replicate = (): void => this.#dirty.run(this.#drain);
     this.room = new Evictor(options.engine, this.#drivers, this.memory, replicate);
@@ -172,14 +172,14 @@ export class ShardTable {
     return this.#options.self;
   }
 
-  /** This process's copy of a shard, if any. */
+  /** This process's replica of a shard, if any. */
   get(shard: ShardId): ShardDriver | undefined {
     return this.#drivers.get(shard);
   }
 
   /** The same for plain gets and sets. */
-  row(shard: number): ShardFastPath | undefined {
-    return this.#rows[shard];
+  fastPath(shard: number): ShardFastPath | undefined {
+    return this.#fastPaths[shard];
   }
 
   all(): Iterable<ShardDriver> {
@@ -188,11 +188,11 @@ export class ShardTable {
 
   /** Applies the changes of the control state. */
   reconfigure(next: ControlState, before: ControlState, now: Instant): void {
-    // The copy on disk must stay the newest state, so nobody may count on more than it has ⚑.
+    // The replica on disk must stay the newest state, so nobody may count on more than it has ⚑.
     // ⚑ sealed-changes-no-more
     if (this.isSealed) return;
     this.#state = next;
-    this.isAtRest = false;
+    this.isIdle = false;
     this.#allTickedAt = longAgo;
     this.#reports.losses = next.losses;
     this.#options.locks.follow(next, before, now);
@@ -207,7 +207,7 @@ export class ShardTable {
     if (this.#changesEpochs(next)) this.room.reassign(follow, now, this.#awaited.size > 0);
     else follow();
     this.memory.configure(next);
-    if (next.namespaces !== before.namespaces) this.#noteNamespaces(before.namespaces);
+    if (next.namespaces !== before.namespaces) this.#recordNamespaces(before.namespaces);
     if (next.nodes !== before.nodes) this.#forgetRemoved(next);
     this.journals.follow(next, before, now);
   }
@@ -227,7 +227,7 @@ export class ShardTable {
     }
   }
 
-  /** Replaces the copies of shards that were just restored from this node's journal. */
+  /** Replaces the replicas of shards that were just restored from this node's journal. */
   #adoptRecovered(state: ControlState, now: Instant): void {
     const { recoveries } = this.journals;
     for (const shard of recoveries.isBusy ? state.shards : []) {
@@ -240,7 +240,7 @@ export class ShardTable {
     }
   }
 
-  /** Whether a copy here gets another epoch, with which it may begin or cease to lead. */
+  /** Whether a replica here gets another epoch, with which it may begin or cease to lead. */
   #changesEpochs({ shards }: ControlState): boolean {
     for (const { shard, record } of this.#drivers.values()) {
       if (record?.epoch !== shards[shard]?.epoch) return true;
@@ -259,14 +259,14 @@ export class ShardTable {
 
   /**
    * Logs changed configs as primary. Where only settings changed, it does so in a later turn: until
-   * then the old ones apply, as on other nodes, and the operator's answer need not wait for it.
+   * then the old ones apply, as on other nodes, and the operator's response need not wait for it.
    */
-  #noteNamespaces(before: ControlState["namespaces"]): void {
+  #recordNamespaces(before: ControlState["namespaces"]): void {
     const since = this.#configsSince ?? before;
-    const news = namespaceNews(this.#state.namespaces, since);
+    const update = namespaceUpdate(this.#state.namespaces, since);
     const isKnown = ({ id, name }: NamespaceRecord): boolean => since.get(name)?.id === id;
-    if (news.removed.length > 0 || !news.changed.every(isKnown)) {
-      this.#logConfigs(since, news);
+    if (update.removed.length > 0 || !update.changed.every(isKnown)) {
+      this.#logConfigs(since, update);
       return;
     }
     if (this.#configsSince !== undefined) return;
@@ -274,29 +274,29 @@ export class ShardTable {
     this.#options.timers.soon(() => {
       const from = this.#configsSince;
       if (from === undefined || this.isSealed) return;
-      this.#logConfigs(from, namespaceNews(this.#state.namespaces, from));
+      this.#logConfigs(from, namespaceUpdate(this.#state.namespaces, from));
       this.#options.wake();
     });
   }
 
-  #logConfigs(before: ControlState["namespaces"], news: NamespaceNews): void {
+  #logConfigs(before: ControlState["namespaces"], update: NamespaceUpdate): void {
     this.#configsSince = undefined;
     const now = this.#options.clock.now();
     for (const driver of this.#drivers.values()) {
-      driver.logConfigs(this.#state, now, { before, news });
+      driver.logConfigs(this.#state, now, { before, update });
     }
     this.memory.accounts.reportAll();
-    // That a version is in effect is what the leader told, so it need not hear of it.
-    const isNews = ({ name, version }: NamespaceRecord) => before.get(name)?.version !== version;
-    if (news.removed.length > 0 || news.changed.some(isNews)) this.#options.onNews();
+    // The leader announced that the version is in effect, so it needs no report.
+    const isNew = ({ name, version }: NamespaceRecord) => before.get(name)?.version !== version;
+    if (update.removed.length > 0 || update.changed.some(isNew)) this.#options.onUpdate();
   }
 
-  /** These copies are about to be read from the disk: until then they are silent. */
-  awaitCopies(shards: readonly Shard[]): void {
+  /** These replicas are about to be read from the disk: until then they are silent. */
+  awaitReplicas(shards: readonly Shard[]): void {
     this.#awaited = new Map(shards.map(({ id, epoch }) => [id, epoch]));
   }
 
-  /** A store for an awaited copy; undefined when it is not wanted, or not any more. */
+  /** A store for an awaited replica; undefined when it is not wanted, or not any more. */
   openAwaited(shard: ShardId): ShardStore | undefined {
     if (!this.#awaited.has(shard)) return undefined;
     this.#reading.add(shard);
@@ -308,25 +308,28 @@ export class ShardTable {
     return this.#reading.has(shard);
   }
 
-  /** An awaited copy is there: it takes part from now on. */
-  restore(store: ShardStore, copy: RestoredCopy, now: Instant): void {
+  /** An awaited replica has arrived: it takes part from now on. */
+  restore(store: ShardStore, copy: RestoredReplica, now: Instant): void {
     const shard = this.#state.shards[store.shard];
     this.#awaited.delete(store.shard);
     this.#reading.delete(store.shard);
-    if (copy.dropped > 0) this.#reports.noteDroppedItems(store.shard, copy.dropped);
+    if (copy.dropped > 0) this.#reports.recordDroppedItems(store.shard, copy.dropped);
     this.#open(store, this.#state, { restored: { copy, now } });
     if (shard !== undefined) this.#configure(shard, this.#state, now);
     this.memory.configure(this.#state, true);
     this.#options.wake();
   }
 
-  /** Why awaited copies will not come any more; undefined when all have. */
+  /** Why awaited replicas will not come any more; undefined when all have. */
   missing(): string | undefined {
     const { size } = this.#awaited;
     return size === 0 ? undefined : `${size} replicas have not been restored`;
   }
 
-  /** Ends every change of the copies here, for good. Returns what is to be written down of them. */
+  /**
+   * Permanently stops all changes to the local replicas. Returns what is to be written down of
+   * them.
+   */
   seal(now: Instant): readonly SealedShard[] {
     const sealed: SealedShard[] = [];
     for (const driver of this.#drivers.values()) {
@@ -354,13 +357,13 @@ export class ShardTable {
     if (this.isSealed) return;
     this.room.expireOverdrafts(now, this.#awaited.size > 0);
     const areAllDue = this.#areAllDue(now);
-    if (areAllDue || !this.isAtRest) this.#tickCopies(now, lateMs, areAllDue);
+    if (areAllDue || !this.isIdle) this.#tickReplicas(now, lateMs, areAllDue);
     else this.#quietTicks++;
     this.#tickedAt = now;
-    this.#frames.answerAll();
+    this.#frames.respondToAll();
     this.memory.tick(now);
     this.#options.origins.tick(now);
-    if (this.#options.origins.hasNews()) this.#options.onNews();
+    if (this.#options.origins.hasUpdates()) this.#options.onUpdate();
     if (areAllDue)
       this.#options.metrics.gauge("holdfast_replication_log_bytes", this.#logMemory.bytes);
     this.#options.wake();
@@ -372,32 +375,32 @@ export class ShardTable {
     this.#quietTicks += 2;
   }
 
-  /** Whether even copies that rest need this tick. The answer costs the same for any number. */
+  /** Whether even idle replicas need this tick. The response costs the same for any number. */
   #areAllDue(now: Instant): boolean {
-    if (!isSameBeat(this.#allTickedAt, now, restMs) || this.room.isBusy) return true;
+    if (!isSameBeat(this.#allTickedAt, now, pauseMs) || this.room.isBusy) return true;
     if (this.#dropAt.size > 0) return true;
     return this.#contacts.isAnswerOwed(now, this.#state.settings.heartbeatMs);
   }
 
-  /** Lets deadlines of the copies pass, and finds out whether all of them rest. */
-  #tickCopies(now: Instant, lateMs: Duration, areAllDue: boolean): void {
-    this.#pacer.refill(this.#isStrained(lateMs));
+  /** Lets deadlines of the replicas pass, and finds out whether all of them rest. */
+  #tickReplicas(now: Instant, lateMs: Duration, areAllDue: boolean): void {
+    this.#pacer.refill(this.#isOverloaded(lateMs));
     this.room.tick(now);
     this.throttles.tick(now);
     if (areAllDue) this.#allTickedAt = now;
-    let isAtRest = this.#awaited.size === 0 && !this.throttles.isBusy;
+    let isIdle = this.#awaited.size === 0 && !this.throttles.isBusy;
     for (const driver of this.#drivers.values()) {
       if (driver.isResting && !areAllDue) continue;
       // Otherwise a primary would take the ticks that left it alone for a pause of this process.
       driver.replica.rest(this.#tickedAt);
       driver.tick(now);
       this.throttles.watch(driver, now);
-      driver.isResting = driver.isAtRest;
-      isAtRest &&= driver.isResting;
+      driver.isResting = driver.isIdle;
+      isIdle &&= driver.isResting;
     }
     this.#reclaimer.tick(1 + this.#quietTicks);
     this.#quietTicks = 0;
-    this.isAtRest = isAtRest && !this.#reclaimer.isBusy && !this.room.isBusy;
+    this.isIdle = isIdle && !this.#reclaimer.isBusy && !this.room.isBusy;
     this.#reports.events.tick(now);
     // No primary can evict from a removed replica, so writes would wait until it is dropped.
     // ⚑ removed-replica-yields-memory
@@ -405,7 +408,7 @@ export class ShardTable {
     for (const [shard, at] of this.#dropAt) if (isUrgent || at <= now) this.#drop(shard);
   }
 
-  /** Carries out the effects of all copies. */
+  /** Carries out the effects of all replicas. */
   settle(): void {
     const now = this.#options.clock.now();
     for (const address of this.#options.origins.admit(now)) {
@@ -413,7 +416,7 @@ export class ShardTable {
     }
     this.throttles.settle(now);
     this.room.settle(now);
-    // A copy that is marked again in the meantime gets another turn after the others.
+    // A replica that is marked again in the meantime gets another turn after the others.
     this.#dirty.run(this.#drain);
     this.#frames.send();
     if (this.#options.engine.hasDeferred()) this.#writeDeferredSoon();
@@ -451,18 +454,18 @@ export class ShardTable {
     return { reports, released, memory: this.memory.report };
   }
 
-  /** The positions of these shards' copies, for a position query. */
-  positions(asked: readonly { shard: ShardId; epoch: Epoch }[]): PositionReport[] {
-    const answers: PositionReport[] = [];
-    for (const { shard, epoch } of asked) {
+  /** The positions of these shards' replicas, for a position query. */
+  positions(requested: readonly { shard: ShardId; epoch: Epoch }[]): PositionReport[] {
+    const responses: PositionReport[] = [];
+    for (const { shard, epoch } of requested) {
       const position = this.#drivers.get(shard)?.replica.position();
       if (position === undefined || !position.complete) continue;
       const { epoch: tailEpoch, last } = position;
       // The leader prefers an unstaged replica at the same position.
       const staged = position.staged || this.#drivers.get(shard)?.replica.isPartial === true;
-      answers.push({ shard, epoch, tailEpoch, position: last, staged });
+      responses.push({ shard, epoch, tailEpoch, position: last, staged });
     }
-    return answers;
+    return responses;
   }
 
   /** Ends everything that waits, and drops all data. */
@@ -479,23 +482,23 @@ export class ShardTable {
     }
     this.journals.stop();
     this.#drivers.clear();
-    this.#rows.length = 0;
+    this.#fastPaths.length = 0;
     for (const shard of this.#reading) this.#dropRead(shard);
   }
 
-  /** Gives up a copy if it is being read from the disk. */
+  /** Gives up a replica if it is being read from the disk. */
   #dropRead(shard: ShardId): void {
     if (this.#reading.delete(shard)) this.#options.engine.drop(shard);
   }
 
   /** Whether this process is so busy that callers notice. Moves then have to wait. */
-  #isStrained(lateMs: Duration): boolean {
-    let strained = lateMs > lateTickMs;
-    // Nobody waits at a copy that rests.
+  #isOverloaded(lateMs: Duration): boolean {
+    let overloaded = lateMs > lateTickMs;
+    // An idle replica has no waiters.
     for (const driver of this.#drivers.values()) {
-      if (!driver.isResting && driver.isSlow()) strained = true;
+      if (!driver.isResting && driver.isSlow()) overloaded = true;
     }
-    return strained;
+    return overloaded;
   }
 
   #knows(shard: Shard): boolean {
@@ -516,7 +519,7 @@ export class ShardTable {
       if (!holds) return;
       driver = this.#open(this.#options.engine.open(shard.id), state);
     }
-    this.#reports.noteShrink(driver.record, shard, now);
+    this.#reports.recordShrink(driver.record, shard, now);
     driver.configure(shard, state, now);
     if (holds) this.#dropAt.delete(shard.id);
     else if (!this.#dropAt.has(shard.id)) {
@@ -525,7 +528,7 @@ export class ShardTable {
     }
   }
 
-  /** Joins or drops the copies of merged shards, before any of them uses the new map (ADR 35). */
+  /** Joins or drops the replicas of merged shards, before any of them uses the new map (ADR 35). */
   #mergeAll(state: ControlState, now: Instant): void {
     for (const [shard, epoch] of this.#awaited) {
       if (!isReplaced(epoch, state.shards[shard])) continue;
@@ -541,9 +544,9 @@ export class ShardTable {
     const joinings = joiningsOf(replaced, shards, this.#options.self);
     const inheritances = joinings.map(({ merge, parts }) => mergedInheritance(merge, parts));
     const used = new Set(joinings.flatMap(({ parts }) => parts.map(({ copy }) => copy)));
-    for (const copy of replaced) {
-      if (used.has(copy)) this.#close(copy);
-      else this.#drop(copy.shard);
+    for (const replica of replaced) {
+      if (used.has(replica)) this.#close(replica);
+      else this.#drop(replica.shard);
     }
     for (const [at, joining] of joinings.entries()) {
       const { store, merged } = join(this.#options.engine, joining, now);
@@ -552,8 +555,8 @@ export class ShardTable {
   }
 
   /**
-   * Splits the copies of split shards before any of them uses the new map (ADR 15). If this process
-   * has skipped some log entries, it may find several new parts at once.
+   * Splits the replicas of split shards before any of them uses the new map (ADR 15). If this
+   * process has skipped some log entries, it may find several new parts at once.
    */
   #forkAll(state: ControlState): void {
     for (const driver of [...this.#drivers.values()]) {
@@ -580,10 +583,10 @@ export class ShardTable {
         !this.#drivers.has(shard.id) &&
         !this.#awaited.has(shard.id),
     );
-    const kept = state.shards[driver.shard]?.slots ?? held;
+    const retained = state.shards[driver.shard]?.slots ?? held;
     const children = parts.map(({ id, slots }) => ({ shard: id, slots }));
     const inheritance = driver.journal.handOff();
-    const stores = this.#options.engine.fork(driver.shard, kept, children);
+    const stores = this.#options.engine.fork(driver.shard, retained, children);
     for (const store of stores) this.#open(store, state, { origin: driver, inheritance });
   }
 
@@ -635,8 +638,8 @@ export class ShardTable {
       },
     });
     this.#drivers.set(shard, driver);
-    while (this.#rows.length < shard) this.#rows.push(undefined);
-    this.#rows[shard] = driver.row;
+    while (this.#fastPaths.length < shard) this.#fastPaths.push(undefined);
+    this.#fastPaths[shard] = driver.fastPath;
     return driver;
   }
 
@@ -647,7 +650,7 @@ export class ShardTable {
     this.#options.engine.drop(shard);
   }
 
-  /** Ends a copy, except for its store. */
+  /** Ends a replica, except for its store. */
   #close(driver: ShardDriver): void {
     this.throttles.end(driver);
     this.#dropAt.delete(driver.shard);
@@ -655,22 +658,22 @@ export class ShardTable {
     driver.journal.close();
     driver.replica.close();
     this.#drivers.delete(driver.shard);
-    this.#rows[driver.shard] = undefined;
+    this.#fastPaths[driver.shard] = undefined;
     this.#dirty.delete(driver);
   }
 
   readonly #drain = (driver: ShardDriver): true => {
     const ready = driver.replica.ready();
-    if (ready !== undefined) this.#carryOut(driver, ready);
+    if (ready !== undefined) this.#execute(driver, ready);
     driver.settleReplies();
-    driver.isResting &&= driver.isAtRest;
-    this.isAtRest &&= driver.isResting;
+    driver.isResting &&= driver.isIdle;
+    this.isIdle &&= driver.isResting;
     return true;
   };
 
-  #carryOut(driver: ShardDriver, ready: ReplicaReady): void {
+  #execute(driver: ShardDriver, ready: ReplicaReady): void {
     // ⚑ drop-after-entry
-    if (ready.released !== undefined) this.#options.onNews();
+    if (ready.released !== undefined) this.#options.onUpdate();
     this.#reports.handle(driver, ready);
   }
 }

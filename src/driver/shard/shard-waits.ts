@@ -12,8 +12,9 @@ import type { ShardCall } from "./shard-call.js";
 import type { LoadWaiters } from "./shard-loads.js";
 
 /**
- * Woken steps run before any other request, as in Redis, until they have taken so much time and are
- * so many. The rest continue at the next tick, so that the node renews its lease in between.
+ * Woken steps run before any other request, as in Redis, until they have taken this much time and
+ * reached this count. The rest continue at the next tick, so that the node renews its lease in
+ * between.
  */
 const slice = { ms: 25, steps: 16 };
 
@@ -24,7 +25,7 @@ export type ShardWaitsOptions = {
   /** Default: steps take no time. */
   readonly clock?: { now(): Instant };
   readonly mayServe: () => boolean;
-  /** Runs a step. Returns false, without an answer, when this copy may not serve now. */
+  /** Runs a step. Returns false, without a response, when this replica may not serve now. */
   readonly run: (request: StepRequest, call: ShardCall) => boolean;
 };
 
@@ -45,7 +46,7 @@ type Waiting = {
 
 export class ShardWaits {
   readonly #options: ShardWaitsOptions;
-  /** By the hash of a key, those who came first in front. */
+  /** By key hash, in arrival order. */
   readonly #queues = new Map<number, Waiting[]>();
   readonly #all = new Set<Waiting>();
   /** Hashes of keys that have changed. */
@@ -55,7 +56,7 @@ export class ShardWaits {
   #sliceEnd: Instant = longAgo;
   #sliceSteps = 0;
   #isServing = false;
-  /** Who runs again now. It keeps its place if it has to wait on. */
+  /** The waiter that is being retried. It keeps its place if it has to wait on. */
   #returning: Waiting | undefined;
   /** The last call that had to wait. */
   #latest: Waiting | undefined;
@@ -108,7 +109,7 @@ export class ShardWaits {
     return original;
   }
 
-  /** Notes the keys that have changed. */
+  /** Records the keys that have changed. */
   noted(records: readonly DataRecord[], now: Instant): void {
     if (this.#queues.size === 0) return;
     this.#now = now;
@@ -119,7 +120,7 @@ export class ShardWaits {
     }
   }
 
-  /** Lets those who wait for changed keys try again. Call it before anybody else gets a turn. */
+  /** Retries the waiters of changed keys. Call it before any other request runs. */
   serve(): void {
     if (this.#woken.size > 0) this.#serveSlice(false);
   }
@@ -206,7 +207,7 @@ export class ShardWaits {
     }
   }
 
-  /** Whether somebody has his place behind one who began to wait at that time, or is back again. */
+  /** Whether a waiter is queued behind one that began to wait at that time, or has returned. */
   #isBehind(other: Waiting | undefined, since: Instant): boolean {
     if (other === undefined) return false;
     return this.#returning === undefined ? other.since > since : other.since >= since;

@@ -16,16 +16,21 @@ import { PlainItem } from "../../model/plain-item.js";
 import type { Evaluation, Eviction, MutationRequest, ShardStore } from "../../model/shard-store.js";
 import type { Replica } from "../../replication/replica.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
-import { type CopyDemands, isEmptyStep, readBy, waitsForPrimaryOnly } from "./copy-demands.js";
 import type { Cause } from "./link-records.js";
 import type { LongSteps } from "./long-steps.js";
 import { indeterminate, lapsed, overloaded } from "./refusals.js";
+import {
+  isEmptyStep,
+  type ReplicaRequirements,
+  readBy,
+  waitsForPrimaryOnly,
+} from "./replica-requirements.js";
 import { hasLargeResult, type ReplyContext, replyTo } from "./replies.js";
 import type { RetainedResults } from "./retained-results.js";
 import type { RoomWaits } from "./room-waits.js";
-import type { ShardAnswers } from "./shard-answers.js";
 import { refuse, type ShardCall } from "./shard-call.js";
 import type { ShardLoads } from "./shard-loads.js";
+import type { ShardResponses } from "./shard-responses.js";
 import type { ShardWaits } from "./shard-waits.js";
 import type { WriteThrottles } from "./write-throttles.js";
 
@@ -35,7 +40,7 @@ type Driver = Parameters<LongSteps["add"]>[0] &
     readonly replica: Replica;
     readonly uses: KeyUses;
     readonly isListed: boolean;
-    readonly row: { readonly mayBeAwaited: boolean };
+    readonly fastPath: { readonly mayBeAwaited: boolean };
     mayServe(): boolean;
     execute(request: DataRequest, call: ShardCall): boolean;
   };
@@ -49,8 +54,8 @@ type ShardWritesParts = {
     readonly throttles: WriteThrottles;
     readonly retained: RetainedResults;
   };
-  readonly answers: ShardAnswers;
-  readonly demands: CopyDemands;
+  readonly responses: ShardResponses;
+  readonly requirements: ReplicaRequirements;
   readonly loads: ShardLoads;
   readonly waits: ShardWaits;
   /** Reports that there are effects to carry out. */
@@ -138,8 +143,8 @@ export class ShardWrites {
         ? longSteps.isRunningOn(driver.store)
         : longSteps.blocks(driver, source.request, change, source.call);
     if (isLocked) return undefined;
-    const obstacle = source !== undefined || minInSync > 0 ? this.#obstacle(minInSync) : undefined;
-    if (obstacle !== undefined) return obstacle;
+    const blocker = source !== undefined || minInSync > 0 ? this.#blocker(minInSync) : undefined;
+    if (blocker !== undefined) return blocker;
     if (throttles.has(driver)) {
       if (!source || throttles.holds(driver, source.request, source.call, source.insync))
         return undefined;
@@ -147,26 +152,28 @@ export class ShardWrites {
     if (evictions !== undefined && evictions.length > 0) this.#parts.evict(evictions, now);
     if (!(change instanceof PlainItem)) return this.#parts.append(change, now, source);
     driver.replica.appendPlain(change, now);
-    if (driver.row.mayBeAwaited || !driver.isListed) this.#parts.appended([change], now);
+    if (driver.fastPath.mayBeAwaited || !driver.isListed) this.#parts.appended([change], now);
     return change.sequence;
   }
 
-  #obstacle(minInSync: number): CacheError | undefined {
-    const { demands, answers } = this.#parts;
-    return demands.obstacle(minInSync, minInSync > 0) ?? (answers.full ? overloaded() : undefined);
+  #blocker(minInSync: number): CacheError | undefined {
+    const { requirements, responses } = this.#parts;
+    return (
+      requirements.blocker(minInSync, minInSync > 0) ?? (responses.full ? overloaded() : undefined)
+    );
   }
 
   #accept(request: MutationRequest, evaluation: Accepted, call: ShardCall): boolean {
-    const { driver, demands, answers, replyContext } = this.#parts;
+    const { driver, requirements, responses, replyContext } = this.#parts;
     const { replica } = driver;
     const insync = evaluation.insync && !waitsForPrimaryOnly(request);
     const mutation = !isRead(request) && !isEmptyStep(evaluation);
     const isStrict = insync && mutation && evaluation.acceptsFewReplicas !== true;
-    const minInSync = isStrict ? demands.copiesFor(request) : 0;
+    const minInSync = isStrict ? requirements.replicasFor(request) : 0;
     const sequence =
       evaluation.kind === "apply"
         ? this.#apply(request, evaluation, call, minInSync)
-        : (this.#obstacle(minInSync) ?? evaluation.reveals);
+        : (this.#blocker(minInSync) ?? evaluation.reveals);
     if (sequence === undefined) return true;
     if (typeof sequence !== "number") {
       // Never tell a retry that the write did not happen: the first attempt may have succeeded.
@@ -185,8 +192,8 @@ export class ShardWrites {
       return true;
     }
     // The changes that it reveals may have been sent long ago.
-    if (evaluation.kind === "answer" || need !== sequence) replica.askForAcks();
-    answers.write(call, reply, need, mutation ? { insync: isStrict, minInSync } : undefined);
+    if (evaluation.kind === "answer" || need !== sequence) replica.requestAcks();
+    responses.write(call, reply, need, mutation ? { insync: isStrict, minInSync } : undefined);
     return true;
   }
 

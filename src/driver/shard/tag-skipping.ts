@@ -20,11 +20,11 @@ const noTags: readonly string[] = [];
 
 /** Returns the tags that must be logged; undefined = all. The caller has checked the lease. */
 export function skipTags(
-  { record, row, store, replica }: ShardDriver,
+  { record, fastPath, store, replica }: ShardDriver,
   epoch: number,
   { id, home, tags, now }: TagProbe,
 ): readonly string[] | undefined {
-  if (record === undefined || !row.servesAt(epoch)) return undefined;
+  if (record === undefined || !fastPath.servesAt(epoch)) return undefined;
   const { lo, hi } = record.slots;
   // ⚑ home-shard-logs
   if (lo <= home && home <= hi) return undefined;

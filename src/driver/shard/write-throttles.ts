@@ -29,7 +29,7 @@ const heldPart = 1 / 2;
 const outrunMs: Duration = limits.defaultDeadlineMs / 2;
 
 type Primary = {
-  readonly replica: Pick<Replica, "backups" | "last" | "askForAcks">;
+  readonly replica: Pick<Replica, "backups" | "last" | "requestAcks">;
   /** Returns false, without a response, when it may not serve now. */
   execute(request: MutationRequest, call: ShardCall): boolean;
 };
@@ -148,7 +148,7 @@ export class WriteThrottles {
       const previous = primary.replica.last();
       lane.sent.push({ previous, bytes, ahead: lane.sentBytes, at: call.now });
       lane.sentBytes += bytes;
-      primary.replica.askForAcks();
+      primary.replica.requestAcks();
       return false;
     }
     lane.held.push({ request, call });

@@ -13,7 +13,7 @@ import {
   type ValueOf,
   word,
 } from "../../base/shape.js";
-import { demand, numberProblem } from "../argument-check.js";
+import { assertValid, numberProblem } from "../argument-check.js";
 import { CacheError } from "../cache-error.js";
 import type { StepRequest } from "../data-request.js";
 import { limits } from "../limits.js";
@@ -21,17 +21,17 @@ import type { PlainItems, StepItems, StepPayload, StepProgram } from "../step.js
 import {
   decide,
   free,
+  type LockRequest,
   type LockState,
-  type LockWish,
   lockState,
   positionOf,
 } from "./lock-queue.js";
 import { type Limit, passedMarks, take } from "./sliding-window.js";
 
-/** The first byte of each message here: the steps of the Redis door begin with lower ones. */
+/** The first byte of each message here: the steps of the Redis listener begin with lower ones. */
 const format = 0xc0;
 
-const question = union({
+const requestShape = union({
   limit: struct({ max: counter(), periodMs: counter(), cost: counter() }),
   lock: struct({
     owner: text(),
@@ -40,9 +40,9 @@ const question = union({
     placeMs: counter(),
   }),
 });
-export type CoordinationQuestion = ValueOf<typeof question>;
+export type CoordinationRequest = ValueOf<typeof requestShape>;
 
-const answer = union({
+const responseShape = union({
   limit: struct({
     allowed: flag,
     remaining: counter(),
@@ -51,7 +51,7 @@ const answer = union({
   }),
   lock: struct({ fenceToken: counter(), ahead: counter(), heldMs: counter() }),
 });
-export type CoordinationAnswer = ValueOf<typeof answer>;
+export type CoordinationResponse = ValueOf<typeof responseShape>;
 
 /** What the item has. */
 const stored = union({
@@ -63,12 +63,12 @@ type Windows = Extract<ValueOf<typeof stored>, { kind: "limit" }>["windows"];
 /** Periods that are counted under one key. */
 const windowsMax = 8;
 
-const questions = message(question, { what: "a rate limit or lock request", format });
-const answers = message(answer, { what: "a rate limit or lock response", format });
+const requests = message(requestShape, { what: "a rate limit or lock request", format });
+const responses = message(responseShape, { what: "a rate limit or lock response", format });
 const values = message(stored, { what: "a limit or lock", format });
 
-export const encodeQuestion = questions.encode;
-export const decodeAnswer = answers.decode;
+export const encodeRequest = requests.encode;
+export const decodeResponse = responses.decode;
 
 /** Whether an item is the state of a lock or rate limit, which is only valid in its own shard. */
 export function isCoordinationValue(value: Uint8Array): boolean {
@@ -85,12 +85,12 @@ type LimitFields = {
   readonly cost?: number | null | undefined;
 };
 
-/** A question about a limit, as callers send it. @throws {CacheError} INVALID_ARGUMENT */
-export function limitQuestion({ max, periodMs, cost }: LimitFields): CoordinationQuestion {
-  demand(numberProblem("max", max, 1, limits.limitMax));
-  demand(numberProblem("period_ms", periodMs, 1, limits.ttlMsMax));
+/** A rate limit request, as callers send it. @throws {CacheError} INVALID_ARGUMENT */
+export function limitQuery({ max, periodMs, cost }: LimitFields): CoordinationRequest {
+  assertValid(numberProblem("max", max, 1, limits.limitMax));
+  assertValid(numberProblem("period_ms", periodMs, 1, limits.ttlMsMax));
   const taken = cost ?? 1;
-  demand(numberProblem("cost", taken, 0, limits.limitMax));
+  assertValid(numberProblem("cost", taken, 0, limits.limitMax));
   return { kind: "limit", max, periodMs, cost: taken };
 }
 
@@ -104,30 +104,30 @@ type LockFields = {
 
 const wants = ["take", "renew", "leave"] as const;
 
-/** A question about a lock, as callers send it. @throws {CacheError} INVALID_ARGUMENT */
-export function lockQuestion({ owner, want, ttlMs, placeMs }: LockFields): CoordinationQuestion {
-  demand(numberProblem("the length of owner", owner.length, 1, limits.clientIdMax));
-  demand(numberProblem("want", want, 0, wants.length - 1));
+/** A lock request, as callers send it. @throws {CacheError} INVALID_ARGUMENT */
+export function lockQuery({ owner, want, ttlMs, placeMs }: LockFields): CoordinationRequest {
+  assertValid(numberProblem("the length of owner", owner.length, 1, limits.clientIdMax));
+  assertValid(numberProblem("want", want, 0, wants.length - 1));
   const wanted = wants[want] ?? "leave";
-  demand(numberProblem("ttl_ms", ttlMs, wanted === "leave" ? 0 : 1, limits.ttlMsMax));
-  demand(numberProblem("place_ms", placeMs, 0, limits.loadWaitMsMax));
+  assertValid(numberProblem("ttl_ms", ttlMs, wanted === "leave" ? 0 : 1, limits.ttlMsMax));
+  assertValid(numberProblem("place_ms", placeMs, 0, limits.loadWaitMsMax));
   return { kind: "lock", owner, want: wanted, ttlMs, placeMs };
 }
 
-/** The request for a question about one item. */
+/** The data request for a lock or rate limit operation on one item. */
 export function coordinationStep(
   { namespace, key }: Pick<StepRequest, "namespace" | "key">,
-  question: CoordinationQuestion,
+  request: CoordinationRequest,
 ): StepRequest {
   return {
     kind: "step",
     namespace,
     key,
-    call: encodeQuestion(question),
+    call: encodeRequest(request),
     isRead: false,
     // A lock that a failover loses would have two holders.
-    writeConcern: question.kind === "lock" ? "insync" : undefined,
-    // Whoever repeats a question about a lock changes nothing, and a limit errs on the safe side.
+    writeConcern: request.kind === "lock" ? "insync" : undefined,
+    // Lock requests are idempotent, and a repeated rate limit request errs on the safe side.
     identity: undefined,
   };
 }
@@ -148,21 +148,21 @@ export function isLockInUse(bytes: Uint8Array): boolean {
 export function lockToGrant(
   call: StepPayload,
   namespace: PlainItems["namespace"],
-): LockWish | undefined {
+): LockRequest | undefined {
   if (!(call instanceof Uint8Array) || !isCoordination(call)) return undefined;
-  const asked = questions.decode(call);
-  if (asked.kind !== "lock" || asked.want === "leave") return undefined;
+  const requested = requests.decode(call);
+  if (requested.kind !== "lock" || requested.want === "leave") return undefined;
   const { ttlMaxMs } = namespace.config;
-  if (ttlMaxMs > 0 && asked.ttlMs > ttlMaxMs + 1) return undefined;
-  return asked.want === "take" && lockObstacle(namespace) !== undefined ? undefined : asked;
+  if (ttlMaxMs > 0 && requested.ttlMs > ttlMaxMs + 1) return undefined;
+  return requested.want === "take" && lockBlocker(namespace) !== undefined ? undefined : requested;
 }
 
-/** A program that responds as if somebody else held the lock for so many milliseconds more. */
-export function withheldLock({ want, owner }: LockWish, heldMs: number): StepProgram {
+/** A program that responds as if another owner held the lock for this many milliseconds more. */
+export function withheldLock({ want, owner }: LockRequest, heldMs: number): StepProgram {
   return (_call, items) => {
     const blocks = want === "take" && !items.hasWaited;
     if (blocks) items.wait({ keys: [items.key], line: owner, msMax: heldMs });
-    return answers.encode({ kind: "lock", fenceToken: 0, ahead: 1, heldMs });
+    return responses.encode({ kind: "lock", fenceToken: 0, ahead: 1, heldMs });
   };
 }
 
@@ -171,27 +171,27 @@ type CoordinationItems = PlainItems & Partial<Pick<StepItems, "wait" | "hasWaite
 
 /** The program: see {@link StepProgram}. */
 export function coordinate(call: Uint8Array, items: CoordinationItems): Uint8Array {
-  const asked = questions.decode(call);
+  const requested = requests.decode(call);
   const present = items.get(items.key);
   const value = present === undefined ? undefined : decoded(present.value);
   if (present !== undefined && value === undefined) throw taken("limit or lock");
-  if (value !== undefined && value.kind !== asked.kind) throw taken(asked.kind);
-  if (asked.kind === "limit") {
-    return limit(value?.kind === "limit" ? value.windows : [], asked, items);
+  if (value !== undefined && value.kind !== requested.kind) throw taken(requested.kind);
+  if (requested.kind === "limit") {
+    return limit(value?.kind === "limit" ? value.windows : [], requested, items);
   }
-  const obstacle = asked.want === "take" ? lockObstacle(items.namespace) : undefined;
-  if (obstacle !== undefined) throw obstacle;
-  return lock(value?.kind === "lock" ? value.state : free, asked, items);
+  const blocker = requested.want === "take" ? lockBlocker(items.namespace) : undefined;
+  if (blocker !== undefined) throw blocker;
+  return lock(value?.kind === "lock" ? value.state : free, requested, items);
 }
 
-function lock(before: LockState, asked: LockWish, items: CoordinationItems): Uint8Array {
+function lock(before: LockState, requested: LockRequest, items: CoordinationItems): Uint8Array {
   const { key, now } = items;
-  const position = asked.want === "take" ? positionOf(before, asked, now) : undefined;
+  const position = requested.want === "take" ? positionOf(before, requested, now) : undefined;
   const isIdle = position !== undefined && position.idleMs > 0;
   if (isIdle) {
     items.wait?.({
       keys: [key],
-      line: asked.owner,
+      line: requested.owner,
       nextLine: position.first,
       msMax: position.idleMs,
     });
@@ -200,25 +200,25 @@ function lock(before: LockState, asked: LockWish, items: CoordinationItems): Uin
   // ⚑ woken-waiter-takes-nothing
   if (isIdle || items.hasWaited) {
     const { ahead = 0, heldMs = 0 } = position ?? {};
-    return answers.encode({ kind: "lock", fenceToken: 0, ahead, heldMs });
+    return responses.encode({ kind: "lock", fenceToken: 0, ahead, heldMs });
   }
   // ⚑ fence-above-all-records
   const nextFence = items.last + 1;
-  const { state, fence, ahead, heldMs } = decide(before, asked, { now, nextFence });
+  const { state, fence, ahead, heldMs } = decide(before, requested, { now, nextFence });
   if (state !== undefined) {
     const { holder, waiting, gone } = state;
     const ends = [waiting.lastExpiry, holder?.until ?? 0, ...gone.map(({ until }) => until)];
     keep(items, { kind: "lock", state }, Math.max(...ends));
   }
-  return answers.encode({ kind: "lock", fenceToken: fence, ahead, heldMs });
+  return responses.encode({ kind: "lock", fenceToken: fence, ahead, heldMs });
 }
 
 /** Each period has its own count: 15 in a minute and 100 in a day may share a key. */
-function limit(before: Windows, asked: Limit, items: PlainItems): Uint8Array {
+function limit(before: Windows, request: Limit, items: PlainItems): Uint8Array {
   const { now } = items;
-  const { periodMs } = asked;
+  const { periodMs } = request;
   const own = before.find((one) => one.periodMs === periodMs);
-  const { marks, ...result } = take(own?.marks ?? [], asked, now);
+  const { marks, ...result } = take(own?.marks ?? [], request, now);
   if (marks !== undefined) {
     const endOf = (one: Windows[number]) => (one.marks.at(-1)?.at ?? 0) + one.periodMs;
     const others = before.filter((one) => one !== own && endOf(one) > now);
@@ -231,7 +231,7 @@ function limit(before: Windows, asked: Limit, items: PlainItems): Uint8Array {
     const windows = [...others, { periodMs, marks }];
     keep(items, { kind: "limit", windows }, Math.max(...windows.map(endOf)));
   }
-  return answers.encode({ kind: "limit", ...result });
+  return responses.encode({ kind: "limit", ...result });
 }
 
 /**
@@ -246,8 +246,8 @@ function keep(items: PlainItems, value: ValueOf<typeof stored>, until: number): 
   // ⚑ no-early-expiry
   const endsEarly = share === 0 || (config.ttlMaxMs > 0 && ttl > config.ttlMaxMs + 1);
   if (endsEarly) {
-    const cure = `cachectl namespace set ${name} ttl_max=none ttl_jitter_pct=0`;
-    const text = `namespace TTL settings let the ${value.kind} expire too early; run: ${cure}`;
+    const fix = `cachectl namespace set ${name} ttl_max=none ttl_jitter_pct=0`;
+    const text = `namespace TTL settings let the ${value.kind} expire too early; run: ${fix}`;
     throw new CacheError("INVALID_ARGUMENT", text);
   }
   items.set(items.key, values.encode(value), { ttl: Math.min(ttl, limits.ttlMsMax), tags: [] });
@@ -267,7 +267,7 @@ function taken(what: string): CacheError {
 }
 
 /** Why a namespace is not for locks, and what to set; undefined = it is. */
-function lockObstacle({ name, config }: PlainItems["namespace"]): CacheError | undefined {
+function lockBlocker({ name, config }: PlainItems["namespace"]): CacheError | undefined {
   const { eviction, writeConcern, minInSync } = config;
   // ⚑ locks-are-never-evicted
   const mayEvict = eviction !== "none";

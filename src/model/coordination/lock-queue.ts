@@ -34,7 +34,7 @@ export const shortQueueMax = 32;
 export const longPlaceMs = 15_000;
 
 /** What a caller wants of a lock. */
-export type LockWish = {
+export type LockRequest = {
   readonly owner: string;
   /** `take` it, or wait; `renew` it while the caller has it; `leave` it, or the queue. */
   readonly want: "take" | "renew" | "leave";
@@ -44,34 +44,34 @@ export type LockWish = {
   readonly placeMs: number;
 };
 
-export type LockAnswer = {
+export type LockResponse = {
   /** The holder's fencing token; 0 = the caller does not have the lock. */
   readonly fence: number;
   /** How many callers come first, the holder included. */
   readonly ahead: number;
-  /** Milliseconds until the present holder's time is over; 0 = nobody has it. */
+  /** Milliseconds until the current holder's time is over; 0 = it is free. */
   readonly heldMs: number;
   /** The new state; undefined = it stays as it is. */
   readonly state: LockState | undefined;
 };
 
 /**
- * Decides about a wish.
+ * Evaluates a lock request.
  * @param nextFence greater than every fencing token of the key before
  * @throws {CacheError} OVERLOADED when too many wait
  */
 export function decide(
   before: LockState,
-  wish: LockWish,
+  request: LockRequest,
   { now, nextFence }: { readonly now: number; readonly nextFence: number },
-): LockAnswer {
-  const { owner, want } = wish;
+): LockResponse {
+  const { owner, want } = request;
   const { holder, waiting, gone } = unexpired(before, now);
-  if (want === "leave") return left({ holder, waiting, gone }, wish, now);
-  const until = Math.floor(now + wish.ttlMs);
+  if (want === "leave") return left({ holder, waiting, gone }, request, now);
+  const until = Math.floor(now + request.ttlMs);
   if (holder?.owner === owner) {
     const state = { holder: { ...holder, until }, waiting, gone };
-    return { fence: holder.fence, ahead: 0, heldMs: wish.ttlMs, state };
+    return { fence: holder.fence, ahead: 0, heldMs: request.ttlMs, state };
   }
   const heldMs = holder === undefined ? 0 : Math.ceil(holder.until - now);
   // ⚑ a-lost-lock-is-not-renewed
@@ -85,13 +85,13 @@ export function decide(
   if (ahead === 0) {
     const others = renewedByHead(waiting.without(owner), now);
     const state = { holder: { owner, fence: nextFence, until }, waiting: others, gone };
-    return { fence: nextFence, ahead, heldMs: wish.ttlMs, state };
+    return { fence: nextFence, ahead, heldMs: request.ttlMs, state };
   }
-  return { fence: 0, ahead, heldMs, state: queued({ holder, waiting, gone }, wish, index, now) };
+  return { fence: 0, ahead, heldMs, state: queued({ holder, waiting, gone }, request, index, now) };
 }
 
 /** A caller's position in the queue, and how long it can block there. */
-export type QueuePosition = Pick<LockAnswer, "ahead" | "heldMs"> & {
+export type QueuePosition = Pick<LockResponse, "ahead" | "heldMs"> & {
   /** The owner at the head of the queue. */
   readonly first: string;
   /** Milliseconds until the caller must act even if nobody changes the lock; 0 = now. */
@@ -101,14 +101,14 @@ export type QueuePosition = Pick<LockAnswer, "ahead" | "heldMs"> & {
 /** Finds a caller in the queue. Returns undefined if it is not queued. */
 export function positionOf(
   state: LockState,
-  { owner, placeMs }: LockWish,
+  { owner, placeMs }: LockRequest,
   now: number,
 ): QueuePosition | undefined {
   const { holder, waiting } = unexpired(state, now);
   const index = waiting.indexOf(owner);
   const [first, own] = [waiting.get(0), waiting.get(index)];
   if (first === undefined || own === undefined) return undefined;
-  // Expiry writes nothing, so it wakes nobody: waiters watch the time of whoever blocks the queue.
+  // Expiry writes nothing and wakes no waiter, so waiters watch the blocking entry's expiry.
   const watched = index < shortQueueMax ? first : own;
   const blockedUntil = index === 0 ? (holder?.until ?? now) : watched.until;
   const actAt = Math.min(renewalTime(waiting, index, placeMs), blockedUntil);
@@ -138,9 +138,9 @@ function unexpired({ holder, waiting, gone }: LockState, now: number): LockState
 
 function left(
   { holder, waiting, gone }: LockState,
-  { owner, ttlMs }: LockWish,
+  { owner, ttlMs }: LockRequest,
   now: number,
-): LockAnswer {
+): LockResponse {
   const isHolder = holder?.owner === owner;
   const others = gone.filter((one) => one.owner !== owner);
   const retired = ttlMs === 0 ? [] : [{ owner, until: Math.ceil(now + goneMs) }];
@@ -155,7 +155,7 @@ function left(
 /** The queue with the caller in it; undefined = it keeps its place for long enough already. */
 function queued(
   { holder, waiting, gone }: LockState,
-  { owner, placeMs }: LockWish,
+  { owner, placeMs }: LockRequest,
   index: number,
   now: number,
 ): LockState | undefined {
@@ -169,7 +169,7 @@ function queued(
     }
     return { holder, waiting: waiting.with(waiting.length, { owner, until }), gone };
   }
-  // Each change is a record for all copies, so not every question makes one.
+  // Each change is a record for all replicas, so not every request makes one.
   if (now < renewalTime(waiting, index, placeMs)) return undefined;
   const renewed = waiting.with(index, { owner, until });
   return { holder, waiting: index === 0 ? renewedByHead(renewed, now) : renewed, gone };

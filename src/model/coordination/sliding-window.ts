@@ -56,7 +56,7 @@ export function take(before: PassedMarks, { max, periodMs, cost }: Limit, now: n
   };
 }
 
-/** Milliseconds until so many places are free. @param since marks up to then count no more */
+/** Milliseconds until this many places are free. @param since marks up to then count no more */
 function freeIn(marks: PassedMarks, missing: number, since: number): number {
   let freed = 0;
   for (const { at, count } of marks) {

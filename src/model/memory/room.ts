@@ -32,7 +32,7 @@ export function pinnedOf({ bytes, pool, fixed }: ShardUsage): number {
   return bytes - pool.bytes - fixed.bytes;
 }
 
-/** Who is evicted first: the highest score. A hot byte weighs 1/32 of a cold one. */
+/** The highest score is evicted first. A hot byte weighs 1/32 of a cold one. */
 export function evictionScore({ bytes, hot }: Evictable): number {
   return bytes - (Math.min(hot, bytes) * 31) / 32;
 }
@@ -100,7 +100,7 @@ export class RoomAccount {
     return this.terms.pinnedLimit - this.pinned;
   }
 
-  /** The bytes that must be evicted even if nobody writes. */
+  /** The bytes that must be evicted even without writes. */
   get debt(): number {
     return this.isStuck ? 0 : Math.max(this.shortBy, this.terms.isFull ? -this.room : 0);
   }

@@ -32,7 +32,7 @@ export type LargeItem = {
 
 /** What a namespace's memory holds, or that of the keys with a prefix. */
 export type MemoryContents = {
-  /** The items that were looked at. */
+  /** The items that were examined. */
   readonly sampledItems: number;
   /** All live items. */
   readonly live: ItemGroup;
@@ -70,7 +70,7 @@ export type NamespaceMemory = {
    * if it never evicts.
    */
   readonly curve: readonly CurvePoint[];
-  /** The time and the number of simulated reads that the curve rests on. */
+  /** The time and the number of simulated reads that the curve is based on. */
   readonly observedMs: number;
   readonly sampledReads: number;
 };
@@ -89,7 +89,7 @@ export type NodeMemoryUse = {
   readonly node: string;
   /** What it may use for items. */
   readonly memoryBytes: number;
-  /** Its items in all copies, and what it holds for them, free room included. */
+  /** Its items in all replicas, and what it holds for them, free room included. */
   readonly usedBytes: number;
   readonly heldBytes: number;
 };

@@ -5,7 +5,7 @@ import { counter, double, list, struct, type ValueOf } from "../../base/shape.js
 /** The sizes that are simulated, as multiples of the present one. */
 export const curveScales: readonly number[] = [0.5, 1, 1.5, 2, 4];
 
-/** The index of the present size in {@link curveScales}. */
+/** The index of the current size in {@link curveScales}. */
 export const presentScale = 1;
 
 /** With fewer simulated reads, chance would decide the curve. */

@@ -5,7 +5,7 @@ import type { NamespaceId } from "../ids.js";
 
 const count = sentAs<number, number>(counter(), { to: Math.round, from: (value) => value });
 
-/** Gauges for the present contents, and counters since the copy was opened. */
+/** Gauges for the current contents, and counters since the replica was opened. */
 export const namespaceCounts = struct({
   /** Present items, including dead ones that are not freed yet. */
   items: count,
@@ -31,7 +31,7 @@ export const namespaceCounts = struct({
 });
 export type NamespaceCounts = ValueOf<typeof namespaceCounts>;
 
-/** The counters of one namespace in one copy of a shard. */
+/** The counters of one namespace in one replica of a shard. */
 export type NamespaceStats = NamespaceCounts & {
   readonly namespace: NamespaceId;
   readonly name: string;
@@ -42,8 +42,8 @@ export const countNames = Object.keys(namespaceCounts.fields) as (keyof Namespac
 export const noCounts = Object.fromEntries(countNames.map((name) => [name, 0])) as NamespaceCounts;
 
 /**
- * Adds the counters of two copies.
- * @param times how many copies have the counters `b`
+ * Adds the counters of two replicas.
+ * @param times how many replicas have the counters `b`
  */
 export function sumOfCounts(a: NamespaceCounts, b: NamespaceCounts, times = 1): NamespaceCounts {
   const sum = { ...noCounts };

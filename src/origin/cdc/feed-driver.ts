@@ -29,33 +29,33 @@ export type FeedPorts = {
   readonly pause: (isPaused: boolean) => void;
 };
 
-/** Targets on their way to the cache. Above that, further ones wait in the feed. */
+/** Targets in flight to the cache. Above that, further ones wait in the feed. */
 const sendingMax = 50_000;
-/** Milliseconds between two looks for a change that readers do not see yet. */
-const lookMsMin = 1;
-const lookMsMax = 20;
-/** Milliseconds before a replica is asked again that gave no answer. */
+/** Milliseconds between checks for a change that readers do not see yet. */
+const pollMsMin = 1;
+const pollMsMax = 20;
+/** Milliseconds before a replica is asked again that gave no response. */
 const absentMs = 500;
 const confirmMs = 200;
 /** Milliseconds between two pings, and of silence after which the database is asked elsewhere. */
 const pingMs = 1000;
 const silenceMsMax = 5000;
-const answerMsMax = 5000;
+const responseMsMax = 5000;
 
 export class FeedDriver {
   readonly #feed: ChangeFeed;
   readonly #ports: FeedPorts;
   readonly #end = new AbortController();
-  /** Targets on their way. */
+  /** Targets in flight. */
   #sending = 0;
   #isLooking = false;
   /** Replicas that are being asked. */
-  readonly #asked = new Set<number>();
+  readonly #requested = new Set<number>();
   #isCounting = false;
   #isScheduled = false;
   #isPaused = false;
   #confirmed: LogPosition;
-  #heardAt = performance.now();
+  #lastContactAt = performance.now();
   #pingedAt = performance.now();
 
   constructor(feed: ChangeFeed, ports: FeedPorts) {
@@ -94,9 +94,9 @@ export class FeedDriver {
     this.#end.abort(reason);
   }
 
-  /** Call it after the feed has been told of something. */
+  /** Call it after each input to the feed. */
   noted(): void {
-    this.#heardAt = performance.now();
+    this.#lastContactAt = performance.now();
     if (this.#feed.isFull !== this.#isPaused) this.#throttle();
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -112,7 +112,7 @@ export class FeedDriver {
     if (this.#feed.awaitsSnapshot) this.#begin("look");
     if (this.#feed.awaitedItems !== undefined) this.#begin("count");
     for (let replica = 0; replica < this.#ports.replicas; replica++) {
-      if (this.#feed.awaitedReplay(replica) === undefined || this.#asked.has(replica)) continue;
+      if (this.#feed.awaitedReplay(replica) === undefined || this.#requested.has(replica)) continue;
       this.#awaitReplica(replica).catch((error: unknown) => this.fail(error));
     }
     while (this.#sending < sendingMax) {
@@ -138,16 +138,16 @@ export class FeedDriver {
   }
 
   #begin(what: "look" | "count" | "ask"): void {
-    const works = { look: this.#look, count: this.#count, ask: this.#askIfServed };
+    const works = { look: this.#check, count: this.#count, ask: this.#askIfServed };
     works[what].call(this).catch((error: unknown) => this.fail(error));
   }
 
   /**
-   * While the database reads a large transaction that concerns no published table, it says nothing
-   * and hears no ping. A new connection would begin with the same transaction again.
+   * While the database reads a large transaction that concerns no published table, it sends nothing
+   * and ignores pings. A new connection would begin with the same transaction again.
    */
   async #askIfServed(): Promise<void> {
-    const late = this.#pause(answerMsMax).then(() => false);
+    const late = this.#pause(responseMsMax).then(() => false);
     const isServed = await Promise.race([this.#ports.isServed(), late]);
     if (!isServed) throw new Error("the database dropped the replication stream");
   }
@@ -162,29 +162,29 @@ export class FeedDriver {
     this.#feed.counted(namespace, items);
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     if (this.#isLooking) return;
     this.#isLooking = true;
-    for (let pauseMs = lookMsMin; this.#feed.awaitsSnapshot; ) {
+    for (let pauseMs = pollMsMin; this.#feed.awaitsSnapshot; ) {
       this.#feed.seen(await this.#ports.snapshot());
       this.#work();
       if (!this.#feed.awaitsSnapshot) break;
       await this.#pause(pauseMs);
-      pauseMs = Math.min(2 * pauseMs, lookMsMax);
+      pauseMs = Math.min(2 * pauseMs, pollMsMax);
     }
     this.#isLooking = false;
   }
 
   async #awaitReplica(replica: number): Promise<void> {
-    this.#asked.add(replica);
+    this.#requested.add(replica);
     while (this.#feed.awaitedReplay(replica) !== undefined) {
       const position = await this.#ports.replayed(replica);
       if (position !== undefined) this.#feed.replayed(replica, position);
       this.#work();
       if (this.#feed.awaitedReplay(replica) === undefined) break;
-      await this.#pause(position === undefined ? absentMs : lookMsMax);
+      await this.#pause(position === undefined ? absentMs : pollMsMax);
     }
-    this.#asked.delete(replica);
+    this.#requested.delete(replica);
   }
 
   #pause(ms: number): Promise<void> {
@@ -198,10 +198,10 @@ export class FeedDriver {
 
   #tick(): void {
     const now = performance.now();
-    // While the log is not read, nothing can be heard.
-    if (this.#isPaused) this.#heardAt = now;
-    if (now - this.#heardAt > silenceMsMax) {
-      this.#heardAt = now;
+    // Nothing is received while reading is paused.
+    if (this.#isPaused) this.#lastContactAt = now;
+    if (now - this.#lastContactAt > silenceMsMax) {
+      this.#lastContactAt = now;
       this.#begin("ask");
     }
     if (this.#feed.forgettable > this.#confirmed) this.#confirm();

@@ -15,7 +15,7 @@ const pauseMsMin = 50;
 const pauseMsMax = 500;
 /**
  * Milliseconds for one request, and for the next after a failure: its node may have to wait for a
- * failover, or be so busy that it would only begin anew.
+ * failover, or be so busy that it would only restart.
  */
 const requestMs = 2000;
 const requestMsMax = 4000;
@@ -26,12 +26,12 @@ const requestMsMax = 4000;
 const namesMin = 64;
 const namesMax = 256;
 const slowMs = 500;
-/** Requests under way in each lane. */
+/** Requests in flight in each lane. */
 const requestsAtOnce = 2;
 
 export type Terms = {
   readonly signal: AbortSignal;
-  /** Hears why it takes longer. */
+  /** Called with the reason for a delay. */
   readonly onFailure: (error: unknown) => void;
 };
 
@@ -90,7 +90,7 @@ export class Invalidations {
   }
 
   /**
-   * Resolves with the receipts of all in-sync copies for all targets.
+   * Resolves with the receipts of all in-sync replicas for all targets.
    * @throws the signal's reason when it is aborted
    */
   send(targets: Targets, terms: Terms): Promise<void> {
@@ -148,11 +148,11 @@ export class Invalidations {
     const { job, namespace } = first;
     const { signal, onFailure } = job.terms;
     const timeoutMs = lane.pauseMs === pauseMsMin ? requestMs : requestMsMax;
-    const begunAt = performance.now();
+    const startedAt = performance.now();
     let isRefused = false;
     try {
       await this.#invalidate(first, [...names], { signal, timeoutMs });
-      const isSlow = performance.now() - begunAt > slowMs;
+      const isSlow = performance.now() - startedAt > slowMs;
       lane.names = isSlow ? Math.max(namesMin, lane.names / 2) : Math.min(namesMax, lane.names * 2);
       lane.pauseMs = pauseMsMin;
       for (const part of parts) finish(part.job);

@@ -26,23 +26,23 @@ export type LoggedTables = ReadonlyMap<number, LoggedTable>;
 
 /**
  * @param tables that are mapped
- * @param pictures of these, in their order, and of others
+ * @param snapshots of these, in their order, and of others
  * @param queriedOf how cached results of queries are invalidated, if there are any of a table
  */
 export function loggedTables(
   tables: readonly MappedTable[],
-  pictures: readonly SchemaSnapshot[],
-  queriedOf: (picture: SchemaSnapshot) => QueriedRows | undefined = () => undefined,
+  snapshots: readonly SchemaSnapshot[],
+  queriedOf: (snapshot: SchemaSnapshot) => QueriedRows | undefined = () => undefined,
 ): LoggedTables {
   const logged = new Map<number, LoggedTable>();
-  for (const [at, picture] of pictures.entries()) {
+  for (const [at, snapshot] of snapshots.entries()) {
     const mappings = tables[at]?.mappings ?? [];
-    const queried = queriedOf(picture);
+    const queried = queriedOf(snapshot);
     const templates = mappings.flatMap(({ key, tags }) => (key ? [key, ...tags] : tags));
     const needed = templates.flatMap(({ columns }) => columns);
-    if (queried !== undefined) needed.push(...picture.columns);
+    if (queried !== undefined) needed.push(...snapshot.columns);
     const names = new Set<string>();
-    for (const { loggedAs, identity } of picture.parts) {
+    for (const { loggedAs, identity } of snapshot.parts) {
       if (loggedAs === null || (mappings.length === 0 && queried === undefined)) continue;
       const number = Number(loggedAs);
       const entry = logged.get(number) ?? newTable();
@@ -68,11 +68,11 @@ function newTable(): LoggedTable {
 /** Stands for every column. */
 const all: ReadonlySet<string> = new Set();
 
-/** The first bytes of messages that tell of one row: insert, update and delete. */
+/** The first bytes of messages that describe one row: insert, update and delete. */
 const ofRows: ReadonlySet<number | undefined> = new Set([..."IUD"].map((c) => c.charCodeAt(0)));
 
 /**
- * Whether a message need not be decoded: nobody maps its table, or everything in the table's
+ * Whether a message need not be decoded: its table is not mapped, or everything in the table's
  * namespaces is invalidated anyway. Returns the number of changed rows in mapped tables.
  */
 export function skipped(feed: ChangeFeed, tables: LoggedTables, bytes: Buffer): number | undefined {
@@ -83,8 +83,8 @@ export function skipped(feed: ChangeFeed, tables: LoggedTables, bytes: Buffer): 
   return table.queried.every((queried) => queried.isCovered(feed)) ? 1 : undefined;
 }
 
-/** Tells the feed of a message. Returns the number of changed rows in mapped tables. */
-export function tellFeed(
+/** Passes a message to the feed. Returns the number of changed rows in mapped tables. */
+export function notifyFeed(
   feed: ChangeFeed,
   tables: LoggedTables,
   message: Pgoutput.Message,

@@ -11,15 +11,15 @@ import type { Targets } from "../../changes/targets.js";
 import { connectionTo, type Database, textSettings } from "../../postgres/database.js";
 import { loadPg, loadReplication, type Replication } from "../../postgres/packages.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
-import { lookAt } from "../catalogue.js";
+import { inspect } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
 import { decodeExactly } from "./exact-text.js";
 import { FeedDriver } from "./feed-driver.js";
-import { leaveSlot } from "./left-slot.js";
-import { type LoggedTables, loggedTables, skipped, tellFeed } from "./log-messages.js";
+import { type LoggedTables, loggedTables, notifyFeed, skipped } from "./log-messages.js";
 import { QueryInvalidator } from "./query-invalidator.js";
 import { replayedBy } from "./replicas.js";
 import { type OpenSlot, openSlot, slotError, sweepSlots } from "./slot.js";
+import { leaveSlot } from "./slot-handover.js";
 import { statusMessages } from "./standby-status.js";
 import { type Gap, SlotRenamed, TableWatcher } from "./table-watcher.js";
 
@@ -39,12 +39,12 @@ export type LogStreamParts = {
   readonly onInvalidated: (tags: number) => void;
   /** How many items the cache has of a namespace. */
   readonly countItems: (namespace: string) => Promise<number>;
-  /** Invalidates what may be outdated, since nobody knows what changed there. */
-  readonly clear: (doubtful: Targets, signal: AbortSignal) => Promise<void>;
+  /** Invalidates what may be outdated, since the changes are unknown. */
+  readonly clear: (suspect: Targets, signal: AbortSignal) => Promise<void>;
   readonly signal: AbortSignal;
   /**
    * Nothing is outdated that changed before, and changes arrive. `gap` says which of them do not.
-   * Called again and again while that is so.
+   * Called repeatedly while that is so.
    */
   readonly onFollowing: (feed: ChangeFeed, gap: Gap | undefined) => void;
   /** There is a slot: what is committed from now on will be invalidated, though perhaps late. */
@@ -53,7 +53,7 @@ export type LogStreamParts = {
   readonly keepsPosition: () => boolean;
   /** Why something waits, by what it is about; undefined = it does no longer. */
   readonly onWaiting: (about: string, reason: string | undefined) => void;
-  /** Hears of changed rows in mapped tables. */
+  /** Receives changed rows in mapped tables. */
   readonly onChanges: (rows: number) => void;
 };
 
@@ -63,13 +63,13 @@ type CopyConnection = { readonly sendCopyFromChunk: (bytes: Buffer) => void };
 /** The library wants a message for everything in the log. */
 const nothing: Pgoutput.Message = { tag: "origin", originLsn: null, originName: "" };
 /**
- * Milliseconds without a word from the worker after which the database ends the connection, so that
- * another worker can take the slot of a machine that is gone.
+ * Milliseconds without a message from the worker after which the database ends the connection, so
+ * that another worker can take the slot of a machine that is gone.
  */
 const goneMs = 6000;
 /** Milliseconds for the database to end the connection properly. */
 const closeMs = 1000;
-/** How often to look for slots that nobody uses any more. */
+/** How often to look for unused slots. */
 const sweepMs = 10 * 60_000;
 
 /**
@@ -107,7 +107,7 @@ class LogStream {
   #driver: FeedDriver | undefined;
   #client: Client | undefined;
   #socket: Duplex | undefined;
-  /** The end of the log, as the database last said. */
+  /** The end of the log, as the database last reported. */
   #received: LogPosition = 0n;
   #sweeping: NodeJS.Timeout | undefined;
   #unusedSlots: ReadonlySet<string> = new Set();
@@ -123,15 +123,15 @@ class LogStream {
     this.#service = service;
     this.#former = former;
     service.on("error", (error) => this.#driver?.fail(error));
-    service.on("heartbeat", (end, _time, wantsAnswer) => {
+    service.on("heartbeat", (end, _time, wantsResponse) => {
       this.#received = logPosition(end);
-      this.#feed?.heard(this.#received);
-      if (wantsAnswer) this.#tell(undefined, false);
+      this.#feed?.advanceTo(this.#received);
+      if (wantsResponse) this.#sendStatus(undefined, false);
       this.#driver?.noted();
     });
   }
 
-  /** How far it has heard of the log. */
+  /** The last log position received. */
   get reached(): LogPosition | undefined {
     return this.#feed?.reached;
   }
@@ -140,7 +140,7 @@ class LogStream {
     return this.#slot?.name;
   }
 
-  /** The picture of the tables that it has read the log with. */
+  /** The schema snapshot used to decode the log. */
   get catalogue(): Catalogue | undefined {
     return this.#watcher?.catalogue;
   }
@@ -197,11 +197,11 @@ class LogStream {
     const renamed = this.#former?.nextSlot;
     const slot = await openSlot({ ...this.#parts, client, followed, renamed, onWaiting });
     this.#parts.onSlot();
-    const catalogue = await lookAt(database, settings);
+    const catalogue = await inspect(database, settings);
     this.#go(catalogue);
     signal.throwIfAborted();
-    const hasHeirs = slot.nameFor(catalogue.text) !== undefined;
-    const feed = new ChangeFeed({ from: slot.from, replicas: replicas.length, hasHeirs });
+    const hasSuccessors = slot.nameFor(catalogue.text) !== undefined;
+    const feed = new ChangeFeed({ from: slot.from, replicas: replicas.length, hasSuccessors });
     this.#feed = feed;
     queries?.board.feeds(feed);
     this.#slot = slot;
@@ -213,7 +213,7 @@ class LogStream {
         queries === undefined ? invalidate : (batch, end) => queries.send(batch, feed.barrier, end),
       countItems,
       confirm: (position) => this.#confirm(position),
-      ping: () => this.#tell(undefined, true),
+      ping: () => this.#sendStatus(undefined, true),
       isServed: () => database.isServing(slot.name, client),
       advanced: () => queries?.advanced(feed),
       pause: (isPaused) => void (isPaused ? stream.pause() : stream.resume()),
@@ -224,7 +224,7 @@ class LogStream {
     return slot.name;
   }
 
-  /** Watches the tables for as long as the stream goes on. */
+  /** Watches the tables for as long as the stream continues. */
   async #watch(
     slot: OpenSlot,
     catalogue: Catalogue,
@@ -234,7 +234,7 @@ class LogStream {
     const { database, settings, replicas, clear, onFollowing, onWaiting } = this.#parts;
     const { signal } = driver;
     const former = this.#former?.slotName;
-    // Only its line goes on, so it would hold the log for nobody.
+    // Only its line continues, so it would hold the log needlessly.
     if (former !== undefined) await database.dropSlot(former).catch(() => undefined);
     this.#sweeping = setInterval(() => void this.#sweep(slot.name), sweepMs).unref();
     this.#watcher = new TableWatcher({
@@ -245,9 +245,9 @@ class LogStream {
         const positions = await Promise.all(replicas.map((_one, at) => this.#replayedBy(at)));
         return positions.every((one) => one !== undefined && one >= position);
       },
-      clear: async (doubtful) => {
+      clear: async (suspect) => {
         await this.#parts.queries?.raiseWatermark();
-        await clear(doubtful, signal);
+        await clear(suspect, signal);
       },
       queried: (table) => this.#parts.queries?.board.tagsOf(table) ?? [],
       onFollowing: (gap) => onFollowing(feed, gap),
@@ -257,7 +257,7 @@ class LogStream {
     await this.#watcher.run().catch((error: unknown) => driver.fail(error));
   }
 
-  /** Reads the log by another picture of the tables from now on. */
+  /** Decodes the log with a new schema snapshot from now on. */
   #go(catalogue: Catalogue): void {
     const { settings, queries } = this.#parts;
     queries?.board.decodesWith(catalogue);
@@ -280,7 +280,7 @@ class LogStream {
         return nothing;
       }
       const message = decode();
-      if (feed !== undefined) this.#parts.onChanges(tellFeed(feed, this.#tables, message));
+      if (feed !== undefined) this.#parts.onChanges(notifyFeed(feed, this.#tables, message));
       this.#driver?.noted();
       return message;
     } catch (error) {
@@ -291,10 +291,10 @@ class LogStream {
 
   /** Everything up to the position is done with. */
   #confirm(position: LogPosition): void {
-    if (position > 0n && this.#watcher?.mayForget) this.#tell(position, false);
+    if (position > 0n && this.#watcher?.mayForget) this.#sendStatus(position, false);
   }
 
-  #tell(confirmed: LogPosition | undefined, wantsAnswer: boolean): void {
+  #sendStatus(confirmed: LogPosition | undefined, wantsAnswer: boolean): void {
     if (this.#service.isStop()) return;
     const connection = this.#client?.connection as unknown as CopyConnection | undefined;
     const status = { received: this.#received, confirmed, wantsAnswer };
@@ -311,9 +311,9 @@ class LogStream {
     const [slot, feed, watcher] = [this.#slot, this.#feed, this.#watcher];
     if (slot === undefined || feed === undefined || !watcher?.mayLeave) return;
     const { text } = watcher.catalogue;
-    const isLasting = !slot.isTemporary || slot.nameFor(text) !== undefined;
+    const isPersistent = !slot.isTemporary || slot.nameFor(text) !== undefined;
     // This worker has forgotten the log without the replicas, and the next one could not know.
-    if (isLasting || feed.confirmed < feed.forgettable) return;
+    if (isPersistent || feed.confirmed < feed.forgettable) return;
     const renaming = { name: slot.name, as: slot.leftName(text) };
     await leaveSlot(await loadPg(), this.#parts.url, renaming);
   }

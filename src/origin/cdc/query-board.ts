@@ -12,7 +12,7 @@ import {
   nameOf,
   type SchemaSnapshot,
 } from "../../changes/schema-snapshot.js";
-import { cure, type Database, databaseTrouble } from "../../postgres/database.js";
+import { type Database, databaseProblem, fix } from "../../postgres/database.js";
 import {
   type QueryBoard as Board,
   columnTag,
@@ -42,7 +42,7 @@ export type QueryBoardParts = {
   readonly onWaiting: (about: string, reason: string | undefined) => void;
 };
 
-/** What the system catalogs said at one time. */
+/** A snapshot of the system catalogs. */
 type Description = {
   readonly catalogue: Catalogue;
   readonly relations: readonly Relation[];
@@ -80,7 +80,7 @@ export class QueryBoard {
   #board: Board | undefined;
   /** The position at which the board gains a column. */
   #rebuildAt: LogPosition | undefined;
-  /** Tables that applications may know; undefined = none were told yet. */
+  /** Tables that applications may know; undefined = none were published yet. */
   #listed: Set<string> | undefined;
   /** Others, with the transaction that was next when they were found. */
   readonly #new = new Map<string, bigint>();
@@ -90,21 +90,21 @@ export class QueryBoard {
   }
 
   /** The tags of all results that read a table. */
-  tagsOf(picture: SchemaSnapshot): readonly string[] {
-    if (!this.#isWanted(picture)) return [];
-    return tableWideTags(this.#parts.databaseId, tableName(picture.schema, picture.table));
+  tagsOf(snapshot: SchemaSnapshot): readonly string[] {
+    if (!this.#isWanted(snapshot)) return [];
+    return tableWideTags(this.#parts.databaseId, tableName(snapshot.schema, snapshot.table));
   }
 
-  /** How a change of a table's rows reaches the results; undefined = nobody caches them. */
-  readonly queriedOf = (picture: SchemaSnapshot): QueriedRows | undefined => {
-    if (!this.#isWanted(picture) || gapOf(picture) !== undefined) return undefined;
+  /** How a change of a table's rows reaches the results; undefined = they are not cached. */
+  readonly queriedOf = (snapshot: SchemaSnapshot): QueriedRows | undefined => {
+    if (!this.#isWanted(snapshot) || gapOf(snapshot) !== undefined) return undefined;
     const { databaseId } = this.#parts;
-    const name = tableName(picture.schema, picture.table);
+    const name = tableName(snapshot.schema, snapshot.table);
     return new QueriedRows({
       namespace: feedPrefix + name,
       any: tableTag(databaseId, name),
       all: wholeTag(databaseId, name),
-      key: keyOf(picture).map(([column]) => column),
+      key: keyOf(snapshot).map(([column]) => column),
       tagOf: (key) => rowTag(databaseId, name, key),
       columns: this.#columnsOf(name),
     });
@@ -136,7 +136,7 @@ export class QueryBoard {
       onWaiting("queries", rejectedWritesIn(catalogue));
     } catch (error) {
       this.#description = undefined;
-      onWaiting("queries", `query caching is unavailable: ${databaseTrouble(error)}`);
+      onWaiting("queries", `query caching is unavailable: ${databaseProblem(error)}`);
     } finally {
       this.#board = undefined;
       this.#isRefreshing = false;
@@ -157,9 +157,9 @@ export class QueryBoard {
     return this.#board;
   }
 
-  #isWanted(picture: SchemaSnapshot): boolean {
+  #isWanted(snapshot: SchemaSnapshot): boolean {
     const { queries = [] } = this.#parts.settings;
-    return queries === "all" || queries.some(isAt(picture));
+    return queries === "all" || queries.some(isAt(snapshot));
   }
 
   #columnsOf(table: string): TaggedColumn[] {
@@ -175,16 +175,16 @@ export class QueryBoard {
     const uncached: Record<string, FollowedTable["changes"]> = {};
     const views: Record<string, ViewParts> = {};
     const wanted = catalogue.tables.filter((one) => this.#isWanted(one));
-    const pictures = new Map(wanted.map((one) => [tableName(one.schema, one.table), one]));
+    const snapshots = new Map(wanted.map((one) => [tableName(one.schema, one.table), one]));
     this.#rebuildAt = undefined;
     for (const relation of relations) {
       const { name, trouble = unlisted, view, changes } = relation;
       if (view !== undefined) views[name] = view;
-      const picture = pictures.get(name);
-      const gap = picture === undefined ? trouble : gapOf(picture);
+      const snapshot = snapshots.get(name);
+      const gap = snapshot === undefined ? trouble : gapOf(snapshot);
       if (gap !== undefined || unread.stateOf(name) === "paused") uncached[name] = changes;
-      if (picture === undefined || gap !== undefined) tables[name] = gap ?? trouble;
-      else tables[name] = settled.has(name) ? this.#entryOf(relation, picture, feed) : isNew;
+      if (snapshot === undefined || gap !== undefined) tables[name] = gap ?? trouble;
+      else tables[name] = settled.has(name) ? this.#entryOf(relation, snapshot, feed) : isNew;
     }
     const schemaVersion = hashOf([catalogue.text, views]);
     const hasReplicas = isStandby || settings.replicas.length > 0;
@@ -193,14 +193,14 @@ export class QueryBoard {
     return { id: hashOf([this.epoch, fields]), epoch: this.epoch, ...fields };
   }
 
-  #entryOf(relation: Relation, picture: SchemaSnapshot, feed: ChangeFeed): FollowedTable | string {
+  #entryOf(relation: Relation, snapshot: SchemaSnapshot, feed: ChangeFeed): FollowedTable | string {
     const { name, changes, security, unique } = relation;
     const { unread } = this.#parts;
     if (unread.stateOf(name) !== "active") return pausedReason;
-    const { oid, columns, key, shape, labels } = picture;
+    const { oid, columns, key, shape, labels } = snapshot;
     return {
       version: hashOf([this.epoch, unread.generationOf(name), oid, columns, key, shape, labels]),
-      key: keyOf(picture),
+      key: keyOf(snapshot),
       columns: relation.columns.filter(([column]) => this.#tag(name, column, feed)),
       changes,
       ...(unique.length > 0 && { unique }),
@@ -223,7 +223,7 @@ export class QueryBoard {
   }
 
   /**
-   * The tables of which nothing is on its way that the log was read without. A new one was not
+   * The tables of which nothing is in flight that the log was read without. A new one was not
    * followed at first.
    */
   async #settledOf(names: readonly string[]): Promise<ReadonlySet<string>> {
@@ -254,7 +254,7 @@ function rejectedWritesIn({ tables }: Catalogue): string | undefined {
     parts.some(({ loggedAs, identity }) => loggedAs !== null && identity?.length === 0),
   );
   const problem = "is published without a primary key, so PostgreSQL rejects UPDATE and DELETE";
-  return table && `${nameOf(table)} ${problem}; ${cure}`;
+  return table && `${nameOf(table)} ${problem}; ${fix}`;
 }
 
 /** Nothing, if a value of the key could look different in a query and in the log. */

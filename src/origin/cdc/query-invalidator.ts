@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { ChangeFeed } from "../../changes/change-feed.js";
 import { type LogPosition, logPosition, positionText } from "../../changes/log-position.js";
 import { Targets } from "../../changes/targets.js";
-import { type Database, databaseTrouble } from "../../postgres/database.js";
+import { type Database, databaseProblem } from "../../postgres/database.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { json } from "../../sdk/codec.js";
 import type { NamespaceClient } from "../../sdk/namespace-client.js";
@@ -161,7 +161,7 @@ export class QueryInvalidator implements Disposable {
       onNewBoard: (board) => this.#prepareFor(board),
       createNamespace: () => client.admin.createNamespace(queriesName, {}),
       onError: (error) => {
-        const reason = `query caching is unavailable: ${databaseTrouble(error)}`;
+        const reason = `query caching is unavailable: ${databaseProblem(error)}`;
         onWaiting("heartbeat", error === undefined ? undefined : reason);
       },
       signal: this.#end.signal,

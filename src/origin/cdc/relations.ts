@@ -27,7 +27,7 @@ type RelationRow = {
   readonly isSecured: boolean;
   readonly exemptOwner: string | null;
   readonly columns: readonly (readonly [...KeyColumn, isUnique: boolean | null])[];
-  /** Other tables that its policies look at, and whether they call functions of one's own. */
+  /** Other tables that its policies read, and whether they call user-defined functions. */
   readonly guards: readonly string[];
   readonly isGuardedByCalls: boolean;
   /** Of a view: the tables and views that it reads. */

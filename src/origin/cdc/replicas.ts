@@ -3,9 +3,9 @@
 
 import type { LogPosition } from "../../changes/log-position.js";
 import { CacheError } from "../../model/cache-error.js";
-import { type Database, databaseTrouble } from "../../postgres/database.js";
+import { type Database, databaseProblem } from "../../postgres/database.js";
 
-/** Why a replica gives no answer; undefined = it does. */
+/** Why a replica gives no response; undefined = it does. */
 export type OnAbsent = (reason: string | undefined) => void;
 
 /**
@@ -22,7 +22,7 @@ export async function replayedBy(
     position = await replica.replayed();
   } catch (error) {
     onAbsent(
-      `invalidations are waiting for an unreachable database replica: ${databaseTrouble(error)}`,
+      `invalidations are waiting for an unreachable database replica: ${databaseProblem(error)}`,
     );
     return undefined;
   }

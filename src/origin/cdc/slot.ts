@@ -6,23 +6,23 @@ import type { Client } from "pg";
 import { type LogPosition, logPosition } from "../../changes/log-position.js";
 import { nextSlotStep, slotFamily, slotLine, slotName } from "../../changes/slot-start.js";
 import type { Database, ListedSlot } from "../../postgres/database.js";
-import { type CatalogueQuestion, glanceAt } from "../catalogue.js";
+import { type CatalogueQuery, fingerprintOf } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
 
 export type SlotParts = {
   /** The connection that will stream. A temporary slot belongs to it. */
   readonly client: Client;
   readonly database: Database;
-  readonly settings: Pick<OriginSettings, "slot" | "mapping"> & CatalogueQuestion;
+  readonly settings: Pick<OriginSettings, "slot" | "mapping"> & CatalogueQuery;
   /** The cache cluster's id. */
   readonly cacheId: string;
   /** How far this worker has followed the log before. */
   readonly followed: LogPosition;
-  /** The slot that it has named last, if it goes on from there. */
+  /** The slot that it has named last, if it continues from there. */
   readonly renamed: string | undefined;
-  /** The server makes a slot: it will tell of whatever is committed from now on. */
+  /** The server is creating a slot, which will report all later commits. */
   readonly onSlot: () => void;
-  /** Hears whom the worker waits for, while it does. */
+  /** Called with the session that blocks the worker. */
   readonly onWaiting: (reason: string) => void;
   readonly signal: AbortSignal;
 };
@@ -32,9 +32,9 @@ export type OpenSlot = {
   readonly from: LogPosition;
   /** Whether it ends with its connection, be it after a copy was made. */
   readonly isTemporary: boolean;
-  /** The picture of the tables for which the cache is up to date with the slot, if any. */
+  /** The schema snapshot for which the cache is up to date with the slot, if any. */
   readonly tables: string | undefined;
-  /** The lasting name for a picture; undefined = the slot may not outlast its worker. */
+  /** The persistent name for a snapshot; undefined = the slot may not outlast its worker. */
   readonly nameFor: (tables: string) => string | undefined;
   /** The name under which the next worker finds a slot that was left to it. */
   readonly leftName: (tables: string) => string;
@@ -45,9 +45,9 @@ export class SlotInUse extends Error {
   override readonly name = "SlotInUse";
 }
 
-/** How often to tell whom a worker waits for, and to look for a new slot, in milliseconds. */
-const tellMs = 2000;
-const lookMs = 50;
+/** How often to report what blocks a worker, and to look for a new slot, in milliseconds. */
+const reportMs = 2000;
+const pollMs = 50;
 /** PostgreSQL's codes for a slot that has an owner, and for a name that is taken. */
 const inUse: ReadonlySet<unknown> = new Set(["55006", "42710"]);
 
@@ -81,11 +81,11 @@ export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
   const system = run === undefined ? systemid : `${systemid} ${run}`;
   const publication = await database.publication(settings.publication);
   const history = { system, timeline, cache: cacheId, mapping: settings.mapping, publication };
-  const tables = await glanceAt(database, settings);
+  const tables = await fingerprintOf(database, settings);
   const name = slotName(settings.slot, history, tables);
   const line = slotLine(settings.slot, history);
   const names = renamed === undefined ? [name] : [name, renamed];
-  const mayBeKept = await database.limitsSlots();
+  const mayBeRetained = await database.limitsSlots();
   let { followed } = parts;
   let created: LogPosition | undefined;
   for (;;) {
@@ -103,15 +103,15 @@ export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
         created = await createSlot(parts, own);
         break;
       case "stream": {
-        const isLasting = existing !== undefined && existing.leftWith === undefined;
-        if (existing !== undefined && !isLasting) await takeSlot(parts, existing, own);
+        const isPersistent = existing !== undefined && existing.leftWith === undefined;
+        if (existing !== undefined && !isPersistent) await takeSlot(parts, existing, own);
         const leftName = (present: string) => slotName(settings.slot, history, present);
         return {
-          name: isLasting ? existing.name : own,
+          name: isPersistent ? existing.name : own,
           from: existing?.from ?? created ?? 0n,
-          isTemporary: !isLasting,
+          isTemporary: !isPersistent,
           tables: existing?.name === name ? tables : undefined,
-          nameFor: (present) => (isLasting || mayBeKept ? leftName(present) : undefined),
+          nameFor: (present) => (isPersistent || mayBeRetained ? leftName(present) : undefined),
           leftName,
         };
       }
@@ -125,8 +125,8 @@ function temporaryName(line: string): string {
 }
 
 /**
- * Drops slots of the same cache that nobody uses now, nor did at the last call. They belong to
- * earlier mappings, and would hold the database's log for nobody. Returns those that are unused.
+ * Drops slots of the same cache that are unused both now and at the last call. They belong to
+ * earlier mappings, and would hold the database's log needlessly. Returns those that are unused.
  */
 export async function sweepSlots(
   { database, settings, cacheId }: Pick<SlotParts, "database" | "settings" | "cacheId">,
@@ -142,7 +142,7 @@ export async function sweepSlots(
   return new Set(unused);
 }
 
-/** Goes on from the slot that another worker has left. */
+/** Continues from the slot that another worker has left. */
 async function takeSlot(
   { client, database }: SlotParts,
   { name, leftWith: processID }: ListedSlot,
@@ -171,7 +171,7 @@ async function createSlot(parts: SlotParts, name: string): Promise<LogPosition> 
   );
   try {
     const both = AbortSignal.any([signal, over.signal]);
-    const { rows } = await Promise.race([creating, tellOfSlot(parts, name, both)]);
+    const { rows } = await Promise.race([creating, reportSlot(parts, name, both)]);
     return logPosition(rows[0]?.consistent_point ?? "0/0");
   } catch (error) {
     creating.catch(() => undefined);
@@ -184,13 +184,13 @@ async function createSlot(parts: SlotParts, name: string): Promise<LogPosition> 
 }
 
 /** @throws when the database cannot be asked, or the signal is aborted */
-async function tellOfSlot(parts: SlotParts, name: string, signal: AbortSignal): Promise<never> {
+async function reportSlot(parts: SlotParts, name: string, signal: AbortSignal): Promise<never> {
   const { client, database, onSlot, onWaiting } = parts;
-  do await delay(lookMs, undefined, { signal });
+  do await delay(pollMs, undefined, { signal });
   while (!(await database.isServing(name, client)));
   if (!signal.aborted) onSlot();
   for (;;) {
-    await delay(tellMs, undefined, { signal });
+    await delay(reportMs, undefined, { signal });
     const writer = await database.oldestWriter();
     const isStandby = (await database.standbyRun()) !== undefined;
     const reason = isStandby ? waitingForPrimary : writer && waitingFor(writer);
@@ -198,7 +198,7 @@ async function tellOfSlot(parts: SlotParts, name: string, signal: AbortSignal): 
   }
 }
 
-/** Says why a worker cannot begin, or go on. */
+/** Reports why a worker cannot start or continue. */
 export function waitingFor(writer: string): string {
   return `waiting for a write transaction to end: ${writer}`;
 }

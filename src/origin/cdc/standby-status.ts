@@ -18,7 +18,7 @@ const epochMs = 946_684_800_000;
 /** The messages of a status, each in the frame of one that is copied to the server. */
 export function statusMessages({ received, confirmed, wantsAnswer }: StandbyStatus): Buffer[] {
   // PostgreSQL counts clients with a position as standbys. With synchronous_standby_names = '*',
-  // commits could wait for the worker, which waits until readers see them. So the last word is
+  // commits could wait for the worker, which waits until readers see them. So the last message is
   // always that it has none ⚑.
   // ⚑ no-synchronous-standby
   const messages = [messageOf(received, 0n, wantsAnswer)];
@@ -26,7 +26,7 @@ export function statusMessages({ received, confirmed, wantsAnswer }: StandbyStat
   return messages;
 }
 
-function messageOf(received: LogPosition, flushed: LogPosition, wantsAnswer: boolean): Buffer {
+function messageOf(received: LogPosition, flushed: LogPosition, wantsResponse: boolean): Buffer {
   const bytes = Buffer.alloc(34);
   bytes.write("r");
   bytes.writeBigUInt64BE(received, 1);
@@ -34,6 +34,6 @@ function messageOf(received: LogPosition, flushed: LogPosition, wantsAnswer: boo
   bytes.writeBigUInt64BE(flushed, 9);
   bytes.writeBigUInt64BE(flushed, 17);
   bytes.writeBigInt64BE(BigInt(Date.now() - epochMs) * 1000n, 25);
-  bytes.writeUInt8(wantsAnswer ? 1 : 0, 33);
+  bytes.writeUInt8(wantsResponse ? 1 : 0, 33);
   return bytes;
 }

@@ -22,7 +22,7 @@ import { Targets } from "../../changes/targets.js";
 import type { Database } from "../../postgres/database.js";
 import { serverCode } from "../../postgres/server-errors.js";
 import { queriesName } from "../../sdk/query-board.js";
-import { glanceAt, lookAt, neverFilled } from "../catalogue.js";
+import { fingerprintOf, inspect, neverFilled } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
 import { type OpenSlot, waitingFor } from "./slot.js";
 
@@ -30,20 +30,20 @@ export type TableWatcherParts = {
   readonly database: Database;
   readonly settings: Pick<OriginSettings, "publication" | "tables" | "queries">;
   readonly slot: OpenSlot;
-  /** The picture that the log is read with so far. */
+  /** The snapshot used to decode the log so far. */
   readonly catalogue: Catalogue;
-  /** The last picture of the stream before, if this one goes on from there. */
+  /** The previous stream's last snapshot, if this stream continues it. */
   readonly before: Catalogue | undefined;
-  /** Reads the log with another picture from now on. */
+  /** Reads the log with another snapshot from now on. */
   readonly read: (catalogue: Catalogue) => void;
   /** Whether all replicas have the log up to a position. */
   readonly isReplayed: (position: LogPosition) => Promise<boolean>;
-  readonly clear: (doubtful: Targets) => Promise<void>;
+  readonly clear: (suspect: Targets) => Promise<void>;
   /** The tags of all cached results of queries that read a table. */
   readonly queried: (table: SchemaSnapshot) => readonly string[];
-  /** What was committed before is invalidated. Called again and again while that is so. */
+  /** What was committed before is invalidated. Called repeatedly while that is so. */
   readonly onFollowing: (gap: Gap | undefined) => void;
-  /** Also, nothing waits to be invalidated for the present picture. */
+  /** Also, nothing waits to be invalidated for the current snapshot. */
   readonly onSettled: (catalogue: Catalogue) => void;
   readonly onWaiting: (reason: string | undefined) => void;
   readonly signal: AbortSignal;
@@ -58,15 +58,15 @@ export class SlotRenamed extends Error {
 }
 
 /**
- * Milliseconds between two looks at the tables, and the part of the time that they take at most.
+ * Milliseconds between table checks, and the maximum fraction of time that they take.
  */
-const restMs = 1000;
+const pauseMs = 1000;
 const shareMax = 0.1;
-/** Milliseconds between two looks for the end of transactions, and before they are told of. */
+/** Milliseconds between checks for the end of transactions, and before they are reported. */
 const waitMsMin = 20;
-const tellMs = 2000;
-/** Usually all transactions end within so many milliseconds, and one invalidation will do. */
-const patienceMs = 100;
+const reportMs = 2000;
+/** Usually all transactions end within this many milliseconds, and one invalidation will do. */
+const timeoutMs = 100;
 
 /** PostgreSQL's code when it has no free slot, and milliseconds before it is asked again. */
 const noFreeSlot = "53400";
@@ -75,11 +75,11 @@ const slotsLack =
   "max_replication_slots is too small: " +
   "without a second free slot, the next worker must flush the namespaces";
 
-/** The moment of a picture. */
+/** The time of a snapshot. */
 type Moment = {
   /** The next transaction. */
   readonly next: bigint;
-  /** Where the log ended once all before that one had; undefined = some go on. */
+  /** Where the log ended once all before that one had; undefined = some continue. */
   end: LogPosition | undefined;
 };
 
@@ -87,11 +87,11 @@ export class TableWatcher {
   readonly #parts: TableWatcherParts;
   #catalogue: Catalogue;
   /** What may be outdated. */
-  #doubtful = new Targets();
+  #suspect = new Targets();
   #facts: WatchFacts;
   #moment: Moment = { next: 0n, end: undefined };
-  #pictureAt = 0;
-  #glanceMs = 0;
+  #snapshotAt = 0;
+  #quickCheckMs = 0;
   /** When a slot may be free again. */
   #slotAt = 0;
 
@@ -104,18 +104,18 @@ export class TableWatcher {
     this.#facts = { isChanged: false, reach, cleared, isNamed: this.#hasName() };
   }
 
-  /** The picture that the log is read with. */
+  /** The snapshot that the log is read with. */
   get catalogue(): Catalogue {
     return this.#catalogue;
   }
 
   /** Whether the database may forget the log that was read. */
   get mayForget(): boolean {
-    // A temporary slot serves no other worker, who would go by its name.
+    // A temporary slot serves no other worker, which would rely on its name.
     return this.#parts.slot.isTemporary || mayForget(this.#facts);
   }
 
-  /** Whether the next worker may go on from here as if it were this one. */
+  /** Whether the next worker may continue from here as if it were this one. */
   get mayLeave(): boolean {
     return mayLeave(this.#facts);
   }
@@ -139,7 +139,7 @@ export class TableWatcher {
     switch (nextWatchStep(this.#facts)) {
       case "read": {
         const before = this.#catalogue;
-        this.#catalogue = await lookAt(database, settings);
+        this.#catalogue = await inspect(database, settings);
         read(this.#catalogue);
         const gap = this.#gap();
         if (gap !== undefined) this.#parts.onFollowing(gap);
@@ -148,8 +148,8 @@ export class TableWatcher {
       }
       case "clear": {
         const { reach } = this.#facts;
-        await clear(this.#doubtful);
-        if (reach === reaches.everywhere) this.#doubtful = new Targets();
+        await clear(this.#suspect);
+        if (reach === reaches.everywhere) this.#suspect = new Targets();
         this.#facts = { ...this.#facts, cleared: reach };
         return;
       }
@@ -158,11 +158,11 @@ export class TableWatcher {
         return;
       case "name":
         if (performance.now() >= this.#slotAt) await this.#name();
-        await this.#rest();
+        await this.#awaitNextCheck();
         return;
       case "rest":
-        this.#tell();
-        await this.#rest();
+        this.#report();
+        await this.#awaitNextCheck();
     }
   }
 
@@ -186,12 +186,12 @@ export class TableWatcher {
     throw new SlotRenamed(`the replication slot was renamed to ${name}`);
   }
 
-  async #rest(): Promise<void> {
-    await this.#pause(Math.max(restMs, this.#glanceMs / shareMax));
-    await this.#glance();
+  async #awaitNextCheck(): Promise<void> {
+    await this.#pause(Math.max(pauseMs, this.#quickCheckMs / shareMax));
+    await this.#quickCheck();
   }
 
-  /** Finds out which items a new picture makes doubtful. */
+  /** Determines which items a schema change may have made stale. */
   async #compare(before: Catalogue | undefined): Promise<void> {
     const { database } = this.#parts;
     const { tables } = this.#catalogue;
@@ -199,22 +199,22 @@ export class TableWatcher {
     const parts = tables.flatMap((table) => table.parts.map(({ oid }) => oid));
     const added = before === undefined ? [] : parts.filter((oid) => !oids.has(oid));
     const empty = await neverFilled(database, added);
-    this.#doubt(before, empty);
-    this.#pictureAt = performance.now();
+    this.#markSuspect(before, empty);
+    this.#snapshotAt = performance.now();
     this.#moment = { next: (await database.snapshot()).next, end: undefined };
     let reach: Reach = reaches.everywhere;
-    const isDoubtful = this.#doubtful.size > 0;
-    for (let isFirst = true; isDoubtful; isFirst = false) {
+    const isSuspect = this.#suspect.size > 0;
+    for (let isFirst = true; isSuspect; isFirst = false) {
       if (!isFirst) await this.#pause(waitMsMin);
       reach = await this.#reach();
-      if (reach === reaches.everywhere || this.#ageMs() > patienceMs) break;
+      if (reach === reaches.everywhere || this.#ageMs() > timeoutMs) break;
     }
-    const cleared = isDoubtful ? undefined : reach;
+    const cleared = isSuspect ? undefined : reach;
     this.#facts = { isChanged: false, reach, cleared, isNamed: this.#hasName() };
   }
 
   /** @param empty numbers of the parts that never had a row */
-  #doubt(before: Catalogue | undefined, empty: ReadonlySet<string>): void {
+  #markSuspect(before: Catalogue | undefined, empty: ReadonlySet<string>): void {
     const { settings, queried } = this.#parts;
     const present = new Map(this.#catalogue.tables.map((one) => [nameOf(one), one]));
     const old = new Map(before?.tables.map((one) => [nameOf(one), one]));
@@ -224,12 +224,12 @@ export class TableWatcher {
     };
     for (const table of settings.tables) {
       if (isSame(nameOf(table))) continue;
-      for (const { namespace } of table.mappings) this.#doubtful.addWhole(namespace);
+      for (const { namespace } of table.mappings) this.#suspect.addWhole(namespace);
     }
-    // Applications hear of a new table only once it is followed, and cache nothing of it before.
+    // Applications learn of a new table only once it is followed, and cache nothing of it before.
     for (const [name, table] of before === undefined ? present : old) {
       if (isSame(name)) continue;
-      for (const tag of queried(table)) this.#doubtful.addTag(queriesName, tag);
+      for (const tag of queried(table)) this.#suspect.addTag(queriesName, tag);
     }
   }
 
@@ -244,26 +244,26 @@ export class TableWatcher {
 
   async #wait(): Promise<void> {
     const { database, onWaiting } = this.#parts;
-    const isLong = this.#ageMs() > tellMs;
-    await this.#pause(isLong ? restMs : waitMsMin);
+    const isLong = this.#ageMs() > reportMs;
+    await this.#pause(isLong ? pauseMs : waitMsMin);
     const reach = await this.#reach();
     this.#facts = { ...this.#facts, reach };
-    if (reach !== reaches.hidden && this.#facts.cleared === reach) this.#tell();
+    if (reach !== reaches.hidden && this.#facts.cleared === reach) this.#report();
     if (!isLong) return;
     const writer = reach === reaches.hidden ? await database.oldestWriter() : undefined;
     if (writer !== undefined) onWaiting(waitingFor(writer));
-    await this.#glance();
+    await this.#quickCheck();
   }
 
-  async #glance(): Promise<void> {
+  async #quickCheck(): Promise<void> {
     const { database, settings } = this.#parts;
-    const begunAt = performance.now();
-    const isChanged = (await glanceAt(database, settings)) !== this.#catalogue.text;
-    this.#glanceMs = performance.now() - begunAt;
+    const startedAt = performance.now();
+    const isChanged = (await fingerprintOf(database, settings)) !== this.#catalogue.text;
+    this.#quickCheckMs = performance.now() - startedAt;
     this.#facts = { ...this.#facts, isChanged };
   }
 
-  #tell(): void {
+  #report(): void {
     this.#parts.onWaiting(undefined);
     this.#parts.onFollowing(this.#gap());
     this.#parts.onSettled(this.#catalogue);
@@ -280,7 +280,7 @@ export class TableWatcher {
   }
 
   /**
-   * Whether the slot's name belongs to the picture. One that ends with its connection needs none.
+   * Whether the slot's name belongs to the snapshot. One that ends with its connection needs none.
    */
   #hasName(): boolean {
     const { slot } = this.#parts;
@@ -289,7 +289,7 @@ export class TableWatcher {
   }
 
   #ageMs(): number {
-    return performance.now() - this.#pictureAt;
+    return performance.now() - this.#snapshotAt;
   }
 
   #pause(ms: number): Promise<void> {

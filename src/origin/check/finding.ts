@@ -10,12 +10,12 @@ export type OriginFinding = {
   readonly isNeeded: boolean;
 };
 
-export function needed(problem: string, cure: string): OriginFinding {
-  return { problem, cure, isNeeded: true };
+export function needed(problem: string, fix: string): OriginFinding {
+  return { problem, cure: fix, isNeeded: true };
 }
 
-export function better(problem: string, cure: string): OriginFinding {
-  return { problem, cure, isNeeded: false };
+export function better(problem: string, fix: string): OriginFinding {
+  return { problem, cure: fix, isNeeded: false };
 }
 
 export function quoted(name: string): string {

@@ -11,8 +11,8 @@ export const generatedOption = "publish_generated_columns = stored";
 type Lacking = { readonly table: string; readonly problem: string; readonly isNeeded: boolean };
 
 /** Whether the log has all old values of the table, or of some of its parts. */
-function isFull({ picture, top }: About): boolean {
-  return top.is_full === true || picture.parts.some(({ identity }) => identity === null);
+function isFull({ snapshot, top }: About): boolean {
+  return top.is_full === true || snapshot.parts.some(({ identity }) => identity === null);
 }
 
 function lackingIn(about: About): readonly Lacking[] {
@@ -32,8 +32,8 @@ export function identityFindings(about: About): OriginFinding[] {
   const refuses = `PostgreSQL rejects updates of ${name} with REPLICA IDENTITY FULL`;
   if (publication?.lacks_generated && top.has_generated && wantsAll(about)) {
     const problem = `${refuses} while publication ${publication.name} omits its generated columns`;
-    const cure = `ALTER PUBLICATION ${publication.name} SET (${generatedOption});`;
-    findings.push(needed(problem, cure));
+    const fix = `ALTER PUBLICATION ${publication.name} SET (${generatedOption});`;
+    findings.push(needed(problem, fix));
   }
   const narrow = top.narrow.map(quoted).join(", ");
   if (narrow !== "" && isFull(about)) {
@@ -42,22 +42,22 @@ export function identityFindings(about: About): OriginFinding[] {
   }
   const first = narrow === "" ? "" : `-- once ${narrow} publishes all columns of the table: `;
   for (const { table, problem, isNeeded } of lackingIn(about)) {
-    const cure = `${first}ALTER TABLE ${table} REPLICA IDENTITY FULL;`;
-    findings.push({ problem, cure, isNeeded });
+    const fix = `${first}ALTER TABLE ${table} REPLICA IDENTITY FULL;`;
+    findings.push({ problem, cure: fix, isNeeded });
   }
   const unlogged = wantedOf(about).filter((column) => top.unlogged.includes(column));
   if (unlogged.length > 0) {
     const problem = `generated columns of ${name} are not replicated: ${unlogged.join(", ")}`;
-    const cure = "-- map the columns that they are generated from instead";
-    findings.push(better(`${problem}; each change invalidates the whole namespace`, cure));
+    const fix = "-- map the columns that they are generated from instead";
+    findings.push(better(`${problem}; each change invalidates the whole namespace`, fix));
   }
   return findings;
 }
 
 function partsLacking(about: About): Lacking[] {
-  const { picture } = about;
+  const { snapshot } = about;
   const published = loggableColumns(about);
-  return picture.parts.flatMap(({ name, identity }) => {
+  return snapshot.parts.flatMap(({ name, identity }) => {
     const missing =
       identity === null ? [] : published.filter((column) => !identity.includes(column));
     if (identity === null || missing.length === 0) return [];
@@ -72,14 +72,14 @@ function partsLacking(about: About): Lacking[] {
 
 /** Under the table's own name, the log has as much of an old row as the table's identity says. */
 function topLacking(about: About): Lacking[] {
-  const { table, picture, top, publication } = about;
+  const { table, snapshot, top, publication } = about;
   const isPublishedWhole = top.kind === "p" && (publication?.via_root ?? true);
   if (!isPublishedWhole || top.is_full !== false) return [];
   const published = loggableColumns(about);
-  const isEnough = picture.parts.every(({ identity }) => {
+  const isEnough = snapshot.parts.every(({ identity }) => {
     return identity !== null && published.every((column) => identity.includes(column));
   });
-  if (isEnough && picture.parts.length > 0) return [];
+  if (isEnough && snapshot.parts.length > 0) return [];
   const effect = "so updates of its partitions may invalidate the whole namespace";
   const problem = `the replica identity of ${nameOf(table)} itself is not FULL, ${effect}`;
   return [{ table: tableInSql(table), problem, isNeeded: false }];
@@ -87,8 +87,8 @@ function topLacking(about: About): Lacking[] {
 
 /** The wanted columns that there are, and that a log can have. */
 function loggableColumns(about: About): readonly string[] {
-  const { picture, top } = about;
+  const { snapshot, top } = about;
   return wantedOf(about).filter((column) => {
-    return picture.columns.includes(column) && !top.unlogged.includes(column);
+    return snapshot.columns.includes(column) && !top.unlogged.includes(column);
   });
 }

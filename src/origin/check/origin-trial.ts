@@ -3,7 +3,7 @@
 // back. Short timeouts keep it from blocking other sessions.
 
 import type { ClientConfig, PoolClient } from "pg";
-import { connectionTo, type Database, databaseTrouble } from "../../postgres/database.js";
+import { connectionTo, type Database, databaseProblem } from "../../postgres/database.js";
 import type { Pg } from "../../postgres/packages.js";
 import { serverCode } from "../../postgres/server-errors.js";
 import type { MappedTable, OriginSettings } from "../origin-options.js";
@@ -49,17 +49,16 @@ export async function logFindings(parts: TrialParts): Promise<OriginFinding[]> {
     const isLate = serverCode(error) === undefined && !client.connection.stream.destroyed;
     if (isLate) {
       await database.disconnect(client);
-      const [cause, cure] =
+      const [cause, fix] =
         (await database.standbyRun()) === undefined
           ? ["open transactions", "-- SELECT pid, xact_start, query FROM pg_stat_activity;"]
           : ["the primary", "-- on the primary: SELECT pg_log_standby_snapshot();"];
       const problem = `timed out creating a replication slot: PostgreSQL is waiting for ${cause}`;
-      findings.push(better(problem, cure));
+      findings.push(better(problem, fix));
     } else {
-      const reason = databaseTrouble(error);
-      const cure =
-        "-- the worker needs a direct connection to the server with replication=database";
-      findings.push(needed(`cannot start logical replication: ${reason}`, cure));
+      const reason = databaseProblem(error);
+      const fix = "-- the worker needs a direct connection to the server with replication=database";
+      findings.push(needed(`cannot start logical replication: ${reason}`, fix));
     }
   }
   // The slot ends with its connection.
@@ -85,7 +84,8 @@ export async function rowFindings(
     const lacking = rightFindings(parts, table, right, isWritten);
     findings.push(...lacking);
     if (isWritten) findings.push(...indexFindings(table, right, written));
-    if (await hidesRows(parts.database, table)) findings.push(sightCure(parts, table, isWritten));
+    if (await hidesRows(parts.database, table))
+      findings.push(rowSecurityFix(parts, table, isWritten));
     else if (lacking.length === 0) findings.push(...(await tried(parts, table, written)));
   }
   return findings;
@@ -154,13 +154,13 @@ function indexFindings(
   const name = tableInSql(table);
   const textOf = (columns: readonly string[]) => JSON.stringify([...new Set(columns)].sort());
   const uniqueTexts = new Set(unique.map(textOf));
-  const cures = table.mappings.flatMap(({ namespace, key }) => {
+  const fixes = table.mappings.flatMap(({ namespace, key }) => {
     if (key === undefined || written?.has(namespace) !== true) return [];
     if (uniqueTexts.has(textOf(key.columns))) return [];
     return `CREATE UNIQUE INDEX ON ${name} (${[...new Set(key.columns)].map(quoted).join(", ")});`;
   });
   const problem = `${name} has no unique index on the key columns, which writes require`;
-  return [...new Set(cures)].map((cure) => needed(problem, cure));
+  return [...new Set(fixes)].map((fix) => needed(problem, fix));
 }
 
 /** Runs `work` in a transaction that leaves nothing. Returns the server's refusal, if any. */
@@ -184,14 +184,18 @@ async function refused(
   return end;
 }
 
-function sightCure({ role }: TrialParts, table: MappedTable, isWritten: boolean): OriginFinding {
+function rowSecurityFix(
+  { role }: TrialParts,
+  table: MappedTable,
+  isWritten: boolean,
+): OriginFinding {
   const name = tableInSql(table);
   const problem = `row-level security may hide rows of ${name} from the worker's role`;
   const kind = isWritten ? "" : "FOR SELECT ";
   const checks = isWritten ? " WITH CHECK (true)" : "";
   const policy = `CREATE POLICY ${quoted(`holdfast_${role}`)} ON ${name}`;
-  const cure = `${policy} ${kind}TO ${quoted(role)} USING (true)${checks};`;
-  return needed(`${problem}, so loading them fails`, cure);
+  const fix = `${policy} ${kind}TO ${quoted(role)} USING (true)${checks};`;
+  return needed(`${problem}, so loading them fails`, fix);
 }
 
 /** Reads a row as the worker does, and writes it as it is where items are written. */
@@ -204,21 +208,21 @@ async function tried(
   const reading = await refused(database, (client) => {
     return client.query(`SELECT FROM ${name} LIMIT 1`);
   });
-  if (reading !== undefined) return [troubleWith(`read ${name}`, reading)];
+  if (reading !== undefined) return [findingFor(`read ${name}`, reading)];
   for (const { namespace, key, value } of table.mappings) {
     if (key === undefined || written?.has(namespace) !== true) continue;
     const rows = new TableRows(database, { pg, mapped: table, key, value });
     await rows.prepare();
-    const writing = await refused(database, (client) => rows.rehearse(client));
+    const writing = await refused(database, (client) => rows.dryRun(client));
     // A missing index is named already.
     if (writing === undefined || serverCode(writing) === "42P10") continue;
-    return [troubleWith(`write items of ${namespace} to ${name}`, writing)];
+    return [findingFor(`write items of ${namespace} to ${name}`, writing)];
   }
   return [];
 }
 
 /** A lock or a busy server says nothing about the worker. */
-function troubleWith(what: string, refusal: unknown): OriginFinding {
+function findingFor(what: string, refusal: unknown): OriginFinding {
   const reason = refusal instanceof Error ? refusal.message : String(refusal);
   const isPassing = /^(?:40|53|55|57)/.test(serverCode(refusal) ?? "");
   const problem = `the worker's role cannot ${what}: ${reason}`;

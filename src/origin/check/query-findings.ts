@@ -1,9 +1,9 @@
 // Checks a database for query caching: finds tables that are not published, whose updates
 // PostgreSQL rejects while they are, or whose old values the WAL lacks. No suggested SQL makes
-// PostgreSQL reject a write, on a present table or a later one.
+// PostgreSQL reject a write, on a current table or a later one.
 
 import type { Database } from "../../postgres/database.js";
-import { pictureOf } from "../catalogue.js";
+import { snapshotOf } from "../catalogue.js";
 import { taggedColumnsSql } from "../cdc/relations.js";
 import { isAt, type OriginSettings } from "../origin-options.js";
 import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
@@ -64,7 +64,7 @@ async function publicationFindings(
   publication: string,
   tables: readonly TableRow[],
 ): Promise<OriginFinding[]> {
-  const catalogue = await pictureOf(database, { publication, tables: [], queries: "all" });
+  const catalogue = await snapshotOf(database, { publication, tables: [], queries: "all" });
   const parts = new Map(catalogue.tables.map((one) => [one.oid, one.parts]));
   const published = new Set(
     [...parts.values()].flat().flatMap(({ oid, loggedAs }) => (loggedAs === null ? [] : oid)),
@@ -97,15 +97,15 @@ async function publicationFindings(
   if (!isThere) {
     // FOR ALL TABLES would include later tables that have no primary key.
     const what = `${list && `FOR TABLE ${list} `}WITH (publish_via_partition_root = true)`;
-    const cure = `CREATE PUBLICATION ${quoted(publication)} ${what};`;
+    const fix = `CREATE PUBLICATION ${quoted(publication)} ${what};`;
     // Someone who runs only what is needed must not publish a table without its identity.
     const first = findings.map((one) => ({ ...one, isNeeded: !one.cure.startsWith("--") }));
-    return [...first, needed(`publication ${publication} does not exist`, cure)];
+    return [...first, needed(`publication ${publication} does not exist`, fix)];
   }
   if (missing.length === 0) return findings;
   const problem = `queries that read ${list} are not cached: the publication omits these tables`;
-  const cure = `ALTER PUBLICATION ${quoted(publication)} ADD TABLE ${list};`;
-  return [...findings, better(problem, cure)];
+  const fix = `ALTER PUBLICATION ${quoted(publication)} ADD TABLE ${list};`;
+  return [...findings, better(problem, fix)];
 }
 
 function oldValueFindings(table: TableRow): OriginFinding[] {

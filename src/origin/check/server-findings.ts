@@ -39,11 +39,11 @@ export const anyStandby = {
   cure: "-- list the standbys by name: SELECT application_name FROM pg_stat_replication",
 } as const;
 
-/** What the server lacks, and which SQL or setting of its provider mends it. */
+/** What the server lacks, and which SQL or setting of its provider fixes it. */
 export function serverFindings(server: Server): OriginFinding[] {
   const findings: OriginFinding[] = [];
-  const need = (problem: string, cure: string, isNeeded = true): void => {
-    findings.push({ problem, cure, isNeeded });
+  const need = (problem: string, fix: string, isNeeded = true): void => {
+    findings.push({ problem, cure: fix, isNeeded });
   };
   const { managed } = server;
   if (server.version < versionMin) need("PostgreSQL is older than 13", "-- upgrade the server");
@@ -55,11 +55,11 @@ export function serverFindings(server: Server): OriginFinding[] {
     need(problem, "ALTER SYSTEM SET hot_standby_feedback = on; SELECT pg_reload_conf();");
   }
   if (server.wal_level !== "logical") {
-    const cure =
+    const fix =
       managed === null
         ? `ALTER SYSTEM SET wal_level = 'logical'; ${restart}`
         : `-- ${managedSettings[managed]}`;
-    need(`wal_level is ${server.wal_level}, not logical`, cure);
+    need(`wal_level is ${server.wal_level}, not logical`, fix);
   }
   if (!server.may_replicate) {
     const role = quoted(server.role);
@@ -70,20 +70,20 @@ export function serverFindings(server: Server): OriginFinding[] {
     );
   }
   if (server.slots_left < 2) {
-    const cure =
+    const fix =
       managed === null
         ? `ALTER SYSTEM SET max_replication_slots = ${server.slots_max + 10}; ${restart}`
         : "-- raise max_replication_slots in the instance's parameters";
-    need(`only ${server.slots_left} replication slots are free; a worker needs 2 to start`, cure);
+    need(`only ${server.slots_left} replication slots are free; a worker needs 2 to start`, fix);
   }
   if (server.slot_limit < 0) {
-    const cure =
+    const fix =
       managed === null
         ? "ALTER SYSTEM SET max_slot_wal_keep_size = '10GB'; SELECT pg_reload_conf();"
         : "-- set max_slot_wal_keep_size in the instance's parameters, for example to 10 GB";
     const problem =
       "max_slot_wal_keep_size is unlimited, so a slot could fill the disk; workers therefore";
-    need(`${problem} use temporary slots, and each start flushes the namespaces`, cure, false);
+    need(`${problem} use temporary slots, and each start flushes the namespaces`, fix, false);
   }
   if (server.has_any_standby) {
     need(anyStandby.problem, anyStandby.cure, false);

@@ -16,7 +16,7 @@ export type Publication = {
 /** The mapped table itself, which may have no rows of its own. */
 export type Top = {
   readonly kind: string | null;
-  /** Whether the log has all old values of what it tells under the table's own name. */
+  /** Whether the log has all old values of what it reports under the table's own name. */
   readonly is_full: boolean | null;
   readonly published: boolean | null;
   /** The columns that the publication has; null = all. */
@@ -33,7 +33,7 @@ export type Top = {
 
 export type About = {
   readonly table: MappedTable;
-  readonly picture: SchemaSnapshot;
+  readonly snapshot: SchemaSnapshot;
   readonly top: Top;
   readonly publication: Publication | undefined;
 };
@@ -44,7 +44,7 @@ export function wantedOf({ table }: Pick<About, "table">): readonly string[] {
   return [...new Set(templates.flatMap(({ columns }) => columns))];
 }
 
-/** A picture leaves out the schema `public`. */
+/** A snapshot leaves out the schema `public`. */
 export function inSql(name: string): string {
   return /^"(?:[^"]|"")*"$/.test(name) ? `"public".${name}` : name;
 }
@@ -60,8 +60,8 @@ const absent: Top = {
 };
 
 /**
- * The view pg_publication_tables would wait for whoever locks any table that is published. Fields
- * of the catalogue that older servers lack are read from the row as JSON.
+ * The view pg_publication_tables would wait for a session that locks any table that is published.
+ * Fields of the catalogue that older servers lack are read from the row as JSON.
  */
 const facts = `
   WITH top AS (
@@ -107,9 +107,9 @@ const facts = `
 export async function topOf(
   database: Database,
   { schema, table }: MappedTable,
-  { publication, picture }: { readonly publication: string; readonly picture: SchemaSnapshot },
+  { publication, snapshot }: { readonly publication: string; readonly snapshot: SchemaSnapshot },
 ): Promise<Top> {
-  const parts = picture.parts.map(({ oid }) => oid);
+  const parts = snapshot.parts.map(({ oid }) => oid);
   const [top] = await database.rows<Top>(facts, [schema, table, publication, parts]);
   return top ?? absent;
 }

@@ -3,7 +3,7 @@
 
 import { nameOf } from "../../changes/schema-snapshot.js";
 import type { Database } from "../../postgres/database.js";
-import { pictureOf } from "../catalogue.js";
+import { snapshotOf } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
 import { needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
 import { generatedOption, identityFindings, wantsAll } from "./identity-findings.js";
@@ -19,16 +19,16 @@ export async function tableFindings(
 ): Promise<readonly OriginFinding[]> {
   const its = quoted(publication);
   const facts = await publicationOf(database, publication);
-  const pictures = (await pictureOf(database, { publication, tables })).tables;
+  const snapshots = (await snapshotOf(database, { publication, tables })).tables;
   const first: OriginFinding[] = [];
   const last: OriginFinding[] = [];
   const present: string[] = [];
   let hasGenerated = false;
   for (const [at, table] of tables.entries()) {
-    const picture = pictures[at];
-    if (picture === undefined) continue;
-    const top = await topOf(database, table, { publication, picture });
-    const about = { table, picture, top, publication: facts && { name: its, ...facts } };
+    const snapshot = snapshots[at];
+    if (snapshot === undefined) continue;
+    const top = await topOf(database, table, { publication, snapshot });
+    const about = { table, snapshot, top, publication: facts && { name: its, ...facts } };
     hasGenerated ||= top.has_generated;
     const problem = absence(about);
     if (problem !== undefined) {
@@ -44,38 +44,38 @@ export async function tableFindings(
   if (facts === undefined) {
     const options = hasGenerated ? `${rootOption}, ${generatedOption}` : rootOption;
     const all = present.length === 0 ? "" : `FOR TABLE ${present.join(", ")} `;
-    const cure = `CREATE PUBLICATION ${its} ${all}WITH (${options});`;
-    first.push(needed(`publication ${publication} does not exist`, cure));
+    const fix = `CREATE PUBLICATION ${its} ${all}WITH (${options});`;
+    first.push(needed(`publication ${publication} does not exist`, fix));
   } else if (!facts.complete) {
-    const cure = `ALTER PUBLICATION ${its} SET (publish = 'insert, update, delete, truncate');`;
-    first.push(needed(`publication ${publication} does not publish all kinds of changes`, cure));
+    const fix = `ALTER PUBLICATION ${its} SET (publish = 'insert, update, delete, truncate');`;
+    first.push(needed(`publication ${publication} does not publish all kinds of changes`, fix));
   }
   // Several tables may need the same setting of the publication.
-  const cures = new Set<string>();
+  const fixes = new Set<string>();
   return [...first, ...last].filter(({ cure }) => {
-    const isNew = cure.startsWith("--") || !cures.has(cure);
-    cures.add(cure);
+    const isNew = cure.startsWith("--") || !fixes.has(cure);
+    fixes.add(cure);
     return isNew;
   });
 }
 
-function absence({ table, picture, top }: About): OriginFinding | undefined {
+function absence({ table, snapshot, top }: About): OriginFinding | undefined {
   const name = nameOf(table);
-  if (picture.oid === null) {
+  if (snapshot.oid === null) {
     return needed(`table ${name} does not exist`, `-- create ${name}, or correct the mapping`);
   }
   if (top.kind === "r" || top.kind === "p") return undefined;
   const kind = { v: "a view", m: "a materialized view", f: "a foreign table" }[top.kind ?? ""];
-  const cure =
+  const fix =
     "-- map its underlying tables instead, with the namespace and tags of the cached items";
   return needed(
     `${name} is ${kind ?? "not a table"}, which logical replication does not cover`,
-    cure,
+    fix,
   );
 }
 
-function unlogged({ picture }: About): OriginFinding[] {
-  return picture.parts
+function unlogged({ snapshot }: About): OriginFinding[] {
+  return snapshot.parts
     .filter(({ kind, isLogged }) => kind === "r" && !isLogged)
     .map(({ name }) =>
       needed(`${name} is an unlogged table`, `ALTER TABLE ${inSql(name)} SET LOGGED;`),
@@ -88,12 +88,12 @@ function missing(what: string): string {
 
 /** The publication has the table, but not all of it, or too little for REPLICA IDENTITY FULL. */
 function partlyPublished(about: About): OriginFinding[] {
-  const { table, picture, top, publication } = about;
+  const { table, snapshot, top, publication } = about;
   if (publication === undefined) return [];
   const { listed } = top;
   const isShort = wantedOf(about).some((column) => listed?.includes(column) === false);
   const isPart = isShort || (listed !== null && wantsAll(about));
-  if (!isPart && !picture.parts.some(({ isFiltered }) => isFiltered)) return [];
+  if (!isPart && !snapshot.parts.some(({ isFiltered }) => isFiltered)) return [];
   const one = tableInSql(table);
   // In one transaction, so that no change is left out meanwhile.
   const steps = [`DROP TABLE ${one}`, `ADD TABLE ${one}`].map(
@@ -103,10 +103,10 @@ function partlyPublished(about: About): OriginFinding[] {
 }
 
 function publishedFindings(about: About): OriginFinding[] {
-  const { table, picture, top, publication } = about;
+  const { table, snapshot, top, publication } = about;
   const name = nameOf(table);
   const wanted = wantedOf(about);
-  const unknown = wanted.filter((column) => !picture.columns.includes(column));
+  const unknown = wanted.filter((column) => !snapshot.columns.includes(column));
   const findings =
     unknown.length === 0
       ? []
@@ -114,8 +114,8 @@ function publishedFindings(about: About): OriginFinding[] {
   if (publication === undefined) return findings;
   const { name: its } = publication;
   if (partlyPublished(about).length === 0) {
-    const left = picture.parts.filter(({ loggedAs }) => loggedAs === null);
-    const isWhole = top.published !== true && left.length === picture.parts.length;
+    const left = snapshot.parts.filter(({ loggedAs }) => loggedAs === null);
+    const isWhole = top.published !== true && left.length === snapshot.parts.length;
     const own = [{ said: name, one: tableInSql(table) }];
     const parts = left.map((part) => ({ said: part.name, one: inSql(part.name) }));
     for (const { said, one } of isWhole ? own : parts) {

@@ -17,7 +17,7 @@ CREATE TABLE IF NOT EXISTS holdfast.fence (
 /** PostgreSQL's code for what a user may not do. */
 const noPrivilege = "42501";
 
-/** Says what an operator can do if the worker may not make its tables. */
+/** Explains what an operator can do if the worker may not create its tables. */
 function explained(error: unknown): never {
   const { code } = (error ?? {}) as { readonly code?: unknown };
   if (code !== noPrivilege) throw error;

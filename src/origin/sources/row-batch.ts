@@ -39,7 +39,7 @@ type BatchOptions = {
 
 /** How often rows are tried again that may have failed for want of others. */
 const againMax = 3;
-/** Milliseconds to wait for somebody's lock, and after so many waits. */
+/** Milliseconds to wait for another session's lock, and after this many waits. */
 const lockMs = { first: 200, last: 1 };
 const lockWaitsMax = 10;
 
@@ -192,7 +192,7 @@ export class RowBatch {
       return;
     }
     const isFromServer = serverCode(refusal) !== undefined;
-    if (isFromServer && !isOfValue(refusal)) await this.#demandTable(client, wanted);
+    if (isFromServer && !isOfValue(refusal)) await this.#requireTable(client, wanted);
     this.#blamed.push({ wanted, message, index: indexIn(refusal) });
   }
 
@@ -202,7 +202,7 @@ export class RowBatch {
    */
   async #unlocked(client: PoolClient, wanted: readonly Wanted[]): Promise<readonly Wanted[]> {
     this.#lockWaits++;
-    // Everything that was written before waits, too, and so do those who want it.
+    // Everything that was written before waits, too, and so do the callers that need it.
     if (this.#lockWaits === lockWaitsMax) {
       await client.query(`SET LOCAL lock_timeout = ${lockMs.last}`);
     }
@@ -226,7 +226,7 @@ export class RowBatch {
    * Does the same without any row, and undoes it.
    * @throws when the table itself is at fault, such as for want of a right or an index
    */
-  async #demandTable(client: PoolClient, { fields }: Wanted): Promise<void> {
+  async #requireTable(client: PoolClient, { fields }: Wanted): Promise<void> {
     const columns = fields && [...fields.keys()];
     const kind = columns && JSON.stringify(columns);
     if (this.#taken.has(kind)) return;

@@ -22,7 +22,7 @@ type Index = {
 };
 
 /** A clash whose value another row has that is to be written, too. */
-type Wish = Clash & { readonly its: Index; readonly holder: string };
+type BlockedRow = Clash & { readonly its: Index; readonly holder: string };
 
 /** The unique index that has refused a row; undefined = the error is about something else. */
 export function indexIn(error: unknown): IndexName | undefined {
@@ -40,34 +40,37 @@ export async function exchange(
   rows: TableRows,
   clashes: readonly Clash[],
 ): Promise<ReadonlyMap<string, string | undefined>> {
-  const wishes = new Map<string, Wish>();
+  const blockedRows = new Map<string, BlockedRow>();
   for (const clash of clashes) {
     const its = await indexOf(client, clash.index);
     const holder = its && (await rows.holderOf(client, clash.row, its.columns));
-    if (its && holder) wishes.set(clash.row.key, { ...clash, its, holder });
+    if (its && holder) blockedRows.set(clash.row.key, { ...clash, its, holder });
   }
   const ends = new Map<string, string | undefined>();
-  for (const circle of circlesIn(wishes)) {
+  for (const circle of circlesIn(blockedRows)) {
     const isWritten = await writeCircle(client, rows, circle);
-    for (const wish of circle) ends.set(wish.row.key, isWritten ? undefined : refusalOf(wish));
+    for (const blocked of circle)
+      ends.set(blocked.row.key, isWritten ? undefined : refusalOf(blocked));
   }
   return ends;
 }
 
-/** Circles of wishes, each for what the next one has. */
-function circlesIn(wishes: ReadonlyMap<string, Wish>): readonly (readonly Wish[])[] {
-  const seen = new Set<Wish>();
-  const circles: (readonly Wish[])[] = [];
-  for (const first of wishes.values()) {
-    const way: Wish[] = [];
-    let next: Wish | undefined = first;
+/** Cycles of rows, each of which needs a value that the next one holds. */
+function circlesIn(
+  blockedRows: ReadonlyMap<string, BlockedRow>,
+): readonly (readonly BlockedRow[])[] {
+  const seen = new Set<BlockedRow>();
+  const circles: (readonly BlockedRow[])[] = [];
+  for (const first of blockedRows.values()) {
+    const path: BlockedRow[] = [];
+    let next: BlockedRow | undefined = first;
     while (next !== undefined && !seen.has(next)) {
       seen.add(next);
-      way.push(next);
-      next = wishes.get(next.holder);
+      path.push(next);
+      next = blockedRows.get(next.holder);
     }
-    const begin = next === undefined ? -1 : way.indexOf(next);
-    if (begin >= 0) circles.push(way.slice(begin));
+    const begin = next === undefined ? -1 : path.indexOf(next);
+    if (begin >= 0) circles.push(path.slice(begin));
   }
   return circles;
 }
@@ -76,7 +79,7 @@ function circlesIn(wishes: ReadonlyMap<string, Wish>): readonly (readonly Wish[]
 async function writeCircle(
   client: PoolClient,
   rows: TableRows,
-  circle: readonly Wish[],
+  circle: readonly BlockedRow[],
 ): Promise<boolean> {
   const [first, last] = [circle[0], circle.at(-1)];
   if (first === undefined || last === undefined) return false;
@@ -99,10 +102,10 @@ async function writeCircle(
   }
 }
 
-function refusalOf({ its, index, holder }: Wish): string {
+function refusalOf({ its, index, holder }: BlockedRow): string {
   const value = its.columns.join(", ");
-  const cure = `make ${index.name} a DEFERRABLE constraint to allow swapping values`;
-  return `unique conflict on ${value} with ${holder}, which conflicts with another row; ${cure}`;
+  const fix = `make ${index.name} a DEFERRABLE constraint to allow swapping values`;
+  return `unique conflict on ${value} with ${holder}, which conflicts with another row; ${fix}`;
 }
 
 /** undefined = it has no plain columns. */

@@ -15,58 +15,58 @@ export type ServiceSettings = {
 
 /** Header fields by their names in lower case. */
 type Fields = Readonly<Record<string, string>>;
-type Kept = { readonly headers: Fields; readonly value: Uint8Array };
+type CachedResponse = { readonly headers: Fields; readonly value: Uint8Array };
 
 /** Memory for responses, all services of a worker together being few. */
-const keptBytesMax = 32 * 1024 * 1024;
+const cachedBytesMax = 32 * 1024 * 1024;
 /** The headers that say how long a response may be kept. Without them the namespace decides. */
 const lifetime = /\b(?:s-maxage|max-age|no-cache|no-store|private)\b/;
 /** Directives about single fields of a response, and one that asks for what is done anyway. */
 const besides = /\b(?:(?:no-cache|private)\s*=\s*"[^"]*"|proxy-revalidate)/g;
 /** The longest pause that a service gets at once, in milliseconds. */
-const restMsMax = 60_000;
+const pauseMsMax = 60_000;
 
 export class ServiceSource implements Source {
   readonly #settings: ServiceSettings;
-  readonly #kept = new LRUCache<string, Kept>({
-    maxSize: keptBytesMax,
+  readonly #cached = new LRUCache<string, CachedResponse>({
+    maxSize: cachedBytesMax,
     sizeCalculation: ({ value }, key) => value.length + key.length + 1024,
   });
   /** The service has asked for no requests until then. */
-  #restsUntil = 0;
+  #backoffUntil = 0;
 
   constructor(settings: ServiceSettings) {
     this.#settings = settings;
   }
 
   async load(key: string, signal: AbortSignal): Promise<SourceItem | undefined> {
-    const restMs = this.#restsUntil - performance.now();
-    if (restMs > 0) {
+    const backoffMs = this.#backoffUntil - performance.now();
+    if (backoffMs > 0) {
       throw new Error(
-        `the origin service sent Retry-After; loads resume in ${Math.ceil(restMs / 1000)} s`,
+        `the origin service sent Retry-After; loads resume in ${Math.ceil(backoffMs / 1000)} s`,
       );
     }
     const url = urlOf(this.#settings.url, key);
-    const kept = this.#kept.get(key);
-    const asked = { ...this.#settings.headers, ...(kept && conditionsOf(kept.headers)) };
-    const response = await answerTo(url, asked, signal);
+    const cached = this.#cached.get(key);
+    const request = { ...this.#settings.headers, ...(cached && conditionsOf(cached.headers)) };
+    const response = await responseTo(url, request, signal);
     const { status } = response;
     const headers = Object.fromEntries(response.headers);
     if (status === 200 || status === 203)
       return this.#itemOf(key, headers, await bodyOf(response, signal));
     await response.body?.cancel();
-    if (status === 304 && kept !== undefined) {
+    if (status === 304 && cached !== undefined) {
       // It names only what has changed, and is itself as new as can be.
-      const { age: _age, date: _date, ...before } = kept.headers;
-      return this.#itemOf(key, { ...before, ...headers }, kept.value);
+      const { age: _age, date: _date, ...before } = cached.headers;
+      return this.#itemOf(key, { ...before, ...headers }, cached.value);
     }
     if (status === 404 || status === 410) {
-      this.#kept.delete(key);
+      this.#cached.delete(key);
       return undefined;
     }
     // An older request may be answered last.
-    const until = performance.now() + Math.min(retryAfterMsOf(response.headers), restMsMax);
-    this.#restsUntil = Math.max(this.#restsUntil, until);
+    const until = performance.now() + Math.min(retryAfterMsOf(response.headers), pauseMsMax);
+    this.#backoffUntil = Math.max(this.#backoffUntil, until);
     const isRedirect = status >= 300 && status < 400 && status !== 304;
     throw new Error(
       "the origin service returned HTTP " +
@@ -78,8 +78,8 @@ export class ServiceSource implements Source {
   #itemOf(key: string, headers: Fields, value: Uint8Array): SourceItem {
     const { isStorable, ttlMs } = lifetimeOf(headers);
     const canAsk = headers["etag"] !== undefined || headers["last-modified"] !== undefined;
-    if (canAsk && isStorable) this.#kept.set(key, { headers, value });
-    else this.#kept.delete(key);
+    if (canAsk && isStorable) this.#cached.set(key, { headers, value });
+    else this.#cached.delete(key);
     return { value, tags: [], ttlMs };
   }
 }
@@ -103,7 +103,7 @@ function conditionsOf(headers: Fields): Fields {
   return modified === undefined ? {} : { "if-modified-since": modified };
 }
 
-async function answerTo(
+async function responseTo(
   url: string,
   headers: Readonly<Record<string, string>>,
   signal: AbortSignal,
@@ -112,11 +112,11 @@ async function answerTo(
     // Another host must not get the headers, so redirects are not followed.
     return await fetch(url, { headers, redirect: "manual", signal });
   } catch (error) {
-    throw troubleOf(error, "the origin service cannot be reached", signal);
+    throw problemOf(error, "the origin service cannot be reached", signal);
   }
 }
 
-function troubleOf(error: unknown, what: string, signal: AbortSignal): Error {
+function problemOf(error: unknown, what: string, signal: AbortSignal): Error {
   if (signal.aborted)
     return new Error("the origin service did not respond in time", { cause: error });
   const { cause } = error as { readonly cause?: unknown };
@@ -135,7 +135,7 @@ async function bodyOf({ body }: Response, signal: AbortSignal): Promise<Uint8Arr
       chunks.push(chunk);
     }
   } catch (error) {
-    throw troubleOf(error, "the origin service's response was truncated", signal);
+    throw problemOf(error, "the origin service's response was truncated", signal);
   }
   if (size > limits.valueBytesMax) throw new Error("the origin service's response exceeds 8 MiB");
   return Buffer.concat(chunks);
@@ -143,15 +143,15 @@ async function bodyOf({ body }: Response, signal: AbortSignal): Promise<Uint8Arr
 
 /**
  * How long a response may be kept; undefined = it does not say. All requests are the worker's own,
- * so neither its credentials nor a cookie that it gets, say from a load balancer, make an answer
+ * so neither its credentials nor a cookie that it gets, say from a load balancer, make a response
  * personal.
  */
 function lifetimeOf(headers: Fields): { readonly isStorable: boolean; ttlMs: number | undefined } {
   const { "set-cookie": _cookie, "cache-control": given, ...rest } = headers;
   const control = given?.toLowerCase().replaceAll(besides, "");
-  const said = control === undefined ? rest : { ...rest, "cache-control": control };
+  const reported = control === undefined ? rest : { ...rest, "cache-control": control };
   const request = { method: "GET", headers: {} };
-  const policy = new CachePolicy(request, { status: 200, headers: said }, { shared: true });
+  const policy = new CachePolicy(request, { status: 200, headers: reported }, { shared: true });
   const isStorable = policy.storable();
   const isSilent = !lifetime.test(control ?? "") && !(rest["expires"] ?? rest["pragma"]);
   if (isSilent) return { isStorable, ttlMs: undefined };

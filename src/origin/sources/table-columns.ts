@@ -7,7 +7,7 @@ export type Column = {
   readonly isJson: boolean;
   /** Whether the table itself gives the value, always: a generated column, or a number. */
   readonly isComputed: boolean;
-  /** Such a number, which an INSERT can give all the same. */
+  /** Such a number, which an INSERT can give anyway. */
   readonly isNumbered: boolean;
   /** Its type in SQL, without a length or scale. */
   readonly type: string;

@@ -50,7 +50,7 @@ export class TableRows {
   readonly #options: RowsOptions;
   readonly #table: string;
   #columns: ReadonlyMap<string, Column> = new Map();
-  #askedAt = Number.NEGATIVE_INFINITY;
+  #requestedAt = Number.NEGATIVE_INFINITY;
 
   constructor(database: Database, options: RowsOptions) {
     this.#database = database;
@@ -153,14 +153,14 @@ export class TableRows {
 
   /** Asks for the columns, so that a transaction need not; again if they may have changed. */
   async prepare(): Promise<void> {
-    if (performance.now() - this.#askedAt > columnsValidMs) await this.#askColumns();
+    if (performance.now() - this.#requestedAt > columnsValidMs) await this.#queryColumns();
   }
 
   /**
    * Writes a row as it is, and plans to insert and to delete none: so rights, triggers and indexes
    * are tried. For a transaction that is undone.
    */
-  async rehearse(client: PoolClient): Promise<void> {
+  async dryRun(client: PoolClient): Promise<void> {
     const sample = `SELECT ${this.#result()} FROM ${this.#table} AS t LIMIT 1`;
     const [row] = (await client.query<LoadedRow>(sample)).rows;
     const name = row && this.keyOf(row);
@@ -211,10 +211,10 @@ export class TableRows {
     const [column] = this.#columns.values();
     if (rows.length >= keys.length || column?.isStored !== true) return rows;
     // A trigger may mark a row as deleted instead: then this transaction has written it.
-    const kept = `
+    const retained = `
       SELECT FROM ${this.#table} AS t, ${this.#given()}
       WHERE ${this.#isSame("given")} AND age(t.xmin) > 0`;
-    const left = await client.query(kept, [this.#named(keys)]);
+    const left = await client.query(retained, [this.#named(keys)]);
     if (left.rows.length > 0) throw new KeptRowError();
     return rows;
   }
@@ -317,14 +317,14 @@ export class TableRows {
   /** Asked again when a wanted column is not there: it may have been added since. */
   async #columnsWith(wanted: readonly string[]): Promise<ReadonlyMap<string, Column>> {
     const isKnown = this.#columns.size > 0 && wanted.every((name) => this.#columns.has(name));
-    if (!isKnown) await this.#askColumns();
+    if (!isKnown) await this.#queryColumns();
     return this.#columns;
   }
 
-  async #askColumns(): Promise<void> {
-    const askedAt = performance.now();
+  async #queryColumns(): Promise<void> {
+    const requestedAt = performance.now();
     this.#columns = await columnsOf(this.#database, this.#options.mapped);
-    this.#askedAt = askedAt;
+    this.#requestedAt = requestedAt;
   }
 }
 

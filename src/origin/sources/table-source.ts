@@ -13,7 +13,7 @@ import { keyValuesIn, RowBatch, untaken } from "./row-batch.js";
 import { type Source, type SourceItem, UnknownOutcome } from "./source.js";
 import { type LoadedRow, type RowsOptions, TableRows } from "./table-rows.js";
 
-/** PostgreSQL's codes for text that is no value of the column: there is no such row. */
+/** PostgreSQL's codes for text that is not a valid value of the column: there is no such row. */
 const noValue = /^22/;
 /** Milliseconds for which it is known whether the user sees all rows. */
 const seenMs = 10_000;
@@ -52,12 +52,12 @@ export class TableSource implements Source {
         if (!noValue.test(serverCode(error) ?? "")) throw error;
       }
     }
-    if (!isCertain) await this.#demandSight();
+    if (!isCertain) await this.#requireRowVisibility();
     return undefined;
   }
 
-  /** @throws {Error} when a row that was not found may exist all the same */
-  async #demandSight(): Promise<void> {
+  /** @throws {Error} when a row that was not found may exist anyway */
+  async #requireRowVisibility(): Promise<void> {
     const now = performance.now();
     if (this.#hides === undefined || this.#hides.until < now) {
       const answer = hidesRows(this.#database, this.#table);
@@ -102,7 +102,7 @@ export class TableSource implements Source {
     );
     if (fields !== undefined) return written.loaded;
     // A row that the user does not see is still there.
-    if (written.row === undefined) await this.#demandSight();
+    if (written.row === undefined) await this.#requireRowVisibility();
     return undefined;
   }
 

@@ -4,7 +4,7 @@
 
 import type { Duration } from "../../base/time.js";
 
-/** A receipt is due after so many bytes. The least holds until the sender asks for more. */
+/** A receipt is due after this many bytes. The least holds until the sender asks for more. */
 export const receiptBytes = { min: 8 * 1024, max: 256 * 1024 };
 /**
  * The narrowest window holds a heartbeat up for 100 ms at 2 Mbit/s. The widest is enough for 50 MB
@@ -28,7 +28,7 @@ export class BulkWindow {
   #neededBytes = 0;
   #confirmedAt = Number.NEGATIVE_INFINITY;
 
-  /** Whether a frame of so many bytes that waits may leave, or a step of it. */
+  /** Whether a frame of this many bytes that waits may leave, or a step of it. */
   admits(bytes: number): boolean {
     const isOpen = this.#unconfirmedBytes < this.#size;
     if (!isOpen || bytes > this.stepBytes) this.#neededBytes = this.#size;
@@ -54,7 +54,7 @@ export class BulkWindow {
     this.#confirmedAt = now;
     this.#resize(bytes, now - sentAt);
     const before = this.stepBytes;
-    // With four steps on their way, the line is hardly idle while a receipt returns.
+    // With four steps in flight, the line is hardly idle while a receipt returns.
     const quarter = 1 << (29 - Math.clz32(this.#size));
     this.stepBytes = Math.max(receiptBytes.min, Math.min(receiptBytes.max, quarter));
     return this.stepBytes !== before;

@@ -30,7 +30,7 @@ type Frame = {
 export class LaneQueue {
   readonly lane: PeerLane;
   readonly #bytesMax: number;
-  readonly #goOn: () => void;
+  readonly #resume: () => void;
   readonly #frames = new RingBuffer<Frame>();
   #queuedBytes = 0;
   /** The connection that was written to last, and how much of the first frame it has got. */
@@ -44,11 +44,11 @@ export class LaneQueue {
   sentBytes = 0;
   sentFrames = 0;
 
-  /** @param goOn called when frames that had to wait may leave */
-  constructor(lane: PeerLane, bytesMax: number, goOn: () => void) {
+  /** @param resume called when frames that had to wait may leave */
+  constructor(lane: PeerLane, bytesMax: number, resume: () => void) {
     this.lane = lane;
     this.#bytesMax = bytesMax;
-    this.#goOn = goOn;
+    this.#resume = resume;
   }
 
   get isEmpty(): boolean {
@@ -82,7 +82,7 @@ export class LaneQueue {
   }
 
   /**
-   * Takes another queue's few messages along, if the next write surely sends them.
+   * Takes another queue's few messages along, if the next write definitely sends them.
    * @param window limits this queue's frames; the control lane has none
    */
   join(other: LaneQueue, window?: Pick<PeerConnection, "roomFor">): void {
@@ -141,7 +141,7 @@ export class LaneQueue {
     frame.sealed = "compressing";
     this.#compression.compress(written, (smaller) => {
       frame.sealed = smaller;
-      this.#goOn();
+      this.#resume();
     });
     return frame.sealed;
   }
@@ -166,7 +166,7 @@ export class LaneQueue {
       if (this.#connection !== connection) return;
       this.#spare(writer);
       this.#framesInFlight--;
-      if (this.#frames.length > 0) this.#goOn();
+      if (this.#frames.length > 0) this.#resume();
     });
   }
 
@@ -181,7 +181,7 @@ export class LaneQueue {
     if (this.#writers.length < spareWritersMax) this.#writers.push(writer);
   }
 
-  /** The last frame in the queue, or a new one if so many more bytes do not fit into that. */
+  /** The last frame in the queue, or a new one if this many more bytes do not fit into that. */
   #frameFor(bytes: number): Frame {
     const last = this.#frames.at(this.#frames.length - 1);
     // No message is delivered before its whole frame, and a backup that waits long seems stalled.

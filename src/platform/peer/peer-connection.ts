@@ -6,8 +6,8 @@ import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../../base/l
 import type { cache } from "../../gen/messages.js";
 import type { NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import type { Guest } from "../../ports/peer-transport.js";
-import type { Ending, FrameListener, FrameStream } from "../../stream/frame-stream.js";
+import type { PeerProcess } from "../../ports/peer-transport.js";
+import type { CloseStatus, FrameListener, FrameStream } from "../../stream/frame-stream.js";
 import { BulkWindow, receiptBytes } from "./bulk-window.js";
 import { decodePeerFrame, encodePeerFrame } from "./peer-frames.js";
 import { factsOf, type HelloFacts } from "./peer-hello.js";
@@ -20,10 +20,10 @@ export type ConnectionEvents = {
   readonly received: (connection: PeerConnection, frame: cache.v1.PeerFrame) => void;
   /** It may take frames that it did not take before. */
   readonly opened: (connection: PeerConnection) => void;
-  /** The peer gives it up, and goes on with the one that this node has opened. */
+  /** The peer gives it up, and continues with the one that this node has opened. */
   readonly retired: (connection: PeerConnection) => void;
   /** Called once, also from within `end`. */
-  readonly ended: (connection: PeerConnection, ending: Ending) => void;
+  readonly ended: (connection: PeerConnection, closeStatus: CloseStatus) => void;
 };
 
 export type ConnectionOptions = {
@@ -37,7 +37,7 @@ export type ConnectionOptions = {
   readonly events: ConnectionEvents;
 };
 
-const plainEnding: Ending = { code: status.OK, details: "" };
+const plainCloseStatus: CloseStatus = { code: status.OK, details: "" };
 const ignore = (): void => undefined;
 const now = (): number => performance.now();
 
@@ -49,7 +49,7 @@ const now = (): number => performance.now();
 export function awaitHello(
   stream: FrameStream,
   greeted: (hello: cache.v1.PeerHello | undefined) => PeerConnection | undefined,
-  refused: (ending: Ending) => void = ignore,
+  refused: (closeStatus: CloseStatus) => void = ignore,
 ): void {
   let connection: PeerConnection | undefined;
   let isFirst = true;
@@ -60,14 +60,14 @@ export function awaitHello(
       connection = greeted(decodePeerFrame(bytes)?.hello ?? undefined);
     },
     finished: () => (connection ?? stream).end(),
-    closed: (ending) => (connection ? connection.closed(ending) : refused(ending)),
+    closed: (closeStatus) => (connection ? connection.closed(closeStatus) : refused(closeStatus)),
   });
 }
 
 export class PeerConnection implements FrameListener {
-  readonly guest: Guest;
+  readonly guest: PeerProcess;
   readonly facts: HelloFacts;
-  /** Tells apart the two connections that an earlier release opens. */
+  /** Distinguishes the two connections that an earlier release opens. */
   readonly lane: number;
   readonly isDialed: boolean;
   /** Whether the peer knows receipts and parts. Earlier releases do not. */
@@ -75,20 +75,20 @@ export class PeerConnection implements FrameListener {
   /** Whether messages could go both ways. */
   readonly isFit: boolean;
   /** How this node received the process; undefined = its messages here are not taken. */
-  reception: "welcome" | "beside" | undefined;
+  admission: "welcome" | "beside" | undefined;
   /** Whether the peer takes messages here. */
   isListenedTo: boolean;
-  /** Whether both sides go on with another connection as soon as this one has ended. */
+  /** Whether both sides continue with another connection as soon as this one has ended. */
   isRetiring = false;
   /** Whether the peer has given up its own connection for this one. */
-  isHeir = false;
+  isSuccessor = false;
   readonly #stream: FrameStream;
   readonly #events: ConnectionEvents;
   readonly #window = new BulkWindow();
   /** Bytes that have arrived since the last receipt, and when the peer wants the next. */
   #unconfirmedBytes = 0;
   #receiptBytes = receiptBytes.min;
-  /** The frame that arrives in parts, and how much of it is there. */
+  /** The frame that arrives in parts, and how much of it has arrived. */
   #whole: Buffer | undefined;
   #wholeBytes = 0;
   #isEnded = false;
@@ -106,7 +106,7 @@ export class PeerConnection implements FrameListener {
     this.#events = events;
   }
 
-  /** How much of a frame of bulk with so many bytes may leave now; 0 = nothing. */
+  /** How much of a frame of bulk with this many bytes may leave now; 0 = nothing. */
   roomFor(bytes: number): number {
     if (!this.takesParts) return bytes;
     return this.#window.admits(bytes) ? Math.min(bytes, this.#window.stepBytes) : 0;
@@ -133,24 +133,24 @@ export class PeerConnection implements FrameListener {
     this.write(encodePeerFrame({ retires: true }));
   }
 
-  end(ending?: Ending): void {
+  end(closeStatus?: CloseStatus): void {
     if (this.#isEnded) return;
-    this.#stream.end(ending);
-    this.closed(ending ?? plainEnding);
+    this.#stream.end(closeStatus);
+    this.closed(closeStatus ?? plainCloseStatus);
   }
 
-  closed(ending: Ending): void {
+  closed(closeStatus: CloseStatus): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
     this.#whole = undefined;
-    this.#events.ended(this, ending);
+    this.#events.ended(this, closeStatus);
   }
 
   frame(bytes: Buffer): void {
     if (this.#isEnded) return;
     const frame = this.#decode(bytes);
     if (frame === undefined) return;
-    if (frame.messages.length > 0 || frame.compressed.length > 0) this.#handOn(frame);
+    if (frame.messages.length > 0 || frame.compressed.length > 0) this.#deliver(frame);
     else this.#obey(frame);
     if (!this.takesParts) return;
     this.#unconfirmedBytes += bytes.length;
@@ -165,8 +165,8 @@ export class PeerConnection implements FrameListener {
     return frame;
   }
 
-  #handOn(frame: cache.v1.PeerFrame): void {
-    if (this.reception !== undefined) this.#events.received(this, frame);
+  #deliver(frame: cache.v1.PeerFrame): void {
+    if (this.admission !== undefined) this.#events.received(this, frame);
   }
 
   #obey(frame: cache.v1.PeerFrame): void {
@@ -202,7 +202,7 @@ export class PeerConnection implements FrameListener {
     this.#whole = isComplete ? undefined : whole;
     this.#wholeBytes = isComplete ? 0 : filled;
     const frame = isComplete ? this.#decode(whole) : undefined;
-    if (frame !== undefined) this.#handOn(frame);
+    if (frame !== undefined) this.#deliver(frame);
     if (isComplete) giveLargeBuffer(whole.buffer);
   }
 

@@ -9,7 +9,7 @@ import { channelCredentials } from "../../stream/grpc-stream.js";
 import type { TlsMaterial } from "../tls-material.js";
 
 /**
- * What one connection shows and accepts, from the present certificates.
+ * What one connection shows and accepts, from the current certificates.
  * @param peer the node; undefined = any node of the cluster
  */
 export function securityFor(material: TlsMaterial, peer?: NodeId): DialSecurity {
@@ -31,5 +31,5 @@ export function credentialsFor(material: TlsMaterial, peer?: NodeId): ChannelCre
   return channelCredentials(securityFor(material, peer));
 }
 
-/** Channel options for TLS. Without them, TLS would be told an IP address as a host's name. */
+/** Channel options for TLS. Without them, TLS would get an IP address as the server name. */
 export const tlsChannelOptions = { "grpc.ssl_target_name_override": "holdfast" } as const;

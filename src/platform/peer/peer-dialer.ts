@@ -5,9 +5,9 @@ import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Logger } from "../../ports/logger.js";
-import type { Reception } from "../../ports/peer-transport.js";
+import type { Admission } from "../../ports/peer-transport.js";
 import type { DialSecurity } from "../../stream/dialed-stream.js";
-import type { Ending, FrameStream } from "../../stream/frame-stream.js";
+import type { CloseStatus, FrameStream } from "../../stream/frame-stream.js";
 import { awaitHello, type ConnectionOptions, type PeerConnection } from "./peer-connection.js";
 import { dialPeer } from "./peer-dialing.js";
 import { encodePeerFrame } from "./peer-frames.js";
@@ -18,10 +18,10 @@ const helloMsMax = 1000;
 const retireMsMax = 3000;
 /** Milliseconds of the first and of the longest pause between attempts. */
 const backoffMs = { first: 50, max: 1000 };
-/** After so many milliseconds a peer that is heard, but not reached, is worth a warning. */
+/** Milliseconds of inbound-only connectivity to a peer before a warning is logged. */
 const oneWayMs = 3000;
 /** Milliseconds until a node that finds out about a process is asked again. */
-const askAgainMs = 100;
+const retryMs = 100;
 
 export type PeerDialerOptions = {
   readonly hello: Greeter;
@@ -29,16 +29,16 @@ export type PeerDialerOptions = {
   /** Possible addresses of the peer, the likeliest first. */
   readonly addresses: readonly string[];
   readonly hasTls: boolean;
-  /** The TLS of a connection after so many failures in a row; undefined = none. */
+  /** The TLS of a connection after this many failures in a row; undefined = none. */
   readonly security: (failures: number) => DialSecurity | undefined;
   /** Makes a connection of a stream whose hellos are through. */
   readonly open: (options: Omit<ConnectionOptions, "events">) => PeerConnection;
   /** Asks how this node receives the process that it has reached. */
-  readonly receive: (connection: PeerConnection) => Reception;
+  readonly receive: (connection: PeerConnection) => Admission;
   /** Whether the peer is connected to this node. */
-  readonly isHeard: () => boolean;
-  /** Called with the peer's answer to the hello. */
-  readonly onReception: (reception: Reception) => void;
+  readonly hasInbound: () => boolean;
+  /** Called with the peer's response to the hello. */
+  readonly onAdmission: (admission: Admission) => void;
   readonly logger: Logger;
 };
 
@@ -54,7 +54,7 @@ export class PeerDialer {
   #lostAt = 0;
   #isOneWayReported = false;
   /** The last reported reason why this node and the peer must not talk. */
-  #obstacle: string | undefined;
+  #blocker: string | undefined;
   /** Tried in turn until one leads to the peer. */
   #addresses: readonly string[];
   #turn = 0;
@@ -76,8 +76,8 @@ export class PeerDialer {
     return this.#addresses[this.#turn % this.#addresses.length] ?? "";
   }
 
-  /** Whether an attempt is under way, and none has failed before. */
-  get isHopeful(): boolean {
+  /** Whether an attempt is in progress, and none has failed before. */
+  get mayConnectSoon(): boolean {
     return this.#stream !== undefined && this.#failures === 0;
   }
 
@@ -85,7 +85,7 @@ export class PeerDialer {
    * Sets the peer's possible addresses. New ones are tried at once, but an open connection is
    * replaced only for a new likeliest address.
    */
-  look(addresses: readonly string[]): void {
+  check(addresses: readonly string[]): void {
     const [present, before] = [this.address, this.#addresses];
     this.#addresses = addresses;
     const isMoved = addresses[0] !== before[0];
@@ -100,7 +100,7 @@ export class PeerDialer {
   }
 
   /** The peer is alive, so reconnect without waiting. */
-  hurry(): void {
+  expedite(): void {
     if (this.#stream !== undefined || this.#connection !== undefined) return;
     clearTimeout(this.#timer);
     this.#connect();
@@ -120,13 +120,18 @@ export class PeerDialer {
 
   /**
    * A connection to the peer has ended.
-   * @param heir one that the same process has opened, and that takes the place of a retired one
+   * @param successor one that the same process has opened, and that takes the place of a retired
+   * one
    */
-  ended(connection: PeerConnection, ending: Ending, heir: PeerConnection | undefined): void {
+  ended(
+    connection: PeerConnection,
+    closeStatus: CloseStatus,
+    successor: PeerConnection | undefined,
+  ): void {
     if (connection !== this.#connection) return;
     clearTimeout(this.#timer);
-    this.#connection = heir;
-    if (heir === undefined) this.#failed(ending);
+    this.#connection = successor;
+    if (successor === undefined) this.#failed(closeStatus);
   }
 
   /** Ends the attempt, the connection or the pause. */
@@ -149,71 +154,71 @@ export class PeerDialer {
     this.#stream = stream;
     awaitHello(
       stream,
-      (answer) => {
-        if (this.#stream !== stream || !this.#isSound(answer)) return undefined;
+      (response) => {
+        if (this.#stream !== stream || !this.#isSound(response)) return undefined;
         this.#options.logger.debug("peer connected", { peer, carrier });
         const isFit = carrier === "socket" && (tls !== undefined || !hasTls);
-        const parts = { stream, peer, hello: answer, isDialed: true, isFit };
+        const parts = { stream, peer, hello: response, isDialed: true, isFit };
         return this.#reached(this.#options.open(parts));
       },
-      (ending) => {
-        if (this.#stream === stream) this.#failed(ending);
+      (closeStatus) => {
+        if (this.#stream === stream) this.#failed(closeStatus);
       },
     );
     this.#timer = setTimeout(() => this.#reconnectLater("no answer"), helloMsMax);
     stream.write(encodePeerFrame({ hello: hello.to(peer) }), () => undefined);
   }
 
-  /** Ends the attempt if the answer is not that of a peer to work with. */
-  #isSound(answer: cache.v1.PeerHello | undefined): answer is cache.v1.PeerHello {
+  /** Ends the attempt if the response is not that of a peer to work with. */
+  #isSound(response: cache.v1.PeerHello | undefined): response is cache.v1.PeerHello {
     const { hello, peer } = this.#options;
-    const obstacle =
-      answer?.from === peer
-        ? hello.obstacle(peer, factsOf(answer))
+    const blocker =
+      response?.from === peer
+        ? hello.blocker(peer, factsOf(response))
         : `the response is not a handshake from ${peer}`;
-    if (obstacle !== undefined) this.#refuse(obstacle);
-    return obstacle === undefined;
+    if (blocker !== undefined) this.#refuse(blocker);
+    return blocker === undefined;
   }
 
   #reached(connection: PeerConnection): PeerConnection {
     clearTimeout(this.#timer);
     this.#stream = undefined;
     this.#connection = connection;
-    this.#obstacle = undefined;
+    this.#blocker = undefined;
     this.#failures = 0;
     this.#isOneWayReported = false;
     if (connection.isFit) this.#listen(connection);
     this.#onChange();
-    this.#options.onReception("welcome");
+    this.#options.onAdmission("welcome");
     return connection;
   }
 
-  /** The process is heard here on the same terms as if it had dialed. */
+  /** The process is admitted here on the same terms as if it had dialed. */
   #listen(connection: PeerConnection): void {
-    const reception = this.#options.receive(connection);
-    if (this.#connection !== connection || typeof reception === "object") return;
-    if (reception !== "later") connection.listen();
-    else this.#timer = setTimeout(() => this.#listen(connection), askAgainMs);
+    const admission = this.#options.receive(connection);
+    if (this.#connection !== connection || typeof admission === "object") return;
+    if (admission !== "later") connection.listen();
+    else this.#timer = setTimeout(() => this.#listen(connection), retryMs);
   }
 
-  #failed({ code, details }: Ending): void {
+  #failed({ code, details }: CloseStatus): void {
     const why = code === status.OK ? "the peer ended the stream" : details;
     if (code === status.FAILED_PRECONDITION) {
       this.#refuse(why);
       return;
     }
-    this.#reconnectLater(why, code === status.ABORTED ? askAgainMs : undefined);
-    if (code === status.ABORTED) this.#options.onReception("later");
-    if (code === status.ALREADY_EXISTS) this.#options.onReception({ refusal: why });
+    this.#reconnectLater(why, code === status.ABORTED ? retryMs : undefined);
+    if (code === status.ABORTED) this.#options.onAdmission("later");
+    if (code === status.ALREADY_EXISTS) this.#options.onAdmission({ refusal: why });
   }
 
   /** Disconnects, and logs the reason once: only an operator can fix it. */
-  #refuse(obstacle: string): void {
+  #refuse(blocker: string): void {
     const { logger, peer } = this.#options;
-    const isNews = obstacle !== this.#obstacle;
-    if (isNews) logger.warn("peer handshake failed", { peer, why: obstacle });
-    this.#obstacle = obstacle;
-    this.#reconnectLater(obstacle);
+    const isNew = blocker !== this.#blocker;
+    if (isNew) logger.warn("peer handshake failed", { peer, why: blocker });
+    this.#blocker = blocker;
+    this.#reconnectLater(blocker);
   }
 
   #reconnectLater(why: string, pauseMs?: number): void {
@@ -221,7 +226,7 @@ export class PeerDialer {
       this.#lostAt = performance.now();
       this.#options.logger.info("peer connection lost", { peer: this.#options.peer, why });
     }
-    this.#tellOneWay(why);
+    this.#reportOneWay(why);
     this.disconnect();
     // A peer that is to be asked again stands at this address.
     if (pauseMs === undefined) this.#turn++;
@@ -233,10 +238,10 @@ export class PeerDialer {
   }
 
   /** The network lets the peer come here, but not the other way: only an operator can fix it. */
-  #tellOneWay(why: string): void {
-    const { isHeard, logger, peer } = this.#options;
+  #reportOneWay(why: string): void {
+    const { hasInbound, logger, peer } = this.#options;
     const isShort = performance.now() - this.#lostAt < oneWayMs;
-    if (isShort || this.#isOneWayReported || !isHeard()) return;
+    if (isShort || this.#isOneWayReported || !hasInbound()) return;
     this.#isOneWayReported = true;
     const hint = "a firewall may be open in one direction only, or the peer's address is wrong";
     const fields = { peer, address: this.address, why, hint };

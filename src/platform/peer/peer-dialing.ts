@@ -6,7 +6,7 @@ import { writeAllAtOnce } from "../../stream/descriptor.js";
 import { DialedStream, type DialSecurity } from "../../stream/dialed-stream.js";
 import type { FrameStream } from "../../stream/frame-stream.js";
 import { channelCredentials, openCall } from "../../stream/grpc-stream.js";
-import { connectLending } from "../../stream/read-buffer.js";
+import { connectWithSharedBuffer } from "../../stream/read-buffer.js";
 import { directly, targetOf } from "../../wire/dialing.js";
 import { peerFrameBytesMax } from "./peer-connection.js";
 import { tlsChannelOptions } from "./peer-credentials.js";
@@ -15,10 +15,10 @@ const channelOptions = {
   ...directly,
   ...tlsChannelOptions,
   // After a failure, grpc-js connects once more although its channel is closed. If the peer is
-  // there by then, that connection stays for ever. At once, it fails like the first.
+  // there by then, that connection stays forever. At once, it fails like the first.
   "grpc.initial_reconnect_backoff_ms": 1,
-  // Pings find a connection that only one side has lost, or on which nothing is said. After a
-  // one-way cut, the system's own repetitions could take as long as the cut.
+  // Pings find a connection that only one side has lost, or that is silent. After a one-way cut,
+  // the system's own repetitions could take as long as the cut.
   "grpc.keepalive_time_ms": 3000,
   "grpc.keepalive_timeout_ms": 1000,
   "grpc.keepalive_permit_without_calls": 1,
@@ -31,7 +31,7 @@ const { path } = peerServiceDefinition.exchange;
 
 /**
  * @param tls undefined = without TLS
- * @param onFallback called when the stream begins anew as a gRPC call
+ * @param onFallback called when the stream restarts as a gRPC call
  */
 export function dialPeer(
   address: string,
@@ -56,6 +56,6 @@ export function dialPeer(
     frameBytesMax: peerFrameBytesMax,
     fallBack,
     direct: writeAllAtOnce,
-    connect: connectLending,
+    connect: connectWithSharedBuffer,
   });
 }

@@ -14,7 +14,7 @@ export type HelloFacts = PeerFacts & {
   readonly cluster: string;
 };
 
-/** Creates this node's hellos and judges those of others. */
+/** Creates this node's hellos and validates those of others. */
 export class Greeter {
   readonly #self: NodeId;
   readonly #address: string;
@@ -60,7 +60,7 @@ export class Greeter {
    * support the other's cluster version. A new node has no cluster version yet, so the greater one
    * counts.
    */
-  obstacle(peer: NodeId, theirs: HelloFacts): string | undefined {
+  blocker(peer: NodeId, theirs: HelloFacts): string | undefined {
     const { cluster } = theirs;
     if (cluster !== "" && this.cluster !== "" && cluster !== this.cluster) {
       if (isSuccessor(cluster, this.cluster)) this.successor = clusterId(cluster);

@@ -5,7 +5,7 @@ import { status } from "@grpc/grpc-js";
 import { limits } from "../../model/limits.js";
 import type { Metrics } from "../../ports/metrics.js";
 import type { PeerFacts, PeerLane, PeerMessage } from "../../ports/peer-transport.js";
-import type { Ending } from "../../stream/frame-stream.js";
+import type { CloseStatus } from "../../stream/frame-stream.js";
 import { LaneQueue, messageOverheadBytes } from "./lane-queue.js";
 import type { PeerConnection } from "./peer-connection.js";
 import { PeerDialer, type PeerDialerOptions } from "./peer-dialer.js";
@@ -14,12 +14,12 @@ import { PeerDialer, type PeerDialerOptions } from "./peer-dialer.js";
 const controlShare = 1 / 8;
 /**
  * Milliseconds for which calls to another region wait for more: little beside the way there.
- * Meanwhile the copies near by answer, for which callers wait.
+ * Meanwhile the replicas nearby answer, for which callers wait.
  */
 const farPauseMs = 2;
 /**
  * Milliseconds without any message from a peer that is sent some all the time, after which the
- * connection counts as lost. That is sooner than its pings would tell.
+ * connection counts as lost. That is sooner than its pings would detect it.
  */
 const silentMsMax = 1500;
 /** A longer pause between two frames is not "all the time". */
@@ -54,9 +54,9 @@ export class PeerLink {
   #isFlushScheduled = false;
   #isFlushNext = false;
   /** Since when frames have left without a pause while the peer was silent. */
-  #unheardSince: number | undefined;
+  #silentSince: number | undefined;
   #sentAt = 0;
-  /** The timer of the next look at what waits. */
+  /** The timer for the next check of queued messages. */
   #again: NodeJS.Timeout | undefined;
   /** What the metrics show already: counting each frame there is slow. */
   readonly #counted = new Map<LaneQueue, { bytes: number; frames: number }>();
@@ -74,7 +74,7 @@ export class PeerLink {
     this.arrange();
   }
 
-  /** What the process that is sent to has said of itself; undefined without a connection. */
+  /** What the receiving process announced about itself; undefined without a connection. */
   get facts(): PeerFacts | undefined {
     const facts = this.#carrier?.facts;
     const { connection, address } = this.#dialer;
@@ -87,21 +87,21 @@ export class PeerLink {
   }
 
   /** Sets the peer's possible addresses, the likeliest first. */
-  look(addresses: readonly string[]): void {
-    this.#dialer.look(addresses);
+  check(addresses: readonly string[]): void {
+    this.#dialer.check(addresses);
   }
 
   /** The peer is alive, so dial without waiting. */
-  hurry(): void {
-    this.#dialer.hurry();
+  expedite(): void {
+    this.#dialer.expedite();
   }
 
   /** Queues a message. False = it is dropped, because the peer is unreachable or too slow. */
   send(lane: PeerLane, message: PeerMessage): boolean {
     const isCall = message.kind === "call" || message.kind === "answer";
-    const trouble = this.#add(lane, message, isCall);
-    if (trouble !== undefined) {
-      this.#drop(lane, trouble, 1);
+    const problem = this.#add(lane, message, isCall);
+    if (problem !== undefined) {
+      this.#drop(lane, problem, 1);
       return false;
     }
     // Calls gather for a turn. The others are sent at the end of one, all at once.
@@ -111,8 +111,8 @@ export class PeerLink {
   }
 
   /** A message has come from the peer, on whatever connection. */
-  heard(): void {
-    this.#unheardSince = undefined;
+  recordContact(): void {
+    this.#silentSince = undefined;
   }
 
   /** A connection to the peer takes frames that it did not take before. */
@@ -122,7 +122,7 @@ export class PeerLink {
       return;
     }
     // A receipt shows life, too: on a slow line a large message takes long.
-    this.heard();
+    this.recordContact();
     this.#flush();
   }
 
@@ -132,24 +132,24 @@ export class PeerLink {
     const reached = this.#dialer.connection;
     const carrier = this.#carrier;
     if (reached === undefined) {
-      // A process that is only heard beside others may be a stranger with the peer's name.
-      this.#use(carrier ?? offers().find(({ reception }) => reception === "welcome"));
+      // A process that is only admitted beside others may be a duplicate with the peer's ID.
+      this.#use(carrier ?? offers().find(({ admission }) => admission === "welcome"));
       return;
     }
     this.#use(carrier?.guest.process === reached.guest.process ? carrier : reached);
     const isSpare = yields && reached.isDialed && !reached.isRetiring;
-    if (isSpare && this.#heirOf(reached) !== undefined) this.#dialer.retire();
+    if (isSpare && this.#successorOf(reached) !== undefined) this.#dialer.retire();
   }
 
   /** A connection to the peer has ended. */
-  ended(connection: PeerConnection, ending: Ending): void {
+  ended(connection: PeerConnection, closeStatus: CloseStatus): void {
     if (connection === this.#carrier) {
       this.#carrier = undefined;
       // Behind lost messages, those that wait would arrive out of their context, and late.
       if (!connection.isRetiring) this.#clear();
     }
-    const heir = connection.isRetiring ? this.#heirOf(connection) : undefined;
-    this.#dialer.ended(connection, ending, heir);
+    const successor = connection.isRetiring ? this.#successorOf(connection) : undefined;
+    this.#dialer.ended(connection, closeStatus, successor);
     this.arrange();
   }
 
@@ -166,29 +166,29 @@ export class PeerLink {
     }
   }
 
-  /** Ends the link for good. Nothing may be called afterwards. */
+  /** Closes the link permanently. Nothing may be called afterwards. */
   close(): void {
     this.#dialer.disconnect();
     this.#carrier = undefined;
     this.#clear();
   }
 
-  #heirOf({ guest }: PeerConnection): PeerConnection | undefined {
+  #successorOf({ guest }: PeerConnection): PeerConnection | undefined {
     return this.#options.offers().find((offer) => offer.guest.process === guest.process);
   }
 
   #use(carrier: PeerConnection | undefined): void {
-    if (carrier !== this.#carrier) this.#unheardSince = undefined;
+    if (carrier !== this.#carrier) this.#silentSince = undefined;
     this.#carrier = carrier;
     if (carrier !== undefined) this.#scheduleFlush();
-    else if (!this.#dialer.isHopeful) this.#clear();
+    else if (!this.#dialer.mayConnectSoon) this.#clear();
   }
 
   /** Returns why the message cannot be sent, if it cannot. */
   #add(lane: PeerLane, message: PeerMessage, isCall: boolean): string | undefined {
     if (message.payload.length + messageOverheadBytes > limits.messageBytesMax) return "too-large";
     // While reconnecting, treat the peer as gone, so that callers do not wait for it.
-    if (this.#carrier === undefined && !this.#dialer.isHopeful) return "disconnected";
+    if (this.#carrier === undefined && !this.#dialer.mayConnectSoon) return "disconnected";
     if (lane === "control") return this.#control.add(message) ? undefined : "full";
     const isAdded = isCall
       ? this.#calls.add(message, this.#bulk)
@@ -216,7 +216,7 @@ export class PeerLink {
     else setImmediate(flush);
   }
 
-  /** Sends as soon as the present callback has ended, not in the next turn. */
+  /** Sends as soon as the current callback has ended, not in the next turn. */
   #flushSoon(): void {
     if (this.#isFlushNext) return;
     this.#isFlushNext = true;
@@ -270,10 +270,10 @@ export class PeerLink {
 
   /** Whether the peer has been sent frames for long without saying anything. Call it for each. */
   #isPeerSilent(now: number): boolean {
-    if (now - this.#sentAt > sendingGapMsMax) this.#unheardSince = undefined;
+    if (now - this.#sentAt > sendingGapMsMax) this.#silentSince = undefined;
     this.#sentAt = now;
-    this.#unheardSince ??= now;
-    return now - this.#unheardSince > Math.max(silentMsMax, this.#options.leaseMs());
+    this.#silentSince ??= now;
+    return now - this.#silentSince > Math.max(silentMsMax, this.#options.leaseMs());
   }
 
   #drop(lane: PeerLane, reason: string, count: number): void {

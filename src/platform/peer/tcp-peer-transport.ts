@@ -10,12 +10,12 @@ import { limits } from "../../model/limits.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
 import type {
-  Guest,
+  Admission,
   PeerFacts,
   PeerLane,
   PeerMessage,
+  PeerProcess,
   PeerTransport,
-  Reception,
 } from "../../ports/peer-transport.js";
 import type { DialSecurity } from "../../stream/dialed-stream.js";
 import type { FrameStream } from "../../stream/frame-stream.js";
@@ -40,11 +40,11 @@ export type TcpPeerTransportOptions = {
   readonly tls?: PeerTls | undefined;
   /** The most bytes that may wait for one peer on both lanes. Default: limits.peerQueueBytesMax. */
   readonly queueBytesMax?: number;
-  /** The address of this node that peers are told; empty = they know it. */
+  /** The address of this node that is advertised to peers; empty = they know it. */
   readonly address?: string;
   /**
-   * The facts that peers are told. Default: the versions of this release, and no wish to hold the
-   * version.
+   * The information advertised to peers. Default: the versions of this release, and no request to
+   * hold the version.
    */
   readonly facts?: PeerFacts;
 };
@@ -68,8 +68,8 @@ export class TcpPeerTransport implements PeerTransport {
   readonly #facts: PeerFacts;
   readonly #hello: Greeter;
   #handler: Handler | undefined;
-  #receiveGuest: Parameters<PeerTransport["onMeeting"]>[0] = () => "welcome";
-  #hearReception: ((by: NodeId, reception: Reception) => void) | undefined;
+  #admitPeer: Parameters<PeerTransport["onMeeting"]>[0] = () => "welcome";
+  #admissionListener: ((by: NodeId, admission: Admission) => void) | undefined;
   #lossListener: ((peer: NodeId) => void) | undefined;
   #closed = false;
   #leaseMs = 0;
@@ -100,19 +100,19 @@ export class TcpPeerTransport implements PeerTransport {
     });
   }
 
-  onMeeting(receive: (guest: Guest, others: readonly Guest[]) => Reception): void {
-    this.#receiveGuest = receive;
+  onMeeting(receive: (guest: PeerProcess, others: readonly PeerProcess[]) => Admission): void {
+    this.#admitPeer = receive;
   }
 
-  onReception(hear: (by: NodeId, reception: Reception) => void): void {
-    this.#hearReception = hear;
+  onAdmission(receive: (by: NodeId, admission: Admission) => void): void {
+    this.#admissionListener = receive;
   }
 
   setAddress(node: NodeId, ...addresses: readonly string[]): void {
     if (this.#closed || node === this.#options.self) return;
     const link = this.#links.get(node);
     if (link === undefined) this.#links.set(node, this.#link(node, addresses));
-    else link.look(addresses);
+    else link.check(addresses);
   }
 
   setLease(ms: number): void {
@@ -136,12 +136,12 @@ export class TcpPeerTransport implements PeerTransport {
 
   setVersion(version: ClusterVersion): void {
     this.#hello.version = version;
-    this.#judge();
+    this.#disconnectRejected();
   }
 
   setCluster(id: ClusterId): void {
     this.#hello.cluster = id;
-    this.#judge();
+    this.#disconnectRejected();
   }
 
   successor(): ClusterId | undefined {
@@ -149,9 +149,9 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /** Disconnects peers that this node must no longer talk to. */
-  #judge(): void {
+  #disconnectRejected(): void {
     for (const connection of [...this.#connections]) {
-      const details = this.#hello.obstacle(connection.guest.node, connection.facts);
+      const details = this.#hello.blocker(connection.guest.node, connection.facts);
       if (details !== undefined) connection.end({ code: status.FAILED_PRECONDITION, details });
     }
   }
@@ -192,15 +192,15 @@ export class TcpPeerTransport implements PeerTransport {
       receive: (connection) => this.#receiveDialed(connection),
       yields: peer < self,
       offers: () => {
-        return this.#heardOn(peer).filter((one) => {
+        return this.#inboundFrom(peer).filter((one) => {
           return !one.isDialed && one.isListenedTo && !one.isRetiring;
         });
       },
       queueBytesMax,
       onLoss: () => this.#reportLoss(peer),
       leaseMs: () => this.#leaseMs,
-      isHeard: () => this.#heardOn(peer).length > 0,
-      onReception: (reception) => this.#hearReception?.(peer, reception),
+      hasInbound: () => this.#inboundFrom(peer).length > 0,
+      onAdmission: (admission) => this.#admissionListener?.(peer, admission),
       logger,
       metrics,
     });
@@ -212,14 +212,14 @@ export class TcpPeerTransport implements PeerTransport {
     received: ({ guest }, frame) => this.#receive(guest, frame),
     opened: (connection) => this.#links.get(connection.guest.node)?.opened(connection),
     retired: ({ guest }) => {
-      for (const one of this.#heardOn(guest.node)) {
-        if (one.isDialed && one.guest.process === guest.process) one.isHeir = true;
+      for (const one of this.#inboundFrom(guest.node)) {
+        if (one.isDialed && one.guest.process === guest.process) one.isSuccessor = true;
       }
     },
-    ended: (connection, ending) => {
+    ended: (connection, closeStatus) => {
       this.#connections.delete(connection);
-      this.#links.get(connection.guest.node)?.ended(connection, ending);
-      const isDrained = connection.isRetiring && ending.code === status.OK;
+      this.#links.get(connection.guest.node)?.ended(connection, closeStatus);
+      const isDrained = connection.isRetiring && closeStatus.code === status.OK;
       if (!isDrained) this.#reportLoss(connection.guest.node);
     },
   };
@@ -231,9 +231,9 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /** The connections on which messages of processes with this name are taken. */
-  #heardOn(node: NodeId): readonly PeerConnection[] {
-    return [...this.#connections].filter(({ guest, reception }) => {
-      return guest.node === node && reception !== undefined;
+  #inboundFrom(node: NodeId): readonly PeerConnection[] {
+    return [...this.#connections].filter(({ guest, admission }) => {
+      return guest.node === node && admission !== undefined;
     });
   }
 
@@ -250,54 +250,59 @@ export class TcpPeerTransport implements PeerTransport {
     hello: cache.v1.PeerHello | undefined,
     proven: CertifiedNode | undefined,
   ): PeerConnection | undefined {
-    const trouble = this.#troubleOf(hello, proven);
-    if (trouble !== undefined || !hello || !isNodeId(hello.from)) {
-      // A closing node will return. Any other problem stays until somebody fixes it.
+    const problem = this.#problemOf(hello, proven);
+    if (problem !== undefined || !hello || !isNodeId(hello.from)) {
+      // A closing node will return. Any other problem stays until an operator fixes it.
       const code = this.#closed ? status.UNAVAILABLE : status.FAILED_PRECONDITION;
-      stream.end({ code, details: trouble ?? "no valid peer handshake received" });
+      stream.end({ code, details: problem ?? "no valid peer handshake received" });
       return undefined;
     }
     const { from: peer, process, address, lane } = hello;
-    const reception = this.#meet({ node: peer, process, address });
-    if (typeof reception === "object") {
-      stream.end({ code: status.ALREADY_EXISTS, details: reception.refusal });
+    const admission = this.#meet({ node: peer, process, address });
+    if (typeof admission === "object") {
+      stream.end({ code: status.ALREADY_EXISTS, details: admission.refusal });
       return undefined;
     }
-    if (reception === "later") {
+    if (admission === "later") {
       stream.end({ code: status.ABORTED, details: `another process may be using node ID ${peer}` });
       return undefined;
     }
     stream.write(encodePeerFrame({ hello: this.#hello.to(peer) }), () => undefined);
     // A process dials again only when it has lost its connection, or the one it took instead.
-    for (const older of this.#heardOn(peer)) {
-      const isIts = older.isHeir || (!older.isDialed && older.lane === lane);
+    for (const older of this.#inboundFrom(peer)) {
+      const isIts = older.isSuccessor || (!older.isDialed && older.lane === lane);
       if (isIts && older.guest.process === process) older.end();
     }
     // A node with TLS sends nothing to a caller that has not proved who it is.
     const isFit = this.#options.tls === undefined || proven !== undefined;
     const connection = this.#open({ stream, peer, hello, isDialed: false, isFit });
-    connection.reception = reception;
-    // A returning peer asks questions at once, and the answers must not wait for a backoff.
-    this.#links.get(peer)?.hurry();
+    connection.admission = admission;
+    // A returning peer sends requests at once, and the responses must not wait for a backoff.
+    this.#links.get(peer)?.expedite();
     return connection;
   }
 
-  #receiveDialed(connection: PeerConnection): Reception {
-    const reception = this.#meet(connection.guest);
-    if (reception === "welcome" || reception === "beside") connection.reception = reception;
-    return reception;
+  #receiveDialed(connection: PeerConnection): Admission {
+    const admission = this.#meet(connection.guest);
+    if (admission === "welcome" || admission === "beside") connection.admission = admission;
+    return admission;
   }
 
-  /** Asks the host how a process is received. One that is welcome displaces its namesakes. */
-  #meet(guest: Guest): Reception {
-    const others = this.#heardOn(guest.node).filter((one) => one.guest.process !== guest.process);
+  /**
+   * Asks the host how a process is received. An accepted process displaces others with the same
+   * node ID.
+   */
+  #meet(guest: PeerProcess): Admission {
+    const others = this.#inboundFrom(guest.node).filter(
+      (one) => one.guest.process !== guest.process,
+    );
     const processes = new Map(others.map((one) => [one.guest.process, one.guest]));
-    const reception = this.#receiveGuest(guest, [...processes.values()]);
-    if (reception === "welcome") for (const other of others) other.end();
-    return reception;
+    const admission = this.#admitPeer(guest, [...processes.values()]);
+    if (admission === "welcome") for (const other of others) other.end();
+    return admission;
   }
 
-  #troubleOf(
+  #problemOf(
     hello: cache.v1.PeerHello | undefined,
     proven: CertifiedNode | undefined,
   ): string | undefined {
@@ -309,7 +314,7 @@ export class TcpPeerTransport implements PeerTransport {
     if (proven !== undefined && !certifies(proven, hello.from)) {
       return `the sender claims to be ${hello.from}, but its certificate names ${proven.name}`;
     }
-    return this.#hello.obstacle(hello.from, factsOf(hello));
+    return this.#hello.blocker(hello.from, factsOf(hello));
   }
 
   #messagesOf(from: NodeId, frame: cache.v1.PeerFrame): readonly cache.v1.PeerMessage[] {
@@ -326,9 +331,9 @@ export class TcpPeerTransport implements PeerTransport {
     }
   }
 
-  #receive({ node: from, process }: Guest, frame: cache.v1.PeerFrame): void {
+  #receive({ node: from, process }: PeerProcess, frame: cache.v1.PeerFrame): void {
     if (this.#closed) return;
-    this.#links.get(from)?.heard();
+    this.#links.get(from)?.recordContact();
     for (const { kind, payload } of this.#messagesOf(from, frame)) {
       const peerKind = kindOf(kind);
       if (peerKind === undefined) {

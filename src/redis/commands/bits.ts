@@ -8,8 +8,8 @@ import {
   type Args,
   bigintOf,
   CommandError,
-  demandLength,
   integerOf,
+  requireLength,
   syntaxError,
   upper,
 } from "../types/args.js";
@@ -30,10 +30,10 @@ function putBit(value: Uint8Array, at: number, bit: number): void {
 }
 
 /** @throws {CommandError} when no string can have it */
-function offsetOf(word: Uint8Array | undefined): number {
-  const offset = Number(bigintOf(word, noOffset));
+function offsetOf(arg: Uint8Array | undefined): number {
+  const offset = Number(bigintOf(arg, noOffset));
   if (offset < 0) throw new CommandError(noOffset);
-  demandLength((offset + 1) / 8, noOffset);
+  requireLength((offset + 1) / 8, noOffset);
   return offset;
 }
 
@@ -44,8 +44,8 @@ function withRoom(value: Uint8Array, bits: number): Uint8Array {
   return copy;
 }
 
-function setbit(items: Items, [, key = none, offsetWord, given]: Args): Reply {
-  const offset = offsetOf(offsetWord);
+function setbit(items: Items, [, key = none, offsetArg, given]: Args): Reply {
+  const offset = offsetOf(offsetArg);
   const noBit = "ERR bit is not an integer or out of range";
   const bit = Number(bigintOf(given, noBit));
   if (bit !== 0 && bit !== 1) throw new CommandError(noBit);
@@ -75,9 +75,9 @@ const bitsOf = Uint8Array.from(
   (_, byte) => byte.toString(2).replace(/0/g, "").length,
 );
 
-function bitcount(items: Items, words: Args): Reply {
-  const [, key = none, start, stop, unit] = words;
-  if (words.length === 3 || words.length > 5) throw new CommandError(syntaxError);
+function bitcount(items: Items, args: Args): Reply {
+  const [, key = none, start, stop, unit] = args;
+  if (args.length === 3 || args.length > 5) throw new CommandError(syntaxError);
   const [from, to] = start === undefined ? [0, -1] : [integerOf(start), integerOf(stop)];
   const value = items.text(key) ?? none;
   let count = 0;
@@ -89,11 +89,11 @@ function bitcount(items: Items, words: Args): Reply {
   return count;
 }
 
-function bitpos(items: Items, words: Args): Reply {
-  const [, key = none, wanted, start, stop, unit] = words;
+function bitpos(items: Items, args: Args): Reply {
+  const [, key = none, wanted, start, stop, unit] = args;
   const bit = integerOf(wanted);
   if (bit !== 0 && bit !== 1) throw new CommandError("ERR The bit argument must be 1 or 0.");
-  if (words.length > 6) throw new CommandError(syntaxError);
+  if (args.length > 6) throw new CommandError(syntaxError);
   const from = start === undefined ? 0 : integerOf(start);
   const to = stop === undefined ? -1 : integerOf(stop);
   const value = items.text(key);
@@ -111,7 +111,7 @@ function bitpos(items: Items, words: Args): Reply {
 /** Bytes that BITOP joins in about the time of reading one element of a collection. */
 const bytesPerElement = 2048;
 
-/** Changes the words of a result by as many others. */
+/** Changes the arguments of a result by as many others. */
 const operations = new Map<string, (result: Int32Array, other: Int32Array) => void>([
   [
     "AND",
@@ -141,15 +141,15 @@ function bitop(items: Items, [, name, to = none, ...keys]: Args): Reply {
     throw new CommandError("ERR BITOP NOT must be called with a single source key.");
   }
   const values = keys.map((key) => items.text(key) ?? none);
-  const length = values.reduce((most, value) => Math.max(most, value.length), 0);
+  const length = values.reduce((max, value) => Math.max(max, value.length), 0);
   items.work.spend((length * values.length) / bytesPerElement, "combine fewer keys at once");
-  const words = new Int32Array(Math.ceil(length / 4)).fill(isNot || upper(name) === "AND" ? -1 : 0);
-  const other = new Int32Array(words.length);
+  const args = new Int32Array(Math.ceil(length / 4)).fill(isNot || upper(name) === "AND" ? -1 : 0);
+  const other = new Int32Array(args.length);
   for (const value of values) {
     new Uint8Array(other.fill(0, value.length >> 2).buffer).set(value);
-    operation(words, other);
+    operation(args, other);
   }
-  const result = new Uint8Array(words.buffer, 0, length);
+  const result = new Uint8Array(args.buffer, 0, length);
   if (result.length === 0) items.remove(to);
   else items.put(to, result, "none");
   return result.length;
@@ -157,18 +157,18 @@ function bitop(items: Items, [, name, to = none, ...keys]: Args): Reply {
 
 type Field = { readonly isSigned: boolean; readonly width: number; readonly at: number };
 
-function fieldOf(type: Uint8Array | undefined, offsetWord: Uint8Array | undefined): Field {
+function fieldOf(type: Uint8Array | undefined, offsetArg: Uint8Array | undefined): Field {
   const [, sign, digits = "0"] = /^([IU])([1-9]\d?)$/.exec(upper(type)) ?? [];
   const width = Number(digits);
   if (width < 1 || width > (sign === "I" ? 64 : 63)) {
     const hint = "Use something like i16 u8. Note that u64 is not supported but i64 is.";
     throw new CommandError(`ERR Invalid bitfield type. ${hint}`);
   }
-  const isCounted = offsetWord?.[0] === "#".charCodeAt(0);
-  const given = Number(bigintOf(isCounted ? offsetWord?.subarray(1) : offsetWord, noOffset));
+  const isCounted = offsetArg?.[0] === "#".charCodeAt(0);
+  const given = Number(bigintOf(isCounted ? offsetArg?.subarray(1) : offsetArg, noOffset));
   const at = isCounted ? given * width : given;
   if (at < 0) throw new CommandError(noOffset);
-  demandLength((at + width) / 8, noOffset);
+  requireLength((at + width) / 8, noOffset);
   return { isSigned: sign === "I", width, at };
 }
 
@@ -191,9 +191,9 @@ function fitted(number: bigint, { isSigned, width }: Field, overflow: string): b
   const wrapped = isSigned ? BigInt.asIntN(width, number) : BigInt.asUintN(width, number);
   if (wrapped === number || overflow === "WRAP") return wrapped;
   if (overflow === "FAIL") return undefined;
-  const most = (1n << BigInt(isSigned ? width - 1 : width)) - 1n;
-  if (number > most) return most;
-  return isSigned ? -most - 1n : 0n;
+  const max = (1n << BigInt(isSigned ? width - 1 : width)) - 1n;
+  if (number > max) return max;
+  return isSigned ? -max - 1n : 0n;
 }
 
 type FieldTask = {
@@ -204,13 +204,13 @@ type FieldTask = {
 };
 
 /** @throws {CommandError} before anything is changed */
-function fieldTasks(words: Args, mayWrite: boolean): FieldTask[] {
+function fieldTasks(args: Args, mayWrite: boolean): FieldTask[] {
   const tasks: FieldTask[] = [];
   let overflow = "WRAP";
-  for (let at = 2; at < words.length; ) {
-    const kind = upper(words[at]);
-    if (kind === "OVERFLOW" && at + 1 < words.length) {
-      overflow = upper(words[at + 1]);
+  for (let at = 2; at < args.length; ) {
+    const kind = upper(args[at]);
+    if (kind === "OVERFLOW" && at + 1 < args.length) {
+      overflow = upper(args[at + 1]);
       if (!["WRAP", "SAT", "FAIL"].includes(overflow)) {
         throw new CommandError("ERR Invalid OVERFLOW type specified");
       }
@@ -218,11 +218,11 @@ function fieldTasks(words: Args, mayWrite: boolean): FieldTask[] {
       continue;
     }
     const length = kind === "GET" ? 3 : 4;
-    if (!["GET", "SET", "INCRBY"].includes(kind) || at + length > words.length) {
+    if (!["GET", "SET", "INCRBY"].includes(kind) || at + length > args.length) {
       throw new CommandError(syntaxError);
     }
-    const field = fieldOf(words[at + 1], words[at + 2]);
-    const by = kind === "GET" ? 0n : bigintOf(words[at + 3]);
+    const field = fieldOf(args[at + 1], args[at + 2]);
+    const by = kind === "GET" ? 0n : bigintOf(args[at + 3]);
     tasks.push({ kind, field, by, overflow });
     at += length;
   }
@@ -234,9 +234,9 @@ function fieldTasks(words: Args, mayWrite: boolean): FieldTask[] {
 
 const bitfield =
   (mayWrite: boolean) =>
-  (items: Items, words: Args): Reply => {
-    const [, key = none] = words;
-    const tasks = fieldTasks(words, mayWrite);
+  (items: Items, args: Args): Reply => {
+    const [, key = none] = args;
+    const tasks = fieldTasks(args, mayWrite);
     const present = items.text(key) ?? none;
     const ends = tasks.map(({ kind, field }) => (kind === "GET" ? 0 : field.at + field.width));
     const value = withRoom(present, Math.max(0, ...ends));

@@ -17,16 +17,16 @@ type Kind = "list" | "zset";
 
 const relatives = new Map([...listCommands, ...sortedSetCommands].map((one) => [one.name, one]));
 
-function run(items: Items, name: string, words: Args): Reply {
-  return relatives.get(name)?.run(items, [bytesOf(name), ...words]) ?? null;
+function run(items: Items, name: string, args: Args): Reply {
+  return relatives.get(name)?.run(items, [bytesOf(name), ...args]) ?? null;
 }
 
 /**
- * Milliseconds to wait, from a word with seconds; 0 = without end.
+ * Milliseconds to wait, from an argument with seconds; 0 = without end.
  * @throws {CommandError} when it is no time
  */
-function secondsOf(word: Uint8Array = none): number {
-  const text = textOf(word);
+function secondsOf(arg: Uint8Array = none): number {
+  const text = textOf(arg);
   const isNumber = /^(?:[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|0x[\da-f]+)$/i.test(text);
   const ms = Math.ceil(Number(text) * 1000);
   if (!isNumber) throw new CommandError("ERR timeout is not a float or out of range");
@@ -53,9 +53,9 @@ function usable(items: Items, keys: Args, kind: Kind): Args {
 
 /** Takes one element of the first key that has any. */
 function take(name: string, kind: Kind): ItemCommand["run"] {
-  return (items, words) => {
-    secondsOf(words.at(-1));
-    const keys = words.slice(1, -1);
+  return (items, args) => {
+    secondsOf(args.at(-1));
+    const keys = args.slice(1, -1);
     for (const key of keys) {
       if (usable(items, [key], kind).length === 0) continue;
       const reply = run(items, name, [key]);
@@ -67,21 +67,21 @@ function take(name: string, kind: Kind): ItemCommand["run"] {
 
 /** Takes some elements of the first key that has any. */
 function takeSome(name: string, kind: Kind): ItemCommand["run"] {
-  return (items, words) => {
-    secondsOf(words[1]);
-    const { keys, rest } = keysBehind(words, 2);
-    const asked = items.hasWaited ? usable(items, keys, kind) : keys;
-    const count = bytesOf(String(asked.length));
-    const reply = asked.length === 0 ? null : run(items, name, [count, ...asked, ...rest]);
+  return (items, args) => {
+    secondsOf(args[1]);
+    const { keys, rest } = keysBehind(args, 2);
+    const requested = items.hasWaited ? usable(items, keys, kind) : keys;
+    const count = bytesOf(String(requested.length));
+    const reply = requested.length === 0 ? null : run(items, name, [count, ...requested, ...rest]);
     return Array.isArray(reply) ? reply : nothingIn(items, keys, kind);
   };
 }
 
 /** Moves an element, and returns it. */
 function move(name: string): ItemCommand["run"] {
-  return (items, words) => {
-    const [, from = none, ...rest] = words.slice(0, -1);
-    secondsOf(words.at(-1));
+  return (items, args) => {
+    const [, from = none, ...rest] = args.slice(0, -1);
+    secondsOf(args.at(-1));
     const isUsable = usable(items, [from], "list").length > 0;
     const moved = isUsable ? run(items, name, [from, ...rest]) : null;
     if (moved === null) nothingIn(items, [from], "list");
@@ -89,8 +89,8 @@ function move(name: string): ItemCommand["run"] {
   };
 }
 
-const last = { writes: true, waitMs: (words: Args) => secondsOf(words.at(-1)) } as const;
-const first = { writes: true, waitMs: (words: Args) => secondsOf(words[1]) } as const;
+const last = { writes: true, waitMs: (args: Args) => secondsOf(args.at(-1)) } as const;
+const first = { writes: true, waitMs: (args: Args) => secondsOf(args[1]) } as const;
 const each = { ...last, keys: { first: 1, last: -2, step: 1 } } as const;
 const two = { ...last, keys: { first: 1, last: 2, step: 1 } } as const;
 const counted = { ...first, keys: { count: 2 } } as const;

@@ -10,11 +10,12 @@ import type { Reply } from "../../resp/reply.js";
 import { type Args, crossSlot, textOf, unsupported, upper, wrongArity } from "../types/args.js";
 import type { Items } from "../types/items.js";
 
-/** Where the keys are among the words. `last` counts from the end if it is negative. */
+/** Where the keys are among the arguments. `last` counts from the end if it is negative. */
 export type KeyIndexes =
   | { readonly first: number; readonly last: number; readonly step: number }
   /**
-   * The word at `count` says how many keys follow it. The result may go to one more, at `store`.
+   * The argument at `count` says how many keys follow it. The result may go to one more, at
+   * `store`.
    */
   | { readonly count: number; readonly store?: number; readonly step?: number }
   /** The first half of what stands behind the word STREAMS. */
@@ -46,7 +47,7 @@ export type SlotOf = (key: Uint8Array) => Slot;
 export type Described = {
   /** In lower case. */
   readonly name: string;
-  /** The number of words; a negative one is the least. */
+  /** The number of arguments; a negative one is the least. */
   readonly arity: number;
   readonly group: CommandGroup;
   readonly summary: string;
@@ -54,26 +55,29 @@ export type Described = {
   readonly keys?: KeyIndexes | undefined;
   /** Whether it may change items. */
   readonly writes?: boolean | undefined;
-  /** For commands whose second word chooses what to do: those words in lower case, with arity. */
+  /**
+   * For commands whose second argument chooses what to do: those arguments in lower case, with
+   * arity.
+   */
   readonly parts?: Readonly<Record<string, number>> | undefined;
   /**
    * Lets a transaction fail before its first effect.
    * @throws {CacheError} when the command would be rejected for its arguments alone
    */
-  readonly precheck?: ((words: Args, slotOf: SlotOf) => void) | undefined;
+  readonly precheck?: ((args: Args, slotOf: SlotOf) => void) | undefined;
 };
 
 /** A command on items of one slot. It runs alone or as a part of a step. */
 export type ItemCommand = Described & {
   /** @throws {CommandError} before it has changed anything */
-  readonly run: (items: Items, words: Args) => Reply;
+  readonly run: (items: Items, args: Args) => Reply;
   /** Whether it returns the elements of one collection, which may be many; see long-reads.ts. */
   readonly isLong?: boolean | undefined;
   /**
    * Milliseconds for which it waits if it finds nothing; 0 = without end, undefined = not at all.
-   * @throws {CommandError} when the words name no time
+   * @throws {CommandError} when the arguments name no time
    */
-  readonly waitMs?: ((words: Args) => number | undefined) | undefined;
+  readonly waitMs?: ((args: Args) => number | undefined) | undefined;
   /** How to join the replies when the keys are in several slots; absent = that is refused. */
   readonly spread?: "list" | "sum" | "ok" | undefined;
   /** Whether its lookups count as hits or misses. Default: unless it writes. */
@@ -96,9 +100,7 @@ export function itemCommands(
     const { keys = oneKey, writes, parts, precheck, isLong, waitMs, spread } = row;
     const help = parts && helpOf(name, parts);
     const run: ItemCommand["run"] =
-      help === undefined
-        ? row.run
-        : (items, words) => (isHelp(words) ? help : row.run(items, words));
+      help === undefined ? row.run : (items, args) => (isHelp(args) ? help : row.run(items, args));
     // Every command has every field, so that V8 sees one object layout.
     return {
       name,
@@ -128,18 +130,18 @@ export function removal(run: ItemCommand["run"]): Row {
     writes: true,
     run: (items, args) => {
       // ⚑ removal-awaits-replicas
-      items.awaitCopies();
+      items.awaitReplicas();
       return run(items, args);
     },
   };
 }
 
-/** Whether the second word asks what the command can do. */
+/** Whether the second argument asks what the command can do. */
 export function isHelp([, second]: Args): boolean {
   return second?.length === 4 && textOf(second).toLowerCase() === "help";
 }
 
-/** The answer to that. */
+/** The response to that. */
 export function helpOf(name: string, parts: NonNullable<Described["parts"]>): Reply {
   const head = `${name.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`;
   const lines = [head, ...Object.keys(parts).map((part) => part.toUpperCase()), "HELP"];
@@ -147,35 +149,35 @@ export function helpOf(name: string, parts: NonNullable<Described["parts"]>): Re
 }
 
 /** The indexes of the keys that a request names. */
-export function keyIndexesOf({ keys }: Described, words: Args): number[] {
+export function keyIndexesOf({ keys }: Described, args: Args): number[] {
   if (keys === undefined) return [];
   const indexes: number[] = [];
   if ("half" in keys) {
-    const head = words.findIndex((word) => upper(word) === keys.half);
-    const count = head < 0 ? 0 : Math.floor((words.length - head - 1) / 2);
+    const head = args.findIndex((arg) => upper(arg) === keys.half);
+    const count = head < 0 ? 0 : Math.floor((args.length - head - 1) / 2);
     return Array.from({ length: count }, (_, at) => head + 1 + at);
   }
   if ("count" in keys) {
     if (keys.store !== undefined) indexes.push(keys.store);
-    const count = Number(textOf(words[keys.count] ?? new Uint8Array(0)));
+    const count = Number(textOf(args[keys.count] ?? new Uint8Array(0)));
     const { step = 1 } = keys;
     const end = keys.count + 1 + (Number.isInteger(count) ? count * step : 0);
     // The command itself refuses a wrong number.
-    if (end > words.length) return indexes;
+    if (end > args.length) return indexes;
     for (let at = keys.count + 1; at < end; at += step) indexes.push(at);
     return indexes;
   }
   // A command with an incomplete pair must reach one slot unsplit, where it is rejected.
-  if (keys.last === -1 && (words.length - keys.first) % keys.step !== 0) return [keys.first];
-  const last = keys.last < 0 ? words.length + keys.last : Math.min(keys.last, words.length - 1);
+  if (keys.last === -1 && (args.length - keys.first) % keys.step !== 0) return [keys.first];
+  const last = keys.last < 0 ? args.length + keys.last : Math.min(keys.last, args.length - 1);
   for (let at = keys.first; at <= last; at += keys.step) indexes.push(at);
   return indexes;
 }
 
-export function keysOf(command: Described, words: Args): Uint8Array[] {
-  if (command.keys === oneKey) return words[1] === undefined ? [] : [words[1]];
+export function keysOf(command: Described, args: Args): Uint8Array[] {
+  if (command.keys === oneKey) return args[1] === undefined ? [] : [args[1]];
   const keys: Uint8Array[] = [];
-  for (const at of keyIndexesOf(command, words)) if (words[at] !== undefined) keys.push(words[at]);
+  for (const at of keyIndexesOf(command, args)) if (args[at] !== undefined) keys.push(args[at]);
   return keys;
 }
 
@@ -185,24 +187,24 @@ export function demand(problem: Problem | undefined): void {
 }
 
 /** @throws {CacheError} when the keys are in several slots */
-export function demandOneSlot(keys: readonly Uint8Array[], slotOf: SlotOf): void {
+export function requireOneSlot(keys: readonly Uint8Array[], slotOf: SlotOf): void {
   if (keys.length > 1 && new Set(keys.map(slotOf)).size > 1) throw unsupported(crossSlot);
 }
 
-function fits(arity: number, words: number): boolean {
-  return arity < 0 ? words >= -arity : words === arity;
+function fits(arity: number, args: number): boolean {
+  return arity < 0 ? args >= -arity : args === arity;
 }
 
-/** Why a request is malformed, in Redis' words; undefined = it is not. */
-export function malformed({ name, arity, parts }: Described, words: Args): string | undefined {
-  if (!fits(arity, words.length)) return wrongArity(name);
-  const second = words[1];
+/** Why a request is malformed, with Redis' error text; undefined = it is not. */
+export function malformed({ name, arity, parts }: Described, args: Args): string | undefined {
+  if (!fits(arity, args.length)) return wrongArity(name);
+  const second = args[1];
   if (parts === undefined || second === undefined) return undefined;
-  if (isHelp(words)) return words.length === 2 ? undefined : wrongArity(`${name}|help`);
+  if (isHelp(args)) return args.length === 2 ? undefined : wrongArity(`${name}|help`);
   const part = textOf(second).toLowerCase();
   const needed = Object.hasOwn(parts, part) ? parts[part] : undefined;
   if (needed === undefined) {
     return `ERR unknown subcommand '${textOf(second)}'. Try ${name.toUpperCase()} HELP.`;
   }
-  return fits(needed, words.length) ? undefined : wrongArity(`${name}|${part}`);
+  return fits(needed, args.length) ? undefined : wrongArity(`${name}|${part}`);
 }

@@ -105,7 +105,7 @@ function decode({ work, wall }: Items, payload: Buffer): Part[] {
   if (end < 1 || payload.readBigUInt64LE(end + versionBytes) !== checksumOf(payload)) {
     throw new CommandError(badPayload);
   }
-  const maker = payload.readUInt16LE(end) >= versions.firstValkey ? "Valkey" : "Redis";
+  const vendor = payload.readUInt16LE(end) >= versions.firstValkey ? "Valkey" : "Redis";
   const input = new RdbInput(
     memorySource(payload.subarray(0, end)),
     () => wall,
@@ -114,7 +114,7 @@ function decode({ work, wall }: Items, payload: Buffer): Part[] {
   const parts: Part[] = [];
   try {
     const type = input.byte();
-    const read = valueReaderOf(type, maker);
+    const read = valueReaderOf(type, vendor);
     if (read === undefined) throw new DamagedFile(`unknown type ${type}`);
     for (const part of read(input)) {
       work.spendBytes(sizeOf(part));

@@ -27,7 +27,7 @@ function deadlineIn(hash: Hash, field: string): Deadline | undefined {
   return hash instanceof ExpiringHash ? hash.deadlineOf(field) : undefined;
 }
 
-/** Gives a field that is there a deadline, or deletes it if that has passed. */
+/** Gives an existing field a deadline, or deletes it if that has passed. */
 function expireField(items: Items, hash: ExpiringHash, field: string, wall: number): number {
   if (wall <= items.wall) return hash.delete(field) ? outcomes.deleted : outcomes.absent;
   hash.setDeadline(field, { at: Math.floor(items.now) + wall - items.wall, wall });
@@ -35,18 +35,18 @@ function expireField(items: Items, hash: ExpiringHash, field: string, wall: numb
 }
 
 function expire(unitMs: 1 | 1000, isDate: boolean): ItemCommand["run"] {
-  return (items, words) => {
-    const [, key = none] = words;
+  return (items, args) => {
+    const [, key = none] = args;
     const isThere = items.hash(key).size > 0;
-    const wall = dateAt(words, 2, { unitMs, isDate }, items.wall);
-    const { fields, condition } = expireOptions(words);
+    const wall = dateAt(args, 2, { unitMs, isDate }, items.wall);
+    const { fields, condition } = expireOptions(args);
     if (!isThere) return fields.map(() => outcomes.absent);
     const hash = items.expiringHash(key);
     const replies = fields.map((field) => {
       if (!hash.has(field)) return outcomes.absent;
       const present = hash.deadlineOf(field)?.wall ?? Number.POSITIVE_INFINITY;
       if (conditions.get(condition)?.(wall, present) === false) return outcomes.unchanged;
-      if (wall < present) items.awaitCopies();
+      if (wall < present) items.awaitReplicas();
       return expireField(items, hash, field, wall);
     });
     if (replies.some((outcome) => outcome > 0)) items.putHash(key, hash);
@@ -54,10 +54,10 @@ function expire(unitMs: 1 | 1000, isDate: boolean): ItemCommand["run"] {
   };
 }
 
-function getAndDelete(items: Items, words: Args): Reply {
-  const [, key = none] = words;
+function getAndDelete(items: Items, args: Args): Reply {
+  const [, key = none] = args;
   const hash = items.hash(key);
-  const values = fieldsOf(words).map((field) => {
+  const values = fieldsOf(args).map((field) => {
     const value = hash.get(field)?.slice() ?? null;
     if (value !== null) hash.delete(field);
     return value;
@@ -66,17 +66,18 @@ function getAndDelete(items: Items, words: Args): Reply {
   return values;
 }
 
-function getAndExpire(items: Items, words: Args): Reply {
-  const [, key = none] = words;
+function getAndExpire(items: Items, args: Args): Reply {
+  const [, key = none] = args;
   const present = items.hash(key);
-  const { fields, expiry } = accessOptions(words, "HGETEX", items.wall);
+  const { fields, expiry } = accessOptions(args, "HGETEX", items.wall);
   const hash = typeof expiry === "number" && present.size > 0 ? items.expiringHash(key) : present;
   let event: string | undefined;
   const values = fields.map(textOf).map((field) => {
     const value = hash.get(field) ?? null;
     if (value === null || !(hash instanceof ExpiringHash)) return value;
     if (typeof expiry === "number") {
-      if (expiry < (hash.deadlineOf(field)?.wall ?? Number.POSITIVE_INFINITY)) items.awaitCopies();
+      if (expiry < (hash.deadlineOf(field)?.wall ?? Number.POSITIVE_INFINITY))
+        items.awaitReplicas();
       event = expireField(items, hash, field, expiry) === outcomes.deleted ? "hdel" : "hexpire";
     } else if (expiry === "PERSIST" && hash.deadlineOf(field) !== undefined) {
       hash.setDeadline(field, undefined);
@@ -90,9 +91,9 @@ function getAndExpire(items: Items, words: Args): Reply {
   return values;
 }
 
-function setAndExpire(items: Items, words: Args): Reply {
-  const [, key = none] = words;
-  const { fields: pairs, expiry, condition } = accessOptions(words, "HSETEX", items.wall);
+function setAndExpire(items: Items, args: Args): Reply {
+  const [, key = none] = args;
+  const { fields: pairs, expiry, condition } = accessOptions(args, "HSETEX", items.wall);
   const hash = typeof expiry === "number" ? items.expiringHash(key) : items.hash(key);
   const fields = pairs.filter((_, at) => at % 2 === 0).map(textOf);
   const fails = (field: string): boolean => hash.has(field) === (condition === "FNX");
@@ -111,9 +112,9 @@ function setAndExpire(items: Items, words: Args): Reply {
 
 /** @param show what the client gets of a deadline */
 function timeLeft(show: (deadline: Deadline, now: number) => number): ItemCommand["run"] {
-  return (items, words) => {
-    const hash = items.hash(words[1] ?? none);
-    return fieldsOf(words).map((field) => {
+  return (items, args) => {
+    const hash = items.hash(args[1] ?? none);
+    return fieldsOf(args).map((field) => {
       if (!hash.has(field)) return outcomes.absent;
       const deadline = deadlineIn(hash, field);
       return deadline === undefined ? outcomes.endless : Math.ceil(show(deadline, items.now));
@@ -121,10 +122,10 @@ function timeLeft(show: (deadline: Deadline, now: number) => number): ItemComman
   };
 }
 
-function persist(items: Items, words: Args): Reply {
-  const [, key = none] = words;
+function persist(items: Items, args: Args): Reply {
+  const [, key = none] = args;
   const hash = items.hash(key);
-  const replies = fieldsOf(words).map((field) => {
+  const replies = fieldsOf(args).map((field) => {
     if (!hash.has(field)) return outcomes.absent;
     if (!(hash instanceof ExpiringHash) || !hash.deadlineOf(field)) return outcomes.endless;
     hash.setDeadline(field, undefined);

@@ -24,60 +24,60 @@ const units = new Map<string, Unit>([
 ]);
 
 /** The time at an index, in milliseconds since 1970. @throws {CommandError} when it is invalid */
-export function dateAt(words: Args, at: number, { unitMs, isDate }: Unit, now: number): number {
-  const given = integerOf(words[at]);
+export function dateAt(args: Args, at: number, { unitMs, isDate }: Unit, now: number): number {
+  const given = integerOf(args[at]);
   if (given < 0) throw new CommandError("ERR invalid expire time, must be >= 0");
   const wall = given * unitMs + (isDate ? 0 : now);
   if (wall <= wallMax) return wall;
-  const name = textOf(words[0] ?? emptyBytes).toLowerCase();
+  const name = textOf(args[0] ?? emptyBytes).toLowerCase();
   throw new CommandError(`ERR invalid expire time in '${name}' command`);
 }
 
 /** The fields of a command without options. @throws {CommandError} when it is malformed */
-export function fieldsOf(words: Args): string[] {
-  if (upper(words[2]) !== "FIELDS") {
+export function fieldsOf(args: Args): string[] {
+  if (upper(args[2]) !== "FIELDS") {
     throw new CommandError("ERR Mandatory argument FIELDS is missing or not at the right position");
   }
   const noCount = "ERR Number of fields must be a positive integer";
-  const count = Number(bigintOf(words[3], noCount));
+  const count = Number(bigintOf(args[3], noCount));
   if (count < 1) throw new CommandError(noCount);
-  if (count !== words.length - 4) {
+  if (count !== args.length - 4) {
     throw new CommandError("ERR The `numfields` parameter must match the number of arguments");
   }
-  return words.slice(4).map(textOf);
+  return args.slice(4).map(textOf);
 }
 
 type Syntax = {
   readonly from: number;
-  /** Words for each field. */
+  /** Arguments for each field. */
   readonly width: 1 | 2;
   readonly noCount: string;
-  /** Reads the option at an index. Returns how many words it has; 0 = it is unknown. */
+  /** Reads the option at an index. Returns how many arguments it has; 0 = it is unknown. */
   readonly option: (name: string, at: number) => number;
 };
 
-/** The words behind `FIELDS count`, which may stand anywhere among the options. */
-function amongOptions(words: Args, { from, width, noCount, option }: Syntax): Args {
+/** The arguments after `FIELDS count`, which may stand anywhere among the options. */
+function amongOptions(args: Args, { from, width, noCount, option }: Syntax): Args {
   let fields: Args | undefined;
-  for (let at = from; at < words.length; ) {
-    const name = upper(words[at]);
+  for (let at = from; at < args.length; ) {
+    const name = upper(args[at]);
     if (name !== "FIELDS") {
       const length = option(name, at);
       if (length === 0) {
-        throw new CommandError(`ERR unknown argument: ${textOf(words[at] ?? emptyBytes)}`);
+        throw new CommandError(`ERR unknown argument: ${textOf(args[at] ?? emptyBytes)}`);
       }
       at += length;
       continue;
     }
     if (fields !== undefined) throw new CommandError("ERR FIELDS keyword specified multiple times");
-    if (at + 2 >= words.length) {
+    if (at + 2 >= args.length) {
       throw new CommandError("ERR FIELDS requires at least numfields and one field argument");
     }
-    const count = Number(bigintOf(words[at + 1], noCount));
+    const count = Number(bigintOf(args[at + 1], noCount));
     if (count < 1) throw new CommandError(noCount);
     const end = at + 2 + count * width;
-    if (end > words.length) throw new CommandError("ERR wrong number of arguments");
-    fields = words.slice(at + 2, end);
+    if (end > args.length) throw new CommandError("ERR wrong number of arguments");
+    fields = args.slice(at + 2, end);
     at = end;
   }
   if (fields === undefined) throw new CommandError("ERR missing FIELDS argument");
@@ -85,7 +85,7 @@ function amongOptions(words: Args, { from, width, noCount, option }: Syntax): Ar
 }
 
 /** Of HEXPIRE and its variants; an empty `condition` = none. @throws {CommandError} */
-export function expireOptions(words: Args): { fields: string[]; condition: string } {
+export function expireOptions(args: Args): { fields: string[]; condition: string } {
   let condition = "";
   const option = (name: string): number => {
     if (!["NX", "XX", "GT", "LT"].includes(name)) return 0;
@@ -95,7 +95,7 @@ export function expireOptions(words: Args): { fields: string[]; condition: strin
     return 1;
   };
   const noCount = "ERR Parameter `numFields` should be greater than 0";
-  const fields = amongOptions(words, { from: 3, width: 1, noCount, option }).map(textOf);
+  const fields = amongOptions(args, { from: 3, width: 1, noCount, option }).map(textOf);
   return { fields, condition };
 }
 
@@ -109,7 +109,7 @@ export type AccessOptions = {
 
 /** Of HGETEX and HSETEX. @throws {CommandError} when they are malformed or exclude each other */
 export function accessOptions(
-  words: Args,
+  args: Args,
   command: "HGETEX" | "HSETEX",
   now: number,
 ): AccessOptions {
@@ -128,12 +128,12 @@ export function accessOptions(
     const unit = units.get(name);
     if (unit === undefined && name !== own) return 0;
     if (expiry !== undefined) throw onlyOne(`EX, PX, EXAT, PXAT or ${own}`);
-    if (unit !== undefined && at + 1 === words.length)
+    if (unit !== undefined && at + 1 === args.length)
       throw new CommandError("ERR missing expire time");
-    expiry = unit === undefined ? own : dateAt(words, at + 1, unit, now);
+    expiry = unit === undefined ? own : dateAt(args, at + 1, unit, now);
     return unit === undefined ? 1 : 2;
   };
   const noCount = "ERR invalid number of fields";
-  const fields = amongOptions(words, { from: 2, width: isSet ? 2 : 1, noCount, option });
+  const fields = amongOptions(args, { from: 2, width: isSet ? 2 : 1, noCount, option });
   return { fields, expiry, condition };
 }

@@ -16,7 +16,7 @@ import { distanceWithin, type Point, pointOf, rangesAround, type Shape } from ".
 import type { Items } from "../types/items.js";
 import { scoreOf } from "../types/score-range.js";
 import { SmallScores } from "../types/small-collections.js";
-import { demandOneSlot, type ItemCommand, itemCommands } from "./command.js";
+import { type ItemCommand, itemCommands, requireOneSlot } from "./command.js";
 import { distanceReply, pointAt, pointOfMember, pointReply, unitOf } from "./geo.js";
 
 const none = emptyBytes;
@@ -25,14 +25,14 @@ const none = emptyBytes;
 type Area = { readonly shape: Shape; readonly unit: number };
 
 type Search = {
-  /** Which word named the centre, and the area; undefined = none yet. */
+  /** Which argument named the centre, and the area; undefined = none yet. */
   from?: "FROMMEMBER" | "FROMLONLAT";
   by?: "BYRADIUS" | "BYBOX";
   centre?: Point;
   area?: Area;
   order?: "ASC" | "DESC";
   count?: number;
-  /** Options that are one word. */
+  /** Options that are one argument. */
   readonly flags: Set<string>;
   target?: Uint8Array;
 };
@@ -41,18 +41,18 @@ type Hit = { readonly member: string; readonly score: number; readonly distance:
 
 const details = ["WITHDIST", "WITHHASH", "WITHCOORD"];
 
-function circleAt(words: Args, at: number): Area {
-  const radius = scoreOf(words[at], "ERR need numeric radius");
+function circleAt(args: Args, at: number): Area {
+  const radius = scoreOf(args[at], "ERR need numeric radius");
   if (radius < 0) throw new CommandError("ERR radius cannot be negative");
-  const unit = unitOf(words[at + 1]);
+  const unit = unitOf(args[at + 1]);
   return { shape: { radius: radius * unit }, unit };
 }
 
-function boxAt(words: Args, at: number): Area {
-  const width = scoreOf(words[at], "ERR need numeric width");
-  const height = scoreOf(words[at + 1], "ERR need numeric height");
+function boxAt(args: Args, at: number): Area {
+  const width = scoreOf(args[at], "ERR need numeric width");
+  const height = scoreOf(args[at + 1], "ERR need numeric height");
   if (width < 0 || height < 0) throw new CommandError("ERR height or width cannot be negative");
-  const unit = unitOf(words[at + 2]);
+  const unit = unitOf(args[at + 2]);
   return { shape: { width: width * unit, height: height * unit }, unit };
 }
 
@@ -64,14 +64,15 @@ function centreAt(scores: Scores, member: Uint8Array | undefined): Point {
 }
 
 /**
- * Reads the option at an index into the search. Returns how many words it has; 0 = it is unknown.
+ * Reads the option at an index into the search. Returns how many arguments it has; 0 = it is
+ * unknown.
  */
-type OptionReader = (search: Search, words: Args, at: number, scores: Scores) => number;
+type OptionReader = (search: Search, args: Args, at: number, scores: Scores) => number;
 
-const commonOption: OptionReader = (search, words, at) => {
-  const option = upper(words[at]);
-  if (option === "COUNT" && at + 1 < words.length) {
-    search.count = integerOf(words[at + 1]);
+const commonOption: OptionReader = (search, args, at) => {
+  const option = upper(args[at]);
+  if (option === "COUNT" && at + 1 < args.length) {
+    search.count = integerOf(args[at + 1]);
     if (search.count <= 0) throw new CommandError("ERR COUNT must be > 0");
     return 2;
   }
@@ -81,8 +82,8 @@ const commonOption: OptionReader = (search, words, at) => {
   return 1;
 };
 
-const storeOption: OptionReader = (search, words, at) => {
-  const [option, target] = [upper(words[at]), words[at + 1]];
+const storeOption: OptionReader = (search, args, at) => {
+  const [option, target] = [upper(args[at]), args[at + 1]];
   if (target === undefined || (option !== "STORE" && option !== "STOREDIST")) return 0;
   search.target = target;
   search.flags.delete("STOREDIST");
@@ -90,24 +91,24 @@ const storeOption: OptionReader = (search, words, at) => {
   return 2;
 };
 
-const areaOption: OptionReader = (search, words, at, scores) => {
-  const option = upper(words[at]);
+const areaOption: OptionReader = (search, args, at, scores) => {
+  const option = upper(args[at]);
   if (option === "STOREDIST" && search.target !== undefined) {
     search.flags.add(option);
     return 1;
   }
   if (option === "FROMMEMBER" || option === "FROMLONLAT") {
     const length = option === "FROMMEMBER" ? 2 : 3;
-    if (at + length > words.length || (search.from ?? option) !== option) return 0;
+    if (at + length > args.length || (search.from ?? option) !== option) return 0;
     search.from = option;
-    search.centre = length === 2 ? centreAt(scores, words[at + 1]) : pointAt(words, at + 1);
+    search.centre = length === 2 ? centreAt(scores, args[at + 1]) : pointAt(args, at + 1);
     return length;
   }
   if (option !== "BYRADIUS" && option !== "BYBOX") return 0;
   const length = option === "BYRADIUS" ? 3 : 4;
-  if (at + length > words.length || (search.by ?? option) !== option) return 0;
+  if (at + length > args.length || (search.by ?? option) !== option) return 0;
   search.by = option;
-  search.area = length === 3 ? circleAt(words, at + 1) : boxAt(words, at + 1);
+  search.area = length === 3 ? circleAt(args, at + 1) : boxAt(args, at + 1);
   return length;
 };
 
@@ -116,21 +117,21 @@ type Syntax = {
   readonly keyAt: number;
   readonly optionsAt: number;
   /** What stands before the options. */
-  readonly head: (words: Args, scores: Scores) => Omit<Search, "flags">;
+  readonly head: (args: Args, scores: Scores) => Omit<Search, "flags">;
   readonly ownOption?: OptionReader;
 };
 
-/** @throws {CommandError} when the words are malformed */
-function searchOf(words: Args, scores: Scores, syntax: Syntax): Search & Area & { centre: Point } {
-  const search: Search = { flags: new Set(), ...syntax.head(words, scores) };
-  for (let at = syntax.optionsAt; at < words.length; ) {
+/** @throws {CommandError} when the arguments are malformed */
+function searchOf(args: Args, scores: Scores, syntax: Syntax): Search & Area & { centre: Point } {
+  const search: Search = { flags: new Set(), ...syntax.head(args, scores) };
+  for (let at = syntax.optionsAt; at < args.length; ) {
     const length =
-      commonOption(search, words, at, scores) || syntax.ownOption?.(search, words, at, scores);
+      commonOption(search, args, at, scores) || syntax.ownOption?.(search, args, at, scores);
     if (!length) throw new CommandError(syntaxError);
     at += length;
   }
   const { centre, area, flags, target, count } = search;
-  const name = textOf(words[0] ?? none);
+  const name = textOf(args[0] ?? none);
   if (target !== undefined && details.some((detail) => flags.has(detail))) {
     const what = syntax.keyAt === 2 ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS";
     const others = "WITHDIST, WITHHASH and WITHCOORD options";
@@ -178,12 +179,12 @@ function hitReply({ member, score, distance }: Hit, flags: ReadonlySet<string>):
 }
 
 function searching(syntax: Syntax): ItemCommand["run"] {
-  return (items, words) => {
-    const key = words[syntax.keyAt] ?? none;
+  return (items, args) => {
+    const key = args[syntax.keyAt] ?? none;
     const scores = items.scores(key);
-    const search = searchOf(words, scores, syntax);
+    const search = searchOf(args, scores, syntax);
     const { count, flags, target } = search;
-    if (target !== undefined) items.demandSameSlot(key, target);
+    if (target !== undefined) items.requireSameSlot(key, target);
     const all = hitsOf(items, scores, search);
     // A count asks for the nearest ones, unless any will do.
     const order = search.order ?? (count === undefined || flags.has("ANY") ? undefined : "ASC");
@@ -201,15 +202,15 @@ function searching(syntax: Syntax): ItemCommand["run"] {
 const aroundPoint: Syntax = {
   keyAt: 1,
   optionsAt: 6,
-  head: (words) => ({ centre: pointAt(words, 2), area: circleAt(words, 4) }),
+  head: (args) => ({ centre: pointAt(args, 2), area: circleAt(args, 4) }),
 };
 const aroundMember: Syntax = {
   keyAt: 1,
   optionsAt: 5,
-  head: (words, scores) => ({
-    centre: centreAt(scores, words[2]),
+  head: (args, scores) => ({
+    centre: centreAt(scores, args[2]),
     // Redis does not read the radius if the key is missing.
-    area: scores.size === 0 ? { shape: { radius: 0 }, unit: 1 } : circleAt(words, 3),
+    area: scores.size === 0 ? { shape: { radius: 0 }, unit: 1 } : circleAt(args, 3),
   }),
 };
 
@@ -218,10 +219,10 @@ function storing(syntax: Syntax): Pick<ItemCommand, "writes" | "run" | "precheck
   return {
     writes: true,
     run: searching({ ...syntax, ownOption: storeOption }),
-    precheck: (words, slotOf) => {
-      const options = words.slice(syntax.optionsAt);
+    precheck: (args, slotOf) => {
+      const options = args.slice(syntax.optionsAt);
       const target = options.findLast((_, at) => /^STORE(?:DIST)?$/.test(upper(options[at - 1])));
-      if (target !== undefined) demandOneSlot([words[syntax.keyAt] ?? none, target], slotOf);
+      if (target !== undefined) requireOneSlot([args[syntax.keyAt] ?? none, target], slotOf);
     },
   };
 }

@@ -23,15 +23,15 @@ const none = emptyBytes;
 const metersByUnit = new Map(Object.entries({ M: 1, KM: 1000, FT: 0.3048, MI: 1609.34 }));
 
 /** The meters of a unit. @throws {CommandError} when it is unknown */
-export function unitOf(word: Uint8Array | undefined): number {
-  const meters = metersByUnit.get(upper(word));
+export function unitOf(arg: Uint8Array | undefined): number {
+  const meters = metersByUnit.get(upper(arg));
   if (meters !== undefined) return meters;
   throw new CommandError("ERR unsupported unit provided. please use M, KM, FT, MI");
 }
 
-/** The point that two words name. @throws {CommandError} when it is not on the map */
-export function pointAt(words: Args, at: number): Point {
-  const [longitude, latitude] = [scoreOf(words[at]), scoreOf(words[at + 1])];
+/** The point that two arguments name. @throws {CommandError} when it is not on the map */
+export function pointAt(args: Args, at: number): Point {
+  const [longitude, latitude] = [scoreOf(args[at]), scoreOf(args[at + 1])];
   if (Math.abs(longitude) <= longitudeMax && Math.abs(latitude) <= latitudeMax) {
     return { longitude, latitude };
   }
@@ -52,24 +52,24 @@ export function distanceReply(distance: number): Reply {
   return distance.toFixed(4);
 }
 
-function add(items: Items, words: Args): Reply {
+function add(items: Items, args: Args): Reply {
   let first = 2;
-  while (["NX", "XX", "CH"].includes(upper(words[first]))) first++;
-  const options = words.slice(2, first).map(upper);
+  while (["NX", "XX", "CH"].includes(upper(args[first]))) first++;
+  const options = args.slice(2, first).map(upper);
   const isContrary = options.includes("NX") && options.includes("XX");
-  if ((words.length - first) % 3 !== 0 || isContrary) throw new CommandError(syntaxError);
-  const scored = words.slice(0, first);
-  for (let at = first; at < words.length; at += 3) {
-    scored.push(bytesOf(String(scoreOfPoint(pointAt(words, at)))), words[at + 2] ?? none);
+  if ((args.length - first) % 3 !== 0 || isContrary) throw new CommandError(syntaxError);
+  const scored = args.slice(0, first);
+  for (let at = first; at < args.length; at += 3) {
+    scored.push(bytesOf(String(scoreOfPoint(pointAt(args, at)))), args[at + 2] ?? none);
   }
   return addScores(items, scored);
 }
 
-function distance(items: Items, words: Args): Reply {
-  if (words.length > 5) throw new CommandError(syntaxError);
-  const unit = words.length === 5 ? unitOf(words[4]) : 1;
-  const scores = items.scores(words[1] ?? none);
-  const [from, to] = [pointOfMember(scores, words[2]), pointOfMember(scores, words[3])];
+function distance(items: Items, args: Args): Reply {
+  if (args.length > 5) throw new CommandError(syntaxError);
+  const unit = args.length === 5 ? unitOf(args[4]) : 1;
+  const scores = items.scores(args[1] ?? none);
+  const [from, to] = [pointOfMember(scores, args[2]), pointOfMember(scores, args[3])];
   return from && to ? distanceReply(distanceOf(from, to) / unit) : null;
 }
 

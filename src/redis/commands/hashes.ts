@@ -21,13 +21,13 @@ import { scanItem } from "./item-scan.js";
 const none = emptyBytes;
 
 /** Returns how many fields are new. */
-function setFields(items: Items, words: Args): number {
-  const [name = none, key = none] = words;
-  if (words.length % 2 === 1) throw new CommandError(wrongArity(textOf(name).toLowerCase()));
+function setFields(items: Items, args: Args): number {
+  const [name = none, key = none] = args;
+  if (args.length % 2 === 1) throw new CommandError(wrongArity(textOf(name).toLowerCase()));
   const hash = items.hash(key);
   const before = hash.size;
-  for (let at = 2; at < words.length; at += 2) {
-    hash.set(textOf(words[at] ?? none), words[at + 1] ?? none);
+  for (let at = 2; at < args.length; at += 2) {
+    hash.set(textOf(args[at] ?? none), args[at + 1] ?? none);
   }
   items.putHash(key, hash);
   return hash.size - before;
@@ -46,9 +46,9 @@ function change(
   return value;
 }
 
-function incrby(items: Items, words: Args): Reply {
-  const delta = bigintOf(words[3]);
-  const value = change(items, words, (present) => {
+function incrby(items: Items, args: Args): Reply {
+  const delta = bigintOf(args[3]);
+  const value = change(items, args, (present) => {
     const old = present === undefined ? 0n : bigintOf(present, "ERR hash value is not an integer");
     const sum = old + delta;
     if (BigInt.asIntN(64, sum) === sum) return String(sum);
@@ -57,11 +57,11 @@ function incrby(items: Items, words: Args): Reply {
   return BigInt(textOf(value));
 }
 
-function randomFields(items: Items, words: Args): Reply {
-  const [, key = none, count, option] = words;
+function randomFields(items: Items, args: Args): Reply {
+  const [, key = none, count, option] = args;
   const hash = items.hash(key);
   if (count === undefined) return someOf(hash, 1, items).map(([name]) => name)[0] ?? null;
-  if (words.length > 4 || (option !== undefined && upper(option) !== "WITHVALUES")) {
+  if (args.length > 4 || (option !== undefined && upper(option) !== "WITHVALUES")) {
     throw new CommandError(syntaxError);
   }
   const chosen = someOf(hash, integerOf(count), items);
@@ -76,8 +76,8 @@ export const hashCommands = itemCommands("hash", {
     "Sets fields of a hash.",
     {
       writes: true,
-      run: (items, words) => {
-        setFields(items, words);
+      run: (items, args) => {
+        setFields(items, args);
         return ok;
       },
     },
@@ -87,9 +87,9 @@ export const hashCommands = itemCommands("hash", {
     "Sets a field of a hash if it does not exist.",
     {
       writes: true,
-      run: (items, words) => {
-        const [, key = none, field = none] = words;
-        return items.hash(key).has(textOf(field)) ? 0 : setFields(items, words);
+      run: (items, args) => {
+        const [, key = none, field = none] = args;
+        return items.hash(key).has(textOf(field)) ? 0 : setFields(items, args);
       },
     },
   ],
@@ -167,11 +167,11 @@ export const hashCommands = itemCommands("hash", {
     "Increments a floating-point field of a hash.",
     {
       writes: true,
-      run: (items, words) => {
+      run: (items, args) => {
         const infinite = "ERR value is NaN or Infinity";
-        const delta = decimalOf(words[3], "ERR value is not a valid float");
+        const delta = decimalOf(args[3], "ERR value is not a valid float");
         if (delta === "infinite") throw new CommandError(infinite);
-        return change(items, words, (present) => {
+        return change(items, args, (present) => {
           const old =
             present === undefined ? 0n : decimalOf(present, "ERR hash value is not a float");
           return sumText(old, delta, infinite);
@@ -184,10 +184,10 @@ export const hashCommands = itemCommands("hash", {
     -3,
     "Iterates over the fields of a hash with a cursor.",
     {
-      run: (items, words) =>
+      run: (items, args) =>
         scanItem(
-          { words, work: items.work },
-          () => items.hash(words[1] ?? none),
+          { args, work: items.work },
+          () => items.hash(args[1] ?? none),
           ([name, value]) => [name, value],
           "NOVALUES",
         ),

@@ -7,7 +7,7 @@ import { Sketch, storedCount, withElements } from "../types/hyperloglog.js";
 import type { Items } from "../types/items.js";
 import { everyKey, itemCommands } from "./command.js";
 
-/** Reading a sketch takes about as long as reading so many elements of a collection. */
+/** Reading a sketch takes about as long as reading this many elements of a collection. */
 const elementsPerSketch = 200;
 const emptySketch = new Sketch().encode();
 
@@ -30,7 +30,7 @@ function add(items: Items, [, key = emptyBytes, ...elements]: Args): Reply {
   return 1;
 }
 
-/** Unlike Redis it does not store the count, so that copies and readers may ask for it. */
+/** Unlike Redis it does not store the count, so that replicas and readers may ask for it. */
 function count(items: Items, [, ...keys]: Args): Reply {
   const only = keys.length === 1 ? items.text(keys[0] ?? emptyBytes) : undefined;
   return (only && storedCount(only)) ?? unionOf(items, keys).count();

@@ -30,7 +30,7 @@ const taggedCommands = itemCommands("tags", {
   "holdfast.set": [
     -3,
     "Sets a string like SET, with optional trailing tags: TAGS a b.",
-    { writes: true, run: set, precheck: (words) => demand(tagsProblem(setOptions(words, 0).tags)) },
+    { writes: true, run: set, precheck: (args) => demand(tagsProblem(setOptions(args, 0).tags)) },
   ],
 });
 

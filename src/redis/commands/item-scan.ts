@@ -11,8 +11,8 @@ import type { Work } from "../types/work.js";
 type Shown = readonly [name: Uint8Array, ...rest: Reply[]];
 
 /** Elements that one call returns if the client does not say how many. */
-const usualCount = 10;
-/** A count is only a wish, so a larger one is no error. */
+const defaultCount = 10;
+/** A count is only a hint, so a larger one is not an error. */
 const countMax = 2000;
 
 /**
@@ -21,26 +21,26 @@ const countMax = 2000;
  * @throws {CommandError} when the options are malformed
  */
 export function scanItem<E>(
-  { words, work }: { readonly words: Args; readonly work: Work },
+  { args, work }: { readonly args: Args; readonly work: Work },
   open: () => Named<E>,
   show: (element: E) => Shown,
   bare?: string,
 ): Reply {
-  const cursor = textOf(words[2] ?? emptyBytes);
+  const cursor = textOf(args[2] ?? emptyBytes);
   if (!/^\d{1,20}$/.test(cursor)) throw new CommandError("ERR invalid cursor");
   const all = open();
-  // As in Redis, the options are not looked at when there is nothing to scan.
+  // As in Redis, the options are not examined when there is nothing to scan.
   if (all.size === 0) return ["0", []];
-  let count = usualCount;
+  let count = defaultCount;
   let pattern: Uint8Array | undefined;
   let isBare = false;
-  for (let at = 3; at < words.length; at++) {
-    const option = upper(words[at]);
+  for (let at = 3; at < args.length; at++) {
+    const option = upper(args[at]);
     if (option === bare) {
       isBare = true;
       continue;
     }
-    const value = words[++at];
+    const value = args[++at];
     if (value === undefined) throw new CommandError(syntaxError);
     if (option === "MATCH") pattern = value;
     else if (option !== "COUNT" || integerOf(value) < 1) throw new CommandError(syntaxError);

@@ -27,24 +27,24 @@ export type ScanOptions = {
 };
 
 /** The shard's other namespaces and its pages count as looks, too. */
-const looksMin = 64;
+const visitsMin = 64;
 
-/** @throws {CommandError} when the words of a SCAN are malformed */
-export function scanOptions(words: Args): ScanOptions {
-  const text = textOf(words[1] ?? emptyBytes);
+/** @throws {CommandError} when the arguments of a SCAN are malformed */
+export function scanOptions(args: Args): ScanOptions {
+  const text = textOf(args[1] ?? emptyBytes);
   const cursor = Number(text);
   if (!/^\d{1,16}$/.test(text) || !Number.isSafeInteger(cursor)) {
     throw new CommandError("ERR invalid cursor");
   }
   let [count, pattern, hasTypes]: [number, Uint8Array, boolean] = [10, emptyBytes, false];
   let kind: ValueKind | undefined;
-  for (let at = 2; at < words.length; at++) {
-    const option = upper(words[at]);
+  for (let at = 2; at < args.length; at++) {
+    const option = upper(args[at]);
     if (option === "WITHTYPE") {
       hasTypes = true;
       continue;
     }
-    const value = words[++at];
+    const value = args[++at];
     if (value === undefined) throw new CommandError(syntaxError);
     if (option === "MATCH") pattern = value;
     else if (option === "COUNT") count = integerOf(value);
@@ -61,20 +61,20 @@ function keysFrom(
   { cursor: from, count, pattern }: Pick<ScanOptions, "cursor" | "count" | "pattern">,
 ): [cursor: number, keys: Uint8Array[]] {
   const keys: Uint8Array[] = [];
-  let [cursor, left] = [from, Math.max(count, looksMin)];
+  let [cursor, left] = [from, Math.max(count, visitsMin)];
   do {
-    const looks = Math.min(left, limits.scanLooksMax);
-    const page = items.keys(cursor, looks, pattern);
+    const visits = Math.min(left, limits.scanLooksMax);
+    const page = items.keys(cursor, visits, pattern);
     for (const key of page.keys) keys.push(key);
     cursor = page.cursor;
-    left -= looks;
+    left -= visits;
   } while (cursor !== 0 && left > 0);
   return [cursor, keys];
 }
 
-/** @throws {CommandError} when the words are malformed */
-export function scanKeys(items: Items, words: Args): Reply {
-  const { kind, hasTypes, ...options } = scanOptions(words);
+/** @throws {CommandError} when the arguments are malformed */
+export function scanKeys(items: Items, args: Args): Reply {
+  const { kind, hasTypes, ...options } = scanOptions(args);
   const pattern = options.pattern.length === 0 ? bytesOf("*") : options.pattern;
   const [cursor, found] = keysFrom(items, { ...options, pattern });
   const keys = kind === undefined ? found : found.filter((key) => items.kind(key) === kind);

@@ -40,10 +40,10 @@ function mayExpire(options: ReadonlySet<string>, ms: number, present: number): b
 const noOptions: ReadonlySet<string> = new Set();
 
 /** @throws {CommandError} when they are unknown or exclude each other */
-function expireOptions(words: Args): ReadonlySet<string> {
-  if (words.length === 3) return noOptions;
-  const options = new Set(words.slice(3).map(upper));
-  const wrong = words.slice(3).find((one) => !["NX", "XX", "GT", "LT"].includes(upper(one)));
+function expireOptions(args: Args): ReadonlySet<string> {
+  if (args.length === 3) return noOptions;
+  const options = new Set(args.slice(3).map(upper));
+  const wrong = args.slice(3).find((one) => !["NX", "XX", "GT", "LT"].includes(upper(one)));
   if (wrong !== undefined) throw new CommandError(`ERR Unsupported option ${textOf(wrong)}`);
   if (options.has("NX") && options.size > 1) {
     throw new CommandError("ERR NX and XX, GT or LT options at the same time are not compatible");
@@ -56,13 +56,13 @@ function expireOptions(words: Args): ReadonlySet<string> {
 
 function expire(unitMs: 1 | 1000, isDate: boolean) {
   const command = `${unitMs === 1 ? "p" : ""}expire${isDate ? "at" : ""}`;
-  return (items: Items, words: Args): Reply => {
-    const [, key = none, time] = words;
-    const options = expireOptions(words);
+  return (items: Items, args: Args): Reply => {
+    const [, key = none, time] = args;
+    const options = expireOptions(args);
     const ms = lifetimeOf(time, { unitMs, isDate, command, wall: items.wall });
     const present = items.ttlOf(key);
     // Like DEL: a load may be running, or a linked cluster may have the key.
-    if (present === undefined && ms <= 0 && words.length === 3) items.invalidate(key);
+    if (present === undefined && ms <= 0 && args.length === 3) items.invalidate(key);
     if (present === undefined || !mayExpire(options, ms, present)) return 0;
     items.expireIn(key, ms);
     return 1;
@@ -85,22 +85,22 @@ function rename(items: Items, from: Uint8Array, to: Uint8Array): boolean {
 }
 
 /** Whether COPY may replace its target. @throws {CacheError} when it names another database */
-export function copyReplaces(words: Args): boolean {
+export function copyReplaces(args: Args): boolean {
   let replaces = false;
-  for (let at = 3; at < words.length; at++) {
-    const option = upper(words[at]);
+  for (let at = 3; at < args.length; at++) {
+    const option = upper(args[at]);
     if (option === "REPLACE") replaces = true;
-    else if (option === "DB" && at + 1 < words.length) {
-      integerOf(words[++at]);
+    else if (option === "DB" && at + 1 < args.length) {
+      integerOf(args[++at]);
       throw unsupported("ERR COPY to another database is not supported by Holdfast");
     } else throw new CommandError(syntaxError);
   }
   return replaces;
 }
 
-function copy(items: Items, words: Args): Reply {
-  const [, from = none, to = none] = words;
-  const replaces = copyReplaces(words);
+function copy(items: Items, args: Args): Reply {
+  const [, from = none, to = none] = args;
+  const replaces = copyReplaces(args);
   if (bytesEqual(from, to)) {
     throw new CommandError("ERR source and destination objects are the same");
   }
@@ -110,7 +110,9 @@ function copy(items: Items, words: Args): Reply {
   return 1;
 }
 
-/** Up to so many elements, each of at most so many bytes, Redis keeps a collection in one piece. */
+/**
+ * Up to this many elements, each of at most this many bytes, Redis keeps a collection in one piece.
+ */
 const smallBytes = 64;
 const smallSizes = { hash: 512, set: 128, zset: 128 } as const;
 const smallListBytes = 8192;
@@ -182,7 +184,7 @@ function memoryUsage(items: Items, [, , key = none, ...options]: Args): Reply {
 }
 
 const two = { first: 1, last: 2, step: 1 } as const;
-const behindWord = { first: 2, last: 2, step: 1 } as const;
+const afterSubcommand = { first: 2, last: 2, step: 1 } as const;
 const noSuchKey = "ERR no such key";
 
 export const keyCommands = itemCommands("generic", {
@@ -276,7 +278,7 @@ export const keyCommands = itemCommands("generic", {
     -2,
     "Returns the encoding (ENCODING) or access frequency (FREQ) of a value.",
     {
-      keys: behindWord,
+      keys: afterSubcommand,
       parts: { encoding: 3, freq: 3, idletime: 3, refcount: 3 },
       run: object,
     },
@@ -285,7 +287,7 @@ export const keyCommands = itemCommands("generic", {
     -2,
     "Returns the bytes that a key uses (MEMORY USAGE).",
     {
-      keys: behindWord,
+      keys: afterSubcommand,
       parts: { usage: -3 },
       run: memoryUsage,
     },

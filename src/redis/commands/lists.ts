@@ -24,20 +24,20 @@ const notPositive = "ERR value is out of range, must be positive";
 const parts = "read it in parts with LRANGE";
 
 function push(end: End, needsList: boolean): ItemCommand["run"] {
-  return (items, words) => {
-    const key = words[1] ?? none;
+  return (items, args) => {
+    const key = args[1] ?? none;
     const list = items.list(key);
     if (needsList && list.size === 0) return 0;
-    list.push(end, words.slice(2));
+    list.push(end, args.slice(2));
     items.putList(key, list);
     return list.size;
   };
 }
 
 function pop(end: End): ItemCommand["run"] {
-  return (items, words) => {
-    const [, key = none, wanted] = words;
-    if (words.length > 3) throw new CommandError(wrongArity(end === "LEFT" ? "lpop" : "rpop"));
+  return (items, args) => {
+    const [, key = none, wanted] = args;
+    if (args.length > 3) throw new CommandError(wrongArity(end === "LEFT" ? "lpop" : "rpop"));
     const count = wanted === undefined ? 1 : Number(bigintOf(wanted, notPositive));
     if (count < 0) throw new CommandError(notPositive);
     const list = items.list(key);
@@ -49,14 +49,14 @@ function pop(end: End): ItemCommand["run"] {
   };
 }
 
-function endOf(word: Uint8Array | undefined): End {
-  const end = upper(word);
+function endOf(arg: Uint8Array | undefined): End {
+  const end = upper(arg);
   if (end === "LEFT" || end === "RIGHT") return end;
   throw new CommandError(syntaxError);
 }
 
-function popFirst(items: Items, words: Args): Reply {
-  const { keys, rest } = keysBehind(words, 1);
+function popFirst(items: Items, args: Args): Reply {
+  const { keys, rest } = keysBehind(args, 1);
   const [end, option, given] = rest;
   const from = endOf(end);
   if (rest.length !== 1 && (rest.length !== 3 || upper(option) !== "COUNT")) {
@@ -97,7 +97,7 @@ const searchedAtOnce = 32;
 type Search = {
   readonly value: Uint8Array;
   readonly from: End;
-  /** It ends after so many matches, and after so many elements. */
+  /** It ends after this many matches, and after this many elements. */
   readonly matchesMax: number;
   readonly lookedMax?: number;
 };
@@ -155,23 +155,23 @@ const noRank =
   "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
   "or use negative to start from the end of the list";
 
-function lpos(items: Items, words: Args): Reply {
-  const [, key = none, value = none] = words;
+function lpos(items: Items, args: Args): Reply {
+  const [, key = none, value = none] = args;
   let [rank, length] = [1, 0];
   let count: number | undefined;
-  const notNegative = (word: Uint8Array | undefined, name: string): number => {
+  const notNegative = (arg: Uint8Array | undefined, name: string): number => {
     const failure = `ERR ${name} can't be negative`;
-    const given = Number(bigintOf(word, failure));
+    const given = Number(bigintOf(arg, failure));
     if (given < 0) throw new CommandError(failure);
     return given;
   };
-  for (let at = 3; at < words.length; at += 2) {
-    const option = upper(words[at]);
-    const word = words[at + 1];
-    if (word === undefined) throw new CommandError(syntaxError);
-    if (option === "RANK") rank = integerOf(word);
-    else if (option === "COUNT") count = notNegative(word, "COUNT");
-    else if (option === "MAXLEN") length = notNegative(word, "MAXLEN");
+  for (let at = 3; at < args.length; at += 2) {
+    const option = upper(args[at]);
+    const arg = args[at + 1];
+    if (arg === undefined) throw new CommandError(syntaxError);
+    if (option === "RANK") rank = integerOf(arg);
+    else if (option === "COUNT") count = notNegative(arg, "COUNT");
+    else if (option === "MAXLEN") length = notNegative(arg, "MAXLEN");
     else throw new CommandError(syntaxError);
     if (rank === 0) throw new CommandError(noRank);
     if (rank <= -(2 ** 63)) throw new CommandError("ERR value is out of range");
@@ -187,7 +187,7 @@ function lpos(items: Items, words: Args): Reply {
   return count === undefined ? (matches[0] ?? null) : matches;
 }
 
-/** A trim that leaves so small a part, and so few elements, writes the list anew. */
+/** A trim that leaves so small a part, and so few elements, writes the list again. */
 const [rewrittenPart, rewrittenMax] = [32, 5000];
 
 const writes = { writes: true } as const;
@@ -285,7 +285,7 @@ export const listCommands = itemCommands("list", {
           items.remove(key);
           return ok;
         }
-        // The pages of a list that is replaced are freed little by little.
+        // The pages of a list that is replaced are freed incrementally.
         if (count < size / rewrittenPart && count <= rewrittenMax) {
           items.putList(key, new SmallList([...list.from(index, count)]));
           return ok;

@@ -13,10 +13,10 @@ import { countLimit, keysBehind } from "./several-keys.js";
 const none = emptyBytes;
 type Compare = (first: Members, others: readonly Members[], work: Work) => SmallMembers;
 
-/** Looks at the members of the smallest set, and for them in the others. */
+/** Examines the members of the smallest set, and for them in the others. */
 const inter: Compare = (first, others, work) => {
-  const [least = first, ...rest] = [first, ...others].sort((a, b) => a.size - b.size);
-  const common = [...work.all(least)].filter((one) => rest.every((other) => other.has(one)));
+  const [min = first, ...rest] = [first, ...others].sort((a, b) => a.size - b.size);
+  const common = [...work.all(min)].filter((one) => rest.every((other) => other.has(one)));
   return new SmallMembers(common);
 };
 const union: Compare = (first, others, work) =>
@@ -57,10 +57,10 @@ function move(items: Items, [, from = none, to = none, member = none]: Args): Re
   return 1;
 }
 
-function count(items: Items, words: Args): Reply {
+function count(items: Items, args: Args): Reply {
   const few = "ERR numkeys should be greater than 0";
   const many = "ERR Number of keys can't be greater than number of args";
-  const { keys, rest } = keysBehind(words, 1, { few, many, noNumber: few });
+  const { keys, rest } = keysBehind(args, 1, { few, many, noNumber: few });
   const limit = countLimit(rest, upper(rest[0]));
   const { size } = compared(items, keys, inter);
   return limit === 0 ? size : Math.min(size, limit);

@@ -10,9 +10,9 @@ import { scanItem } from "./item-scan.js";
 
 const none = emptyBytes;
 
-function pick(items: Items, words: Args, removes: boolean): Reply {
-  const [, key = none, count] = words;
-  if (words.length > 3) throw new CommandError(syntaxError);
+function pick(items: Items, args: Args, removes: boolean): Reply {
+  const [, key = none, count] = args;
+  if (args.length > 3) throw new CommandError(syntaxError);
   const notPositive = "ERR value is out of range, must be positive";
   const wanted =
     count === undefined ? 1 : Number(bigintOf(count, removes ? notPositive : undefined));
@@ -79,30 +79,26 @@ export const setCommands = itemCommands("set", {
     -3,
     "Checks whether a set has each of several members.",
     {
-      run: (items, [, key = none, ...asked]) => {
+      run: (items, [, key = none, ...requested]) => {
         const members = items.members(key);
-        return asked.map((one) => (members.has(textOf(one)) ? 1 : 0));
+        return requested.map((one) => (members.has(textOf(one)) ? 1 : 0));
       },
     },
   ],
   spop: [
     -2,
     "Removes and returns random members.",
-    { writes: true, run: (items, words) => pick(items, words, true) },
+    { writes: true, run: (items, args) => pick(items, args, true) },
   ],
-  srandmember: [
-    -2,
-    "Returns random members.",
-    { run: (items, words) => pick(items, words, false) },
-  ],
+  srandmember: [-2, "Returns random members.", { run: (items, args) => pick(items, args, false) }],
   sscan: [
     -3,
     "Iterates over the members of a set with a cursor.",
     {
-      run: (items, words) =>
+      run: (items, args) =>
         scanItem(
-          { words, work: items.work },
-          () => items.members(words[1] ?? none),
+          { args, work: items.work },
+          () => items.members(args[1] ?? none),
           (one) => [bytesOf(one)],
         ),
     },

@@ -4,21 +4,21 @@ import { type Args, bigintOf, CommandError, syntaxError } from "../types/args.js
 
 export type KeysBehind = { readonly keys: Args; readonly rest: Args };
 
-/** The errors for too few keys, for more than there are words, and for what is no number. */
+/** The errors for too few keys, for more than there are arguments, and for what is no number. */
 type Failures = { readonly few: string; readonly many: string; readonly noNumber?: string };
 
 const few = "ERR numkeys should be greater than 0";
-const usual: Failures = { few, many: syntaxError, noNumber: few };
+const defaults: Failures = { few, many: syntaxError, noNumber: few };
 
 /**
- * The keys behind the word that counts them, and what follows them.
+ * The keys after the argument that counts them, and what follows them.
  * @throws {CommandError} when the number is wrong
  */
-export function keysBehind(words: Args, at: number, failures: Failures = usual): KeysBehind {
-  const count = Number(bigintOf(words[at], failures.noNumber));
+export function keysBehind(args: Args, at: number, failures: Failures = defaults): KeysBehind {
+  const count = Number(bigintOf(args[at], failures.noNumber));
   if (count < 1) throw new CommandError(failures.few);
-  if (count > words.length - at - 1) throw new CommandError(failures.many);
-  return { keys: words.slice(at + 1, at + 1 + count), rest: words.slice(at + 1 + count) };
+  if (count > args.length - at - 1) throw new CommandError(failures.many);
+  return { keys: args.slice(at + 1, at + 1 + count), rest: args.slice(at + 1 + count) };
 }
 
 /** The limit of a count, at the end of a command; 0 = none. */

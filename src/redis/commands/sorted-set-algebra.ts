@@ -42,18 +42,18 @@ function inputOf(items: Items, key: Uint8Array): Input {
   };
 }
 
-type Wish = {
+type CombineOptions = {
   readonly weights: readonly number[];
   readonly join: Join;
   readonly isScored: boolean;
 };
 
 /** @throws {CommandError} when they are malformed */
-function wishOf(
+function optionsOf(
   rest: Args,
   kind: Kind,
   { count, isStored }: { count: number; isStored: boolean },
-): Wish {
+): CombineOptions {
   let weights: readonly number[] = [];
   let join: Join = sum;
   let isScored = false;
@@ -74,7 +74,11 @@ function wishOf(
 }
 
 /** Only a union reads all inputs: the others look their members up in the large ones. */
-function compared(inputs: readonly Input[], kind: Kind, { weights, join }: Wish): SmallScores {
+function compared(
+  inputs: readonly Input[],
+  kind: Kind,
+  { weights, join }: CombineOptions,
+): SmallScores {
   const result = new SmallScores();
   const add = (member: string, score: number, at: number): void => {
     const weighted = zeroIfNaN(score * (weights[at] ?? 1));
@@ -91,9 +95,9 @@ function compared(inputs: readonly Input[], kind: Kind, { weights, join }: Wish)
       if (others.every((other) => other.get(member) === undefined)) add(member, score, 0);
     }
   } else {
-    const least = inputs.reduce((a, b) => (b.size < a.size ? b : a));
-    for (const [member, own] of least.all()) {
-      const scores = inputs.map((input) => (input === least ? own : input.get(member)));
+    const min = inputs.reduce((a, b) => (b.size < a.size ? b : a));
+    for (const [member, own] of min.all()) {
+      const scores = inputs.map((input) => (input === min ? own : input.get(member)));
       if (scores.includes(undefined)) continue;
       for (const [at, score = 0] of scores.entries()) add(member, score, at);
     }
@@ -102,39 +106,39 @@ function compared(inputs: readonly Input[], kind: Kind, { weights, join }: Wish)
 }
 
 /** @param at the index of the number of keys */
-function inputsOf(items: Items, words: Args, at: number) {
-  const name = textOf(words[0] ?? none).toLowerCase();
+function inputsOf(items: Items, args: Args, at: number) {
+  const name = textOf(args[0] ?? none).toLowerCase();
   const few = `ERR at least 1 input key is needed for '${name}' command`;
-  const { keys, rest } = keysBehind(words, at, { few, many: syntaxError });
+  const { keys, rest } = keysBehind(args, at, { few, many: syntaxError });
   return { inputs: keys.map((key) => inputOf(items, key)), rest };
 }
 
 function shown(kind: Kind): ItemCommand["run"] {
-  return (items, words) => {
-    const { inputs, rest } = inputsOf(items, words, 1);
-    const wish = wishOf(rest, kind, { count: inputs.length, isStored: false });
-    const result = compared(inputs, kind, wish);
-    return entriesReply([...result.from(0, result.size)], wish.isScored);
+  return (items, args) => {
+    const { inputs, rest } = inputsOf(items, args, 1);
+    const options = optionsOf(rest, kind, { count: inputs.length, isStored: false });
+    const result = compared(inputs, kind, options);
+    return entriesReply([...result.from(0, result.size)], options.isScored);
   };
 }
 
 function stored(kind: Kind): ItemCommand["run"] {
-  return (items, words) => {
-    const [, to = none] = words;
-    const { inputs, rest } = inputsOf(items, words, 2);
-    const wish = wishOf(rest, kind, { count: inputs.length, isStored: true });
-    const result = compared(inputs, kind, wish);
+  return (items, args) => {
+    const [, to = none] = args;
+    const { inputs, rest } = inputsOf(items, args, 2);
+    const options = optionsOf(rest, kind, { count: inputs.length, isStored: true });
+    const result = compared(inputs, kind, options);
     items.remove(to);
     items.putScores(to, result);
     return result.size;
   };
 }
 
-function count(items: Items, words: Args): Reply {
-  const { inputs, rest } = inputsOf(items, words, 1);
+function count(items: Items, args: Args): Reply {
+  const { inputs, rest } = inputsOf(items, args, 1);
   const limit = countLimit(rest, upper(rest[0]));
-  const wish = wishOf([], "inter", { count: 0, isStored: false });
-  const { size } = compared(inputs, "inter", wish);
+  const options = optionsOf([], "inter", { count: 0, isStored: false });
+  const { size } = compared(inputs, "inter", options);
   return limit === 0 ? size : Math.min(size, limit);
 }
 

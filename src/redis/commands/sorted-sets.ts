@@ -17,7 +17,7 @@ import {
 import type { Range, Scored, Scores } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
 import { someOf } from "../types/random-elements.js";
-import { membersOf, partOf, type RangeWish, scoreOf } from "../types/score-range.js";
+import { membersOf, partOf, type RangeOptions, scoreOf } from "../types/score-range.js";
 import { SmallScores } from "../types/small-collections.js";
 import { type ItemCommand, itemCommands, removal } from "./command.js";
 import { scanItem } from "./item-scan.js";
@@ -71,25 +71,25 @@ function nextScore(
 }
 
 /** ZADD. @param implied options of the command itself */
-export function addScores(items: Items, words: Args, implied = noOptions): Reply {
+export function addScores(items: Items, args: Args, implied = noOptions): Reply {
   let options = implied;
   let at = 2;
-  while (shortInteger(words[at]) === undefined && addOptions.includes(upper(words[at]))) {
-    options = new Set(options).add(upper(words[at++]));
+  while (shortInteger(args[at]) === undefined && addOptions.includes(upper(args[at]))) {
+    options = new Set(options).add(upper(args[at++]));
   }
-  const pairs = (words.length - at) / 2;
+  const pairs = (args.length - at) / 2;
   if (pairs === 0 || !Number.isInteger(pairs)) throw new CommandError(syntaxError);
   if (options !== implied) checkAddOptions(options, pairs);
-  const key = words[1] ?? none;
+  const key = args[1] ?? none;
   // A malformed score must fail the command before anything is changed.
   const given = new Array<number>(pairs);
-  for (let i = 0; i < given.length; i++) given[i] = scoreOf(words[at + 2 * i]);
+  for (let i = 0; i < given.length; i++) given[i] = scoreOf(args[at + 2 * i]);
   const scores = items.scores(key);
   const before = scores.size;
   let updated = 0;
   let last: number | undefined;
   for (let i = 0; i < given.length; i++) {
-    const member = textOf(words[at + 2 * i + 1] ?? none);
+    const member = textOf(args[at + 2 * i + 1] ?? none);
     const present = scores.get(member);
     last = nextScore(present, given[i] ?? 0, options);
     if (last === undefined || last === present) continue;
@@ -105,17 +105,17 @@ export function addScores(items: Items, words: Args, implied = noOptions): Reply
 const kinds = { BYSCORE: "score", BYLEX: "name" } as const;
 
 /** ZRANGE and ZRANGESTORE. @param at the index of the first bound */
-function rangeWish(words: Args, at: number): RangeWish & { readonly withScores: boolean } {
-  let by: RangeWish["by"] = "rank";
-  let limit: RangeWish["limit"];
+function rangeOptions(args: Args, at: number): RangeOptions & { readonly withScores: boolean } {
+  let by: RangeOptions["by"] = "rank";
+  let limit: RangeOptions["limit"];
   let [isReverse, withScores] = [false, false];
-  for (let next = at + 2; next < words.length; next++) {
-    const option = upper(words[next]);
+  for (let next = at + 2; next < args.length; next++) {
+    const option = upper(args[next]);
     if (option === "BYSCORE" || option === "BYLEX") by = kinds[option];
     else if (option === "REV") isReverse = true;
     else if (option === "WITHSCORES" && at === 2) withScores = true;
-    else if (option === "LIMIT" && next + 2 < words.length) {
-      limit = { offset: integerOf(words[++next]), count: integerOf(words[++next]) };
+    else if (option === "LIMIT" && next + 2 < args.length) {
+      limit = { offset: integerOf(args[++next]), count: integerOf(args[++next]) };
     } else throw new CommandError(syntaxError);
   }
   if (limit !== undefined && by === "rank") {
@@ -126,7 +126,7 @@ function rangeWish(words: Args, at: number): RangeWish & { readonly withScores: 
     const rule = "WITHSCORES not supported in combination with BYLEX";
     throw new CommandError(`${syntaxError}, ${rule}`);
   }
-  return { by, isReverse, from: words[at], to: words[at + 1], limit, withScores };
+  return { by, isReverse, from: args[at], to: args[at + 1], limit, withScores };
 }
 
 /** The members that a client asks for. */
@@ -142,16 +142,16 @@ function returned(
 }
 
 /** One of the older commands, each for one kind of range in one direction. */
-function range(by: RangeWish["by"], isReverse: boolean): ItemCommand["run"] {
-  return (items, words) => {
-    const [, key = none, from, to] = words;
-    let limit: RangeWish["limit"];
+function range(by: RangeOptions["by"], isReverse: boolean): ItemCommand["run"] {
+  return (items, args) => {
+    const [, key = none, from, to] = args;
+    let limit: RangeOptions["limit"];
     let withScores = false;
-    for (let at = 4; at < words.length; at++) {
-      const option = upper(words[at]);
+    for (let at = 4; at < args.length; at++) {
+      const option = upper(args[at]);
       if (option === "WITHSCORES" && by !== "name") withScores = true;
-      else if (option === "LIMIT" && by !== "rank" && at + 2 < words.length) {
-        limit = { offset: integerOf(words[++at]), count: integerOf(words[++at]) };
+      else if (option === "LIMIT" && by !== "rank" && at + 2 < args.length) {
+        limit = { offset: integerOf(args[++at]), count: integerOf(args[++at]) };
       } else throw new CommandError(syntaxError);
     }
     const find = partOf({ by, isReverse, from, to, limit });
@@ -164,7 +164,7 @@ function count(by: "score" | "name"): ItemCommand["run"] {
     partOf({ by, isReverse: false, from, to })(items.scores(key)).count;
 }
 
-function removeRange(by: RangeWish["by"]): ItemCommand["run"] {
+function removeRange(by: RangeOptions["by"]): ItemCommand["run"] {
   return (items, [, key = none, from, to]) => {
     const find = partOf({ by, isReverse: false, from, to });
     const scores = items.scores(key);
@@ -174,7 +174,7 @@ function removeRange(by: RangeWish["by"]): ItemCommand["run"] {
     items.work.spend(Math.min(gone, left), "remove a smaller range");
     if (gone <= left) take(items, key, scores, part);
     else if (gone > 0) {
-      // Writing the rest anew costs less, and the old pages are freed little by little.
+      // Writing the rest again costs less, and the old pages are freed incrementally.
       const rest = [...scores.from(0, index), ...scores.from(index + gone, left)];
       items.putScores(key, new SmallScores(rest));
     }
@@ -193,20 +193,24 @@ function take(items: Items, key: Uint8Array, scores: Scores, { index, count: gon
 }
 
 /** Removes and returns members from one end. */
-function taken(items: Items, key: Uint8Array, wish: { isMost: boolean; most: number }): Scored[] {
+function taken(
+  items: Items,
+  key: Uint8Array,
+  options: { isMost: boolean; most: number },
+): Scored[] {
   const scores = items.scores(key);
-  const taking = Math.min(wish.most, scores.size);
+  const taking = Math.min(options.most, scores.size);
   items.work.spend(taking, "use a smaller count");
-  const part = { index: wish.isMost ? scores.size - taking : 0, count: taking };
-  const entries = membersOf(scores, part, wish.isMost);
+  const part = { index: options.isMost ? scores.size - taking : 0, count: taking };
+  const entries = membersOf(scores, part, options.isMost);
   take(items, key, scores, part);
   return entries;
 }
 
 function rank(isReverse: boolean): ItemCommand["run"] {
-  return (items, words) => {
-    const [, key = none, member = none, option] = words;
-    if (words.length > 4 || (option !== undefined && upper(option) !== "WITHSCORE")) {
+  return (items, args) => {
+    const [, key = none, member = none, option] = args;
+    if (args.length > 4 || (option !== undefined && upper(option) !== "WITHSCORE")) {
       throw new CommandError(syntaxError);
     }
     const scores = items.scores(key);
@@ -219,19 +223,19 @@ function rank(isReverse: boolean): ItemCommand["run"] {
 }
 
 function pop(isMost: boolean): ItemCommand["run"] {
-  return (items, words) => {
-    const [, key = none, wanted] = words;
-    if (words.length > 3) throw new CommandError(syntaxError);
-    const most = wanted === undefined ? 1 : Number(bigintOf(wanted, notPositive));
-    if (most < 0) throw new CommandError(notPositive);
-    const entries = taken(items, key, { isMost, most });
+  return (items, args) => {
+    const [, key = none, wanted] = args;
+    if (args.length > 3) throw new CommandError(syntaxError);
+    const max = wanted === undefined ? 1 : Number(bigintOf(wanted, notPositive));
+    if (max < 0) throw new CommandError(notPositive);
+    const entries = taken(items, key, { isMost, most: max });
     if (wanted !== undefined) return entriesReply(entries, true);
     return entries.flatMap(([member, score]) => [bytesOf(member), double(score)]);
   };
 }
 
-function popFirst(items: Items, words: Args): Reply {
-  const { keys, rest } = keysBehind(words, 1);
+function popFirst(items: Items, args: Args): Reply {
+  const { keys, rest } = keysBehind(args, 1);
   const [end, option, given] = rest;
   const isMost = upper(end) === "MAX";
   if (!isMost && upper(end) !== "MIN") throw new CommandError(syntaxError);
@@ -239,32 +243,32 @@ function popFirst(items: Items, words: Args): Reply {
     throw new CommandError(syntaxError);
   }
   const none = "ERR count should be greater than 0";
-  const most = given === undefined ? 1 : Number(bigintOf(given, none));
-  if (most < 1) throw new CommandError(none);
+  const max = given === undefined ? 1 : Number(bigintOf(given, none));
+  if (max < 1) throw new CommandError(none);
   for (const key of keys) {
-    const entries = taken(items, key, { isMost, most });
+    const entries = taken(items, key, { isMost, most: max });
     if (entries.length === 0) continue;
     return [key, entries.map(([member, score]) => [bytesOf(member), double(score)])];
   }
   return { kind: "no-list" };
 }
 
-function random(items: Items, words: Args): Reply {
-  const [, key = none, wanted, option] = words;
-  if (words.length > 4 || (option !== undefined && upper(option) !== "WITHSCORES")) {
+function random(items: Items, args: Args): Reply {
+  const [, key = none, wanted, option] = args;
+  if (args.length > 4 || (option !== undefined && upper(option) !== "WITHSCORES")) {
     throw new CommandError(syntaxError);
   }
-  const most = wanted === undefined ? 1 : integerOf(wanted);
+  const max = wanted === undefined ? 1 : integerOf(wanted);
   const scores = items.scores(key);
-  const chosen = someOf(scores, most, items);
+  const chosen = someOf(scores, max, items);
   if (wanted !== undefined) return entriesReply(chosen, option !== undefined);
   return chosen[0] === undefined ? null : bytesOf(chosen[0][0]);
 }
 
-function scan(items: Items, words: Args): Reply {
+function scan(items: Items, args: Args): Reply {
   return scanItem(
-    { words, work: items.work },
-    () => items.scores(words[1] ?? none),
+    { args, work: items.work },
+    () => items.scores(args[1] ?? none),
     ([name, score]) => [bytesOf(name), doubleText(score)],
     "NOSCORES",
   );
@@ -279,7 +283,7 @@ export const sortedSetCommands = itemCommands("sorted-set", {
   zincrby: [
     4,
     "Increments the score of a member.",
-    { writes: true, run: (items, words) => addScores(items, words, onlyIncrement) },
+    { writes: true, run: (items, args) => addScores(items, args, onlyIncrement) },
   ],
   zrem: [
     -3,
@@ -324,11 +328,11 @@ export const sortedSetCommands = itemCommands("sorted-set", {
     "Returns members by rank, score or lexicographic range.",
     {
       isLong: true,
-      run: (items, words) => {
-        const wish = rangeWish(words, 2);
-        const find = partOf(wish);
-        const entries = returned(items, words[1] ?? none, find, wish.isReverse);
-        return entriesReply(entries, wish.withScores);
+      run: (items, args) => {
+        const options = rangeOptions(args, 2);
+        const find = partOf(options);
+        const entries = returned(items, args[1] ?? none, find, options.isReverse);
+        return entriesReply(entries, options.withScores);
       },
     },
   ],
@@ -338,9 +342,9 @@ export const sortedSetCommands = itemCommands("sorted-set", {
     {
       writes: true,
       keys: { first: 1, last: 2, step: 1 },
-      run: (items, words) => {
-        const [, to = none, from = none] = words;
-        const find = partOf(rangeWish(words, 3));
+      run: (items, args) => {
+        const [, to = none, from = none] = args;
+        const find = partOf(rangeOptions(args, 3));
         const scores = items.scores(from);
         const part = find(scores);
         items.work.spend(part.count, "store a smaller range");

@@ -15,11 +15,11 @@ import {
 import type { Items } from "../types/items.js";
 import { scoreOf } from "../types/score-range.js";
 import { SmallList } from "../types/small-collections.js";
-import { demandOneSlot, itemCommands, type SlotOf } from "./command.js";
+import { itemCommands, requireOneSlot, type SlotOf } from "./command.js";
 
 const none = emptyBytes;
 
-type Wish = {
+type SortOptions = {
   isReverse: boolean;
   isText: boolean;
   limit: readonly [offset: number, count: number] | undefined;
@@ -29,8 +29,8 @@ type Wish = {
 };
 
 /** @throws {CommandError} when the options are malformed */
-function wishOf(words: Args, mayStore: boolean): Wish {
-  const wish: Wish = {
+function optionsOf(args: Args, mayStore: boolean): SortOptions {
+  const options: SortOptions = {
     isReverse: false,
     isText: false,
     limit: undefined,
@@ -38,21 +38,21 @@ function wishOf(words: Args, mayStore: boolean): Wish {
     get: [],
     store: undefined,
   };
-  for (let at = 2; at < words.length; at++) {
-    const option = upper(words[at]);
-    const next = words[at + 1];
-    if (option === "ASC" || option === "DESC") wish.isReverse = option === "DESC";
-    else if (option === "ALPHA") wish.isText = true;
-    else if (option === "LIMIT" && at + 2 < words.length) {
-      wish.limit = [integerOf(words[++at]), integerOf(words[++at])];
+  for (let at = 2; at < args.length; at++) {
+    const option = upper(args[at]);
+    const next = args[at + 1];
+    if (option === "ASC" || option === "DESC") options.isReverse = option === "DESC";
+    else if (option === "ALPHA") options.isText = true;
+    else if (option === "LIMIT" && at + 2 < args.length) {
+      options.limit = [integerOf(args[++at]), integerOf(args[++at])];
     } else if (next === undefined) throw new CommandError(syntaxError);
-    else if (option === "BY") wish.by = textOf(next);
-    else if (option === "GET") wish.get.push(textOf(next));
-    else if (option === "STORE" && mayStore) wish.store = next;
+    else if (option === "BY") options.by = textOf(next);
+    else if (option === "GET") options.get.push(textOf(next));
+    else if (option === "STORE" && mayStore) options.store = next;
     else throw new CommandError(syntaxError);
     if (["BY", "GET", "STORE"].includes(option)) at++;
   }
-  return wish;
+  return options;
 }
 
 type Reference = { readonly key: Uint8Array; readonly field: string | undefined };
@@ -107,7 +107,7 @@ function compare<T>(a: T, b: T): number {
   return a < b ? -1 : 1;
 }
 
-function sorted(items: Items, elements: readonly string[], { by, isText }: Wish): string[] {
+function sorted(items: Items, elements: readonly string[], { by, isText }: SortOptions): string[] {
   const weights = lookUp(items, by ?? "#", elements).map((weight) => {
     if (isText) return weight === undefined ? "" : textOf(weight);
     const failure = "ERR One or more scores can't be converted into double";
@@ -121,18 +121,22 @@ function sorted(items: Items, elements: readonly string[], { by, isText }: Wish)
 
 const sort =
   (mayStore: boolean) =>
-  (items: Items, words: Args): Reply => {
-    const [, key = none] = words;
-    const wish = wishOf(words, mayStore);
+  (items: Items, args: Args): Reply => {
+    const [, key = none] = args;
+    const options = optionsOf(args, mayStore);
     // A set has no order of its own, so Redis sorts what it stores to get a defined result.
-    if (wish.store !== undefined && wish.by?.includes("*") === false && items.kind(key) === "set") {
-      wish.by = undefined;
-      wish.isText = true;
+    if (
+      options.store !== undefined &&
+      options.by?.includes("*") === false &&
+      items.kind(key) === "set"
+    ) {
+      options.by = undefined;
+      options.isText = true;
     }
-    const { by, isReverse, limit, get, store } = wish;
+    const { by, isReverse, limit, get, store } = options;
     let elements = elementsOf(items, key);
     const isOrdered = by !== undefined && !by.includes("*");
-    if (!isOrdered) elements = sorted(items, elements, wish);
+    if (!isOrdered) elements = sorted(items, elements, options);
     if (isReverse && (!isOrdered || items.kind(key) !== "set")) elements.reverse();
     if (limit !== undefined) {
       const from = Math.max(0, limit[0]);
@@ -141,16 +145,16 @@ const sort =
     const columns = (get.length === 0 ? ["#"] : get).map((one) => lookUp(items, one, elements));
     const values = elements.flatMap((_, at) => columns.map((column) => column[at] ?? null));
     if (store === undefined) return values;
-    items.demandSameSlot(key, store);
+    items.requireSameSlot(key, store);
     items.remove(store);
     const list = values.map((one) => one ?? none);
     items.putList(store, new SmallList(list));
     return list.length;
   };
 
-function precheck(words: Args, slotOf: SlotOf): void {
-  const { store } = wishOf(words, true);
-  if (store !== undefined) demandOneSlot([words[1] ?? none, store], slotOf);
+function precheck(args: Args, slotOf: SlotOf): void {
+  const { store } = optionsOf(args, true);
+  if (store !== undefined) requireOneSlot([args[1] ?? none, store], slotOf);
 }
 
 export const sortCommands = itemCommands("generic", {

@@ -16,20 +16,20 @@ const outcomes = { absent: -1, deleted: 1, referenced: 2 } as const;
 const policies = ["KEEPREF", "DELREF", "ACKED"];
 
 /** @throws {CommandError} when the options are malformed */
-function optionsOf(words: Args, from: number): { readonly policy: string; readonly ids: Args } {
+function optionsOf(args: Args, from: number): { readonly policy: string; readonly ids: Args } {
   let policy: string | undefined;
   let ids: Args | undefined;
-  for (let at = from; at < words.length; at++) {
-    const option = upper(words[at]);
+  for (let at = from; at < args.length; at++) {
+    const option = upper(args[at]);
     if (policy === undefined && policies.includes(option)) policy = option;
-    else if (option === "IDS" && at + 1 < words.length) {
+    else if (option === "IDS" && at + 1 < args.length) {
       const noCount = "ERR Number of IDs must be a positive integer";
-      const count = Number(bigintOf(words[++at], noCount));
+      const count = Number(bigintOf(args[++at], noCount));
       if (count < 1) throw new CommandError(noCount);
-      if (count >= words.length - at) {
+      if (count >= args.length - at) {
         throw new CommandError("ERR The `numids` parameter must match the number of arguments");
       }
-      ids = words.slice(at + 1, at + 1 + count);
+      ids = args.slice(at + 1, at + 1 + count);
       at += count;
     } else throw new CommandError(syntaxError);
   }
@@ -65,10 +65,10 @@ class Deletion {
 }
 
 /** @param group each entry is first acknowledged for it, and stays unless it was pending there */
-function remove(items: Items, words: Args, group?: string): Reply {
-  const [, key = none] = words;
+function remove(items: Items, args: Args, group?: string): Reply {
+  const [, key = none] = args;
   const stream = openStream(items, key);
-  const { policy, ids } = optionsOf(words, group === undefined ? 2 : 3);
+  const { policy, ids } = optionsOf(args, group === undefined ? 2 : 3);
   const deletion = stream && new Deletion(stream, policy);
   const hasGroup = group === undefined || deletion?.groups.get(group) !== undefined;
   if (stream === undefined || deletion === undefined || !hasGroup) {
@@ -76,7 +76,7 @@ function remove(items: Items, words: Args, group?: string): Reply {
   }
   const { length } = stream;
   const replies = ids
-    .map((word) => parsedId(word))
+    .map((arg) => parsedId(arg))
     .map((id) => {
       if (group === undefined) return deletion.delete(id);
       if (!deletion.groups.settle(group, id)) return outcomes.absent;
@@ -92,11 +92,11 @@ export const streamDeleteCommands = itemCommands("stream", {
   xdelex: [
     -5,
     "Removes entries, optionally only those that all groups have acknowledged.",
-    removal((items, words) => remove(items, words)),
+    removal((items, args) => remove(items, args)),
   ],
   xackdel: [
     -6,
     "Acknowledges entries for a consumer group, and removes them.",
-    removal((items, words) => remove(items, words, textOf(words[2] ?? none))),
+    removal((items, args) => remove(items, args, textOf(args[2] ?? none))),
   ],
 });

@@ -40,11 +40,11 @@ function opened(items: Items, key: Uint8Array, name: string): Opened {
   throw new CommandError(`NOGROUP No such key '${textOf(key)}' or consumer group '${name}'`);
 }
 
-function acknowledge(items: Items, [, key = none, group = none, ...words]: Args): Reply {
+function acknowledge(items: Items, [, key = none, group = none, ...args]: Args): Reply {
   const stream = openStream(items, key);
   const groups = stream && new Groups(stream);
   if (stream === undefined || groups?.get(textOf(group)) === undefined) return 0;
-  const ids = words.map((word) => parsedId(word));
+  const ids = args.map((arg) => parsedId(arg));
   const settled = ids.filter((id) => groups.settle(textOf(group), id)).length;
   if (settled > 0) storeStream(items, key, stream);
   return settled;
@@ -54,13 +54,13 @@ function idleOf({ givenAt }: Pending, { wall }: Items): number {
   return Math.max(0, wall - givenAt);
 }
 
-function pending(items: Items, words: Args): Reply {
-  const [, key = none, name = none, ...rest] = words;
+function pending(items: Items, args: Args): Reply {
+  const [, key = none, name = none, ...rest] = args;
   const hasIdle = upper(rest[0]) === "IDLE";
   const minIdle = hasIdle ? integerOf(rest[1]) : 0;
   const [first, last, given, consumer] = hasIdle ? rest.slice(2) : rest;
   if (rest.length > 0 && given === undefined) throw new CommandError(syntaxError);
-  // Redis ignores words behind the consumer, up to this length.
+  // Redis ignores arguments after the consumer, up to this length.
   if (rest.length > 6) throw new CommandError(syntaxError);
   const isSummary = rest.length === 0;
   const count = isSummary ? 0 : Math.max(0, integerOf(given));
@@ -133,33 +133,33 @@ function claimOne(
   return isIdOnly ? idText(id) : entryReply(entry);
 }
 
-function minIdleOf(word: Uint8Array | undefined, command: string): number {
+function minIdleOf(arg: Uint8Array | undefined, command: string): number {
   const failure = `ERR Invalid min-idle-time argument for ${command}`;
-  return Math.max(0, Number(bigintOf(word, failure)));
+  return Math.max(0, Number(bigintOf(arg, failure)));
 }
 
-function claim(items: Items, words: Args): Reply {
-  const [, key = none, name = none, consumer = none, idle] = words;
+function claim(items: Items, args: Args): Reply {
+  const [, key = none, name = none, consumer = none, idle] = args;
   const minIdle = minIdleOf(idle, "XCLAIM");
   const opening = opened(items, key, textOf(name));
   let at = 5;
   const ids: StreamId[] = [];
-  for (; at < words.length && /^\d/.test(textOf(words[at] ?? none)); at++)
-    ids.push(parsedId(words[at]));
+  for (; at < args.length && /^\d/.test(textOf(args[at] ?? none)); at++)
+    ids.push(parsedId(args[at]));
   let [givenAt, times] = [items.wall, undefined as number | undefined];
   let [isForced, isIdOnly, lastId] = [false, false, lowestId];
-  for (; at < words.length; at++) {
-    const option = upper(words[at]);
-    const given = words[at + 1];
+  for (; at < args.length; at++) {
+    const option = upper(args[at]);
+    const given = args[at + 1];
     if (option === "FORCE") isForced = true;
     else if (option === "JUSTID") isIdOnly = true;
-    else if (given === undefined) throw unknownOption(words[at]);
+    else if (given === undefined) throw unknownOption(args[at]);
     else {
       if (option === "IDLE") givenAt = items.wall - integerOf(given);
       else if (option === "TIME") givenAt = integerOf(given);
       else if (option === "RETRYCOUNT") times = integerOf(given);
       else if (option === "LASTID") lastId = parsedId(given);
-      else throw unknownOption(words[at]);
+      else throw unknownOption(args[at]);
       at++;
     }
   }
@@ -172,25 +172,25 @@ function claim(items: Items, words: Args): Reply {
   return claimed.filter((reply) => reply !== undefined);
 }
 
-function unknownOption(word: Uint8Array | undefined): CommandError {
-  return new CommandError(`ERR Unrecognized XCLAIM option '${textOf(word ?? none)}'`);
+function unknownOption(arg: Uint8Array | undefined): CommandError {
+  return new CommandError(`ERR Unrecognized XCLAIM option '${textOf(arg ?? none)}'`);
 }
 
-/** Pending entries that one call looks at, for each that it may claim. */
-const looksPerClaim = 10;
-/** The most of them: the reply says where to go on. */
-const looksMax = 1000;
+/** Pending entries that one call examines, for each that it may claim. */
+const visitsPerClaim = 10;
+/** The most of them: the reply says where to continue. */
+const visitsMax = 1000;
 
-function claimOld(items: Items, words: Args): Reply {
-  const [, key = none, name = none, consumer = none, idle, first] = words;
+function claimOld(items: Items, args: Args): Reply {
+  const [, key = none, name = none, consumer = none, idle, first] = args;
   const minIdle = minIdleOf(idle, "XAUTOCLAIM");
   const from = boundOf(first, true);
   let [count, isIdOnly] = [100, false];
-  for (let at = 6; at < words.length; at++) {
-    const option = upper(words[at]);
+  for (let at = 6; at < args.length; at++) {
+    const option = upper(args[at]);
     if (option === "JUSTID") isIdOnly = true;
-    else if (option === "COUNT" && words[at + 1] !== undefined) {
-      count = Number(bigintOf(words[++at], "ERR COUNT must be > 0"));
+    else if (option === "COUNT" && args[at + 1] !== undefined) {
+      count = Number(bigintOf(args[++at], "ERR COUNT must be > 0"));
       if (count < 1 || count >= 2 ** 59) throw new CommandError("ERR COUNT must be > 0");
     } else throw new CommandError(syntaxError);
   }
@@ -199,11 +199,11 @@ function claimOld(items: Items, words: Args): Reply {
   const options = { times: undefined, isForced: false, isIdOnly };
   const how = { consumer: textOf(consumer), minIdle, givenAt: items.wall, ...options };
   const [claimed, gone]: [Reply[], Reply[]] = [[], []];
-  let [looks, next] = [Math.min(count * looksPerClaim, looksMax), lowestId];
+  let [visits, next] = [Math.min(count * visitsPerClaim, visitsMax), lowestId];
   const ids: StreamId[] = [];
-  for (const { id } of groups.pendingFrom(group.name, from)) if (ids.push(id) > looks) break;
+  for (const { id } of groups.pendingFrom(group.name, from)) if (ids.push(id) > visits) break;
   for (const id of ids) {
-    if (claimed.length + gone.length >= count || looks-- === 0) {
+    if (claimed.length + gone.length >= count || visits-- === 0) {
       next = id;
       break;
     }
@@ -223,21 +223,20 @@ const noKey =
   "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use " +
   "the MKSTREAM option to create an empty stream automatically.";
 
-function readOption(words: Args, at: number): number | undefined {
-  const count = Number(bigintOf(words[at]));
+function readOption(args: Args, at: number): number | undefined {
+  const count = Number(bigintOf(args[at]));
   if (count < -1) throw new CommandError("ERR value for ENTRIESREAD must be positive or -1");
   return count < 0 ? undefined : count;
 }
 
-function changeGroup(items: Items, words: Args): Reply {
-  const [, action, key = none, groupName = none, given = none] = words;
+function changeGroup(items: Items, args: Args): Reply {
+  const [, action, key = none, groupName = none, given = none] = args;
   const [what, name] = [upper(action), textOf(groupName)];
   let [isMade, entriesRead] = [false, undefined as number | undefined];
-  for (let at = 5; at < words.length && (what === "CREATE" || what === "SETID"); at++) {
-    const option = upper(words[at]);
+  for (let at = 5; at < args.length && (what === "CREATE" || what === "SETID"); at++) {
+    const option = upper(args[at]);
     if (option === "MKSTREAM" && what === "CREATE") isMade = true;
-    else if (option === "ENTRIESREAD" && at + 1 < words.length)
-      entriesRead = readOption(words, ++at);
+    else if (option === "ENTRIESREAD" && at + 1 < args.length) entriesRead = readOption(args, ++at);
     else throw new CommandError(syntaxError);
   }
   const present = openStream(items, key);

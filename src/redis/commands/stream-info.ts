@@ -66,43 +66,43 @@ function groupFields(stream: Stream, groups: Groups, group: Group): Record<strin
 }
 
 function full(stream: Stream, count: number): Reply {
-  const most = count || Number.POSITIVE_INFINITY;
+  const max = count || Number.POSITIVE_INFINITY;
   const groups = new Groups(stream);
   const shown = groups.all().map((group) => {
     const pending = [...groups.pendingFrom(group.name, lowestId)];
     const consumers = groups.consumers(group.name).map((one) => {
       const own = pending.filter(({ consumer }) => consumer === one.name);
       const times = { "seen-time": one.seenAt, "active-time": one.activeAt };
-      const rows = own.slice(0, most).map((row) => [idText(row.id), row.givenAt, row.times]);
+      const rows = own.slice(0, max).map((row) => [idText(row.id), row.givenAt, row.times]);
       return mapOf({ name: latin(one.name), ...times, "pel-count": own.length, pending: rows });
     });
     const rows = pending
-      .slice(0, most)
+      .slice(0, max)
       .map(({ id, consumer, givenAt, times }) => [idText(id), latin(consumer), givenAt, times]);
     const { pending: pelCount, consumers: _count, ...fields } = groupFields(stream, groups, group);
     return mapOf({ ...fields, "pel-count": pelCount ?? 0, pending: rows, consumers });
   });
-  const entries = entryReplies(stream.range(lowestId, highestId, most));
+  const entries = entryReplies(stream.range(lowestId, highestId, max));
   return mapOf({ ...heads(stream), entries, groups: shown });
 }
 
-function info(items: Items, words: Args): Reply {
-  const [, action, key = none, given = none] = words;
+function info(items: Items, args: Args): Reply {
+  const [, action, key = none, given = none] = args;
   const stream = openStream(items, key);
   if (stream === undefined) throw new CommandError("ERR no such key");
   const groups = new Groups(stream);
   switch (upper(action)) {
     case "STREAM": {
-      if (words.length === 3) {
+      if (args.length === 3) {
         const { first, last } = endsOf(stream);
         const counts = { ...heads(stream), groups: groups.all().length };
         return mapOf({ ...counts, "first-entry": first, "last-entry": last });
       }
-      const isCounted = words.length === 6 && upper(words[4]) === "COUNT";
-      if (upper(given) !== "FULL" || (words.length !== 4 && !isCounted)) {
+      const isCounted = args.length === 6 && upper(args[4]) === "COUNT";
+      if (upper(given) !== "FULL" || (args.length !== 4 && !isCounted)) {
         throw new CommandError(syntaxError);
       }
-      return full(stream, isCounted ? Math.max(0, integerOf(words[5])) : fullCount);
+      return full(stream, isCounted ? Math.max(0, integerOf(args[5])) : fullCount);
     }
     case "GROUPS":
       return groups.all().map((group) => mapOf(groupFields(stream, groups, group)));

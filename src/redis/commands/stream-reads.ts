@@ -42,22 +42,22 @@ type Wanted = {
   readonly isAcknowledged: boolean;
 };
 
-function millisecondsOf(word: Uint8Array): number {
-  const ms = Number(bigintOf(word, "ERR timeout is not an integer or out of range"));
+function millisecondsOf(arg: Uint8Array): number {
+  const ms = Number(bigintOf(arg, "ERR timeout is not an integer or out of range"));
   if (ms < 0) throw new CommandError("ERR timeout is negative");
   return ms;
 }
 
-/** @throws {CommandError} when the words are malformed */
-function wantedBy(words: Args): Wanted {
-  const name = textOf(words[0] ?? none).toLowerCase();
+/** @throws {CommandError} when the arguments are malformed */
+function wantedBy(args: Args): Wanted {
+  const name = textOf(args[0] ?? none).toLowerCase();
   const isGroups = name === "xreadgroup";
   let [count, blockMs, isAcknowledged] = [0, undefined as number | undefined, false];
   let [group, consumer] = [undefined as string | undefined, ""];
-  for (let at = 1; at < words.length; at++) {
-    const option = upper(words[at]);
-    const [given = none, next = none] = words.slice(at + 1);
-    const left = words.length - at - 1;
+  for (let at = 1; at < args.length; at++) {
+    const option = upper(args[at]);
+    const [given = none, next = none] = args.slice(at + 1);
+    const left = args.length - at - 1;
     if (option === "BLOCK" && left > 0) blockMs = millisecondsOf(given);
     else if (option === "COUNT" && left > 0) count = Math.max(0, integerOf(given));
     else if ((option === "GROUP" || option === "NOACK") && !isGroups) {
@@ -74,8 +74,8 @@ function wantedBy(words: Args): Wanted {
       if (isGroups && group === undefined) {
         throw new CommandError("ERR Missing GROUP option for XREADGROUP");
       }
-      const keys = words.slice(at + 1, at + 1 + left / 2);
-      const from = words.slice(at + 1 + left / 2);
+      const keys = args.slice(at + 1, at + 1 + left / 2);
+      const from = args.slice(at + 1 + left / 2);
       return { keys, from, count, blockMs, group, consumer, isAcknowledged };
     } else throw new CommandError(syntaxError);
     at++;
@@ -106,16 +106,16 @@ function fitting(entries: Iterable<StreamEntry>, { keys }: Pick<Wanted, "keys">)
   return chosen;
 }
 
-function read(items: Items, words: Args): Reply {
-  const { keys, from, count } = wantedBy(words);
+function read(items: Items, args: Args): Reply {
+  const { keys, from, count } = wantedBy(args);
   const replies: [Reply, Reply][] = [];
-  const starts = from.map((word) => {
-    const given = textOf(word);
+  const starts = from.map((arg) => {
+    const given = textOf(arg);
     if (given === ">") {
       const text = "The > ID can be specified only when calling XREADGROUP";
       throw new CommandError(`ERR ${text} using the GROUP <group> <consumer> option.`);
     }
-    return given === "$" ? highestId : given === "+" ? "last" : parsedId(word);
+    return given === "$" ? highestId : given === "+" ? "last" : parsedId(arg);
   });
   for (const [at, key] of keys.entries()) {
     // After a wait, a value of another type is no reason to end.
@@ -145,7 +145,7 @@ type Reader = {
   readonly wall: number;
 };
 
-/** The entries that nobody of the group has read. */
+/** The entries that no consumer of the group has read. */
 function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
   const { consumer: name, isAcknowledged } = wanted;
   const unread = stream.range(group.lastId + 1n, highestId, countFor(stream, wanted));
@@ -196,11 +196,11 @@ function readOwn({ groups, group, wanted, wall, stream }: Reader, from: StreamId
   return replies;
 }
 
-function readAsGroup(items: Items, words: Args): Reply {
-  const wanted = wantedBy(words);
+function readAsGroup(items: Items, args: Args): Reply {
+  const wanted = wantedBy(args);
   const name = wanted.group ?? "";
-  const starts = wanted.from.map((word) => {
-    const text = textOf(word);
+  const starts = wanted.from.map((arg) => {
+    const text = textOf(arg);
     if (text === "$") {
       throw new CommandError(
         "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history " +
@@ -210,7 +210,7 @@ function readAsGroup(items: Items, words: Args): Reply {
     }
     if (text === "+")
       throw new CommandError("ERR The + ID is meaningless in the context of XREADGROUP");
-    return text === ">" ? undefined : parsedId(word);
+    return text === ">" ? undefined : parsedId(arg);
   });
   const readers = wanted.keys.map((key): Reader => {
     const stream = openStream(items, key);
@@ -237,7 +237,7 @@ function readAsGroup(items: Items, words: Args): Reply {
 
 const waits = {
   keys: { half: "STREAMS" },
-  waitMs: (words: Args) => wantedBy(words).blockMs,
+  waitMs: (args: Args) => wantedBy(args).blockMs,
 } as const;
 
 export const streamReadCommands = itemCommands("stream", {
@@ -249,10 +249,10 @@ export const streamReadCommands = itemCommands("stream", {
   ],
 });
 
-/** The indexes of the words that stand for the last id of a stream, by those of their keys. */
-export function lastIdsIn(words: Args): ReadonlyMap<number, number> {
-  const head = words.findIndex((word) => upper(word) === "STREAMS") + 1;
-  const count = (words.length - head) / 2;
+/** The indexes of the arguments that stand for the last id of a stream, by those of their keys. */
+export function lastIdsIn(args: Args): ReadonlyMap<number, number> {
+  const head = args.findIndex((arg) => upper(arg) === "STREAMS") + 1;
+  const count = (args.length - head) / 2;
   const pairs = Array.from({ length: count }, (_, at) => [head + at, head + count + at] as const);
-  return new Map(pairs.filter(([, from]) => textOf(words[from] ?? none) === "$"));
+  return new Map(pairs.filter(([, from]) => textOf(args[from] ?? none) === "$"));
 }

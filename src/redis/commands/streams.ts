@@ -31,27 +31,27 @@ const roughTrimMax = 10_000;
 
 type TrimOptions = { readonly trim: Trim | undefined; readonly isOnlyForOld: boolean };
 
-/** Reads the options from `at` on. Returns them, and the index of the first other word. */
-function trimOptions(words: Args, at: number): TrimOptions & { readonly next: number } {
+/** Reads the options from `at` on. Returns them, and the index of the first other argument. */
+function trimOptions(args: Args, at: number): TrimOptions & { readonly next: number } {
   let next = at;
   let limit = -1;
   let isRough = false;
   let isOnlyForOld = false;
   let keeps: Trim["keeps"] | undefined;
-  for (; next < words.length; next++) {
-    const option = upper(words[next]);
+  for (; next < args.length; next++) {
+    const option = upper(args[next]);
     if (option === "NOMKSTREAM") isOnlyForOld = true;
-    else if (option === "LIMIT" && words[next + 1] !== undefined) {
-      limit = countOf(words[++next], "LIMIT");
-    } else if ((option === "MAXLEN" || option === "MINID") && words[next + 1] !== undefined) {
+    else if (option === "LIMIT" && args[next + 1] !== undefined) {
+      limit = countOf(args[++next], "LIMIT");
+    } else if ((option === "MAXLEN" || option === "MINID") && args[next + 1] !== undefined) {
       if (keeps !== undefined && "length" in keeps !== (option === "MAXLEN")) {
         const text = "MAXLEN and MINID options at the same time are not compatible";
         throw new CommandError(`ERR syntax error, ${text}`);
       }
-      const sign = upper(words[next + 1]);
+      const sign = upper(args[next + 1]);
       isRough = sign === "~";
       if (isRough || sign === "=") next++;
-      const given = words[++next];
+      const given = args[++next];
       keeps =
         option === "MAXLEN" ? { length: countOf(given, "MAXLEN") } : { from: parsedId(given) };
     } else break;
@@ -59,15 +59,15 @@ function trimOptions(words: Args, at: number): TrimOptions & { readonly next: nu
   if (limit >= 0 && !isRough) {
     throw new CommandError("ERR syntax error, LIMIT cannot be used without the special ~ option");
   }
-  const most = limit >= 0 ? limit : isRough ? roughTrimMax : 0;
-  return { trim: keeps && { keeps, isRough, limit: most }, isOnlyForOld, next };
+  const max = limit >= 0 ? limit : isRough ? roughTrimMax : 0;
+  return { trim: keeps && { keeps, isRough, limit: max }, isOnlyForOld, next };
 }
 
-function add(items: Items, words: Args): Reply {
-  const [, key = none] = words;
-  const { trim, isOnlyForOld, next } = trimOptions(words, 2);
-  const id = newIdOf(words[next]);
-  const fields = words.slice(next + 1);
+function add(items: Items, args: Args): Reply {
+  const [, key = none] = args;
+  const { trim, isOnlyForOld, next } = trimOptions(args, 2);
+  const id = newIdOf(args[next]);
+  const fields = args.slice(next + 1);
   if (fields.length === 0 || fields.length % 2 === 1) throw new CommandError(wrongArity("xadd"));
   if (id.kind === "given" && id.id === lowestId) {
     throw new CommandError("ERR The ID specified in XADD must be greater than 0-0");
@@ -81,10 +81,10 @@ function add(items: Items, words: Args): Reply {
   return idText(added);
 }
 
-function trimTo(items: Items, words: Args): Reply {
-  const [, key = none] = words;
-  const { trim, next, isOnlyForOld } = trimOptions(words, 2);
-  if (trim === undefined || next < words.length || isOnlyForOld) {
+function trimTo(items: Items, args: Args): Reply {
+  const [, key = none] = args;
+  const { trim, next, isOnlyForOld } = trimOptions(args, 2);
+  if (trim === undefined || next < args.length || isOnlyForOld) {
     throw new CommandError(syntaxError);
   }
   const stream = openStream(items, key);
@@ -94,13 +94,13 @@ function trimTo(items: Items, words: Args): Reply {
 }
 
 function range(isReverse: boolean) {
-  return (items: Items, words: Args): Reply => {
-    const [, key = none, first, second, option, given] = words;
+  return (items: Items, args: Args): Reply => {
+    const [, key = none, first, second, option, given] = args;
     const [from, to] = isReverse ? [second, first] : [first, second];
     const [start, end] = [boundOf(from, true), boundOf(to, false)];
     let count = Number.POSITIVE_INFINITY;
-    if (words.length > 4) {
-      if (words.length !== 6 || upper(option) !== "COUNT") throw new CommandError(syntaxError);
+    if (args.length > 4) {
+      if (args.length !== 6 || upper(option) !== "COUNT") throw new CommandError(syntaxError);
       count = Math.max(0, integerOf(given));
     }
     const stream = openStream(items, key);
@@ -112,24 +112,24 @@ function range(isReverse: boolean) {
   };
 }
 
-function remove(items: Items, [, key = none, ...words]: Args): Reply {
+function remove(items: Items, [, key = none, ...args]: Args): Reply {
   const stream = openStream(items, key);
   if (stream === undefined) return 0;
-  const ids = words.map((word) => parsedId(word));
+  const ids = args.map((arg) => parsedId(arg));
   const removed = ids.filter((id) => stream.delete(id)).length;
   if (removed > 0) storeStream(items, key, stream);
   return removed;
 }
 
-function setId(items: Items, words: Args): Reply {
-  const [, key = none, given] = words;
+function setId(items: Items, args: Args): Reply {
+  const [, key = none, given] = args;
   const id = parsedId(given);
   let [added, deleted] = [-1, lowestId];
-  for (let at = 3; at < words.length; at += 2) {
-    const option = upper(words[at]);
-    if (words[at + 1] === undefined) throw new CommandError(syntaxError);
-    if (option === "ENTRIESADDED") added = Number(bigintOf(words[at + 1]));
-    else if (option === "MAXDELETEDID") deleted = parsedId(words[at + 1]);
+  for (let at = 3; at < args.length; at += 2) {
+    const option = upper(args[at]);
+    if (args[at + 1] === undefined) throw new CommandError(syntaxError);
+    if (option === "ENTRIESADDED") added = Number(bigintOf(args[at + 1]));
+    else if (option === "MAXDELETEDID") deleted = parsedId(args[at + 1]);
     else throw new CommandError(syntaxError);
     if (option === "ENTRIESADDED" && added < 0) {
       throw new CommandError("ERR entries_added must be positive");

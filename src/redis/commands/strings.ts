@@ -6,10 +6,10 @@ import {
   type Args,
   bigintOf,
   CommandError,
-  demandLength,
   type GivenTime,
   integerOf,
   lifetimeOf,
+  requireLength,
   syntaxError,
   textOf,
   unsupported,
@@ -48,23 +48,23 @@ const units: Readonly<Record<string, Unit>> = {
 
 /** Milliseconds from now. @throws {CommandError} when the time is invalid */
 function lifetime(
-  word: Uint8Array | undefined,
+  arg: Uint8Array | undefined,
   { unitMs, isDate }: Unit,
   command: string,
   wall: number,
 ): number {
-  const ms = lifetimeOf(word, { unitMs, isDate, command, wall });
-  if (integerOf(word) > 0) return ms;
+  const ms = lifetimeOf(arg, { unitMs, isDate, command, wall });
+  if (integerOf(arg) > 0) return ms;
   throw new CommandError(`ERR invalid expire time in '${command}' command`);
 }
 
 /** The condition at an index; undefined = it is none, or contradicts an earlier one. */
 function conditionAt(
-  words: Args,
+  args: Args,
   at: number,
   earlier: SetOptions["condition"],
 ): SetOptions["condition"] {
-  const [option, value] = [upper(words[at]), words[at + 1]];
+  const [option, value] = [upper(args[at]), args[at + 1]];
   if (option === "NX" || option === "XX")
     return (earlier ?? option) === option ? option : undefined;
   if ((option !== "IFEQ" && option !== "IFNE") || value === undefined) return undefined;
@@ -87,38 +87,38 @@ function holds(items: Items, key: Uint8Array, condition: SetOptions["condition"]
  * @param from the index of the first option
  * @throws {CommandError} when the options are malformed or exclude each other
  */
-export function setOptions(words: Args, wall: number, from = 3, name = "set"): SetOptions {
+export function setOptions(args: Args, wall: number, from = 3, name = "set"): SetOptions {
   let condition: SetOptions["condition"];
   let returnsOld = false;
   let keeps = false;
-  let time: { readonly word: Uint8Array | undefined; readonly unit: Unit } | undefined;
+  let time: { readonly arg: Uint8Array | undefined; readonly unit: Unit } | undefined;
   let tags: string[] = [];
-  for (let at = from; at < words.length; at++) {
-    const option = upper(words[at]);
-    const hasNext = at + 1 < words.length;
+  for (let at = from; at < args.length; at++) {
+    const option = upper(args[at]);
+    const hasNext = at + 1 < args.length;
     const unit = units[option];
-    const given = unit === undefined ? conditionAt(words, at, condition) : undefined;
+    const given = unit === undefined ? conditionAt(args, at, condition) : undefined;
     if (given !== undefined) {
       condition = given;
       if (typeof given === "object") at++;
     } else if (option === "GET") returnsOld = true;
     else if (option === "KEEPTTL" && time === undefined) keeps = true;
     else if (unit !== undefined && !keeps && time === undefined && hasNext) {
-      time = { word: words[++at], unit };
-    } else if (option === "TAGS" && hasNext && upper(words[0]) === "HOLDFAST.SET") {
-      tags = words.slice(at + 1).map((word) => Buffer.from(word).toString("utf8"));
+      time = { arg: args[++at], unit };
+    } else if (option === "TAGS" && hasNext && upper(args[0]) === "HOLDFAST.SET") {
+      tags = args.slice(at + 1).map((arg) => Buffer.from(arg).toString("utf8"));
       break;
     } else throw new CommandError(syntaxError);
   }
-  // A wrong option is told before a wrong time.
-  const ttl = time && lifetime(time.word, time.unit, name, wall);
+  // An invalid option is reported before an invalid time.
+  const ttl = time && lifetime(time.arg, time.unit, name, wall);
   return { condition, returnsOld, ttl: ttl ?? (keeps ? "keep" : "default"), tags };
 }
 
 /** SET, and HOLDFAST.SET with tags. */
-export function set(items: Items, words: Args): Reply {
-  const [, key = none, value = none] = words;
-  const { condition, returnsOld, ttl, tags } = setOptions(words, items.wall);
+export function set(items: Items, args: Args): Reply {
+  const [, key = none, value = none] = args;
+  const { condition, returnsOld, ttl, tags } = setOptions(args, items.wall);
   const old = returnsOld ? (items.text(key) ?? null) : null;
   if (!holds(items, key, condition)) return old;
   store(items, key, value, ttl, tags);
@@ -136,33 +136,33 @@ function store(
   else items.put(key, value, typeof ttl === "number" ? boundedTtl(ttl) : ttl, tags);
 }
 
-function msetex(items: Items, words: Args): Reply {
+function msetex(items: Items, args: Args): Reply {
   const invalid = "ERR invalid numkeys value";
-  const count = Number(bigintOf(words[1], invalid));
+  const count = Number(bigintOf(args[1], invalid));
   if (count < 1 || count >= 2 ** 31) throw new CommandError(invalid);
   const end = 2 + 2 * count;
-  if (end > words.length) throw new CommandError("ERR wrong number of key-value pairs");
-  const { condition, returnsOld, ttl, tags } = setOptions(words, items.wall, end, "msetex");
+  if (end > args.length) throw new CommandError("ERR wrong number of key-value pairs");
+  const { condition, returnsOld, ttl, tags } = setOptions(args, items.wall, end, "msetex");
   if (returnsOld || typeof condition === "object") throw new CommandError(syntaxError);
-  for (let at = 2; at < end; at += 2) if (!holds(items, words[at] ?? none, condition)) return 0;
+  for (let at = 2; at < end; at += 2) if (!holds(items, args[at] ?? none, condition)) return 0;
   for (let at = 2; at < end; at += 2)
-    store(items, words[at] ?? none, words[at + 1] ?? none, ttl, tags);
+    store(items, args[at] ?? none, args[at + 1] ?? none, ttl, tags);
   return 1;
 }
 
-function delex(items: Items, words: Args): Reply {
-  const [, key = none] = words;
-  if (words.length !== 2 && words.length !== 4) throw new CommandError(wrongArity("delex"));
-  if (words.length === 2) return items.invalidate(key) ? 1 : 0;
+function delex(items: Items, args: Args): Reply {
+  const [, key = none] = args;
+  if (args.length !== 2 && args.length !== 4) throw new CommandError(wrongArity("delex"));
+  if (args.length === 2) return items.invalidate(key) ? 1 : 0;
   const kind = items.kind(key);
   if (kind === "none") return 0;
   if (kind !== "string") {
     throw new CommandError("ERR Key should be of string type if conditions are specified");
   }
-  if (/^IFD(?:EQ|NE)$/.test(upper(words[2]))) {
+  if (/^IFD(?:EQ|NE)$/.test(upper(args[2]))) {
     throw unsupported("ERR digests are not supported by Holdfast: use IFEQ or IFNE");
   }
-  const condition = conditionAt(words, 2, undefined);
+  const condition = conditionAt(args, 2, undefined);
   if (typeof condition !== "object") {
     throw new CommandError("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
   }
@@ -187,23 +187,23 @@ function add(items: Items, key: Uint8Array, delta: bigint): Reply {
   return result;
 }
 
-function getex(items: Items, words: Args): Reply {
-  const [, key = none] = words;
+function getex(items: Items, args: Args): Reply {
+  const [, key = none] = args;
   let persists = false;
-  let time: { readonly word: Uint8Array | undefined; readonly unit: Unit } | undefined;
-  for (let at = 2; at < words.length; at++) {
-    const option = upper(words[at]);
+  let time: { readonly arg: Uint8Array | undefined; readonly unit: Unit } | undefined;
+  for (let at = 2; at < args.length; at++) {
+    const option = upper(args[at]);
     const unit = units[option];
     if (option === "PERSIST" && time === undefined) persists = true;
-    else if (unit !== undefined && !persists && time === undefined && at + 1 < words.length) {
-      time = { word: words[++at], unit };
+    else if (unit !== undefined && !persists && time === undefined && at + 1 < args.length) {
+      time = { arg: args[++at], unit };
     } else throw new CommandError(syntaxError);
   }
   const value = items.text(key);
   if (value === undefined) return null;
   if (persists) items.expireIn(key, "none");
   if (time !== undefined) {
-    items.expireIn(key, lifetime(time.word, time.unit, "getex", items.wall));
+    items.expireIn(key, lifetime(time.arg, time.unit, "getex", items.wall));
   }
   return value;
 }
@@ -225,7 +225,7 @@ function setrange(items: Items, [, key = none, at, part = none]: Args): Reply {
   if (offset < 0) throw new CommandError("ERR offset is out of range");
   const present = items.text(key) ?? none;
   if (part.length === 0) return present.length;
-  demandLength(
+  requireLength(
     offset + part.length,
     "ERR string exceeds maximum allowed size (proto-max-bulk-len)",
   );
@@ -236,15 +236,15 @@ function setrange(items: Items, [, key = none, at, part = none]: Args): Reply {
   return value.length;
 }
 
-function putPairs(items: Items, words: Args): void {
-  for (let at = 1; at < words.length; at += 2) {
-    items.put(words[at] ?? none, words[at + 1] ?? none, "default");
+function putPairs(items: Items, args: Args): void {
+  for (let at = 1; at < args.length; at += 2) {
+    items.put(args[at] ?? none, args[at + 1] ?? none, "default");
   }
 }
 
-function demandPairs(words: Args): void {
-  if (words.length % 2 === 1) return;
-  throw new CommandError(wrongArity(textOf(words[0] ?? none).toLowerCase()));
+function requirePairs(args: Args): void {
+  if (args.length % 2 === 1) return;
+  throw new CommandError(wrongArity(textOf(args[0] ?? none).toLowerCase()));
 }
 
 export const stringCommands = itemCommands("string", {
@@ -412,9 +412,9 @@ export const stringCommands = itemCommands("string", {
       writes: true,
       keys: pairs,
       spread: "ok",
-      run: (items, words) => {
-        demandPairs(words);
-        putPairs(items, words);
+      run: (items, args) => {
+        requirePairs(args);
+        putPairs(items, args);
         return ok;
       },
     },
@@ -430,10 +430,10 @@ export const stringCommands = itemCommands("string", {
     {
       writes: true,
       keys: pairs,
-      run: (items, words) => {
-        demandPairs(words);
-        const isTaken = words.some((key, at) => at % 2 === 1 && items.item(key) !== undefined);
-        if (!isTaken) putPairs(items, words);
+      run: (items, args) => {
+        requirePairs(args);
+        const isTaken = args.some((key, at) => at % 2 === 1 && items.item(key) !== undefined);
+        if (!isTaken) putPairs(items, args);
         return isTaken ? 0 : 1;
       },
     },

@@ -15,7 +15,7 @@ import { itemCommands } from "./command.js";
 
 /** Words of the table: two strings of 4 KiB, which take some milliseconds. */
 const wordsMax = (4096 + 256) * 128;
-/** So many of them take about as long as reading one element of a collection. */
+/** This many of them take about as long as reading one element of a collection. */
 const wordsPerElement = 50;
 
 /** Bytes that follow each other in both strings. */
@@ -35,9 +35,9 @@ function tableOf(first: Uint8Array, second: Uint8Array, width: number): Int32Arr
   const table = new Int32Array((first.length + 1) * width).fill(-1, 0, width);
   for (let i = 0, at = 0; i < first.length; i++) {
     const row = (first[i] ?? 0) * width;
-    for (let word = 0, carry = 0; word < width; word++, at++) {
+    for (let arg = 0, carry = 0; arg < width; arg++, at++) {
       const above = table[at] ?? 0;
-      const matched = above & (masks[row + word] ?? 0);
+      const matched = above & (masks[row + arg] ?? 0);
       const sum = (above + matched + carry) | 0;
       carry = (matched | (above & ~sum)) >>> 31;
       table[at + width] = sum | (above & ~matched);
@@ -51,12 +51,12 @@ function tableOf(first: Uint8Array, second: Uint8Array, width: number): Int32Arr
  */
 function matchesOf(items: Items, first: Uint8Array, second: Uint8Array): Match[] {
   const width = Math.ceil(second.length / 32);
-  const words = (first.length + 256) * width;
-  if (words > wordsMax) {
+  const args = (first.length + 256) * width;
+  if (args > wordsMax) {
     const lengths = `${first.length} and ${second.length} bytes`;
     throw unsupported(`ERR LCS supports strings of up to 4096 bytes each; got ${lengths}`);
   }
-  items.work.spend(words / wordsPerElement, "compare fewer strings at once");
+  items.work.spend(args / wordsPerElement, "compare fewer strings at once");
   const table = tableOf(first, second, width);
   const matches: Match[] = [];
   for (let i = first.length - 1, j = second.length - 1; i >= 0 && j >= 0; ) {
@@ -73,15 +73,15 @@ function matchesOf(items: Items, first: Uint8Array, second: Uint8Array): Match[]
 
 type Options = { isLength: boolean; isIndexes: boolean; withLengths: boolean; lengthMin: number };
 
-function optionsOf(words: Args): Options {
+function optionsOf(args: Args): Options {
   const options = { isLength: false, isIndexes: false, withLengths: false, lengthMin: 0 };
-  for (let at = 3; at < words.length; at++) {
-    const option = upper(words[at]);
+  for (let at = 3; at < args.length; at++) {
+    const option = upper(args[at]);
     if (option === "LEN") options.isLength = true;
     else if (option === "IDX") options.isIndexes = true;
     else if (option === "WITHMATCHLEN") options.withLengths = true;
-    else if (option === "MINMATCHLEN" && at + 1 < words.length) {
-      options.lengthMin = integerOf(words[++at]);
+    else if (option === "MINMATCHLEN" && at + 1 < args.length) {
+      options.lengthMin = integerOf(args[++at]);
     } else throw new CommandError(syntaxError);
   }
   if (options.isLength && options.isIndexes) {
@@ -95,9 +95,9 @@ function stringAt(items: Items, key: Uint8Array = emptyBytes): Uint8Array {
   throw new CommandError("ERR The specified keys must contain string values");
 }
 
-function lcs(items: Items, words: Args): Reply {
-  const [first, second] = [stringAt(items, words[1]), stringAt(items, words[2])];
-  const { isLength, isIndexes, withLengths, lengthMin } = optionsOf(words);
+function lcs(items: Items, args: Args): Reply {
+  const [first, second] = [stringAt(items, args[1]), stringAt(items, args[2])];
+  const { isLength, isIndexes, withLengths, lengthMin } = optionsOf(args);
   const matches = matchesOf(items, first, second);
   const total = matches.reduce((sum, { length }) => sum + length, 0);
   if (isLength) return total;

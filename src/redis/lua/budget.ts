@@ -13,10 +13,10 @@ export class ScriptLimitError extends Error {
 }
 
 /** Bytes of strings that scripts may make or pass to commands, and the same in the background. */
-const usualBytesMax = 32 * 1024 * 1024;
+const defaultBytesMax = 32 * 1024 * 1024;
 const backgroundBytesMax = 256 * 1024 * 1024;
 /** Instructions take some ten milliseconds. The time is for those that take long, like commands. */
-const usual = { instructions: 250_000, ms: 500 };
+const defaults = { instructions: 250_000, ms: 500 };
 /** What scripts may use before they leave a batch, or move to the background thread. */
 const attempts = {
   batch: { instructions: 2000, ms: 5 },
@@ -26,8 +26,8 @@ const attempts = {
 export const backgroundScriptMs = 5000;
 /** About what the interpreter does in a millisecond, with some commands in between. */
 const instructionsPerMs = 5000;
-/** Milliseconds between two looks at the processor time. Most scripts end before the first. */
-const lookMs = 10;
+/** Milliseconds between checks of the CPU time. Most scripts end before the first. */
+const pollMs = 10;
 
 export class ScriptBudget {
   readonly #instructionsMax: number;
@@ -35,7 +35,7 @@ export class ScriptBudget {
   readonly #msMax: number;
   #instructions = 0;
   #bytes = 0;
-  #nextLook: number;
+  #nextCheck: number;
   #threadMsAtFirst: number | undefined;
   /** Once it is set, it stays: a script may catch errors. */
   exceeded: ScriptLimitError | undefined;
@@ -45,21 +45,21 @@ export class ScriptBudget {
   #usedEarlier = 0;
   #earlierMs = 0;
   readonly #clock: ScriptClock;
-  readonly #begunAt: number;
+  readonly #startedAt: number;
 
   /** @param longMs the time of scripts that may run long; 0 = these may not */
   constructor(clock: ScriptClock, longMs: number | keyof typeof attempts = 0) {
     this.#clock = clock;
-    this.#begunAt = clock.now();
-    this.#nextLook = this.#begunAt + lookMs;
-    this.#bytesMax = longMs === backgroundScriptMs ? backgroundBytesMax : usualBytesMax;
+    this.#startedAt = clock.now();
+    this.#nextCheck = this.#startedAt + pollMs;
+    this.#bytesMax = longMs === backgroundScriptMs ? backgroundBytesMax : defaultBytesMax;
     if (typeof longMs === "string") {
       this.#msMax = attempts[longMs].ms;
       this.#instructionsMax = attempts[longMs].instructions;
       return;
     }
-    this.#msMax = Math.max(usual.ms, longMs);
-    this.#instructionsMax = longMs > 0 ? this.#msMax * instructionsPerMs : usual.instructions;
+    this.#msMax = Math.max(defaults.ms, longMs);
+    this.#instructionsMax = longMs > 0 ? this.#msMax * instructionsPerMs : defaults.instructions;
   }
 
   /** Those that the current script has used. */
@@ -69,7 +69,8 @@ export class ScriptBudget {
 
   /**
    * Call it before each script. A script that may start has the full instructions and bytes, which
-   * tells one that exceeds them by itself from a step with too many scripts. The time is shared.
+   * distinguishes one that exceeds them by itself from a step with too many scripts. The time is
+   * shared.
    * @throws {ScriptLimitError} when earlier scripts have used as much as one may
    */
   beginScript(): void {
@@ -77,7 +78,7 @@ export class ScriptBudget {
     this.#usedEarlier += Math.max(instructions, this.#bytes / this.#bytesMax);
     this.#instructions = 0;
     this.#bytes = 0;
-    this.#earlierMs = this.#clock.now() - this.#begunAt;
+    this.#earlierMs = this.#clock.now() - this.#startedAt;
     if (this.#usedEarlier <= 1) return;
     this.isShared = true;
     this.#exceed("exceeded the limits shared by the scripts of a transaction");
@@ -106,11 +107,11 @@ export class ScriptBudget {
   /** Only processor time counts, since others may have the processor. @throws {ScriptLimitError} */
   checkTime(): void {
     const now = this.#clock.now();
-    if (now < this.#nextLook) return;
-    this.#nextLook = now + lookMs;
+    if (now < this.#nextCheck) return;
+    this.#nextCheck = now + pollMs;
     const used = this.#clock.cpuMs();
     this.#threadMsAtFirst ??= used;
-    if (used - this.#threadMsAtFirst + lookMs <= this.#msMax) return;
+    if (used - this.#threadMsAtFirst + pollMs <= this.#msMax) return;
     this.isShared = this.#earlierMs > this.#msMax / 10;
     this.#exceed(`exceeded the time limit of ${this.#msMax} ms`);
   }

@@ -24,7 +24,7 @@ type Tables = { luaH_next(state: State, table: object, keyAt: number): boolean }
 type Arguments = {
   luaL_checknumber(state: State, index: number): number;
   luaL_checkinteger(state: State, index: number): number;
-  luaL_optinteger(state: State, index: number, usual: number): number;
+  luaL_optinteger(state: State, index: number, normal: number): number;
 };
 
 const integerMax = 2 ** 31 - 1;
@@ -73,8 +73,8 @@ export function cutOffFractions(require: NodeJS.Require): void {
     const whole = Math.trunc(checks.luaL_checknumber(state, index)) || 0;
     return Math.max(-integerMax, Math.min(integerMax, whole));
   };
-  checks.luaL_optinteger = (state, index, usual) => {
-    return api.lua_type(state, index) <= 0 ? usual : checks.luaL_checkinteger(state, index);
+  checks.luaL_optinteger = (state, index, normal) => {
+    return api.lua_type(state, index) <= 0 ? normal : checks.luaL_checkinteger(state, index);
   };
 }
 

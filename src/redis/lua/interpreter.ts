@@ -119,7 +119,7 @@ export function spendText(bytes: number): void {
   if (bytes >= bytesPerInstruction) spendSteps(Math.floor(bytes / bytesPerInstruction));
 }
 
-/** Counts what a library does within one instruction, as so many. */
+/** Counts what a library does within one instruction, as this many instructions. */
 export function spendSteps(instructions: number): void {
   budget?.spendInstructions(instructions);
 }
@@ -249,7 +249,7 @@ const instructionsPerValue = 4;
 
 /**
  * Makes room for the next value. Libraries call it for each one, which counts as some instructions:
- * tables that contain themselves would keep them busy for ever.
+ * tables that contain themselves would keep them busy forever.
  */
 export function makeRoom(state: LuaState): void {
   spendSteps(instructionsPerValue);

@@ -27,18 +27,19 @@ type Settings = {
   /** Significant digits of numbers. */
   precision: number;
   /**
-   * Lists with more than so many places, of which few are used, are errors or, if wanted, objects.
+   * Lists with more than this many places, of which few are used, are errors or, if wanted,
+   * objects.
    */
   sparse: { isConverted: boolean; ratio: number; safe: number };
 };
 
 /** JSON.parse takes the recursion that follows further than a stack goes. */
-const depthMost = 1000;
+const depthMax = 1000;
 
-function usual(): Settings {
+function defaults(): Settings {
   return {
-    encodeDepthMax: depthMost,
-    decodeDepthMax: depthMost,
+    encodeDepthMax: depthMax,
+    decodeDepthMax: depthMax,
     precision: 14,
     sparse: { isConverted: false, ratio: 2, safe: 10 },
   };
@@ -91,7 +92,7 @@ const escapes: readonly (Uint8Array | undefined)[] = Array.from({ length: 256 },
 });
 
 function writeText(writer: Writer, text: Uint8Array): void {
-  // Each byte is looked at, which takes longer than to copy it.
+  // Each byte is examined, which takes longer than to copy it.
   spendText(4 * text.length);
   writer.u8(0x22);
   for (let from = 0, at = 0; at <= text.length; at++) {
@@ -191,28 +192,25 @@ function writeTable(state: LuaState, index: number, how: Parameters<typeof write
 }
 
 /** A number among the arguments of a setting, if it is given. */
-function given(state: LuaState, index: number, present: number, [least, most]: [number, number]) {
+function given(state: LuaState, index: number, present: number, [min, max]: [number, number]) {
   if (lua.lua_type(state, index) !== lua.LUA_TNUMBER) return present;
   const value = lua.lua_tonumber(state, index);
-  if (Number.isInteger(value) && value >= least && value <= most) return value;
-  return failAtLine(
-    state,
-    `bad argument #${index} (expected integer between ${least} and ${most})`,
-  );
+  if (Number.isInteger(value) && value >= min && value <= max) return value;
+  return failAtLine(state, `bad argument #${index} (expected integer between ${min} and ${max})`);
 }
 
 /** Those of the script that runs now. */
-let settings = usual();
+let settings = defaults();
 
 /** Forgets what the last script has set. */
 export function resetJson(): void {
-  settings = usual();
+  settings = defaults();
 }
 
 const setting =
-  (name: "encodeDepthMax" | "decodeDepthMax" | "precision", most: number) =>
+  (name: "encodeDepthMax" | "decodeDepthMax" | "precision", max: number) =>
   (state: LuaState): number => {
-    settings[name] = given(state, 1, settings[name], [1, most]);
+    settings[name] = given(state, 1, settings[name], [1, max]);
     lua.lua_pushnumber(state, settings[name]);
     return 1;
   };
@@ -238,8 +236,8 @@ export const jsonFunctions: Readonly<Record<string, (state: LuaState) => number>
     lua.lua_pushstring(state, writer.finish());
     return 1;
   },
-  encode_max_depth: setting("encodeDepthMax", depthMost),
-  decode_max_depth: setting("decodeDepthMax", depthMost),
+  encode_max_depth: setting("encodeDepthMax", depthMax),
+  decode_max_depth: setting("decodeDepthMax", depthMax),
   encode_number_precision: setting("precision", 16),
   encode_sparse_array(state) {
     const { sparse } = settings;

@@ -23,9 +23,9 @@ function big(writer: Writer, value: number | bigint, bytes: number): void {
 function head(
   writer: Writer,
   length: number,
-  [small, most, first, hasByte]: readonly [number, number, number, boolean],
+  [small, max, first, hasByte]: readonly [number, number, number, boolean],
 ): void {
-  if (length <= most) writer.u8(small | length);
+  if (length <= max) writer.u8(small | length);
   else if (hasByte && length <= 0xff) writer.u8(first).u8(length);
   else {
     const isShort = length <= 0xffff;
@@ -61,7 +61,7 @@ function writeNumber(writer: Writer, value: number): void {
 
 /** The length of a table whose keys are 1, 2, 3…; undefined = it has others. */
 function listLength(state: LuaState, index: number): number | undefined {
-  let [count, most] = [0, 0];
+  let [count, max] = [0, 0];
   let isList = true;
   lua.lua_pushnil(state);
   while (lua.lua_next(state, index) !== 0) {
@@ -69,10 +69,10 @@ function listLength(state: LuaState, index: number): number | undefined {
     const isNumber = lua.lua_type(state, -1) === lua.LUA_TNUMBER;
     const key = isNumber ? lua.lua_tonumber(state, -1) : 0;
     if (!Number.isInteger(key) || key < 1) isList = false;
-    most = Math.max(most, key);
+    max = Math.max(max, key);
     count++;
   }
-  return isList && most === count ? count : undefined;
+  return isList && max === count ? count : undefined;
 }
 
 /** Writes the value at an absolute index of the stack. */
@@ -140,7 +140,7 @@ class Unpacker {
     return this.at >= this.#bytes.length;
   }
 
-  /** @throws {DecodeError} when the value is cut off or unknown */
+  /** @throws {DecodeError} when the value is truncated or unknown */
   push(state: LuaState, depth = 0): void {
     if (depth > 128) throw new DecodeError("nesting too deep");
     makeRoom(state);
@@ -217,12 +217,12 @@ class Unpacker {
   }
 }
 
-/** @param most values to read; 0 = all */
-function unpack(state: LuaState, from: number, most: number): Unpacker {
+/** @param max values to read; 0 = all */
+function unpack(state: LuaState, from: number, max: number): Unpacker {
   const unpacker = new Unpacker(lua.lua_tostring(state, 1) ?? emptyBytes);
   unpacker.at = from;
   try {
-    for (let left = most || -1; left !== 0 && !unpacker.isDone; left--) unpacker.push(state);
+    for (let left = max || -1; left !== 0 && !unpacker.isDone; left--) unpacker.push(state);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     return failLua(state, "Bad data format in input.");
@@ -231,10 +231,10 @@ function unpack(state: LuaState, from: number, most: number): Unpacker {
 }
 
 /** The values, behind the offset where the next one begins, or -1. */
-function unpackSome(state: LuaState, most: number, from: number): number {
+function unpackSome(state: LuaState, max: number, from: number): number {
   lua.lua_settop(state, 1);
   lua.lua_pushnumber(state, 0);
-  const { isDone, at } = unpack(state, from, most);
+  const { isDone, at } = unpack(state, from, max);
   const count = lua.lua_gettop(state) - 1;
   lua.lua_pushnumber(state, isDone ? -1 : at);
   lua.lua_replace(state, 2);

@@ -9,7 +9,7 @@ export type Conversion = {
 };
 
 const bases: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 };
-const usualPrecision = 6;
+const defaultPrecision = 6;
 
 export function isNumberKind(kind: string): boolean {
   return kind !== "" && "diuoxXeEfgG".includes(kind);
@@ -45,7 +45,7 @@ function wholeParts(value: number, { kind, flags, precision = 1 }: Conversion): 
 }
 
 function realParts(value: number, conversion: Conversion): [string, string] {
-  const { flags, precision = usualPrecision } = conversion;
+  const { flags, precision = defaultPrecision } = conversion;
   const sign = signOf(value < 0 || Object.is(value, -0), flags);
   const size = Math.abs(value);
   if (!Number.isFinite(size)) return [sign, Number.isNaN(size) ? "nan" : "inf"];
@@ -67,7 +67,7 @@ function fixed(size: number, decimals: number): string {
 
 /** The digits, and the exponent with its letter. */
 function scientific(size: number, decimals: number): [string, string] {
-  // So many digits are never rounded up to the next power of ten.
+  // This many digits are never rounded up to the next power of ten.
   let exponent = Number(size.toExponential(20).split("e")[1]);
   let digits = scaled(size, decimals - exponent).toString();
   if (digits.length > decimals + 1) [digits, exponent] = [digits.slice(0, -1), exponent + 1];

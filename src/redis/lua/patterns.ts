@@ -30,7 +30,7 @@ const [openSet, closeSet, openGroup, closeGroup] = [..."[]()"].map(code) as [
   number,
   number,
 ];
-const [star, plus, question] = [..."*+?"].map(code) as [number, number, number];
+const [star, plus, questionMark] = [..."*+?"].map(code) as [number, number, number];
 
 const isBetween = (first: string, last: string) => (byte: number) =>
   byte >= code(first) && byte <= code(last);
@@ -132,11 +132,11 @@ export class PatternSearch {
       const end = this.#endOfItem(at);
       const repeated = pattern[end];
       if (repeated === star || repeated === plus) {
-        return this.#most(offset, { at, end, least: repeated === plus ? 1 : 0 });
+        return this.#max(offset, { at, end, least: repeated === plus ? 1 : 0 });
       }
       if (repeated === minus) return this.#fewest(offset, at, end);
       const fits = this.#fits(offset, at, end);
-      if (repeated === question) {
+      if (repeated === questionMark) {
         const longer = fits ? this.#match(offset + 1, end + 1) : undefined;
         if (longer !== undefined) return longer;
         at = end + 1;
@@ -194,7 +194,7 @@ export class PatternSearch {
     return isInverted;
   }
 
-  #most(
+  #max(
     offset: number,
     { at, end, least }: { readonly at: number; readonly end: number; readonly least: number },
   ): number | undefined {

@@ -42,9 +42,9 @@ export type Script = {
 
 export type ScriptWorld = {
   /** Runs a command. Errors are replies; what it throws ends the script and undoes it. */
-  readonly call: (words: Args) => Reply;
+  readonly call: (args: Args) => Reply;
   /** Replies 1 if the script may call a command, 0 if not, or with an error. Throws like `call`. */
-  readonly permits: (words: Args) => Reply;
+  readonly permits: (args: Args) => Reply;
   readonly budget: ScriptBudget;
 };
 
@@ -57,7 +57,7 @@ let run = noRun;
 const compiledMax = 256;
 const compiledBytesMax = 1024 * 1024;
 
-/** An error that a script catches takes as long as so many instructions. */
+/** An error that a script catches takes as long as this many instructions. */
 const instructionsPerError = 50;
 
 /** A compiled script: its index in the table at index 2, and the bytes of its source. */
@@ -155,10 +155,10 @@ export function runScript(script: Script, world: ScriptWorld): Reply {
   let hasUnwound = false;
   const guarded =
     (serve: Run["call"]) =>
-    (words: Args): Reply => {
+    (args: Args): Reply => {
       if (fatal !== undefined) return errorReply("ERR the script failed");
       try {
-        return serve(words);
+        return serve(args);
       } catch (error) {
         fatal = error;
         return errorReply("ERR the script failed");
@@ -237,7 +237,7 @@ function setFunctions(
   }
 }
 
-/** Flags by which scripts choose copies. They change nothing here. */
+/** Flags by which scripts choose replicas. They change nothing here. */
 const copyFlags = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLICA: 2, REPL_ALL: 3 };
 const [major = 0, minor = 0, patch = 0] = redisVersion.split(".").map(Number);
 const numbers = {
@@ -319,26 +319,26 @@ function checkCommand(state: LuaState): number {
 
 /** Passes the arguments of a library call to `serve`, if they form a command. */
 function replyOf(state: LuaState, serve: Run["call"]): Reply {
-  const words = argumentsOf(state);
-  if (words === undefined) {
+  const args = argumentsOf(state);
+  if (args === undefined) {
     return errorReply("ERR Lua redis lib command arguments must be strings or integers");
   }
-  if (words.length > 0) return serve(words);
+  if (args.length > 0) return serve(args);
   return errorReply("ERR Please specify at least one argument for this redis lib call");
 }
 
 /** The arguments of a call; undefined when one is neither text nor a number. */
 function argumentsOf(state: LuaState): Uint8Array[] | undefined {
-  const words: Uint8Array[] = [];
+  const args: Uint8Array[] = [];
   for (let at = 1; at <= lua.lua_gettop(state); at++) {
     const type = lua.lua_type(state, at);
-    if (type === lua.LUA_TNUMBER) words.push(bytesOf(doubleText(lua.lua_tonumber(state, at))));
+    if (type === lua.LUA_TNUMBER) args.push(bytesOf(doubleText(lua.lua_tonumber(state, at))));
     else if (type === lua.LUA_TSTRING) {
-      const word = lua.lua_tostring(state, at) ?? new Uint8Array(0);
+      const arg = lua.lua_tostring(state, at) ?? new Uint8Array(0);
       // Short ones cost less than the call does.
-      if (word.length > 1024) spend(word.length);
-      words.push(word);
+      if (arg.length > 1024) spend(arg.length);
+      args.push(arg);
     } else return undefined;
   }
-  return words;
+  return args;
 }

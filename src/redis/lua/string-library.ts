@@ -188,12 +188,12 @@ function looked(
     lua.lua_call(state, pushCaptures(state, text, captures), 1);
   }
   const type = lua.lua_type(state, -1);
-  const isKept =
+  const isRetained =
     type === lua.LUA_TNIL || !(type !== lua.LUA_TBOOLEAN || lua.lua_toboolean(state, -1));
-  if (!isKept && type !== lua.LUA_TSTRING && type !== lua.LUA_TNUMBER) {
+  if (!isRetained && type !== lua.LUA_TSTRING && type !== lua.LUA_TNUMBER) {
     return failAtLine(state, `invalid replacement value (a ${typeName(state, type)})`);
   }
-  const value = isKept
+  const value = isRetained
     ? text.subarray(whole.start, whole.end)
     : (lua.lua_tostring(state, -1) ?? emptyBytes).slice();
   lua.lua_pop(state, 1);
@@ -209,28 +209,28 @@ const gsub: Run = (state) => {
     return failAtLine(state, "bad argument #3 to 'gsub' (string/function/table expected)");
   }
   const replacement = isText ? textArgument(state, 3, "gsub") : emptyBytes;
-  const most = lua.lua_type(state, 4) > 0 ? lua.lua_tonumber(state, 4) : Number.POSITIVE_INFINITY;
+  const max = lua.lua_type(state, 4) > 0 ? lua.lua_tonumber(state, 4) : Number.POSITIVE_INFINITY;
   const isFixed = pattern[0] === caret;
   return searching(state, () => {
     const one = new PatternSearch(text, pattern, counter());
     const pieces: Uint8Array[] = [];
-    let [count, offset, kept] = [0, 0, 0];
-    while (count < most && offset <= text.length) {
+    let [count, offset, retained] = [0, 0, 0];
+    while (count < max && offset <= text.length) {
       const end = one.at(offset, isFixed ? 1 : 0);
       if (end !== undefined) {
         count++;
         const whole = { start: offset, end };
         const captured = [whole, one.capturesOrWhole(offset, end)] as const;
-        pieces.push(text.subarray(kept, offset));
+        pieces.push(text.subarray(retained, offset));
         pieces.push(
           ...(isText ? filled(state, text, replacement, captured) : looked(state, text, captured)),
         );
-        kept = end;
+        retained = end;
       }
       offset = end !== undefined && end > offset ? end : offset + 1;
       if (isFixed) break;
     }
-    pieces.push(text.subarray(kept));
+    pieces.push(text.subarray(retained));
     lua.lua_pushstring(state, Buffer.concat(pieces));
     lua.lua_pushnumber(state, count);
     return 2;

@@ -24,7 +24,7 @@ function fieldsOf(state: LuaState): Field[] {
   if (format.length > formatMax) return failLua(state, "the format is too long");
   const fields: Field[] = [];
   let isBig = false;
-  let most = 1;
+  let max = 1;
   for (const [part, letter = "", digits = ""] of format.matchAll(/([^\d])(\d*)/gs)) {
     const count = Number(digits);
     if (letter === " ") continue;
@@ -33,8 +33,8 @@ function fieldsOf(state: LuaState): Field[] {
       continue;
     }
     if (letter === "!") {
-      most = digits === "" ? 8 : count;
-      if (most === 0 || (most & (most - 1)) !== 0) failLua(state, "alignment is not a power of 2");
+      max = digits === "" ? 8 : count;
+      if (max === 0 || (max & (max - 1)) !== 0) failLua(state, "alignment is not a power of 2");
       continue;
     }
     const lower = letter.toLowerCase();
@@ -52,7 +52,7 @@ function fieldsOf(state: LuaState): Field[] {
     if (kind === "integer" && (size < 1 || size > 8)) {
       return failLua(state, `integral size ${size} is larger than limit of 8`);
     }
-    const unit = kind === "integer" || kind === "float" ? Math.min(size, most) : 1;
+    const unit = kind === "integer" || kind === "float" ? Math.min(size, max) : 1;
     const padding = (at: number): number => (unit - (at % unit)) % unit;
     fields.push({ kind, size, isSigned, isBig, padding });
   }

@@ -15,10 +15,10 @@ export function textAt(state: LuaState, index: number): string {
   return fromUtf8(lua.lua_tostring(state, index) ?? utf8("unknown error"));
 }
 
-export function pushTable(state: LuaState, words: Args): void {
+export function pushTable(state: LuaState, args: Args): void {
   lua.lua_newtable(state);
-  for (let at = 0; at < words.length; at++) {
-    lua.lua_pushstring(state, words[at] as Uint8Array);
+  for (let at = 0; at < args.length; at++) {
+    lua.lua_pushstring(state, args[at] as Uint8Array);
     lua.lua_rawseti(state, -2, at + 1);
   }
 }
@@ -165,7 +165,7 @@ const tags = tagNames.map((name) => [name, utf8(name)] as const);
 
 /**
  * Pushes a field of the table at an absolute index, and returns its type. No function of a
- * metatable runs: its error would reach nobody here.
+ * metatable runs: its error would not be caught here.
  */
 function pushField(state: LuaState, index: number, name: Uint8Array): number {
   lua.lua_pushstring(state, name);

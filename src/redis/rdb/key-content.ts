@@ -1,10 +1,10 @@
 // Represents a key's content as the Redis commands that recreate it. Servers and RDB files are read
 // into this form in chunks, so that no key has to fit in the importer's memory.
 
-export type Word = Uint8Array | string | number;
+export type Arg = Uint8Array | string | number;
 
-/** A command without its key: the name, and the words behind the key. */
-export type Part = readonly [name: string, ...words: Word[]];
+/** A command without its key: the name, and the arguments after the key. */
+export type Part = readonly [name: string, ...words: Arg[]];
 
 export type KeyContent = {
   /** Milliseconds since 1970 on this machine's clock; undefined = it does not expire. */
@@ -19,35 +19,35 @@ export class NotCopyable extends Error {
   override readonly name = "NotCopyable";
 }
 
-/** Words and bytes at which a command, or a transaction, is large enough. */
-export const partWordsMax = 2000;
+/** Arguments and bytes at which a command, or a transaction, is large enough. */
+export const partArgsMax = 2000;
 export const partBytesMax = 1024 * 1024;
 
-/** Commands that add elements, each of which has one or more words. */
-export function* inParts(name: string, elements: Iterable<readonly Word[]>): Iterable<Part> {
-  let words: Word[] = [];
+/** Commands that add elements, each of which has one or more arguments. */
+export function* inParts(name: string, elements: Iterable<readonly Arg[]>): Iterable<Part> {
+  let args: Arg[] = [];
   let bytes = 0;
   for (const element of elements) {
     const size = sizeOf(element);
-    if (words.length >= partWordsMax || (words.length > 0 && bytes + size > partBytesMax)) {
-      yield [name, ...words];
-      words = [];
+    if (args.length >= partArgsMax || (args.length > 0 && bytes + size > partBytesMax)) {
+      yield [name, ...args];
+      args = [];
       bytes = 0;
     }
-    words.push(...element);
+    args.push(...element);
     bytes += size;
   }
-  if (words.length > 0) yield [name, ...words];
+  if (args.length > 0) yield [name, ...args];
 }
 
-export function sizeOf(words: readonly Word[]): number {
-  return words.reduce<number>((sum, word) => sum + (typeof word === "number" ? 8 : word.length), 0);
+export function sizeOf(args: readonly Arg[]): number {
+  return args.reduce<number>((sum, arg) => sum + (typeof arg === "number" ? 8 : arg.length), 0);
 }
 
 /** A field of a hash; `expiresAt` as above. */
 export type Field = {
-  readonly name: Word;
-  readonly value: Word;
+  readonly name: Arg;
+  readonly value: Arg;
   readonly expiresAt: number | undefined;
 };
 

@@ -17,7 +17,7 @@ export class DamagedFile extends Error {
 }
 
 const bufferBytes = 256 * 1024;
-/** No string of Redis is longer, unless its server was told otherwise. */
+/** No string of Redis is longer, unless its server was configured otherwise. */
 const stringBytesMax = 1024 ** 3;
 /** Three bytes of LZF stand for at most 264. */
 const expansionMax = 88;

@@ -39,13 +39,13 @@ export function* streamIn(input: RdbInput, form: number): Iterable<Part> {
 function* entriesIn(
   stream: StreamContent,
   nodeId: Buffer,
-  words: readonly Buffer[],
+  args: readonly Buffer[],
 ): Iterable<Part> {
   let at = 0;
   const take = (count: number): Buffer[] => {
-    if (at + count > words.length) throw malformed();
+    if (at + count > args.length) throw malformed();
     at += count;
-    return words.slice(at - count, at);
+    return args.slice(at - count, at);
   };
   const integer = (): bigint => {
     const text = String(take(1)[0]);
@@ -57,7 +57,7 @@ function* entriesIn(
   take(2);
   const fields = take(count());
   take(1);
-  while (at < words.length) {
+  while (at < args.length) {
     const flags = count();
     const time = BigInt.asUintN(64, nodeId.readBigUInt64BE(0) + integer());
     const number = BigInt.asUintN(64, nodeId.readBigUInt64BE(8) + integer());

@@ -2,19 +2,19 @@
 // chunks are consumed.
 
 import {
+  type Arg,
   type Field,
   fieldParts,
   inParts,
   NotCopyable,
   type Part,
-  type Word,
 } from "./key-content.js";
 import { intset, listpack, ziplist, zipmap } from "./packed-lists.js";
 import { DamagedFile, memorySource, RdbInput } from "./rdb-input.js";
 import { streamIn } from "./rdb-stream.js";
 
 /** From type 22 on, the same number means one thing to Redis and another to Valkey. */
-export type Maker = "Redis" | "Valkey";
+export type Vendor = "Redis" | "Valkey";
 
 /** @throws {NotCopyable} after it has read the whole value */
 type ValueReader = (input: RdbInput) => Iterable<Part>;
@@ -25,12 +25,12 @@ function* counted<T>(input: RdbInput, read: () => T): Iterable<T> {
   for (let left = input.length(); left > 0; left--) yield read();
 }
 
-function* grouped(words: readonly Buffer[], size: number): Iterable<Buffer[]> {
-  if (words.length % size !== 0) throw new DamagedFile("incomplete packed collection");
-  for (let at = 0; at < words.length; at += size) yield words.slice(at, at + size);
+function* grouped(args: readonly Buffer[], size: number): Iterable<Buffer[]> {
+  if (args.length % size !== 0) throw new DamagedFile("incomplete packed collection");
+  for (let at = 0; at < args.length; at += size) yield args.slice(at, at + size);
 }
 
-/** A collection in one string, with so many words for each element. */
+/** A collection in one string, with this many arguments for each element. */
 function packed(name: string, unpack: (bytes: Buffer) => Buffer[], size: number): ValueReader {
   return function* (input) {
     const elements = [...grouped(unpack(input.string()), size)];
@@ -46,25 +46,25 @@ function strings(name: string, size: number): ValueReader {
   };
 }
 
-function scored(score: (input: RdbInput) => Word): ValueReader {
+function scored(score: (input: RdbInput) => Arg): ValueReader {
   return function* (input) {
     const element = () => [input.string(), score(input)].reverse();
     yield* inParts("ZADD", counted(input, element));
   };
 }
 
-function binaryScore(input: RdbInput): Word {
+function binaryScore(input: RdbInput): Arg {
   return String(input.bytes(8).readDoubleLE()).replace("Infinity", "inf");
 }
 
-function textScore(input: RdbInput): Word {
+function textScore(input: RdbInput): Arg {
   const length = input.byte();
   return ["nan", "inf", "-inf"][length - 253] ?? input.bytes(length);
 }
 
 function quicklist(node: (input: RdbInput) => Buffer[]): ValueReader {
   function* elements(input: RdbInput): Iterable<Buffer[]> {
-    for (const words of counted(input, () => node(input))) yield* grouped(words, 1);
+    for (const args of counted(input, () => node(input))) yield* grouped(args, 1);
   }
   return (input) => inParts("RPUSH", elements(input));
 }
@@ -151,7 +151,7 @@ const common: Readonly<Record<number, ValueReader>> = {
   21: (input) => streamIn(input, 3),
 };
 
-const own: Readonly<Record<Maker, typeof common>> = {
+const own: Readonly<Record<Vendor, typeof common>> = {
   Redis: {
     22: (input) => expiring(input, redisFields(input, false)),
     23: (input) => expiring(input, redisPackedFields(input, false)),
@@ -164,8 +164,8 @@ const own: Readonly<Record<Maker, typeof common>> = {
 };
 
 /** undefined = the type is unknown, and so is where its value ends. */
-export function valueReaderOf(type: number, maker: Maker): ValueReader | undefined {
-  return common[type] ?? own[maker][type];
+export function valueReaderOf(type: number, vendor: Vendor): ValueReader | undefined {
+  return common[type] ?? own[vendor][type];
 }
 
 /** A DUMP payload ends with the RDB version and a checksum. */

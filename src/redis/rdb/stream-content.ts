@@ -1,29 +1,29 @@
 // Builds the commands that recreate a stream. XCLAIM only accepts entries that exist, so a pending
 // entry that was trimmed or deleted is added as a placeholder, claimed, and removed again.
 
-import { inParts, type Part, type Word } from "./key-content.js";
+import { type Arg, inParts, type Part } from "./key-content.js";
 
 /** An entry that was delivered to a consumer and is not acknowledged. */
 export type PendingEntry = {
   readonly id: string;
-  readonly consumer: Word;
+  readonly consumer: Arg;
   readonly idleMs: number;
   readonly deliveries: number;
 };
 
 export type ConsumerGroup = {
-  readonly name: Word;
-  readonly deliveredId: Word;
+  readonly name: Arg;
+  readonly deliveredId: Arg;
   /** How many entries the group has read; undefined = unknown. */
   readonly read: number | undefined;
-  readonly consumers: readonly Word[];
+  readonly consumers: readonly Arg[];
   readonly pending: readonly PendingEntry[];
 };
 
 /** A stream's metadata. Servers before Redis 7 store only the last ID. */
 export type StreamState = {
-  readonly lastId: Word;
-  readonly counts: { readonly added: number; readonly deletedId: Word } | undefined;
+  readonly lastId: Arg;
+  readonly counts: { readonly added: number; readonly deletedId: Arg } | undefined;
 };
 
 const placeholder = ["none", ""];
@@ -50,7 +50,7 @@ export class StreamContent {
     this.#ahead.sort((one, other) => (one.rank < other.rank ? 1 : -1));
   }
 
-  *entry(id: string, fields: readonly Word[]): Iterable<Part> {
+  *entry(id: string, fields: readonly Arg[]): Iterable<Part> {
     if (this.#ahead.length > 0) yield* this.#placeholdersBefore(rankOf(id));
     this.#length++;
     yield ["XADD", id, ...fields];

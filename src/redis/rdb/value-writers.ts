@@ -7,7 +7,7 @@ import type { CollectionKind } from "../types/collections.js";
 import type { Items } from "../types/items.js";
 import { ExpiringHash } from "../types/paged/expiring-hash.js";
 import type { RdbOutput } from "./rdb-output.js";
-import type { Maker } from "./rdb-values.js";
+import type { Vendor } from "./rdb-values.js";
 import { type StoredValue, writeStream } from "./stream-writer.js";
 
 export type ValueWriter = {
@@ -17,7 +17,11 @@ export type ValueWriter = {
   write(output: RdbOutput): void;
 };
 
-export function valueWriterOf(kind: CollectionKind, value: StoredValue, maker: Maker): ValueWriter {
+export function valueWriterOf(
+  kind: CollectionKind,
+  value: StoredValue,
+  vendor: Vendor,
+): ValueWriter {
   const { key } = value;
   switch (kind) {
     case "list":
@@ -42,20 +46,20 @@ export function valueWriterOf(kind: CollectionKind, value: StoredValue, maker: M
         (output, [member, score]) => output.string(bytesOf(member)).double(score),
       );
     case "hash":
-      return hashWriter(value, maker);
+      return hashWriter(value, vendor);
     case "stream":
       return { type: 21, write: (output) => writeStream(output, value) };
   }
 }
 
-function hashWriter(value: StoredValue, maker: Maker): ValueWriter {
+function hashWriter(value: StoredValue, vendor: Vendor): ValueWriter {
   const open = (items: Items) => items.hash(value.key);
   const hash = open(value.items());
   if (!(hash instanceof ExpiringHash) || hash.nextDeadline === undefined) {
     return counted(4, value, open, (output, [name, text]) => output.string(name).string(text));
   }
   const expiryOf = (name: Uint8Array): number | undefined => hash.deadlineOf(textOf(name))?.wall;
-  if (maker === "Valkey") {
+  if (vendor === "Valkey") {
     const fields = counted(22, value, open, (output, [name, text]) => {
       output
         .string(name)

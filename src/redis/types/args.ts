@@ -6,7 +6,7 @@ import { byteTextIn } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 
-/** The words of a request; the first is the command's name. */
+/** The arguments of a request; the first is the command's name. */
 export type Args = readonly Uint8Array[];
 
 /** A command refuses: the client gets this text. */
@@ -27,7 +27,7 @@ export function unsupported(text: string): CacheError {
 const redisStringBytesMax = 512 * 1024 * 1024;
 
 /** @throws {CacheError | CommandError} when no string may be so long, here or in Redis, too */
-export function demandLength(bytes: number, text: string): void {
+export function requireLength(bytes: number, text: string): void {
   if (bytes <= limits.valueBytesMax) return;
   // ⚑ own-limit-undoes-step
   throw bytes > redisStringBytesMax ? new CommandError(text) : unsupported(text);
@@ -48,8 +48,8 @@ export const crossSlot =
 const shortMax = 48;
 
 /** The bytes as text with one character for each, so that different bytes stay different. */
-export function textOf(word: Uint8Array): string {
-  return textIn(word, 0, word.length);
+export function textOf(arg: Uint8Array): string {
+  return textIn(arg, 0, arg.length);
 }
 
 /** {@link textOf} of `bytes[start, end)`. */
@@ -74,12 +74,11 @@ export function putText(bytes: Uint8Array, at: number, text: string): void {
 }
 
 /** The name of an option or command, in capitals. */
-export function upper(word: Uint8Array | undefined): string {
-  if (word === undefined) return "";
+export function upper(arg: Uint8Array | undefined): string {
+  if (arg === undefined) return "";
   // `toUpperCase` is a slow call into the runtime, and most clients send capitals.
-  for (let i = 0; i < word.length; i++)
-    if ((word[i] ?? 0) >= 0x61) return textOf(word).toUpperCase();
-  return textOf(word);
+  for (let i = 0; i < arg.length; i++) if ((arg[i] ?? 0) >= 0x61) return textOf(arg).toUpperCase();
+  return textOf(arg);
 }
 
 const integerMax = 2n ** 63n - 1n;
@@ -87,24 +86,24 @@ const integerMax = 2n ** 63n - 1n;
 const noInteger = "ERR value is not an integer or out of range";
 
 /** Parses a canonical integer of up to 15 digits, which a double holds exactly. */
-export function shortInteger(word: Uint8Array | undefined): number | undefined {
-  if (word === undefined || word.length > 15) return undefined;
-  const first = word[0] === 0x2d ? 1 : 0;
-  if (word.length === first || (word[first] === 0x30 && word.length > 1)) return undefined;
+export function shortInteger(arg: Uint8Array | undefined): number | undefined {
+  if (arg === undefined || arg.length > 15) return undefined;
+  const first = arg[0] === 0x2d ? 1 : 0;
+  if (arg.length === first || (arg[first] === 0x30 && arg.length > 1)) return undefined;
   let value = 0;
-  for (let at = first; at < word.length; at++) {
-    const digit = (word[at] ?? 0) - 0x30;
+  for (let at = first; at < arg.length; at++) {
+    const digit = (arg[at] ?? 0) - 0x30;
     if (digit < 0 || digit > 9) return undefined;
     value = 10 * value + digit;
   }
   return first === 0 ? value : -value;
 }
 
-/** @throws {CommandError} with `failure` when the word is no integer of 64 bits */
-export function bigintOf(word: Uint8Array | undefined, failure: string = noInteger): bigint {
-  const short = shortInteger(word);
+/** @throws {CommandError} with `failure` when the argument is not a 64-bit integer */
+export function bigintOf(arg: Uint8Array | undefined, failure: string = noInteger): bigint {
+  const short = shortInteger(arg);
   if (short !== undefined) return BigInt(short);
-  const text = word === undefined || word.length > 20 ? "" : textOf(word);
+  const text = arg === undefined || arg.length > 20 ? "" : textOf(arg);
   const value = /^(?:0|-?[1-9]\d*)$/.test(text) ? BigInt(text) : integerMax + 1n;
   if (value > integerMax || value < -integerMax - 1n) throw new CommandError(failure);
   return value;
@@ -124,11 +123,11 @@ export type GivenTime = {
  * Milliseconds from now; below 0 = that was before.
  * @throws {CommandError} when it is no number, or too far away for 64 bits
  */
-export function lifetimeOf(word: Uint8Array | undefined, given: GivenTime): number {
+export function lifetimeOf(arg: Uint8Array | undefined, given: GivenTime): number {
   const { unitMs, isDate, command, wall } = given;
-  const short = shortInteger(word);
+  const short = shortInteger(arg);
   if (short !== undefined) return short * unitMs - (isDate ? wall : 0);
-  const ms = bigintOf(word) * BigInt(unitMs);
+  const ms = bigintOf(arg) * BigInt(unitMs);
   const from = isDate ? 0n : BigInt(wall);
   if (ms < -integerMax - 1n || ms > integerMax - from) {
     throw new CommandError(`ERR invalid expire time in '${command}' command`);
@@ -137,11 +136,11 @@ export function lifetimeOf(word: Uint8Array | undefined, given: GivenTime): numb
 }
 
 /** The same as a number. Large ones are rounded. */
-export function integerOf(word: Uint8Array | undefined): number {
-  return shortInteger(word) ?? Number(bigintOf(word));
+export function integerOf(arg: Uint8Array | undefined): number {
+  return shortInteger(arg) ?? Number(bigintOf(arg));
 }
 
-/** Redis' words for a request that is too short or too long. */
+/** Redis' error text for a request that is too short or too long. */
 export function wrongArity(name: string): string {
   return `ERR wrong number of arguments for '${name}' command`;
 }

@@ -14,7 +14,7 @@ export type Field = readonly [name: Uint8Array, value: Uint8Array];
 
 export type End = "LEFT" | "RIGHT";
 
-/** So many elements from an index on. */
+/** This many elements from an index on. */
 export type Range = { readonly index: number; readonly count: number };
 
 /** Elements in an order. Indexes are from 0 on. */
@@ -44,7 +44,7 @@ export interface Named<E> extends Elements<E> {
   delete(name: string): boolean;
   /**
    * About `count` elements from a cursor on, which is 0 or the end of an earlier part. Every
-   * element that is there all the time comes at least once.
+   * element that exists throughout is returned at least once.
    */
   part(cursor: number, count: number): ScanPart;
 }
@@ -76,12 +76,12 @@ export interface Members extends Named<string> {
 export interface Scores extends Named<Scored> {
   get(member: string): number | undefined;
   set(member: string, score: number): unknown;
-  /** The index of a member that is there. */
+  /** The index of an existing member. */
   rankOf(member: string): number;
   /** How many members have a lower score, or with `isOver` also those with this one. */
   below(score: number, isOver: boolean): number;
   /** The same by name, for members that all have one score. */
   belowName(name: string, isOver: boolean): number;
-  /** Removes so many members from an index on. */
+  /** Removes this many members from an index on. */
   remove(index: number, count: number): void;
 }

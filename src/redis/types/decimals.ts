@@ -12,9 +12,9 @@ const scale = 40;
 const powerMax = 4932;
 const lengthMax = 255;
 
-/** @throws {CommandError} with `failure` when the word is no number */
-export function decimalOf(word: Uint8Array | undefined, failure: string): Decimal {
-  const text = word === undefined || word.length > lengthMax ? "" : textOf(word);
+/** @throws {CommandError} with `failure` when the argument is not a number */
+export function decimalOf(arg: Uint8Array | undefined, failure: string): Decimal {
+  const text = arg === undefined || arg.length > lengthMax ? "" : textOf(arg);
   if (/^[+-]?inf(?:inity)?$/i.test(text)) return "infinite";
   const parts = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i.exec(text);
   const [, sign = "", whole = "", fraction = "", power = "0"] = parts ?? [];

@@ -46,8 +46,8 @@ function interleaved(column: number, row: number): number {
 }
 
 /** Bits 0, 2, 4 … of a number of 32 bits, side by side. */
-function evenBits(word: number): number {
-  let bits = word & 0x5555_5555;
+function evenBits(arg: number): number {
+  let bits = arg & 0x5555_5555;
   bits = (bits | (bits >>> 1)) & 0x3333_3333;
   bits = (bits | (bits >>> 2)) & 0x0f0f_0f0f;
   bits = (bits | (bits >>> 4)) & 0x00ff_00ff;

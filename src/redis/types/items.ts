@@ -48,7 +48,7 @@ const newBytesMax = limits.stepBytesMax * 0.8;
 /** Reading a smaller value is part of a command's usual cost. */
 const chargedBytesMin = 8192;
 
-/** `keep` = as the present value has, or the namespace's default for a new one. */
+/** `keep` = as the current value has, or the namespace's default for a new one. */
 export type Ttl = StepWrite["ttl"];
 
 /** A key that a step has read or changed, for clients that keep what they read. */
@@ -67,7 +67,7 @@ export type SeenKey = {
 export type ChangedKey = {
   readonly key: Uint8Array;
   readonly existed: boolean;
-  /** Events that the command's words do not tell. */
+  /** Events that cannot be derived from the command's arguments. */
   readonly events: string[];
 };
 
@@ -91,17 +91,17 @@ export class Items {
   isChanged = false;
   /**
    * For a long answer that is read in parts: where this one begins, how many elements it may have,
-   * and how many the answer and this part have.
+   * and how many the response and this part have.
    */
   window:
     | { readonly from: number; readonly most: number; total: number; count: number }
     | undefined;
-  /** The number of the present command. */
+  /** The number of the current command. */
   #turn = 0;
   #charged: Uint8Array | undefined;
   /** The trees that were stored last, which the next command of a pipeline need not decode. */
   #stored: { readonly value: Uint8Array; readonly trees: Trees } | undefined;
-  /** Keys by the last command that has read or changed them; undefined = nobody asks for them. */
+  /** Keys by the last command that has read or changed them; undefined = not tracked. */
   readonly #read: Map<string, number> | undefined;
   readonly #changed: Map<string, number> | undefined;
 
@@ -148,7 +148,7 @@ export class Items {
   }
 
   /** For keys that only a command's options name. @throws {CacheError} when they are apart */
-  demandSameSlot(key: Uint8Array, other: Uint8Array): void {
+  requireSameSlot(key: Uint8Array, other: Uint8Array): void {
     if (!this.isTogether && slotOf(key) !== slotOf(other)) throw unsupported(crossSlot);
   }
 
@@ -183,14 +183,14 @@ export class Items {
     return this.#items.hasWaited;
   }
 
-  /** Says that the command has nothing to do yet; see {@link StepItems.wait}. */
+  /** Signals that the command has nothing to do yet; see {@link StepItems.wait}. */
   wait(keys: readonly Uint8Array[], line: string): void {
     this.#items.wait({ keys, line });
   }
 
-  /** See {@link StepItems.awaitCopies}. */
-  awaitCopies(): void {
-    this.#items.awaitCopies();
+  /** See {@link StepItems.awaitReplicas}. */
+  awaitReplicas(): void {
+    this.#items.awaitReplicas();
   }
 
   /** See {@link StepItems.countLookups}. */
@@ -203,9 +203,9 @@ export class Items {
   }
 
   /** See {@link StepItems.keys}. */
-  keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys {
-    this.work.charge(looks / 4);
-    const page = this.#items.keys(cursor, looks, pattern);
+  keys(cursor: number, visits: number, pattern: Uint8Array): StepKeys {
+    this.work.charge(visits / 4);
+    const page = this.#items.keys(cursor, visits, pattern);
     this.work.spend(page.keys.length, "scan outside of the script");
     return page;
   }
@@ -265,7 +265,7 @@ export class Items {
   }
 
   /**
-   * Which elements a command returns that wants so many from an index on: if it is read in parts,
+   * Which elements a command returns that wants this many from an index on: if it is read in parts,
    * those of this part. In reverse, the last ones come first.
    * @throws {CacheError} when they are too many for one step
    */
@@ -345,7 +345,7 @@ export class Items {
   }
 
   put(key: Uint8Array, value: Uint8Array, ttl: Ttl, tags: readonly string[] = []): void {
-    this.#note(key);
+    this.#record(key);
     this.#items.set(key, value, { ttl, tags });
   }
 
@@ -357,8 +357,8 @@ export class Items {
   }
 
   /**
-   * If all fields expire, the item expires with the last of them, so that nobody has to look for
-   * empty hashes. Its value then remembers the time to live of the key.
+   * If all fields expire, the item expires with the last of them, so that empty hashes need no
+   * cleanup. Its value then remembers the time to live of the key.
    * @param ownExpiry the key's new expiry, in shard time; 0 = never
    */
   #putExpiring(key: Uint8Array, hash: ExpiringHash, ownExpiry?: number): void {
@@ -369,7 +369,7 @@ export class Items {
     const didExpire = present !== undefined && expiresWithElements(present.value);
     const keyExpiresAt = lastDeadline === undefined ? undefined : expiresAt;
     const value = encodePaged("hash", { ...trees.state, keyExpiresAt });
-    this.#note(key);
+    this.#record(key);
     this.#items.set(key, value, { ttl: "keep", tags: [], pages: trees.pages });
     if (lastDeadline === undefined && !didExpire) return;
     const ms = Math.min(this.#msUntil(expiresAt), this.#msUntil(lastDeadline ?? 0));
@@ -394,7 +394,7 @@ export class Items {
       return;
     }
     const value = encodePaged(kind, trees.state);
-    this.#note(key);
+    this.#record(key);
     this.#stored = { value, trees };
     // ⚑ pages-are-written-with-their-item
     this.#items.set(key, value, { ttl: "keep", tags: [], pages: trees.pages });
@@ -442,7 +442,7 @@ export class Items {
     const { value } = item;
     const pages = this.#items.pages(from);
     this.remove(from);
-    this.#note(to);
+    this.#record(to);
     this.#items.set(to, value, { ...how, pages });
   }
 
@@ -463,7 +463,7 @@ export class Items {
       trees.at(at).fill(old.at(at).entries(0, size));
     }
     const value = encodePaged(kind, { ...decodePaged(item.value), ...trees.state });
-    this.#note(to);
+    this.#record(to);
     this.#items.set(to, value, { ...how, pages: trees.pages });
   }
 
@@ -482,7 +482,7 @@ export class Items {
 
   /** Removes a key, and refuses loads that began before, even if it is absent. */
   invalidate(key: Uint8Array): boolean {
-    this.#note(key);
+    this.#record(key);
     return this.#items.delete(key);
   }
 
@@ -506,12 +506,12 @@ export class Items {
       this.#putExpiring(key, this.expiringHash(key), ms === "none" ? 0 : this.now + boundedTtl(ms));
       return true;
     }
-    this.#note(key);
+    this.#record(key);
     return this.#items.expire(key, ms === "none" ? ms : boundedTtl(ms));
   }
 
   /** Call it before a key is changed. */
-  #note(key: Uint8Array): void {
+  #record(key: Uint8Array): void {
     this.isChanged = true;
     this.#changed?.set(textOf(key), this.#turn);
     if (this.#changedByCommand?.has(textOf(key)) !== false) return;

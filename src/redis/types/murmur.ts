@@ -13,7 +13,7 @@ export function murmur64(bytes: Uint8Array, seed: number): Halves {
   hash.low ^= seed;
   let at = 0;
   for (; at + 8 <= bytes.length; at += 8) {
-    const block = { high: wordAt(bytes, at + 4), low: wordAt(bytes, at) };
+    const block = { high: argAt(bytes, at + 4), low: argAt(bytes, at) };
     multiply(block);
     fold(block);
     multiply(block);
@@ -22,8 +22,8 @@ export function murmur64(bytes: Uint8Array, seed: number): Halves {
     multiply(hash);
   }
   if (at < bytes.length) {
-    hash.high ^= wordAt(bytes, at + 4);
-    hash.low ^= wordAt(bytes, at);
+    hash.high ^= argAt(bytes, at + 4);
+    hash.low ^= argAt(bytes, at);
     multiply(hash);
   }
   fold(hash);
@@ -33,11 +33,10 @@ export function murmur64(bytes: Uint8Array, seed: number): Halves {
 }
 
 /** Four bytes, least significant first; those behind the end count as 0. */
-function wordAt(bytes: Uint8Array, at: number): number {
-  let word = 0;
-  for (let i = Math.min(at + 4, bytes.length) - 1; i >= at; i--)
-    word = (word << 8) | (bytes[i] ?? 0);
-  return word;
+function argAt(bytes: Uint8Array, at: number): number {
+  let arg = 0;
+  for (let i = Math.min(at + 4, bytes.length) - 1; i >= at; i--) arg = (arg << 8) | (bytes[i] ?? 0);
+  return arg;
 }
 
 /** x ^= x >>> 47 */

@@ -5,7 +5,7 @@ import type { Range, Scored, Scores } from "./collection-access.js";
 import { indexRange } from "./collections.js";
 
 /** The part that a client wants. Without `limit`, all of it. */
-export type RangeWish = {
+export type RangeOptions = {
   readonly by: "rank" | "score" | "name";
   readonly isReverse: boolean;
   /** As the client gives them: in the reverse direction the greatest comes first. */
@@ -16,14 +16,14 @@ export type RangeWish = {
 
 const decimal = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 
-/** @throws {CommandError} with `failure` when the word is no number */
+/** @throws {CommandError} with `failure` when the argument is not a number */
 export function scoreOf(
-  word: Uint8Array | undefined,
+  arg: Uint8Array | undefined,
   failure = "ERR value is not a valid float",
 ): number {
-  const short = shortInteger(word);
+  const short = shortInteger(arg);
   if (short !== undefined) return short;
-  const text = word === undefined ? "" : textOf(word);
+  const text = arg === undefined ? "" : textOf(arg);
   const infinite = /^([+-]?)inf(?:inity)?$/i.exec(text);
   if (infinite !== null)
     return infinite[1] === "-" ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
@@ -36,9 +36,9 @@ export function scoreOf(
 
 type Bound<T> = { readonly value: T; readonly isOpen: boolean };
 
-function scoreBound(word: Uint8Array | undefined): Bound<number> {
-  const isOpen = word?.[0] === "(".charCodeAt(0);
-  const number = isOpen ? word?.subarray(1) : word;
+function scoreBound(arg: Uint8Array | undefined): Bound<number> {
+  const isOpen = arg?.[0] === "(".charCodeAt(0);
+  const number = isOpen ? arg?.subarray(1) : arg;
   const short = shortInteger(number);
   if (short !== undefined) return { value: short, isOpen };
   // Unlike a score, a bound may be empty, or be rounded to zero or infinity.
@@ -48,8 +48,8 @@ function scoreBound(word: Uint8Array | undefined): Bound<number> {
 }
 
 /** undefined = beyond all names in this direction. */
-function nameBound(word: Uint8Array | undefined): Bound<string> | "-" | "+" {
-  const text = word === undefined ? "" : textOf(word);
+function nameBound(arg: Uint8Array | undefined): Bound<string> | "-" | "+" {
+  const text = arg === undefined ? "" : textOf(arg);
   if (text === "-" || text === "+") return text;
   if (!/^[[(]/.test(text)) throw new CommandError("ERR min or max not valid string range item");
   return { value: text.slice(1), isOpen: text.startsWith("(") };
@@ -58,14 +58,14 @@ function nameBound(word: Uint8Array | undefined): Bound<string> | "-" | "+" {
 /** How many members are before the least one between two bounds, and before the first above. */
 function bordersOf(
   by: "score" | "name",
-  least: Uint8Array | undefined,
-  most: Uint8Array | undefined,
+  minimum: Uint8Array | undefined,
+  maximum: Uint8Array | undefined,
 ): (scores: Scores) => [number, number] {
   if (by === "score") {
-    const [min, max] = [scoreBound(least), scoreBound(most)];
+    const [min, max] = [scoreBound(minimum), scoreBound(maximum)];
     return (scores) => [scores.below(min.value, min.isOpen), scores.below(max.value, !max.isOpen)];
   }
-  const [min, max] = [nameBound(least), nameBound(most)];
+  const [min, max] = [nameBound(minimum), nameBound(maximum)];
   const border = (scores: Scores, bound: ReturnType<typeof nameBound>, isOver: boolean) => {
     if (typeof bound === "string") return bound === "-" ? 0 : scores.size;
     return scores.belowName(bound.value, bound.isOpen === isOver);
@@ -77,7 +77,13 @@ function bordersOf(
  * Finds the part in any sorted set.
  * @throws {CommandError} at once, when the bounds are malformed
  */
-export function partOf({ by, isReverse, from, to, limit }: RangeWish): (scores: Scores) => Range {
+export function partOf({
+  by,
+  isReverse,
+  from,
+  to,
+  limit,
+}: RangeOptions): (scores: Scores) => Range {
   if (by === "rank") {
     const [start, end] = [integerOf(from), integerOf(to)];
     return ({ size }) => {
@@ -90,9 +96,9 @@ export function partOf({ by, isReverse, from, to, limit }: RangeWish): (scores: 
     const [first, last] = borders(scores);
     const length = Math.max(0, last - first);
     if (limit === undefined) return { index: first, count: length };
-    const { offset, count: most } = limit;
+    const { offset, count: max } = limit;
     const rest = offset < 0 ? 0 : Math.max(0, length - offset);
-    const count = most < 0 ? rest : Math.min(rest, most);
+    const count = max < 0 ? rest : Math.min(rest, max);
     return { index: isReverse ? last - offset - count : first + offset, count };
   };
 }

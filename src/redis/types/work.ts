@@ -13,7 +13,7 @@ const freeElements = 128;
 const bytesMax = 160 * 1024 * 1024;
 
 /** Elements that a step may process on the main thread. Each takes up to about 10 µs. */
-export const usualSlice = 4096;
+export const defaultSlice = 4096;
 /** Bytes that are copied in the time of one element. */
 const bytesPerElement = 4096;
 
@@ -21,7 +21,7 @@ export class Work {
   readonly max: number;
   #spent = 0;
   #bytes = 0;
-  /** What the present command has spent. */
+  /** What the current command has spent. */
   #own = 0;
 
   sliceLeft: number;

@@ -6,7 +6,7 @@ import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition as admin } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
 import { failureOf } from "../call/call-failure.js";
-import { askAround } from "../call/hedged.js";
+import { queryPeers } from "../call/hedged.js";
 import { type BackoffOptions, nextDelay } from "../call/retry-policy.js";
 import { type CallPool, callUnary, checkArrival, type UnaryMethod } from "../call/unary-call.js";
 import { timeoutOf } from "../call-options.js";
@@ -61,7 +61,7 @@ export class AdminCalls {
   ): Promise<Reply> {
     checkArrival(method, request);
     const { pool, router, now, settings } = this.#parts;
-    const reply = await askAround(
+    const reply = await queryPeers(
       (address, timeoutMs, signal) =>
         callUnary(method, request, { pool, address, timeoutMs, signal }),
       {
@@ -156,7 +156,7 @@ export class AdminCalls {
     { signal }: AdminOptions,
   ): Promise<Basis> {
     const { pool, now } = this.#parts;
-    return askAround(
+    return queryPeers(
       async (address, timeoutMs, signal) => {
         const target = { pool, address, timeoutMs, signal };
         const { node, leader, appliedIndex } = await callUnary(admin.raftStatus, {}, target);
@@ -198,9 +198,9 @@ export class AdminCalls {
         if (!answered) silent.clear();
         const lastStart = deadline - tryMsMin;
         const { attemptsMax } = settings;
-        const question = { attempt, attemptsMax, now: now(), deadline: lastStart };
+        const input = { attempt, attemptsMax, now: now(), deadline: lastStart };
         const again = repeatable(error) && !options.signal?.aborted;
-        const delay = again ? nextDelay(question, backoff) : undefined;
+        const delay = again ? nextDelay(input, backoff) : undefined;
         if (delay === undefined) throw final(again ? (refusal ?? error) : error, uncertain);
         if (attempt === 1 && answered && how.silent) silent = new Set(await how.silent());
         const others = router.addresses.filter((one) => !silent.has(one));

@@ -185,7 +185,7 @@ export class AdminClient {
     return this.#calls.change(admin.mergeShards, { shard, other, reason }, options);
   }
 
-  /** Drains a node (the result's `id` is the operation), reactivates it, or removes it for ever. */
+  /** Drains a node (the result's `id` is the operation), reactivates it, or removes it forever. */
   async setNodeState(
     change: {
       readonly node: string;

@@ -21,7 +21,7 @@ export type AttemptOwner = {
   /** Whether the shard has moved since the routing. A silent node then means nothing. */
   isOvertaken(attempt: Attempt): boolean;
   /** Whether no response can be expected, although the attempt has not timed out yet. */
-  isInVain?(attempt: Attempt): boolean;
+  isUnreachable?(attempt: Attempt): boolean;
   /** The deadline passed while the attempt was at this node, or queued for it. */
   expired(address: string): void;
 };
@@ -88,7 +88,7 @@ export class Attempt {
     return this.route.epoch;
   }
 
-  /** Starts its time anew: the wait before sending does not count. */
+  /** Starts its time again: the wait before sending does not count. */
   begin(now: number): void {
     this.overdueAt += now - this.startedAt;
     this.startedAt = now;

@@ -4,8 +4,8 @@
 import { type ServiceError, status } from "@grpc/grpc-js";
 import { cache } from "../../gen/messages.js";
 import { CacheError, isErrorCode, type Outcome } from "../../model/cache-error.js";
-import type { Ending } from "../../stream/frame-stream.js";
-import { endingOf } from "../../stream/grpc-stream.js";
+import type { CloseStatus } from "../../stream/frame-stream.js";
+import { closeStatusOf } from "../../stream/grpc-stream.js";
 import { unsentPrefix } from "../../stream/unsent.js";
 import { dialFailure } from "../../wire/dialing.js";
 import { FrameError } from "../../wire/frame-reader.js";
@@ -68,23 +68,23 @@ export function errorOfMessage(message: cache.v1.Error.$Properties): CacheError 
 
 /** The error for a failed call of grpc-js. */
 export function errorOfCall(error: ServiceError, address: string): CacheError {
-  return errorOfEnding(endingOf(error), address);
+  return errorOfCloseStatus(closeStatusOf(error), address);
 }
 
 /** The error for what a stream or a call left unanswered. */
-export function errorOfEnding(ending: Ending, address: string): CacheError {
-  const described = describedError(ending.error);
+export function errorOfCloseStatus(closeStatus: CloseStatus, address: string): CacheError {
+  const described = describedError(closeStatus.error);
   if (described !== undefined) return described;
-  const text = ending.details;
-  if (text.startsWith(unsentPrefix) && ending.code === status.UNAVAILABLE) {
+  const text = closeStatus.details;
+  if (text.startsWith(unsentPrefix) && closeStatus.code === status.UNAVAILABLE) {
     const reason = text.slice(unsentPrefix.length);
     return plain("NO_PRIMARY", "unreachable", `${address} cannot be reached: ${reason}`);
   }
-  switch (ending.code) {
+  switch (closeStatus.code) {
     case status.OK:
       return lostError(address, "closed by the node");
     case status.UNAVAILABLE:
-      return ending.isUnsent === true || neverSent(text)
+      return closeStatus.isUnsent === true || neverSent(text)
         ? plain("NO_PRIMARY", "unreachable", `${address} cannot be reached: ${dialFailure(text)}`)
         : plain("INDETERMINATE", "dropped", `connection to ${address} was lost: ${text}`);
     case status.DEADLINE_EXCEEDED:
@@ -123,7 +123,7 @@ export function outageError(): CacheError {
 }
 
 /** The deadline passed before the request could be sent. */
-export function belatedError(address: string): CacheError {
+export function lateError(address: string): CacheError {
   return plain(
     "DEADLINE_EXCEEDED",
     "silent",
@@ -167,7 +167,7 @@ function describedError(bytes: Uint8Array | undefined): CacheError | undefined {
   }
 }
 
-/** The beginnings of grpc-js messages for calls that were never sent. */
+/** The prefixes of grpc-js messages for calls that were never sent. */
 const neverSentTexts = [
   "No connection established",
   "Name resolution failed",

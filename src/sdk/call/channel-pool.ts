@@ -13,7 +13,7 @@ import type { FrameStream } from "../../stream/frame-stream.js";
 import { openCall } from "../../stream/grpc-stream.js";
 import { connectCopying } from "../../stream/read-buffer.js";
 import { directly, targetOf } from "../../wire/dialing.js";
-import { endingScheme, endingWith } from "./ending-resolver.js";
+import { abortableScheme, abortableWith } from "./abortable-resolver.js";
 import { NodeHealth } from "./node-health.js";
 import { type BackoffOptions, backoffDelay } from "./retry-policy.js";
 import type { SecureChannels } from "./secure-channel.js";
@@ -50,11 +50,11 @@ const rotations = new WeakMap<Client, () => boolean>();
 /** Creates a channel that never reconnects by itself. */
 export function channelTo(address: string, { proxy, secure, signal }: ChannelTerms): Client {
   const client = new Client(
-    targetOf(address, endingScheme),
+    targetOf(address, abortableScheme),
     secure?.credentialsFor(address) ?? credentials.createInsecure(),
     {
       ...channelOptions,
-      ...endingWith(signal),
+      ...abortableWith(signal),
       ...(proxy ? { "grpc.enable_http_proxy": 1 } : {}),
       ...(secure === undefined ? {} : sniOf(address)),
     },
@@ -70,7 +70,7 @@ function isRotated(client: Client): boolean {
   return client.getChannel().getConnectivityState(false) !== connectivityState.CONNECTING;
 }
 
-/** TLS must not be told an IP address as a host's name. */
+/** The TLS server name must not be an IP address. */
 function sniOf(address: string): { readonly "grpc.ssl_target_name_override"?: string } {
   const host = address.slice(0, address.lastIndexOf(":")).replace(/^\[|\]$/g, "");
   return isIP(host) === 0 ? {} : { "grpc.ssl_target_name_override": "holdfast" };
@@ -85,13 +85,13 @@ const urgentBackoff: BackoffOptions = { initialMs: 200, maxMs: 2000, random: Mat
  */
 const connectMsMax = 10_000;
 
-/** Milliseconds for the first answer on a socket, unless the address has given one before. */
-const firstAnswerMsMax = 1000;
+/** Milliseconds for the first response on a socket, unless the address has given one before. */
+const firstResponseMsMax = 1000;
 
 const never = Number.POSITIVE_INFINITY;
 
 export type ChannelPoolParts = {
-  /** Is told of lost connections, and says how long to avoid a node. */
+  /** Records lost connections, and decides how long to avoid a node. */
   readonly health: NodeHealth;
   /** Monotonic milliseconds. */
   readonly now: () => number;
@@ -133,7 +133,7 @@ export class ChannelPool {
   readonly #parts: ChannelPoolParts;
   /** Running calls, which closing a channel does not end. */
   readonly #calls = new Set<Cancellable>();
-  readonly #ending = new AbortController();
+  readonly #abort = new AbortController();
   /** Addresses that have accepted a request stream on a socket. */
   readonly #direct = new Set<string>();
   #closed = false;
@@ -141,7 +141,7 @@ export class ChannelPool {
   constructor(parts: Partial<ChannelPoolParts> = {}) {
     this.#parts = { ...defaultParts(), ...parts };
     // Each connection listens.
-    setMaxListeners(0, this.#ending.signal);
+    setMaxListeners(0, this.#abort.signal);
   }
 
   /**
@@ -192,7 +192,7 @@ export class ChannelPool {
         connect: connectCopying,
         // A batch of large values has no fixed limit.
         frameBytesMax: never,
-        answerMsMax: this.#direct.has(address) ? undefined : firstAnswerMsMax,
+        answerMsMax: this.#direct.has(address) ? undefined : firstResponseMsMax,
         fallBack: () => (this.#closed ? undefined : call()),
         onAccepted: () => this.#direct.add(address),
         onLost: () => health.unreachable(address, now()),
@@ -203,7 +203,7 @@ export class ChannelPool {
   }
 
   /**
-   * Lends a channel with a new connection, which ends afterwards.
+   * Provides a channel with a new connection, which ends afterwards.
    * @throws {CacheError} SHUTTING_DOWN when the pool is closed
    */
   async withNewChannel<Result>(
@@ -211,13 +211,13 @@ export class ChannelPool {
     use: (client: Client) => Promise<Result>,
   ): Promise<Result> {
     this.checkOpen();
-    const ending = new AbortController();
-    const client = this.#parts.make(address, ending.signal);
+    const abort = new AbortController();
+    const client = this.#parts.make(address, abort.signal);
     try {
       return await use(client);
     } finally {
       client.close();
-      ending.abort();
+      abort.abort();
     }
   }
 
@@ -259,11 +259,11 @@ export class ChannelPool {
     // Removed first, so that closing them does not trigger reconnects.
     this.#links.clear();
     for (const { client } of links) client.close();
-    this.#ending.abort();
+    this.#abort.abort();
   }
 
   #open(address: string, before: Link | undefined): Link {
-    const client = this.#parts.make(address, this.#ending.signal);
+    const client = this.#parts.make(address, this.#abort.signal);
     const link = { address, client, failures: before?.failures ?? 0, retryAt: never };
     this.#links.set(address, link);
     this.#watch(link);

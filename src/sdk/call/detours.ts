@@ -9,29 +9,29 @@ export type DetourParts = {
 };
 
 /** Milliseconds between pings of a bypassed primary. */
-const askMs = 1000;
+const requestMs = 1000;
 
-type Detour = { readonly via: string; askedAt: number };
+type Detour = { readonly via: string; requestedAt: number };
 
 export class Detours {
   readonly #parts: DetourParts;
   /** Keyed by the address of the unreachable primary. */
-  readonly #ways = new Map<string, Detour>();
+  readonly #detours = new Map<string, Detour>();
 
   constructor(parts: DetourParts) {
     this.#parts = parts;
   }
 
   get isEmpty(): boolean {
-    return this.#ways.size === 0;
+    return this.#detours.size === 0;
   }
 
   /** The node that reaches this primary for the client; undefined = ask the primary itself. */
   to(primary: string | undefined): string | undefined {
-    const way = primary === undefined ? undefined : this.#ways.get(primary);
-    if (primary === undefined || way === undefined) return undefined;
-    this.#ask(primary, way);
-    return way.via;
+    const detour = primary === undefined ? undefined : this.#detours.get(primary);
+    if (primary === undefined || detour === undefined) return undefined;
+    this.#ask(primary, detour);
+    return detour.via;
   }
 
   /**
@@ -39,27 +39,28 @@ export class Detours {
    * @param leads whether a node is still a primary; detours around dead nodes are ignored
    */
   toAny(leads: (address: string) => boolean): string | undefined {
-    for (const primary of this.#ways.keys()) if (leads(primary)) return this.to(primary);
+    for (const primary of this.#detours.keys()) if (leads(primary)) return this.to(primary);
     return undefined;
   }
 
   /** Records that `via` served a request for an unresponsive primary. */
-  noteDetour(primary: string, via: string): void {
-    this.#ways.set(primary, { via, askedAt: this.#parts.now() });
+  recordDetour(primary: string, via: string): void {
+    this.#detours.set(primary, { via, requestedAt: this.#parts.now() });
   }
 
   /** Removes the detours through a node that failed. */
   failed(via: string): void {
-    for (const [primary, way] of this.#ways) if (way.via === via) this.#ways.delete(primary);
+    for (const [primary, detour] of this.#detours)
+      if (detour.via === via) this.#detours.delete(primary);
   }
 
   /** Pings the primary in the background, and removes the detour once it responds. */
-  #ask(primary: string, way: Detour): void {
+  #ask(primary: string, detour: Detour): void {
     const { now, answers } = this.#parts;
-    if (now() - way.askedAt < askMs) return;
-    way.askedAt = now();
+    if (now() - detour.requestedAt < requestMs) return;
+    detour.requestedAt = now();
     void answers(primary).then((isBack) => {
-      if (isBack && this.#ways.get(primary) === way) this.#ways.delete(primary);
+      if (isBack && this.#detours.get(primary) === detour) this.#detours.delete(primary);
     });
   }
 }

@@ -4,7 +4,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { failureOf } from "./call-failure.js";
 import { isMutation, type OperationKind } from "./operation.js";
 
-/** An operation that ended without an answer. */
+/** An operation that ended without a response. */
 export type EndedCourse = {
   readonly kind: OperationKind;
   readonly attempts: number;

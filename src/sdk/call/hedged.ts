@@ -9,7 +9,7 @@ export type HedgeOptions = {
   readonly addresses: readonly string[];
   /** Milliseconds of silence after which the next address is asked as well. */
   readonly hedgeMs: number;
-  /** Milliseconds until the question fails. */
+  /** Milliseconds until the request fails. */
   readonly timeoutMs: number;
   readonly now: () => number;
   readonly signal?: AbortSignal | undefined;
@@ -19,7 +19,7 @@ export type HedgeOptions = {
  * The first good answer from any address.
  * @throws {CacheError} a final refusal at once; otherwise the last error, when every address failed
  */
-export function askAround<Reply>(
+export function queryPeers<Reply>(
   ask: (address: string, timeoutMs: number, signal: AbortSignal) => Promise<Reply>,
   options: HedgeOptions,
 ): Promise<Reply> {
@@ -80,7 +80,7 @@ function summary(failures: readonly unknown[], addresses: readonly string[]): un
   return new CacheError("NO_PRIMARY", text, { cause: last, details: failureOf(last) });
 }
 
-/** Whether other nodes would give the same answer. */
+/** Whether other nodes would give the same response. */
 function isFinal(error: unknown): boolean {
   return error instanceof CacheError && !error.retryable && failureOf(error)?.kind === "answered";
 }

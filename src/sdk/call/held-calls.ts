@@ -2,9 +2,9 @@
 // is sent before that, so a failure is known to have had no effect.
 
 import { type ChannelInterface, type Deadline, type Metadata, status } from "@grpc/grpc-js";
-import type { Ending, FrameListener, FrameStream } from "../../stream/frame-stream.js";
+import type { CloseStatus, FrameListener, FrameStream } from "../../stream/frame-stream.js";
 import { statusOf } from "../../stream/grpc-stream.js";
-import { unsentEnding } from "../../stream/unsent.js";
+import { unsentCloseStatus } from "../../stream/unsent.js";
 
 /** A call of grpc-js, below serialization. */
 export type RawCall = ReturnType<ChannelInterface["createCall"]>;
@@ -24,7 +24,8 @@ export class HeldCall implements RawCall {
 
   constructor(deadline: Deadline) {
     const ms = Number(deadline) - Date.now();
-    const late = (): void => this.fail(unsentEnding("no connection", status.DEADLINE_EXCEEDED));
+    const late = (): void =>
+      this.fail(unsentCloseStatus("no connection", status.DEADLINE_EXCEEDED));
     if (ms <= timerMsMax) this.#timer = setTimeout(late, ms);
   }
 
@@ -41,12 +42,12 @@ export class HeldCall implements RawCall {
     for (const step of this.#queued.splice(0)) step(call);
   }
 
-  fail(ending: Ending): void {
+  fail(closeStatus: CloseStatus): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#queued = [];
     clearTimeout(this.#timer);
-    process.nextTick(() => this.#listener?.onReceiveStatus(statusOf(ending)));
+    process.nextTick(() => this.#listener?.onReceiveStatus(statusOf(closeStatus)));
   }
 
   cancelWithStatus(code: status, details: string): void {
@@ -117,13 +118,13 @@ export class HeldStream implements FrameStream {
     this.#stream = stream;
     stream.listen({
       frame: (bytes) => this.#listener?.frame(bytes),
-      closed: (ending) => this.#closed(ending),
+      closed: (closeStatus) => this.#closed(closeStatus),
     });
     for (const step of this.#queued.splice(0)) step(stream);
   }
 
-  fail(ending: Ending): void {
-    this.#closed(ending);
+  fail(closeStatus: CloseStatus): void {
+    this.#closed(closeStatus);
   }
 
   listen(listener: FrameListener): void {
@@ -146,8 +147,8 @@ export class HeldStream implements FrameStream {
   end(): void {
     if (this.#stream !== undefined) this.#stream.end();
     else {
-      const ending = unsentEnding("the stream was closed");
-      process.nextTick(() => this.#closed(ending));
+      const closeStatus = unsentCloseStatus("the stream was closed");
+      process.nextTick(() => this.#closed(closeStatus));
       this.#isOver = true;
     }
   }
@@ -157,12 +158,12 @@ export class HeldStream implements FrameStream {
     else if (!this.#isOver) this.#queued.push(step);
   }
 
-  #closed(ending: Ending): void {
+  #closed(closeStatus: CloseStatus): void {
     const listener = this.#listener;
     this.#isOver = true;
     this.#listener = undefined;
     this.#queued = [];
     this.#onClosed();
-    listener?.closed(ending);
+    listener?.closed(closeStatus);
   }
 }

@@ -3,9 +3,9 @@
 
 import { type Client, connectivityState, type ServiceError, status } from "@grpc/grpc-js";
 import { topologyServiceDefinition } from "../../gen/services.js";
-import type { Ending } from "../../stream/frame-stream.js";
-import { endingOf } from "../../stream/grpc-stream.js";
-import { unsentEnding } from "../../stream/unsent.js";
+import type { CloseStatus } from "../../stream/frame-stream.js";
+import { closeStatusOf } from "../../stream/grpc-stream.js";
+import { unsentCloseStatus } from "../../stream/unsent.js";
 import { dialFailure } from "../../wire/dialing.js";
 import type { ChannelPool } from "./channel-pool.js";
 
@@ -23,36 +23,36 @@ const identifyMsMax = 5000;
 export class Identities {
   readonly #pool: ChannelPool;
   readonly #connected = new WeakMap<Client, Identity>();
-  readonly #inFlight = new WeakMap<Client, Promise<Identity | Ending>>();
+  readonly #inFlight = new WeakMap<Client, Promise<Identity | CloseStatus>>();
 
   constructor(pool: ChannelPool) {
     this.#pool = pool;
   }
 
-  /** The identity behind the present connection; undefined = none, or not asked yet. */
+  /** The identity behind the current connection; undefined = none, or not asked yet. */
   of(address: string): Identity | undefined {
     const client = this.#pool.channel(address);
     return isReady(client) ? this.#connected.get(client) : undefined;
   }
 
   /** Asks the node. A failure is described for a call that waited, and so was never sent. */
-  ask(address: string): Promise<Identity | Ending> {
+  ask(address: string): Promise<Identity | CloseStatus> {
     const pool = this.#pool;
-    if (pool.isClosed) return Promise.resolve(unsentEnding("this client is closed"));
+    if (pool.isClosed) return Promise.resolve(unsentCloseStatus("this client is closed"));
     const client = pool.channel(address);
-    const asked = this.#inFlight.get(client) ?? this.#request(client);
-    this.#inFlight.set(client, asked);
-    return asked;
+    const pending = this.#inFlight.get(client) ?? this.#request(client);
+    this.#inFlight.set(client, pending);
+    return pending;
   }
 
   /** Asks on a new connection: an established one does not show where the address leads now. */
-  askAnew(address: string): Promise<Identity | Ending> {
+  refresh(address: string): Promise<Identity | CloseStatus> {
     return this.#pool
       .withNewChannel(address, (client) => this.#request(client))
-      .catch((error: unknown) => unsentEnding(String(error)));
+      .catch((error: unknown) => unsentCloseStatus(String(error)));
   }
 
-  #request(client: Client): Promise<Identity | Ending> {
+  #request(client: Client): Promise<Identity | CloseStatus> {
     const { path, requestSerialize, responseDeserialize } = topologyServiceDefinition.getTopology;
     return new Promise((resolve) => {
       const call = client.makeUnaryRequest(
@@ -92,10 +92,10 @@ function isReady(client: Client): boolean {
   return client.getChannel().getConnectivityState(false) === connectivityState.READY;
 }
 
-function failureOf(error: ServiceError): Ending {
-  const ending = endingOf(error);
+function failureOf(error: ServiceError): CloseStatus {
+  const closeStatus = closeStatusOf(error);
   // The node's own error, such as UNAUTHENTICATED, may apply to the waiting call too.
-  if (ending.error !== undefined) return ending;
-  const isLate = ending.code === status.DEADLINE_EXCEEDED;
-  return unsentEnding(isLate ? "it does not respond" : dialFailure(ending.details));
+  if (closeStatus.error !== undefined) return closeStatus;
+  const isLate = closeStatus.code === status.DEADLINE_EXCEEDED;
+  return unsentCloseStatus(isLate ? "it does not respond" : dialFailure(closeStatus.details));
 }

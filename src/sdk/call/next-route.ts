@@ -12,11 +12,11 @@ export type RouteParts = {
   readonly router: Router;
   readonly streams: Partial<Pick<NodeStreams, "openAt">>;
   readonly reachability: Reachability;
-  readonly detours?: Pick<Detours, "isEmpty" | "to" | "noteDetour" | "failed">;
+  readonly detours?: Pick<Detours, "isEmpty" | "to" | "recordDetour" | "failed">;
 };
 
 /** What the earlier attempts of an operation have shown. */
-export type Past = {
+export type RouteHistory = {
   readonly tried: readonly FailedTry[];
   /** Where the latest attempt went. */
   readonly lastAddress: string | undefined;
@@ -24,38 +24,47 @@ export type Past = {
   readonly isCutOffThere: boolean;
 };
 
-/** The past of a first attempt. */
-export const noPast: Past = { tried: [], lastAddress: undefined, isCutOffThere: false };
+/** The history of a first attempt. */
+export const noHistory: RouteHistory = { tried: [], lastAddress: undefined, isCutOffThere: false };
 
-export function nextRoute(parts: RouteParts, operation: Operation, past: Past, at: number): Route {
+export function nextRoute(
+  parts: RouteParts,
+  operation: Operation,
+  history: RouteHistory,
+  at: number,
+): Route {
   const { router } = parts;
   const { slot } = operation;
-  const near = operation.anyCopy ? copyRoute(parts, operation, past, at) : undefined;
+  const near = operation.anyReplica ? replicaRoute(parts, operation, history, at) : undefined;
   if (near !== undefined) return near;
-  const address = detourOf(parts, operation, past) ?? entryOf(parts, past);
-  if (address === undefined) return router.route(slot, past.tried, at);
+  const address = detourOf(parts, operation, history) ?? entryOf(parts, history);
+  if (address === undefined) return router.route(slot, history.tried, at);
   return { address, epoch: epoch(0), latestEpoch: router.epochOf(slot), settled: false };
 }
 
 /** The node that reaches the primary for this client, unless it has failed the operation. */
-export function detourOf(parts: RouteParts, { slot }: Operation, past: Past): string | undefined {
+export function detourOf(
+  parts: RouteParts,
+  { slot }: Operation,
+  history: RouteHistory,
+): string | undefined {
   const { router, detours } = parts;
   if (detours === undefined || detours.isEmpty) return undefined;
   const address = detours.to(router.primaryAddress(router.shardOf(slot)));
-  if (address === undefined || !wasAsked(address, past)) return address;
+  if (address === undefined || !wasRequested(address, history)) return address;
   detours.failed(address);
   return undefined;
 }
 
-function wasAsked(address: string, { lastAddress, tried }: Past): boolean {
+function wasRequested(address: string, { lastAddress, tried }: RouteHistory): boolean {
   return lastAddress === address || tried.some((one) => one.address === address);
 }
 
 /** A replica that may serve the read instead of the primary: the nearest, or a less busy one. */
-function copyRoute(
+function replicaRoute(
   { router, streams }: RouteParts,
   { slot, spreads }: Operation,
-  { tried }: Past,
+  { tried }: RouteHistory,
   at: number,
 ): Route | undefined {
   const near = router.nearest(slot, tried, at);
@@ -65,11 +74,11 @@ function copyRoute(
 }
 
 /** While the region is partitioned, its own nodes are the first to notice the recovery. */
-function entryOf({ reachability }: RouteParts, past: Past): string | undefined {
+function entryOf({ reachability }: RouteParts, history: RouteHistory): string | undefined {
   // After a partitioned local node, try another local one: remote nodes may not respond.
-  if (past.isCutOffThere) return reachability.undecided ?? reachability.entry;
+  if (history.isCutOffThere) return reachability.undecided ?? reachability.entry;
   const address = reachability.entry;
-  if (address === undefined || past.lastAddress !== address) return address;
+  if (address === undefined || history.lastAddress !== address) return address;
   // The entry node did not respond either. Timeouts at other nodes say nothing about it.
   reachability.endPartition();
   return undefined;

@@ -56,22 +56,22 @@ export class NodeHealth {
   }
 
   /**
-   * Notes that an attempt that began at `startedAt` had no answer in time. If the node has answered
-   * anything else since then, it is slow with this request, not silent.
+   * Records that an attempt that began at `startedAt` had no response in time. If the node has
+   * answered anything else since then, it is slow with this request, not silent.
    */
   silent(address: string, startedAt: number, now: number): void {
     const breaker = this.#breakerOf(address);
     if (breaker.answeredAt < startedAt) this.#open(address, now, this.#options.silentMs);
   }
 
-  /** Notes that the connection was lost, or could not be made. */
+  /** Records that the connection was lost, or could not be made. */
   unreachable(address: string, now: number): void {
     if (now < this.suspectUntil(address)) return;
     const { least, most } = this.#options.unreachableMs;
     this.#open(address, now, least + (most - least) * this.#options.random());
   }
 
-  /** Notes an answer; a refusal is one too. */
+  /** Records a response; a refusal is one too. */
   answered(address: string, now: number): void {
     const breaker = this.#breakerOf(address);
     breaker.answeredAt = now;

@@ -14,17 +14,17 @@ import { ResultFrame, resultField } from "../../wire/reply-frames.js";
 import type { AttemptFields } from "../../wire/request-frames.js";
 import type { Attempt } from "./attempt.js";
 import {
-  belatedError,
-  errorOfEnding,
+  errorOfCloseStatus,
   errorOfMessage,
   failureOf,
+  lateError,
   lostError,
   unreadableError,
   unsentError,
 } from "./call-failure.js";
 import type { ChannelPool } from "./channel-pool.js";
+import { LivenessProbe } from "./liveness-probe.js";
 import type { NodeHealth } from "./node-health.js";
-import { Presence } from "./presence.js";
 import type { Turn } from "./turn.js";
 import { WaitingCallers } from "./waiting-callers.js";
 
@@ -35,7 +35,7 @@ export type NodeStreamParts = {
   /** Milliseconds in which the node must show that it is alive. */
   readonly tryTimeoutMs: number;
   readonly ackedUpTo: () => number;
-  /** Whether nodes may tell of hot keys. Default: false. */
+  /** Whether nodes may report hot keys. Default: false. */
   readonly takesHints?: boolean;
   /** Called with the map version in replies. */
   readonly onMapVersion: (version: number) => void;
@@ -48,12 +48,12 @@ const firstWindow = 4096;
  * one for each slower than `slowMs`, so that a busy or just started node is not overloaded.
  */
 const firstPace = 512;
-const leastPace = 64;
+const minPace = 64;
 const quickMs = 100;
 const slowMs = 250;
-/** However slow a node or its link is, so many operations may be on their way to it. */
+/** However slow a node or its link is, this many operations may be in flight to it. */
 const lineMin = 4;
-/** Operations that wait here for so many milliseconds are reported to the node as often. */
+/** Operations that wait here for this many milliseconds are reported to the node as often. */
 const reportMs = 250;
 /** Operations that may queue in this process for one node. */
 const backlogMax = 65_536;
@@ -89,8 +89,8 @@ const progressMs = 400;
  * their shard has moved. It starts low and doubles, since retrying all at once would overload the
  * next node.
  */
-const probesLeast = 8;
-const probesMost = 64;
+const probesMin = 8;
+const probesMax = 64;
 const never = Number.POSITIVE_INFINITY;
 
 export class NodeStream {
@@ -142,19 +142,19 @@ export class NodeStream {
   #reached = 0;
   /** How many attempts may still be repeated elsewhere in this sweep, and how many at its start. */
   #probes = 0;
-  #probesAtOnce = probesLeast;
+  #probesAtOnce = probesMin;
   /** When an operation was last written while no other was unanswered. */
-  #askedAt = Number.NEGATIVE_INFINITY;
+  #requestedAt = Number.NEGATIVE_INFINITY;
   #answeredAt = Number.NEGATIVE_INFINITY;
   /** When the connection last took data. */
   #takenAt = Number.NEGATIVE_INFINITY;
   #node = "";
-  readonly #presence: Presence;
+  readonly #presence: LivenessProbe;
 
   constructor(address: string, parts: NodeStreamParts) {
     this.#address = address;
     this.#parts = parts;
-    this.#presence = new Presence(address, parts.tryTimeoutMs);
+    this.#presence = new LivenessProbe(address, parts.tryTimeoutMs);
   }
 
   get idle(): boolean {
@@ -189,15 +189,15 @@ export class NodeStream {
     if (isNext || isFirst) this.#write(attempt);
     else if (this.#backlog.length < backlogMax) {
       this.#backlog.push(attempt);
-      this.#askForRoom();
+      this.#requestRoom();
     } else attempt.owner.failed(attempt, tooMany());
   }
 
   /**
-   * Sends a presence check if waiting callers fill the room. Its answer shows that the node has
+   * Sends a presence check if waiting callers fill the room. Its response shows that the node has
    * accepted everything written before, so that those operations no longer count.
    */
-  #askForRoom(): void {
+  #requestRoom(): void {
     if (!this.#waiting.anyUntaken || this.#presence.isAsked) return;
     this.#write(this.#presence.ask(this.#parts.turn.now()));
   }
@@ -213,7 +213,8 @@ export class NodeStream {
   /** Reports attempts that are overdue or past their deadline to their owners. */
   sweep(now: number): void {
     this.#probes = this.#probesAtOnce;
-    for (const attempt of this.#attempts) if (attempt !== undefined) this.#judge(attempt, now);
+    for (const attempt of this.#attempts)
+      if (attempt !== undefined) this.#checkAttempt(attempt, now);
     this.#sortBacklog(now);
     this.#reportQueue(now);
     // The line may be full of operations that the node holds, which only a later response shows.
@@ -222,7 +223,7 @@ export class NodeStream {
     if (isBlocked && !this.#presence.isAsked) this.#write(this.#presence.ask(now));
     this.#sweptAt = now;
     const all = this.#probes <= 0;
-    this.#probesAtOnce = all ? Math.min(probesMost, 2 * this.#probesAtOnce) : probesLeast;
+    this.#probesAtOnce = all ? Math.min(probesMax, 2 * this.#probesAtOnce) : probesMin;
   }
 
   /** The node cannot see this queue, but its health report should. */
@@ -252,7 +253,7 @@ export class NodeStream {
       const leaves = isStuck && (owner.isOvertaken(attempt) || this.#probes-- > 0);
       if (now >= owner.deadline) {
         if (this.#isMoving(now)) this.#shedder.missed(attempt.timeoutMs, now);
-        late ??= belatedError(this.#address);
+        late ??= lateError(this.#address);
         owner.failed(attempt, late);
       } else if (!isSilent && this.#sheds(attempt, now)) {
         this.#hasShed = true;
@@ -275,7 +276,7 @@ export class NodeStream {
 
   /** For how long the node has left requests unanswered. */
   #silentMs(now: number): number {
-    return now - Math.max(this.#answeredAt, this.#askedAt);
+    return now - Math.max(this.#answeredAt, this.#requestedAt);
   }
 
   /** Ends the stream. Open attempts fail. */
@@ -287,7 +288,7 @@ export class NodeStream {
     stream?.end();
   }
 
-  #judge(attempt: Attempt, now: number): void {
+  #checkAttempt(attempt: Attempt, now: number): void {
     const { owner } = attempt;
     if (owner.over) return;
     if (now >= owner.deadline) {
@@ -296,7 +297,7 @@ export class NodeStream {
       if (isSilent) this.#parts.health.silent(this.#address, attempt.startedAt, now);
       if (this.#isInLine(attempt, now)) this.#shedder.missed(attempt.timeoutMs, now);
       owner.expired(this.#address);
-    } else if (attempt.overdueAt < never && owner.isInVain?.(attempt)) {
+    } else if (attempt.overdueAt < never && owner.isUnreachable?.(attempt)) {
       attempt.overdueAt = never;
       owner.overdue(attempt);
     } else if (now >= attempt.overdueAt) {
@@ -310,15 +311,15 @@ export class NodeStream {
       if (attempt.route.settled) this.#parts.health.silent(this.#address, attempt.startedAt, now);
       owner.overdue(attempt);
     } else if (attempt.operation.waitMs !== undefined && attempt.overdueAt < never) {
-      this.#judgeWaiting(attempt, now);
+      this.#checkWaiting(attempt, now);
     }
   }
 
   /** Judges an attempt whose caller may be kept waiting: silence alone means nothing. */
-  #judgeWaiting(attempt: Attempt, now: number): void {
+  #checkWaiting(attempt: Attempt, now: number): void {
     const { owner, startedAt } = attempt;
     const presence = this.#presence;
-    if (owner.isOvertaken(attempt) || (presence.isDoubtful && this.#probes-- > 0)) {
+    if (owner.isOvertaken(attempt) || (presence.isSuspect && this.#probes-- > 0)) {
       attempt.overdueAt = never;
       owner.overdue(attempt);
     } else if (!presence.isAsked && now - Math.max(this.#answeredAt, startedAt) > progressMs) {
@@ -364,7 +365,7 @@ export class NodeStream {
       return;
     }
     this.#attempts[tag] = attempt;
-    if (this.#open++ === 0) this.#askedAt = this.#parts.turn.now();
+    if (this.#open++ === 0) this.#requestedAt = this.#parts.turn.now();
     if (attempt.operation.waitMs !== undefined) this.#waiting.add(attempt);
     attempt.tag = tag;
     attempt.ahead = this.#written - this.#reached;
@@ -419,7 +420,7 @@ export class NodeStream {
       unsent.bytes -= length;
       if (unsent !== this.#unsent) return;
       this.#takenAt = this.#parts.turn.now();
-      if (this.#backlog.length > 0) this.#goOn();
+      if (this.#backlog.length > 0) this.#resume();
     });
   }
 
@@ -436,8 +437,8 @@ export class NodeStream {
       frame: (frame) => {
         if (this.#stream === stream) this.#take(frame, stream);
       },
-      closed: (ending) => {
-        if (this.#stream === stream) this.#end(errorOfEnding(ending, this.#address));
+      closed: (closeStatus) => {
+        if (this.#stream === stream) this.#end(errorOfCloseStatus(closeStatus, this.#address));
       },
     });
     return stream;
@@ -449,7 +450,7 @@ export class NodeStream {
     const limit = frame.length;
     const now = this.#parts.turn.now();
     try {
-      // The node's name comes after the answers in the frame, so it is read first.
+      // The node's name comes after the responses in the frame, so it is read first.
       if (this.#node === "") this.#node = this.#nameIn(frame);
       while (reader.at < limit) {
         const key = reader.varint();
@@ -469,7 +470,7 @@ export class NodeStream {
     }
     this.#answeredAt = this.#parts.turn.now();
     this.#parts.health.answered(this.#address, this.#answeredAt);
-    this.#goOn();
+    this.#resume();
   }
 
   #isLineFull(): boolean {
@@ -487,11 +488,11 @@ export class NodeStream {
     if (operation.waitMs !== undefined) return;
     const tookMs = now - startedAt;
     if (tookMs < quickMs) this.#pace = Math.min(this.#window, this.#pace + 1);
-    else if (tookMs > slowMs) this.#pace = Math.max(leastPace, this.#pace - 1);
+    else if (tookMs > slowMs) this.#pace = Math.max(minPace, this.#pace - 1);
   }
 
   /** Writes queued operations while there is room. */
-  #goOn(): void {
+  #resume(): void {
     while (this.#hasRoom()) {
       const next = this.#backlog.shift();
       if (next === undefined) break;
@@ -499,7 +500,7 @@ export class NodeStream {
       next.begin(this.#parts.turn.now());
       this.#write(next);
     }
-    if (this.#backlog.length > 0) this.#askForRoom();
+    if (this.#backlog.length > 0) this.#requestRoom();
   }
 
   /** The node's name in a frame. Leaves the reader at the beginning of the frame. */
@@ -538,7 +539,7 @@ export class NodeStream {
       this.#waiting.reached(attempt.ticket);
     }
     if (attempt.owner.over) {
-      attempt.operation.unheard?.(this.#reader, result);
+      attempt.operation.onUndelivered?.(this.#reader, result);
       return;
     }
     if (result.field === resultField.error) {

@@ -65,7 +65,7 @@ export class NodeStreams {
   #sweepSoon(): void {
     if (this.#closed) return;
     this.#sweeping = true;
-    // If this process was late itself, answers that have arrived are read first.
+    // If this process was late itself, responses that have arrived are read first.
     setTimeout(() => setImmediate(this.#sweep), sweepMs);
   }
 

@@ -7,12 +7,12 @@ import type { Route } from "../map/router.js";
 import type { CallSpan } from "../telemetry/telemetry.js";
 import { Attempt, type AttemptOwner } from "./attempt.js";
 import { abortedError, silentError, unbegunError } from "./call-failure.js";
-import { nextRoute, noPast } from "./next-route.js";
+import type { InFlightWrites } from "./in-flight-writes.js";
+import { nextRoute, noHistory } from "./next-route.js";
 import type { Operation } from "./operation.js";
 import { Retries } from "./retries.js";
 import { tryTimeout } from "./retry-policy.js";
 import type { Run, RunParts } from "./run-parts.js";
-import type { UnderWay } from "./under-way.js";
 
 /** Well below the time for which servers remember the outcomes of writes (limits.ts). */
 const timeoutMsMax = 60_000;
@@ -30,8 +30,8 @@ export class OperationRun<Result> implements AttemptOwner, Run {
   declare private readonly reject: (error: CacheError) => void;
   declare private retries: Retries | undefined;
   /** Stops listening to the caller's signal. */
-  declare private stayDeaf: (() => void) | undefined;
-  declare private underWay: UnderWay | undefined;
+  declare private removeAbortListener: (() => void) | undefined;
+  declare private underWay: InFlightWrites | undefined;
 
   constructor(
     parts: RunParts,
@@ -53,29 +53,29 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     this.resolve = resolve;
     this.reject = reject;
     this.retries = undefined;
-    this.stayDeaf = undefined;
+    this.removeAbortListener = undefined;
     this.underWay = undefined;
   }
 
   /** @param underWay counts it until it has ended */
-  begin(underWay?: UnderWay): void {
+  begin(underWay?: InFlightWrites): void {
     const { parts, startedAt } = this;
     this.underWay = underWay;
     underWay?.begun();
     const { signal } = this.options;
-    if (signal !== undefined) this.heed(signal);
+    if (signal !== undefined) this.watchSignal(signal);
     if (this.over) return;
     if (parts.reachability.isDown) this.troubled().rest();
     else {
-      const route = nextRoute(parts, this.operation, noPast, startedAt);
+      const route = nextRoute(parts, this.operation, noHistory, startedAt);
       parts.streams.submit(this.attempt(route, startedAt, 1));
     }
   }
 
   attempt(route: Route, at: number, number: number): Attempt {
     const { operation } = this;
-    const patienceMs = tryTimeout(number, this.parts.settings.tryTimeoutMs);
-    const overdueAt = at + patienceMs + (operation.waitMs ?? 0);
+    const timeoutMs = tryTimeout(number, this.parts.settings.tryTimeoutMs);
+    const overdueAt = at + timeoutMs + (operation.waitMs ?? 0);
     const attempt = new Attempt(this, operation, route, at, overdueAt);
     attempt.isRepetition = number > 1;
     this.last = attempt;
@@ -84,14 +84,14 @@ export class OperationRun<Result> implements AttemptOwner, Run {
 
   answered({ address }: Attempt, result: unknown): void {
     const { router, budget, reachability, detours } = this.parts;
-    const { slot, anyCopy } = this.operation;
+    const { slot, anyReplica } = this.operation;
     this.span?.answeredBy(address);
     // Only a primary's response proves that the region is not partitioned.
-    if (reachability.entry !== undefined && !anyCopy) reachability.endPartition();
+    if (reachability.entry !== undefined && !anyReplica) reachability.endPartition();
     router.answered(slot);
     this.retries?.answeredBy(address);
     // Replica reads take no detour, but must clear an obsolete one before the next partition.
-    if (anyCopy && detours?.isEmpty === false) {
+    if (anyReplica && detours?.isEmpty === false) {
       detours.to(router.primaryAddress(router.shardOf(slot)));
     }
     this.end();
@@ -119,9 +119,9 @@ export class OperationRun<Result> implements AttemptOwner, Run {
   /**
    * True for a read sent out of the region just before a partition was detected; not for writes.
    */
-  isInVain({ address }: Attempt): boolean {
+  isUnreachable({ address }: Attempt): boolean {
     const { reachability, router } = this.parts;
-    if (reachability.entry === undefined || this.operation.anyCopy !== true) return false;
+    if (reachability.entry === undefined || this.operation.anyReplica !== true) return false;
     return router.elsewhere.includes(address);
   }
 
@@ -138,12 +138,12 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     return this.retries;
   }
 
-  private heed(signal: AbortSignal): void {
+  private watchSignal(signal: AbortSignal): void {
     if (signal.aborted) {
       this.fail(unbegunError(signal));
       return;
     }
-    this.stayDeaf = whenAborted(signal, () => {
+    this.removeAbortListener = whenAborted(signal, () => {
       if (this.last !== undefined) this.parts.streams.cancel(this.last);
       this.fail(abortedError(signal));
     });
@@ -155,7 +155,7 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     // The identity is never used again, so the servers may forget it.
     if (requestSeq !== 0) this.parts.identities.conclude(requestSeq);
     this.retries?.end();
-    this.stayDeaf?.();
+    this.removeAbortListener?.();
     this.underWay?.ended();
   }
 }

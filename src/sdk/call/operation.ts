@@ -23,20 +23,20 @@ import type { ItemBytes } from "./item-bytes.js";
 
 export type OperationKind = "get" | "set" | keyof RareRequests;
 
-/** An operation whose answer reads as `Result`. */
+/** An operation whose response reads as `Result`. */
 export type Operation<Result = unknown> = {
   readonly kind: OperationKind;
   readonly slot: Slot;
   /** Identifies a mutation that must take effect at most once. 0 for reads and deletes. */
   readonly requestSeq: number;
   /** Whether a backup may answer. */
-  readonly anyCopy: boolean;
-  /** Whether its key is hot, so that any node should be asked rather than the nearest copy. */
+  readonly anyReplica: boolean;
+  /** Whether its key is hot, so that any node should be asked rather than the nearest replica. */
   readonly spreads?: boolean;
   /** Writes it as one operation of a SessionRequest. */
   write(to: FrameWriter, attempt: AttemptFields): void;
   /**
-   * Reads the answer. `node` gave it, unless the answer names another.
+   * Reads the response. `node` gave it, unless the response names another.
    * @throws {FrameError} when it is malformed; any error of the application's codec
    */
   read(from: FrameReader, result: ResultFrame, node: string): Result;
@@ -46,8 +46,8 @@ export type Operation<Result = unknown> = {
   readonly isLarge?: boolean;
   /** Whether it has its own stream, so that it neither queues behind others nor slows them. */
   readonly isApart?: boolean;
-  /** Called when the answer arrives after the caller has left. */
-  unheard?(from: FrameReader, result: ResultFrame): void;
+  /** Called when the response arrives after the caller has left. */
+  onUndelivered?(from: FrameReader, result: ResultFrame): void;
 };
 
 export function isMutation(kind: OperationKind): boolean {
@@ -84,24 +84,24 @@ export type Seen = {
 };
 
 /** The conditions under which a backup may answer a read, besides those in its fields. */
-export type CopyRead = {
+export type ReplicaRead = {
   readonly seen?: Seen | undefined;
   /** For a caller that can load the value; receives GetResponse.load_rate. */
   readonly rated?: (node: string, perSecond: number) => void;
 };
 
 /** Fields that only some reads have. */
-export type ReadAsides<Value> = {
-  readonly copyRead?: CopyRead | undefined;
+export type ReadExtras<Value> = {
+  readonly replicaRead?: ReplicaRead | undefined;
   /** Stores the result in the near cache. */
   readonly keep?: Keep<Value> | undefined;
   /** As in {@link Operation}. */
   readonly spreads?: boolean;
 };
 
-const noAsides = {};
+const noExtras = {};
 
-/** The fields of a read, and its key as the caller gave it, in memory that nobody changes. */
+/** The fields of a read, and its key as the caller gave it, in memory that is never modified. */
 export type ReadFields = GetFields & { readonly item: ItemBytes; readonly key: Key };
 
 export class GetOperation<Value, Result> implements Operation<Result> {
@@ -111,7 +111,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
   readonly #fields: ReadFields;
   readonly #codec: Codec<Value>;
   readonly #result: ReadReply<Value, Result>;
-  readonly #copyRead: CopyRead | undefined;
+  readonly #replicaRead: ReplicaRead | undefined;
   readonly #keep: Keep<Value> | undefined;
   readonly #hot: HotNamespace | undefined;
   readonly spreads: boolean;
@@ -122,25 +122,25 @@ export class GetOperation<Value, Result> implements Operation<Result> {
     fields: ReadFields,
     codec: Codec<Value>,
     result: ReadReply<Value, Result>,
-    { copyRead, keep, spreads = false }: ReadAsides<Value> = noAsides,
+    { replicaRead, keep, spreads = false }: ReadExtras<Value> = noExtras,
     hot?: HotNamespace,
   ) {
     this.spreads = spreads;
     this.#hot = hot;
     this.slot = fields.item.slot;
-    this.#copyRead = copyRead;
+    this.#replicaRead = replicaRead;
     this.#keep = keep;
     this.#fields = fields;
     this.#codec = codec;
     this.#result = result;
   }
 
-  get anyCopy(): boolean {
-    return this.#copyRead !== undefined;
+  get anyReplica(): boolean {
+    return this.#replicaRead !== undefined;
   }
 
   write(to: FrameWriter, attempt: AttemptFields): void {
-    const seen = this.#copyRead?.seen;
+    const seen = this.#replicaRead?.seen;
     this.#saidSeen ??= seen?.last(this.slot);
     writeGet(to, attempt, this.#fields, seen?.tokenOf(this.slot));
   }
@@ -148,7 +148,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
   read(from: FrameReader, result: ResultFrame, node: string): Result {
     expectField(result, resultField.get, this.kind);
     from.at = result.at;
-    if (this.#saidSeen !== undefined) this.#copyRead?.seen?.confirm(this.slot, this.#saidSeen);
+    if (this.#saidSeen !== undefined) this.#replicaRead?.seen?.confirm(this.slot, this.#saidSeen);
     if (!reply.readGet(from, result.end)) return this.#readWhole(from, result, node);
     if (reply.status !== GetResponse.Status.HIT) return this.#result(reply, undefined, node);
     if (reply.hotMs !== 0) this.#hot?.learn(this.#fields.key, this.slot, reply);
@@ -157,7 +157,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
     return this.#result(reply, value, node);
   }
 
-  /** Reads an answer with rare fields, for example one from another node. */
+  /** Reads a response with rare fields, for example one from another node. */
   #readWhole(from: FrameReader, result: ResultFrame, node: string): Result {
     const whole = GetResponse.decode(from.buffer.subarray(result.at, result.end));
     reply.status = whole.status;
@@ -165,17 +165,17 @@ export class GetOperation<Value, Result> implements Operation<Result> {
     reply.ttlMs = whole.ttlMs ?? -1;
     reply.ageMs = whole.ageMs;
     reply.loadStamp = whole.loadStamp;
-    this.#copyRead?.seen?.note(this.slot, whole.fence?.sequence ?? 0);
-    this.#copyRead?.rated?.(node, whole.loadRate);
+    this.#replicaRead?.seen?.note(this.slot, whole.fence?.sequence ?? 0);
+    this.#replicaRead?.rated?.(node, whole.loadRate);
     const isHit = whole.status === GetResponse.Status.HIT;
-    // A region that is cut off may answer with a value of any age, if the namespace says so.
+    // A region that is partitioned may answer with a value of any age, if the namespace says so.
     const hasValue = isHit || whole.status === GetResponse.Status.STALE;
     const value = hasValue ? this.#codec.decode(new Uint8Array(whole.value)) : undefined;
     const by = whole.servedBy?.node || node;
     if (whole.hotMs !== 0) {
-      const isCopys = whole.servedBy?.role === cache.v1.ServedBy.Role.BACKUP;
+      const isFromReplica = whole.servedBy?.role === cache.v1.ServedBy.Role.BACKUP;
       const { hotMs, hot } = whole;
-      this.#hot?.learn(this.#fields.key, this.slot, { hotMs, hot, isCopys });
+      this.#hot?.learn(this.#fields.key, this.slot, { hotMs, hot, isFromReplica });
     }
     if (isHit) this.#keep?.(nearReplyOf(whole), value as Value, by);
     return this.#result(reply, value, by);
@@ -195,7 +195,7 @@ export type SetResult = {
 /** A write. */
 export class SetOperation implements Operation<SetResult> {
   readonly kind = "set";
-  readonly anyCopy = false;
+  readonly anyReplica = false;
   readonly slot: Slot;
   readonly requestSeq: number;
   readonly isLarge: boolean;
@@ -252,7 +252,7 @@ type RareReplies = {
 
 export class RareOperation<Kind extends keyof RareRequests, Result> implements Operation<Result> {
   readonly kind: Kind;
-  readonly anyCopy = false;
+  readonly anyReplica = false;
   readonly slot: Slot;
   readonly requestSeq: number;
   readonly isLarge: boolean;
@@ -278,8 +278,8 @@ export class RareOperation<Kind extends keyof RareRequests, Result> implements O
   write(to: FrameWriter, attempt: AttemptFields): void {
     const { tag, deadlineMs, epoch, ackedUpTo, trace } = attempt;
     const acked = this.requestSeq === 0 ? {} : { ackedUpTo };
-    const asked = { [this.kind]: { epoch, ...acked, ...this.#request } };
-    writeWhole(to, { tag, deadlineMs, ...traced(trace), ...asked });
+    const request = { [this.kind]: { epoch, ...acked, ...this.#request } };
+    writeWhole(to, { tag, deadlineMs, ...traced(trace), ...request });
   }
 
   read(from: FrameReader, result: ResultFrame): Result {

@@ -22,7 +22,7 @@ export type ReachabilityParts = {
   /** Whether this node responds. Resolves within about a second. */
   readonly answers: (address: string) => Promise<boolean>;
   /** Learns a responsive remote node as the route to each one that is not. */
-  readonly detours?: Pick<Detours, "noteDetour">;
+  readonly detours?: Pick<Detours, "recordDetour">;
 };
 
 /** What operations use of {@link ClusterReachability}. */
@@ -178,7 +178,7 @@ export class ClusterReachability {
     const silent = others.filter((one) => !this.#hasReported(one, now()));
     const next = silent[this.#turn++ % Math.max(1, silent.length)];
     if (next === undefined || !(await answers(next)) || this.#entry === undefined) return;
-    this.#noteDetours(next);
+    this.#recordDetours(next);
     this.#remoteReached();
   }
 
@@ -195,16 +195,16 @@ export class ClusterReachability {
           via ??= address;
           this.#remoteReached();
         } else health.silent(address, at, now());
-        if (via !== undefined) this.#noteDetours(via);
+        if (via !== undefined) this.#recordDetours(via);
       });
     }
   }
 
   /** The next request may come much later, and must not have to find the route again. */
-  #noteDetours(via: string): void {
+  #recordDetours(via: string): void {
     const { nodes, health, detours, now } = this.#parts;
     for (const one of nodes.elsewhere) {
-      if (one !== via && health.isSuspect(one, now())) detours?.noteDetour(one, via);
+      if (one !== via && health.isSuspect(one, now())) detours?.recordDetour(one, via);
     }
   }
 

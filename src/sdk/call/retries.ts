@@ -4,13 +4,13 @@
 
 import type { CacheError } from "../../model/cache-error.js";
 import { type Epoch, epoch } from "../../model/ids.js";
-import { tellRetry } from "../call-options.js";
+import { notifyRetry } from "../call-options.js";
 import type { FailedTry, Route } from "../map/router.js";
 import type { ShardView } from "../map/shard-view.js";
 import type { Attempt } from "./attempt.js";
 import { failureOf, outageError, silentError } from "./call-failure.js";
 import { finalError } from "./final-error.js";
-import { detourOf, nextRoute, type Past } from "./next-route.js";
+import { detourOf, nextRoute, type RouteHistory } from "./next-route.js";
 import type { Operation } from "./operation.js";
 import { outageWaitMs } from "./reachability.js";
 import { nextDelay } from "./retry-policy.js";
@@ -26,7 +26,7 @@ const lastAttemptMsMax = 250;
 /** How many nodes are asked at once after a failed connection. Each may know the new primary. */
 const fanOut = 2;
 
-export class Retries implements Past {
+export class Retries implements RouteHistory {
   tried: readonly FailedTry[] = [];
   isCutOffThere = false;
   readonly #run: Run;
@@ -75,18 +75,18 @@ export class Retries implements Past {
 
   /** Records a detour through a node that served a request for an unresponsive primary. */
   answeredBy(address: string): void {
-    if (this.#attempts < 2 || this.#operation.anyCopy) return;
+    if (this.#attempts < 2 || this.#operation.anyReplica) return;
     const { router, detours } = this.#parts;
     const primary = router.primaryAddress(router.shardOf(this.#operation.slot));
     const wasTried = this.tried.some((one) => one.address === primary);
     if (primary !== undefined && primary !== address && wasTried)
-      detours?.noteDetour(primary, address);
+      detours?.recordDetour(primary, address);
   }
 
   /** Starts another attempt elsewhere. This one stays open. */
   overdue(attempt: Attempt): void {
     const waited = this.#parts.now() - attempt.startedAt;
-    if (this.#waiting !== undefined) this.#excuse(attempt);
+    if (this.#waiting !== undefined) this.#discountPause(attempt);
     this.isCutOffThere = false;
     const failure = silentError(
       `${attempt.address} has not responded for ${Math.round(waited)} ms`,
@@ -97,10 +97,10 @@ export class Retries implements Past {
 
   failed(attempt: Attempt, failure: CacheError): void {
     this.#open--;
-    if (this.#waiting !== undefined) this.#excuse(attempt);
+    if (this.#waiting !== undefined) this.#discountPause(attempt);
     if (failure.outcome === "indeterminate") this.#uncertain = true;
     const details = failureOf(failure);
-    if (tellsOfCluster(failure)) this.#refusal = failure;
+    if (indicatesClusterFailure(failure)) this.#refusal = failure;
     const learned = details?.shard !== undefined && this.#learn(details.shard);
     this.isCutOffThere = details?.isCutOff === true;
     const isFinal = this.isCutOffThere && !this.#hasDetour() && this.#isIsolatedAt(attempt);
@@ -144,26 +144,26 @@ export class Retries implements Past {
   }
 
   /**
-   * After a failed connection, asks others at once, since no answer will come and each may know the
-   * new primary. Happens once per operation; returns false when there is nobody else to ask.
+   * After a failed connection, asks others at once, since no response will come and each may know
+   * the new primary. Happens once per operation; returns false when there is no other node to ask.
    */
   #askOthers(failure: CacheError, attempt: Attempt): boolean {
     const { router, budget, now } = this.#parts;
     const at = now();
     if (this.#fannedOut || at >= this.#lastStart() || !budget.spend(at)) return false;
     this.#fannedOut = true;
-    const asked = new Set([attempt.address]);
-    this.#note(attempt.address);
+    const requested = new Set([attempt.address]);
+    this.#record(attempt.address);
     // A refusal before sending may end the operation, and then nothing more is sent.
     for (let count = 0; count < fanOut && !this.#run.over; count++) {
       const route = router.route(this.#operation.slot, this.tried, at);
-      if (asked.has(route.address) || this.#attempts >= this.#parts.settings.attemptsMax) break;
-      if (count === 0) this.#tellRetry(failure);
-      asked.add(route.address);
-      this.#note(route.address);
+      if (requested.has(route.address) || this.#attempts >= this.#parts.settings.attemptsMax) break;
+      if (count === 0) this.#notifyRetry(failure);
+      requested.add(route.address);
+      this.#record(route.address);
       this.#submit(route, at);
     }
-    return asked.size > 1;
+    return requested.size > 1;
   }
 
   #attempt(): void {
@@ -187,13 +187,13 @@ export class Retries implements Past {
   }
 
   /** Extends the time by how long a node kept the caller waiting. */
-  #excuse({ startedAt }: Attempt): void {
+  #discountPause({ startedAt }: Attempt): void {
     const waited = Math.max(0, this.#parts.now() - startedAt);
     this.#startBy = Math.min(this.#run.deadline, this.#startBy + waited);
   }
 
   #schedule(delay: number, failure: CacheError): void {
-    this.#tellRetry(failure);
+    this.#notifyRetry(failure);
     if (this.#next !== undefined) return;
     if (delay === 0) {
       this.#attempt();
@@ -205,8 +205,8 @@ export class Retries implements Past {
     }, delay);
   }
 
-  #tellRetry(error: CacheError): void {
-    tellRetry(this.#run.options, error);
+  #notifyRetry(error: CacheError): void {
+    notifyRetry(this.#run.options, error);
     this.#run.span?.retried(error);
     this.#parts.events.emit("retry", { operation: this.#operation.kind, error });
   }
@@ -229,7 +229,7 @@ export class Retries implements Past {
       if (!budget.spendOnShed()) return undefined;
       return nextDelay({ attempt, attemptsMax, now: now(), deadline }, backoff);
     }
-    this.#note(one.address);
+    this.#record(one.address);
     if (attempt >= attemptsMax || now() >= deadline) return undefined;
     if (!budget.spend(now())) {
       return now() + budgetPauseMs < deadline ? budgetPauseMs : undefined;
@@ -240,7 +240,7 @@ export class Retries implements Past {
   }
 
   /** Makes the next attempt go elsewhere. */
-  #note(address: string): void {
+  #record(address: string): void {
     this.tried = [...this.tried, { address, epoch: this.#routedAt }];
   }
 
@@ -263,7 +263,7 @@ function isOverdue(attempt: Attempt): boolean {
 }
 
 /** Whether a node refused because the request cannot be served at present. */
-function tellsOfCluster(failure: CacheError): boolean {
+function indicatesClusterFailure(failure: CacheError): boolean {
   if (failureOf(failure)?.kind !== "answered" || failure.outcome !== "refused") return false;
   return failure.code !== "WRONG_OWNER" && failure.code !== "STALE_EPOCH";
 }

@@ -34,7 +34,7 @@ export function tryTimeout(attempt: number, baseMs: number): number {
   return attempt === 1 ? baseMs : baseMs * Math.min(4, 1.5 ** Math.min(attempt - 1, 8));
 }
 
-export type RetryQuestion = {
+export type RetryInput = {
   /** The number of the failed attempt, from 1. */
   readonly attempt: number;
   readonly attemptsMax: number;
@@ -102,8 +102,8 @@ export class RetryBudget {
  * The delay before the next attempt. undefined when the attempts are used up, or the deadline would
  * pass first.
  */
-export function nextDelay(question: RetryQuestion, options: BackoffOptions): number | undefined {
-  if (question.attempt >= question.attemptsMax) return undefined;
-  const delay = backoffDelay(question.attempt, options);
-  return question.now + delay < question.deadline ? delay : undefined;
+export function nextDelay(input: RetryInput, options: BackoffOptions): number | undefined {
+  if (input.attempt >= input.attemptsMax) return undefined;
+  const delay = backoffDelay(input.attempt, options);
+  return input.now + delay < input.deadline ? delay : undefined;
 }

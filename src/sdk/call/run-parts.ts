@@ -17,7 +17,7 @@ export type RunParts = RouteParts & {
   readonly identities: Pick<IdentitySource, "conclude">;
   readonly budget: RetryBudget;
   readonly events: Pick<Events, "emit">;
-  /** undefined = nobody traces the client's calls. */
+  /** undefined = tracing is off. */
   readonly telemetry?: Pick<Telemetry, "current"> | undefined;
   readonly backoff: BackoffOptions;
   readonly settings: {
@@ -29,7 +29,7 @@ export type RunParts = RouteParts & {
   readonly now: () => number;
 };
 
-/** An operation under way. Times are those of `now`. */
+/** An operation in progress. Times are those of `now`. */
 export type Run = {
   readonly parts: RunParts;
   readonly operation: Operation;
@@ -44,6 +44,6 @@ export type Run = {
   readonly last: Attempt | undefined;
   /** Makes the attempt with this number, from 1. The caller submits it. */
   attempt(route: Route, at: number, number: number): Attempt;
-  /** Ends it without an answer. */
+  /** Ends it without a response. */
   fail(failure: CacheError): void;
 };

@@ -63,7 +63,7 @@ function operationOf(invalidate: cache.v1.InvalidateRequest.$Properties): Operat
     kind: "delete",
     slot: slot(0),
     requestSeq: 0,
-    anyCopy: false,
+    anyReplica: false,
     isApart: true,
     write: (to, { tag, deadlineMs }) => writeWhole(to, { tag, deadlineMs, invalidate }),
     read(from, result) {

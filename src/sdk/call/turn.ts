@@ -4,10 +4,10 @@
 import { nextTick } from "../next-tick.js";
 
 /** How many times the time may be read in one turn before the clock is read again. */
-const asksPerLook = 8;
+const callsPerCheck = 8;
 
 export class Turn {
-  #asked = 0;
+  #requested = 0;
   #time = 0;
   #isOpen = false;
   readonly #atEnd: (() => void)[] = [];
@@ -15,7 +15,7 @@ export class Turn {
   /** Monotonic milliseconds. In a long turn, the time may lag a little behind the clock. */
   now(): number {
     if (this.#isOpen) {
-      if (++this.#asked % asksPerLook === 0) this.#time = performance.now();
+      if (++this.#requested % callsPerCheck === 0) this.#time = performance.now();
     } else {
       this.#isOpen = true;
       this.#time = performance.now();

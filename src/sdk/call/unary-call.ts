@@ -1,7 +1,7 @@
 // Wraps one unary gRPC call in a promise that settles by its deadline and rejects only with a
 // `CacheError`.
 
-import { demand, textProblem } from "../../model/argument-check.js";
+import { assertValid, textProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import { abortedError, errorOfCall, unbegunError } from "./call-failure.js";
 import type { ChannelPool } from "./channel-pool.js";
@@ -80,7 +80,7 @@ export function checkArrival<Request extends object>(
 ): void {
   const fields = Object.entries(request);
   for (const [name, given] of fields)
-    if (typeof given === "string") demand(textProblem(name, given));
+    if (typeof given === "string") assertValid(textProblem(name, given));
   let arriving: object;
   try {
     arriving = method.requestDeserialize(method.requestSerialize(request)) as object;

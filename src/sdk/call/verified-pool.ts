@@ -5,12 +5,12 @@
 
 import { type ChannelInterface, Client, credentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
-import type { Ending, FrameStream } from "../../stream/frame-stream.js";
-import { unsentEnding } from "../../stream/unsent.js";
+import type { CloseStatus, FrameStream } from "../../stream/frame-stream.js";
+import { unsentCloseStatus } from "../../stream/unsent.js";
 import { targetOf } from "../../wire/dialing.js";
 import { relayedPaths, relayHeader } from "../../wire/relay.js";
 import type { ClusterMap } from "../map/shard-view.js";
-import { errorOfEnding } from "./call-failure.js";
+import { errorOfCloseStatus } from "./call-failure.js";
 import type { ChannelPool } from "./channel-pool.js";
 import { HeldCall, HeldStream, type RawCall } from "./held-calls.js";
 import { Identities, type Identity } from "./identities.js";
@@ -32,7 +32,7 @@ export type VerifiedPoolParts = {
 };
 
 /** The address to connect to, or why there is none. */
-type Target = string | Ending;
+type Target = string | CloseStatus;
 
 type Route = { readonly target: Target; readonly headers?: Readonly<Record<string, string>> };
 
@@ -163,7 +163,7 @@ export class VerifiedPool {
    * cluster there, so a connection that is made after the socket stands in for it.
    */
   async #isOurs(target: string, named: string): Promise<boolean> {
-    const found = named === "" ? await this.#identities.askAnew(target) : { clusterId: named };
+    const found = named === "" ? await this.#identities.refresh(target) : { clusterId: named };
     return "clusterId" in found && found.clusterId === this.#parts.map().clusterId;
   }
 
@@ -182,11 +182,11 @@ export class VerifiedPool {
         .channel(target)
         .getChannel()
         .createCall(...given);
-    const usual = this.#aliases.get(address) ?? address;
-    if (!pool.isClosed && this.#mayCarry(address, usual, method)) return open(usual);
+    const normal = this.#aliases.get(address) ?? address;
+    if (!pool.isClosed && this.#mayCarry(address, normal, method)) return open(normal);
     const call = new HeldCall(deadline);
     void this.#routeOf(address, method).then(({ target, headers }) => {
-      if (pool.isClosed) call.fail(unsentEnding("this client is closed"));
+      if (pool.isClosed) call.fail(unsentCloseStatus("this client is closed"));
       else if (typeof target === "string") call.release(() => open(target), headers);
       else call.fail(target);
     });
@@ -224,7 +224,9 @@ export class VerifiedPool {
     const isWanted = (one: Identity): boolean => this.#nodesAt(address).includes(one.node);
     if (isWanted(identity)) return { target };
     // An endpoint that is the node itself also serves callers for whom nothing is relayed.
-    const wrong = unsentEnding(`the address leads to node ${identity.node} instead of ${node}`);
+    const wrong = unsentCloseStatus(
+      `the address leads to node ${identity.node} instead of ${node}`,
+    );
     const own = firstAddress([Promise.resolve(wrong), ...this.#endpointsWith(isWanted)]);
     const found = await (identity.relays ? Promise.race([own, pause(directMs)]) : own);
     if (typeof found === "string" || !identity.relays) return { target: found ?? wrong };
@@ -240,7 +242,7 @@ export class VerifiedPool {
     return this.#parts.map().clusterId === "" && this.#isEndpoint(address);
   }
 
-  /** Whether the present connection to `target` may carry this call for `address`. */
+  /** Whether the current connection to `target` may carry this call for `address`. */
   #mayCarry(address: string, target: string, method: string): boolean {
     const isForNode = relayedPaths.has(method);
     // The Raft status names its node, and is needed when there is no map.
@@ -292,7 +294,7 @@ export class VerifiedPool {
       const giveUp = (): void => {
         if (this.#searches.get(address) !== search || this.#isReliable(address)) return;
         this.#failed(address);
-        resolve(unsentEnding("it does not respond"));
+        resolve(unsentCloseStatus("it does not respond"));
       };
       // If this process was late itself, a response that has arrived is read first.
       const waitMs = this.#parts.health.excluded.has(address) ? 0 : holdMs;
@@ -341,7 +343,9 @@ export class VerifiedPool {
     if (this.#isEndpoint(address)) return this.#direct(address);
     if (map().clusterId === "") await refresh();
     const direct = endpointsOnly
-      ? Promise.resolve(unsentEnding("it is not a configured endpoint, and endpointsOnly is set"))
+      ? Promise.resolve(
+          unsentCloseStatus("it is not a configured endpoint, and endpointsOnly is set"),
+        )
       : this.#direct(address);
     // An endpoint may be a load balancer, so the node's own address is preferred.
     const early = await Promise.race([direct, this.#aliases.has(address) || pause(directMs)]);
@@ -361,7 +365,7 @@ export class VerifiedPool {
     return this.#parts.endpoints.map(async (endpoint) => {
       const identity = await this.#identities.ask(endpoint);
       const isOurs = "node" in identity && identity.clusterId === this.#parts.map().clusterId;
-      return isOurs && test(identity) ? endpoint : unsentEnding("another node");
+      return isOurs && test(identity) ? endpoint : unsentCloseStatus("another node");
     });
   }
 
@@ -381,27 +385,27 @@ export class VerifiedPool {
       }
       return address;
     }
-    if (identity.clusterId === "") return unsentEnding("the node has not joined a cluster");
+    if (identity.clusterId === "") return unsentCloseStatus("the node has not joined a cluster");
     if (!isRecent) this.#foreign.set(address, { identity, until: now() + foreignMs });
     // The cluster at the endpoints may have been recovered or recreated.
     if (this.#isEndpoint(address)) void refresh();
     const ids = `${identity.clusterId} instead of ${clusterId || "none"}`;
-    return unsentEnding(`the address leads to another cluster (${ids})`);
+    return unsentCloseStatus(`the address leads to another cluster (${ids})`);
   }
 
   /**
    * A node's error, such as UNAUTHENTICATED, may be another cluster's. It applies to the waiting
    * calls only at an endpoint, or at a proven address while no endpoint accepts this client.
    */
-  async #unidentified(address: string, failure: Ending): Promise<Ending> {
+  async #unidentified(address: string, failure: CloseStatus): Promise<CloseStatus> {
     if (failure.error === undefined || this.#isEndpoint(address)) return failure;
     if (this.#proven.has(address)) {
       const accepting = firstAddress(this.#endpointsWith(() => true));
       if (typeof (await Promise.race([accepting, pause(holdMs)])) !== "string") return failure;
       this.#proven.delete(address);
     }
-    return unsentEnding(
-      `its cluster cannot be verified: ${errorOfEnding(failure, address).message}`,
+    return unsentCloseStatus(
+      `its cluster cannot be verified: ${errorOfCloseStatus(failure, address).message}`,
     );
   }
 }

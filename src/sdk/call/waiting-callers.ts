@@ -9,7 +9,7 @@ export class WaitingCallers {
   readonly #untaken = new RingBuffer<Attempt>();
   #parked = 0;
 
-  /** Operations that the node has surely accepted and not answered. */
+  /** Operations that the node has definitely accepted and not answered. */
   get parked(): number {
     return this.#parked;
   }

@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
-import { tell } from "../events.js";
+import { notify } from "../events.js";
 import type { Key } from "../item-fields.js";
 import type { Ask } from "./ask.js";
 import { type Held, LockCall, type LockOptions, lockSettings } from "./lock.js";
@@ -19,7 +19,7 @@ export type LeaderOptions = Pick<LockOptions, "ttl" | "signal"> & {
 /** Milliseconds that one attempt waits for the lock before the next one starts. */
 const waitMs = 86_400_000;
 /** Milliseconds before this process tries again after a failure, so that others may be first. */
-const restMs = 1000;
+const pauseMs = 1000;
 
 /** This process's participation in a leader election. Stop it before the process exits. */
 export class Leadership implements AsyncDisposable {
@@ -47,7 +47,7 @@ export class Leadership implements AsyncDisposable {
     const change = (isLeader: boolean): void => {
       if (this.#isLeader === isLeader) return;
       this.#isLeader = isLeader;
-      if (onChange !== undefined) tell("onChange", () => onChange(isLeader));
+      if (onChange !== undefined) notify("onChange", () => onChange(isLeader));
     };
     const lead = async (held: Held): Promise<void> => {
       if (held.signal.aborted) return;
@@ -68,8 +68,8 @@ export class Leadership implements AsyncDisposable {
           await new LockCall(ask, key, { ...settings, signal: until }).run(lead);
         } catch (error) {
           if (until.aborted) return;
-          tell("onError", () => onError(error));
-          await delay(restMs, undefined, { signal: until }).catch(() => undefined);
+          notify("onError", () => onError(error));
+          await delay(pauseMs, undefined, { signal: until }).catch(() => undefined);
         }
       }
     };

@@ -6,7 +6,7 @@ import { limits } from "../../model/limits.js";
 import { RareOperation } from "../call/operation.js";
 import { type CallOptions, callNames } from "../call-options.js";
 import { durationOf, type Key, keyBytes, slotOfKey, wholeNumber } from "../item-fields.js";
-import { type Names, warnOfOptions } from "../unheeded-options.js";
+import { type Names, warnOfOptions } from "../unknown-options.js";
 import type { Ask } from "./ask.js";
 
 /** Options of `limit`. */

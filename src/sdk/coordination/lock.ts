@@ -11,7 +11,7 @@ import { isAccessError } from "../access-errors.js";
 import { RareOperation } from "../call/operation.js";
 import { type CallOptions, checkCallOptions } from "../call-options.js";
 import { durationOf, type Key, keyBytes, slotOfKey } from "../item-fields.js";
-import { type Names, warnOfOptions } from "../unheeded-options.js";
+import { type Names, warnOfOptions } from "../unknown-options.js";
 import type { Ask } from "./ask.js";
 
 /** Options of `lock`. Durations are milliseconds, or strings such as "10s". */
@@ -39,9 +39,9 @@ export type Held = {
 };
 
 const names: Names<LockOptions> = { ttl: true, wait: true, signal: true };
-const usualTtlMs = 10_000;
+const defaultTtlMs = 10_000;
 const ttlMsMin = 1000;
-const usualWaitMs = 60_000;
+const defaultWaitMs = 60_000;
 /** A polling waiter pauses this many milliseconds per caller ahead of it. */
 const pauseMsMin = 2;
 const pauseMsMax = 250;
@@ -54,7 +54,7 @@ const timerMsMax = 86_400_000;
 /** The values of `LockRequest.Want`. */
 const [take, renew, leave] = [0, 1, 2];
 
-type Answer = { readonly fence: number; readonly ahead: number; readonly heldMs: number };
+type Reply = { readonly fence: number; readonly ahead: number; readonly heldMs: number };
 export type LockSettings = {
   readonly ttlMs: number;
   readonly waitMs: number;
@@ -67,8 +67,8 @@ export function lockSettings(options: LockOptions): LockSettings {
   warnOfOptions("lock", options, names);
   const { ttl, wait, signal } = options;
   return {
-    ttlMs: durationOf("ttl", ttl ?? usualTtlMs, ttlMsMin, limits.ttlMsMax),
-    waitMs: durationOf("wait", wait ?? usualWaitMs, 0, limits.ttlMsMax),
+    ttlMs: durationOf("ttl", ttl ?? defaultTtlMs, ttlMsMin, limits.ttlMsMax),
+    waitMs: durationOf("wait", wait ?? defaultWaitMs, 0, limits.ttlMsMax),
     signal,
   };
 }
@@ -130,15 +130,15 @@ export class LockCall {
     const last = performance.now() + waitMs;
     try {
       for (const pace = new Pace(); ; ) {
-        const asked = performance.now();
-        const answer = await this.#attempt(last);
-        this.#until = asked + ttlMs * ownShare;
+        const requestedAt = performance.now();
+        const response = await this.#attempt(last);
+        this.#until = requestedAt + ttlMs * ownShare;
         // After a slow response, little of the TTL is left. Another request renews it.
-        const isFresh = performance.now() - asked < ttlMs / 3;
-        if (answer.fence > 0 && (isFresh || performance.now() > last)) return answer.fence;
-        if (answer.fence > 0) continue;
-        if (performance.now() >= last) throw busyError(this.#key, waitMs, answer);
-        await this.#awaitTurn(answer, last, pace);
+        const isFresh = performance.now() - requestedAt < ttlMs / 3;
+        if (response.fence > 0 && (isFresh || performance.now() > last)) return response.fence;
+        if (response.fence > 0) continue;
+        if (performance.now() >= last) throw busyError(this.#key, waitMs, response);
+        await this.#awaitTurn(response, last, pace);
       }
     } catch (error) {
       // A response may have been lost, so this call may hold the lock.
@@ -149,9 +149,9 @@ export class LockCall {
   }
 
   /** Blocks at the primary until it is this caller's turn, or its place needs renewal. */
-  async #awaitTurn(before: Answer, last: number, pace: Pace): Promise<void> {
+  async #awaitTurn(before: Reply, last: number, pace: Pace): Promise<void> {
     const { signal } = this.#settings;
-    const asked = performance.now();
+    const requestedAt = performance.now();
     const blockMs = before.ahead > shortQueueMax ? longPlaceMs : placeMs / 2 + pauseMsMax;
     const { ahead, heldMs } = await this.#attempt(last, blockMs);
     if (ahead === 0) return;
@@ -162,19 +162,19 @@ export class LockCall {
       placeMs / 5,
       heldMs > 0 ? heldMs + 1 : placeMs,
     );
-    const pauseMs = Math.min(last, asked + intervalMs) - performance.now();
+    const pauseMs = Math.min(last, requestedAt + intervalMs) - performance.now();
     if (pauseMs > 0) await delay(pauseMs, undefined, signal === undefined ? {} : { signal });
   }
 
   /** Requests the lock, retrying through failovers until `last`. */
-  async #attempt(last: number, blockMsMax = 0): Promise<Answer> {
+  async #attempt(last: number, blockMsMax = 0): Promise<Reply> {
     const { waitMs, signal } = this.#settings;
     for (;;) {
       try {
         const options = signal === undefined ? {} : { signal };
         const blockMs = Math.max(0, Math.min(blockMsMax, Math.ceil(last - performance.now())));
         const queueing = { placeMs: waitMs > 0 ? placeMs : 0, waitMs: blockMs };
-        return await this.#question(take, options, queueing);
+        return await this.#request(take, options, queueing);
       } catch (error) {
         const mayEnd =
           error instanceof CacheError && (error.retryable || error.outcome !== "refused");
@@ -196,23 +196,23 @@ export class LockCall {
       timer = leftMs > timerMsMax ? setTimeout(arm, timerMsMax) : setTimeout(lose, leftMs);
     };
     arm();
-    const usualMs = Math.min(ttlMs / 3, timerMsMax);
-    for (let restMs = usualMs; !ended.aborted && !lost.signal.aborted; ) {
-      await delay(restMs, undefined, { signal: ended }).catch(() => undefined);
+    const defaultMs = Math.min(ttlMs / 3, timerMsMax);
+    for (let pauseMs = defaultMs; !ended.aborted && !lost.signal.aborted; ) {
+      await delay(pauseMs, undefined, { signal: ended }).catch(() => undefined);
       if (ended.aborted || lost.signal.aborted) break;
-      const asked = performance.now();
+      const requestedAt = performance.now();
       try {
-        const timeoutMs = Math.ceil(Math.max(1, Math.min(placeMs, this.#until - asked)));
-        const { fence } = await this.#question(renew, { timeoutMs });
-        restMs = usualMs;
+        const timeoutMs = Math.ceil(Math.max(1, Math.min(placeMs, this.#until - requestedAt)));
+        const { fence } = await this.#request(renew, { timeoutMs });
+        pauseMs = defaultMs;
         denial = undefined;
         if (fence === 0) lose();
-        this.#until = asked + ttlMs * ownShare;
+        this.#until = requestedAt + ttlMs * ownShare;
         if (fence > 0 && !lost.signal.aborted) arm();
       } catch (error) {
         // The lock is held until the timer fires, so a later renewal may still succeed.
         if (isAccessError(error)) denial = error;
-        restMs = pauseMsMax;
+        pauseMs = pauseMsMax;
       }
     }
     clearTimeout(timer);
@@ -220,14 +220,14 @@ export class LockCall {
 
   /** Releases the lock. If that fails, the lock expires. */
   async #leave(): Promise<void> {
-    await this.#question(leave).catch(() => undefined);
+    await this.#request(leave).catch(() => undefined);
   }
 
-  #question(
+  #request(
     want: number,
     options: CallOptions = {},
     queueing = { placeMs: 0, waitMs: 0 },
-  ): Promise<Answer> {
+  ): Promise<Reply> {
     const { ttlMs } = this.#settings;
     return this.#ask.run(options, () => {
       const request = {
@@ -272,7 +272,7 @@ function lostError(key: Key, denial?: CacheError): CacheError {
   return new CacheError("CONFLICT", text, { outcome: "indeterminate", cause: denial });
 }
 
-function busyError(key: Key, waitMs: number, { ahead }: Answer): CacheError {
+function busyError(key: Key, waitMs: number, { ahead }: Reply): CacheError {
   const text = `the lock ${textOf(key)} did not become free within ${waitMs} ms`;
   return new CacheError("DEADLINE_EXCEEDED", `${text}; callers ahead in the queue: ${ahead}`);
 }

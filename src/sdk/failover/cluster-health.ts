@@ -18,7 +18,7 @@ export class ClusterHealth {
   /** When the latest probe began. All other times of probes are their beginnings too. */
   probedAt = longAgo;
   /** When a node last responded to one of the application's requests. */
-  heardAt = longAgo;
+  lastContactAt = longAgo;
   #servingAt = longAgo;
   #servingSince = never;
   #failingSince = never;
@@ -55,7 +55,10 @@ export class ClusterHealth {
       this.#servingSince = Math.min(this.#servingSince, at);
     }
     // A cluster that responds to requests but not to a probe is busy.
-    if (result === "serving" || (result === "silent" && this.heardAt > at + probeTimeoutMs / 2)) {
+    if (
+      result === "serving" ||
+      (result === "silent" && this.lastContactAt > at + probeTimeoutMs / 2)
+    ) {
       this.#failingSince = never;
       this.#silentSince = never;
       this.#failures = 0;
@@ -66,7 +69,7 @@ export class ClusterHealth {
     this.#failingSince = Math.min(this.#failingSince, at);
     this.#silentSince = result === "silent" ? Math.min(this.#silentSince, at) : never;
     this.#failures++;
-    const silentMs = now - Math.max(this.#silentSince, this.heardAt);
+    const silentMs = now - Math.max(this.#silentSince, this.lastContactAt);
     const isLong = silentMs >= silentMsMax || now - this.#failingSince >= unreadyMsMax;
     // One probe may have failed only because this process was paused.
     // ⚑ failover-needs-outage

@@ -98,7 +98,7 @@ export class FailoverMachine {
 
   /** Notes when a cluster last responded to the application, which saves probes. */
   heard(cluster: number, at: number): void {
-    this.#at(cluster).health.heardAt = at;
+    this.#at(cluster).health.lastContactAt = at;
   }
 
   probed(cluster: number, result: ProbeResult, now: number): void {
@@ -170,7 +170,7 @@ export class FailoverMachine {
   #probeMs({ number, health }: Cluster, now: number): number {
     const { isDown, isSuspect } = this.#active.health;
     if (isSuspect) return isDown ? intervals.normal : intervals.urgent;
-    const isHeard = number === this.active && now < health.heardAt + intervals.urgent;
+    const isHeard = number === this.active && now < health.lastContactAt + intervals.urgent;
     return isHeard || number > this.active ? intervals.relaxed : intervals.normal;
   }
 

@@ -3,7 +3,7 @@
 
 import { CacheError } from "../../model/cache-error.js";
 import type { AdminClient } from "../admin/admin-client.js";
-import { askAround } from "../call/hedged.js";
+import { queryPeers } from "../call/hedged.js";
 import type { NodeHealth } from "../call/node-health.js";
 import { type CallPool, callUnary } from "../call/unary-call.js";
 import { bytes } from "../codec.js";
@@ -73,7 +73,7 @@ export class LinkedCluster {
       const addresses = [...all.slice(first), ...all.slice(0, first)];
       // Every node gets at least half of the time, however many before it are stalled.
       const timing = { hedgeMs: probeTimeoutMs / 2 / all.length, timeoutMs: probeTimeoutMs };
-      this.#ready = await askAround(ask, { addresses, now: parts.now, ...timing });
+      this.#ready = await queryPeers(ask, { addresses, now: parts.now, ...timing });
       return this.abandonedWrites > 0 ? "unready" : "serving";
     } catch (error) {
       // A wrong address or CA looks like an outage that began before the client started.

@@ -200,9 +200,9 @@ export class MissingChanges {
   /** Drops many at once, since finding the first entry of a Map passes all deleted ones. */
   #dropOldest(): void {
     const group = this.#all().reduce((a, b) => (b.bytes > a.bytes ? b : a));
-    const kept = Math.floor(group.names.size * 0.9);
+    const retained = Math.floor(group.names.size * 0.9);
     for (const [name, at] of group.names) {
-      if (group.names.size <= kept) break;
+      if (group.names.size <= retained) break;
       this.#remove(group, name);
       // ⚑ failover-notes-overflow
       group.droppedAt = Math.max(group.droppedAt, at);

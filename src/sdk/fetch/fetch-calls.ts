@@ -25,7 +25,7 @@ export type FetchOptions = {
   readonly fetch?: typeof fetch | undefined;
 };
 
-const usualTimeoutMs = 5000;
+const defaultTimeoutMs = 5000;
 const attemptsMax = 4;
 const pauseMs = 50;
 /** Milliseconds without a response after which the next endpoint is tried as well. */
@@ -89,7 +89,7 @@ export class FetchCalls {
   }
 
   get timeoutMs(): number {
-    return this.options.timeoutMs ?? usualTimeoutMs;
+    return this.options.timeoutMs ?? defaultTimeoutMs;
   }
 
   /**

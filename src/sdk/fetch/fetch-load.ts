@@ -23,7 +23,7 @@ const [hit, stale, negative, loading] = [1, 2, 4, 5];
 /** The fields of a `FillRequest` that end a lease without a value. */
 const failed: ProtoField[] = [[6, true]];
 const unused: ProtoField[] = [...failed, [17, true]];
-const usualHardMs = 10_000;
+const defaultHardMs = 10_000;
 const hardMsMax = 60_000;
 /** Milliseconds between two checks of another caller's load. */
 const pollMs = 10;
@@ -58,7 +58,7 @@ export class FetchLoad<Value> {
     loader: Loader<Value>,
     options: LoadOptions<Value>,
   ) {
-    const { tags = [], grace, hardTimeout = usualHardMs } = options;
+    const { tags = [], grace, hardTimeout = defaultHardMs } = options;
     if (typeof loader !== "function") throw invalid("loader must be a function");
     if (typeof tags !== "function") tagsOf(tags);
     this.#codec = codec;

@@ -7,7 +7,7 @@ import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isAccessError } from "../access-errors.js";
 import { type BackoffOptions, backoffDelay } from "../call/retry-policy.js";
-import type { LoadCalls, LoadHome, LoadQuestion } from "./load-calls.js";
+import type { LoadCalls, LoadHome, LoadQuery } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
 import { checkEnds, isInLoader, nameOfLoad } from "./running-loads.js";
@@ -35,12 +35,12 @@ const loading: Claim<never> = {
 export class Claims<Value> {
   readonly #home: LoadHome<Value>;
   readonly #calls: LoadCalls<Value>;
-  readonly #scouts: SharedByKey<Promise<unknown>>;
+  readonly #probes: SharedByKey<Promise<unknown>>;
   readonly #refreshing = new Set<string>();
 
   constructor(home: LoadHome<Value>, calls: LoadCalls<Value>) {
     this.#home = home;
-    this.#scouts = home.parts.fallback.scoutsOf(home.name);
+    this.#probes = home.parts.fallback.probesOf(home.name);
     this.#calls = calls;
   }
 
@@ -56,31 +56,31 @@ export class Claims<Value> {
    * @param failed receives what {@link ask} would throw
    */
   first<Result>(
-    question: LoadQuestion<Value>,
+    request: LoadQuery<Value>,
     answered: (claim: Claim<Value> | undefined) => Result | Promise<Result>,
     failed: (error: unknown) => never,
   ): Promise<Result> {
-    const scouts = this.#scouts;
-    const { settings } = question;
-    const ahead = scouts.find(question);
+    const probes = this.#probes;
+    const { settings } = request;
+    const ahead = probes.find(request);
     if (ahead !== undefined) {
       return ahead.then(
         (claim) => answered(claim === undefined ? undefined : loading),
         (error: unknown) => (isFinal(error, settings) ? failed(error) : answered(undefined)),
       );
     }
-    const askedAt = this.#home.parts.now();
-    const asked = this.#send(question, 0);
-    scouts.add(question, asked);
-    return asked.then(
+    const requestedAt = this.#home.parts.now();
+    const pending = this.#send(request, 0);
+    probes.add(request, pending);
+    return pending.then(
       (claim) => {
-        scouts.delete(question, asked);
+        probes.delete(request, pending);
         return answered(claim);
       },
       (error: unknown) => {
-        scouts.delete(question, asked);
+        probes.delete(request, pending);
         if (isFinal(error, settings)) return failed(error);
-        return answered(this.#noteTrouble(error, settings, askedAt));
+        return answered(this.#recordFailure(error, settings, requestedAt));
       },
     );
   }
@@ -91,47 +91,47 @@ export class Claims<Value> {
    * @param waitMs how long to wait for another caller's load. Default: not at all
    * @throws {CacheError} errors in the caller's arguments or access; with `strict`, any error
    */
-  ask(question: LoadQuestion<Value>, waitMs = 0): Promise<Claim<Value> | undefined> {
-    return this.#orWithout(question, () => this.#send(question, waitMs));
+  ask(request: LoadQuery<Value>, waitMs = 0): Promise<Claim<Value> | undefined> {
+    return this.#orWithout(request, () => this.#send(request, waitMs));
   }
 
   #orWithout(
-    { settings }: LoadQuestion<Value>,
+    { settings }: LoadQuery<Value>,
     send: () => Promise<Claim<Value> | undefined>,
   ): Promise<Claim<Value> | undefined> {
-    const askedAt = this.#home.parts.now();
-    return send().catch((error: unknown) => this.#noteTrouble(error, settings, askedAt));
+    const requestedAt = this.#home.parts.now();
+    return send().catch((error: unknown) => this.#recordFailure(error, settings, requestedAt));
   }
 
   /** As {@link ask}, but it may reject with any error of the cache. */
-  #send(question: LoadQuestion<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
+  #send(request: LoadQuery<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
     const { nearby, parts } = this.#home;
-    const timeoutMs = Math.min(parts.settings.timeoutMs, question.settings.hardMs);
+    const timeoutMs = Math.min(parts.settings.timeoutMs, request.settings.hardMs);
     // A caller that waits for the refresh of a stale value needs the primary anyway.
-    const loader = question.settings.softMs === 0 ? Loader.TAKES_STALE : Loader.NEEDS_FRESH;
+    const loader = request.settings.softMs === 0 ? Loader.TAKES_STALE : Loader.NEEDS_FRESH;
     const mayBeNear = waitMs === 0 && !parts.reachability.isDown;
-    const reading = mayBeNear ? nearby(question.key, timeoutMs, loader) : undefined;
-    if (reading === undefined) return this.#askPrimary(question, waitMs);
-    return this.#afterNearby(question, reading);
+    const reading = mayBeNear ? nearby(request.key, timeoutMs, loader) : undefined;
+    if (reading === undefined) return this.#askPrimary(request, waitMs);
+    return this.#afterNearby(request, reading);
   }
 
-  /** Uses the response of a nearby replica. Only a miss goes on to the primary, for the lease. */
+  /** Uses the response of a nearby replica. Only a miss continues to the primary, for the lease. */
   async #afterNearby(
-    question: LoadQuestion<Value>,
+    request: LoadQuery<Value>,
     reading: Promise<Claim<Value>>,
   ): Promise<Claim<Value> | undefined> {
     // If this fails, the claim fails too and reports the reason.
     const read = await reading.catch(() => undefined);
     if (read !== undefined && read.status !== "MISS") return read;
-    return this.#orWithout(question, () => this.#askPrimary(question, 0));
+    return this.#orWithout(request, () => this.#askPrimary(request, 0));
   }
 
-  #askPrimary(question: LoadQuestion<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
+  #askPrimary(request: LoadQuery<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
     const { fallback, reachability, now } = this.#home.parts;
     // Another operation has already found the cluster unreachable.
     if (reachability.isDown && !fallback.isOpen) fallback.failed(now(), Number.POSITIVE_INFINITY);
-    if (question.settings.strict || !fallback.isOpen) return this.#calls.claim(question, waitMs);
-    if (fallback.mayProbe(now())) void this.#probe(question);
+    if (request.settings.strict || !fallback.isOpen) return this.#calls.claim(request, waitMs);
+    if (fallback.mayProbe(now())) void this.#probe(request);
     return Promise.resolve(undefined);
   }
 
@@ -139,32 +139,33 @@ export class Claims<Value> {
    * Asks the primary for the lease to refresh a value that a replica has served stale. undefined if
    * this client is asking already, or the primary is unavailable. Never rejects.
    */
-  async toRefresh(question: LoadQuestion<Value>): Promise<Claim<Value> | undefined> {
-    const name = distinctName(question.key);
+  async toRefresh(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
+    const name = distinctName(request.key);
     if (this.#refreshing.has(name) || this.#home.parts.fallback.isOpen) return undefined;
     this.#refreshing.add(name);
-    const claim = await this.#calls.claim(question, 0).catch(() => undefined);
+    const claim = await this.#calls.claim(request, 0).catch(() => undefined);
     this.#refreshing.delete(name);
     return claim?.token === undefined ? undefined : claim;
   }
 
   /** Records a cache failure before falling back to the origin. @throws if no fallback applies */
-  #noteTrouble(error: unknown, settings: LoadSettings<Value>, askedAt: number): undefined {
+  #recordFailure(error: unknown, settings: LoadSettings<Value>, requestedAt: number): undefined {
     const { name: namespace, parts } = this.#home;
     const { fallback, now, events } = parts;
     if (!(error instanceof CacheError) || isFinal(error, settings)) throw error;
     // A timeout shorter than one attempt's says nothing about the node's health.
-    const isHasty = settings.hardMs < parts.settings.tryTimeoutMs;
-    if (!isHasty || error.code === "NO_PRIMARY") fallback.failed(now(), now() - askedAt);
+    const hasShortTimeout = settings.hardMs < parts.settings.tryTimeoutMs;
+    if (!hasShortTimeout || error.code === "NO_PRIMARY")
+      fallback.failed(now(), now() - requestedAt);
     events.emit("loadTrouble", { namespace, what: "no-cache", error });
     return undefined;
   }
 
   /** Checks whether the cache is available again. No caller waits for this. */
-  async #probe(question: LoadQuestion<Value>): Promise<void> {
+  async #probe(request: LoadQuery<Value>): Promise<void> {
     const { fallback, now } = this.#home.parts;
     try {
-      this.#calls.giveBack(question.key, await this.#calls.claim(question, 0));
+      this.#calls.giveBack(request.key, await this.#calls.claim(request, 0));
     } catch (error) {
       // The cache is reachable again, and the next caller gets the access error.
       if (isAccessError(error)) fallback.worked();
@@ -174,31 +175,31 @@ export class Claims<Value> {
 
   /**
    * Continues from the first response until other callers' loads have ended; never returns LOADING.
-   * @param begunAt the `performance.now()` time of the first request
+   * @param startedAt the `performance.now()` time of the first request
    * @throws {CacheError} DEADLINE_EXCEEDED if they took longer than `hardTimeout`
    * @throws {CacheError} ORIGIN_BUSY if the origin's load limit was reached for that long
    * @throws {CacheError} INVALID_ARGUMENT if the other load waits for this caller
    */
   async settle(
-    question: LoadQuestion<Value>,
+    request: LoadQuery<Value>,
     first: Claim<Value> | undefined,
-    begunAt: number,
+    startedAt: number,
   ): Promise<Claim<Value> | undefined> {
-    const { key, settings } = question;
-    const until = begunAt + settings.hardMs;
+    const { key, settings } = request;
+    const until = startedAt + settings.hardMs;
     let claim = first;
     let isOriginLimited = this.#home.parts.fallback.paceOf(this.#home.name).perSecond !== undefined;
     for (let refused = 1; claim?.status === "LOADING"; ) {
       if (isInLoader()) checkEnds(nameOfLoad(this.#home.parts.router, this.#home.name, key));
       isOriginLimited ||= claim.originBusy === true;
-      const askedAt = performance.now();
-      const waitMs = Math.ceil(until - askedAt);
+      const requestedAt = performance.now();
+      const waitMs = Math.ceil(until - requestedAt);
       if (waitMs <= 0 && claim.originBusy) throw busyError(settings.hardMs);
       if (waitMs <= 0) {
         const text = `hardTimeout (${settings.hardMs} ms) expired awaiting another caller's load`;
         throw new CacheError("DEADLINE_EXCEEDED", text);
       }
-      claim = await this.ask(question, waitMs);
+      claim = await this.ask(request, waitMs);
       const left = until - performance.now();
       // An early response means that the node's wait queue is full.
       if (claim?.status === "LOADING" && left > waitMs / 2) {
@@ -207,11 +208,11 @@ export class Claims<Value> {
     }
     // Under a load limit, the lease is also the permit.
     if (!settings.waitOnce || claim === first || isOriginLimited) return claim;
-    return this.#passOn(question, claim);
+    return this.#forward(request, claim);
   }
 
   /** Passes a lease to the next waiting caller. This one loads without it. */
-  #passOn({ key }: LoadQuestion<Value>, claim: Claim<Value> | undefined): Claim<Value> | undefined {
+  #forward({ key }: LoadQuery<Value>, claim: Claim<Value> | undefined): Claim<Value> | undefined {
     if (claim?.status !== "MISS") return claim;
     this.#calls.giveBack(key, claim);
     return { ...claim, token: undefined };

@@ -33,10 +33,10 @@ export class Fallback {
   #stalls: NodeJS.Timeout | undefined;
   /** How often the cache has worked so far. */
   successes = 0;
-  /** By namespace, with what the nodes told of its origin. */
+  /** By namespace, with what the nodes reported about its origin. */
   readonly #paces: Map<string, OriginPace>;
   readonly #pausing = new Set<Pausing>();
-  readonly #scouts = new Map<string, SharedByKey<Promise<unknown>>>();
+  readonly #probes = new Map<string, SharedByKey<Promise<unknown>>>();
 
   /** @param sibling shares its rate limits with this one */
   constructor(sibling?: Fallback) {
@@ -59,18 +59,18 @@ export class Fallback {
     this.successes++;
     this.#failures = 0;
     if (this.#pausing.size === 0) return;
-    for (const goOn of this.#pausing) goOn();
+    for (const resume of this.#pausing) resume();
     this.#pausing.clear();
   }
 
-  /** Running questions to the cache, whose answers also tell others whether it is available. */
-  scoutsOf(namespace: string): SharedByKey<Promise<unknown>> {
-    let scouts = this.#scouts.get(namespace);
-    if (scouts === undefined) {
-      scouts = new SharedByKey();
-      this.#scouts.set(namespace, scouts);
+  /** Running requests to the cache, whose responses also tell others whether it is available. */
+  probesOf(namespace: string): SharedByKey<Promise<unknown>> {
+    let probes = this.#probes.get(namespace);
+    if (probes === undefined) {
+      probes = new SharedByKey();
+      this.#probes.set(namespace, probes);
     }
-    return scouts;
+    return probes;
   }
 
   /** How fast this client may load the namespace's values without the cache. */
@@ -83,7 +83,7 @@ export class Fallback {
     return pace;
   }
 
-  /** Waits so many milliseconds, or until the cache answers. Returns whether it did. */
+  /** Waits this many milliseconds, or until the cache answers. Returns whether it did. */
   pause(milliseconds: number): Promise<boolean> {
     return new Promise((resolve) => {
       const back: Pausing = () => {
@@ -105,23 +105,23 @@ export class Fallback {
   }
 
   /**
-   * Runs a load when there is room, or after `patienceMs` in any case. A running load may wait for
+   * Runs a load when there is room, or after `timeoutMs` in any case. A running load may wait for
    * other loads that it started itself, and these would find no room until it ends.
    * @throws any error of `load`
    */
-  async run<Result>(load: () => Promise<Result>, patienceMs: number): Promise<Result> {
+  async run<Result>(load: () => Promise<Result>, timeoutMs: number): Promise<Result> {
     if (this.#running < loadsMax || this.#waiting.length >= waitingMax) this.#running++;
-    else await this.#room(patienceMs);
+    else await this.#room(timeoutMs);
     try {
       return await load();
     } finally {
       this.#running--;
       this.#ended++;
-      this.#letIn();
+      this.#admit();
     }
   }
 
-  #room(patienceMs: number): Promise<void> {
+  #room(timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
       const enter = (): void => {
         if (waiting.isIn) return;
@@ -131,13 +131,13 @@ export class Fallback {
         resolve();
       };
       const waiting: Waiting = { isIn: false, enter };
-      const timer = setTimeout(enter, patienceMs);
+      const timer = setTimeout(enter, timeoutMs);
       this.#waiting.push(waiting);
-      this.#stalls ??= setInterval(() => this.#judge(), stallMs);
+      this.#stalls ??= setInterval(() => this.#evaluate(), stallMs);
     });
   }
 
-  #letIn(): void {
+  #admit(): void {
     while (this.#running < loadsMax && this.#enterNewest());
   }
 
@@ -153,7 +153,7 @@ export class Fallback {
   }
 
   /** Starts one more load when none has ended since the last check. */
-  #judge(): void {
+  #evaluate(): void {
     const isStalled = this.#ended === 0;
     this.#ended = 0;
     if (this.#waiting.length > 0 && (!isStalled || this.#enterNewest())) return;

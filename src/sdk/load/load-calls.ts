@@ -10,11 +10,11 @@ import type { Slot } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
 import type { Encoded } from "../../wire/request-frames.js";
 import { isAccessError } from "../access-errors.js";
+import type { InFlightWrites } from "../call/in-flight-writes.js";
 import { type ItemBytes, itemBytes } from "../call/item-bytes.js";
 import { type Operation, RareOperation } from "../call/operation.js";
 import { OperationRun } from "../call/operation-run.js";
 import type { RunParts } from "../call/run-parts.js";
-import type { UnderWay } from "../call/under-way.js";
 import { type CallOptions, noOptions } from "../call-options.js";
 import type { Codec } from "../codec.js";
 import { type Key, keyBytes, ownKey, type Ttl, ttlFields, ttlOf } from "../item-fields.js";
@@ -26,7 +26,7 @@ import { type Claim, type Claimant, LoadOperation } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
 import type { LoaderResult } from "./run-loader.js";
 import { nameOfLoad } from "./running-loads.js";
-import { hashOf, type Question } from "./shared-by-key.js";
+import { hashOf, type KeyRequest } from "./shared-by-key.js";
 
 const lease = cache.v1.GetRequest.LeaseMode.IF_MISS_OR_STALE;
 
@@ -37,11 +37,11 @@ const fillMs = 1000;
 const deniedMs = 1000;
 
 /** The maximum backoff, in milliseconds, for a key whose load has failed. */
-const restMs = 1000;
+const backoffMs = 1000;
 /** Keys whose last load failed while a stale value was available; cleared when full. */
-const troubled = new Set<string>();
-const troubledMax = 10_000;
-/** Claims a key without needing the answer. */
+const failing = new Set<string>();
+const failingMax = 10_000;
+/** Claims a key without needing the response. */
 const nobody: Claimant<undefined> = {
   codec: { encode: () => new Uint8Array(), decode: () => undefined },
   saw: () => undefined,
@@ -61,10 +61,10 @@ export type StampedSet = {
 };
 
 /** A caller's request for a key, with its precomputed encoding. */
-export type LoadQuestion<Value> = Question<LoadSettings<Value>> & { readonly item: ItemBytes };
+export type LoadQuery<Value> = KeyRequest<LoadSettings<Value>> & { readonly item: ItemBytes };
 
 /** @throws {CacheError} when the key is invalid */
-export function questionOf<Value>(key: Key, settings: LoadSettings<Value>): LoadQuestion<Value> {
+export function requestOf<Value>(key: Key, settings: LoadSettings<Value>): LoadQuery<Value> {
   const item = itemBytes(key);
   return { key: ownKey(key), hash: hashOf(key, item.slot), settings, item };
 }
@@ -79,10 +79,10 @@ export type LoadHome<Value> = {
   readonly parts: RunParts & {
     readonly identities: IdentitySource;
     readonly fallback: Fallback;
-    readonly underWay?: UnderWay;
+    readonly underWay?: InFlightWrites;
   };
   /** The near cache's value for a key. */
-  readonly kept: (key: Key) => { readonly value: unknown } | undefined;
+  readonly cached: (key: Key) => { readonly value: unknown } | undefined;
   /**
    * Reads from a nearby replica, if the namespace allows that; undefined = use the primary.
    * @param loader the number of GetRequest.Loader
@@ -102,9 +102,9 @@ export type LoadHome<Value> = {
   readonly keep: (key: Key) => Keep<Value> | undefined;
   /** Learns which keys are hot. */
   readonly hot?: HotNamespace | undefined;
-  /** Notes that this client has seen the shard at a sequence. */
+  /** Records that this client has seen the shard at a sequence. */
   readonly saw: (slot: Slot, sequence: number) => void;
-  /** Notes that this client wrote the key. */
+  /** Records that this client wrote the key. */
   readonly wrote: (key: Key, sequence: number) => void;
   readonly set: (
     key: Key,
@@ -127,7 +127,7 @@ export class LoadCalls<Value> {
       codec,
       hot,
       saw,
-      unreadable: (error) => this.#tellUnreadable(error),
+      unreadable: (error) => this.#reportUnreadable(error),
       rated: (node, perSecond) => {
         parts.fallback.paceOf(name).learn(node, perSecond, parts.now());
       },
@@ -139,12 +139,11 @@ export class LoadCalls<Value> {
    * Asks for a value, or for the lease to load it. An unreadable value counts as a miss.
    * @param waitMs how long to wait for another caller's load
    */
-  claim(question: LoadQuestion<Value>, waitMs: number): Promise<Claim<Value>> {
-    const { key, item, settings } = question;
+  claim(query: LoadQuery<Value>, waitMs: number): Promise<Claim<Value>> {
+    const { key, item, settings } = query;
     const { encodedName: namespace, parts } = this.#home;
     const denied = this.#denied;
-    if (denied !== undefined && parts.now() < denied.until)
-      return this.#read(question, denied.error);
+    if (denied !== undefined && parts.now() < denied.until) return this.#read(query, denied.error);
     const keep = this.#home.keep(key);
     const load = { lease, leaseMs: settings.hardMs, waitMs, acceptStale: true };
     const request = { namespace, item, key, readMode: 0, near: keep !== undefined, load };
@@ -160,7 +159,7 @@ export class LoadCalls<Value> {
           reject(this.#withinOriginLimit(error));
         } else {
           this.#denied = { error, until: parts.now() + deniedMs };
-          resolve(this.#read(question, error));
+          resolve(this.#read(query, error));
         }
       };
       new OperationRun(parts, operation, options, answered, failed).begin();
@@ -188,8 +187,8 @@ export class LoadCalls<Value> {
    * Reads without a lease, which needs the role writer.
    * @throws {CacheError} the denial, if the value is missing and the caller is strict
    */
-  async #read(question: LoadQuestion<Value>, denial: CacheError): Promise<Claim<Value>> {
-    const { key, item, settings } = question;
+  async #read(query: LoadQuery<Value>, denial: CacheError): Promise<Claim<Value>> {
+    const { key, item, settings } = query;
     const { encodedName: namespace, parts } = this.#home;
     const keep = this.#home.keep(key);
     const request = { namespace, item, key, readMode: 0, near: keep !== undefined };
@@ -223,8 +222,7 @@ export class LoadCalls<Value> {
     loaded: LoaderResult<Value>,
     settings: LoadSettings<Value>,
   ): Promise<boolean> {
-    if (troubled.size > 0)
-      troubled.delete(nameOfLoad(this.#home.parts.router, this.#home.name, key));
+    if (failing.size > 0) failing.delete(nameOfLoad(this.#home.parts.router, this.#home.name, key));
     const enough = new AbortController();
     const late = delay(fillMs, false, { signal: enough.signal }).catch(() => false);
     const stored = await Promise.race([this.#store(key, claim, loaded, settings), late]);
@@ -258,9 +256,9 @@ export class LoadCalls<Value> {
       }
       const ttl = ttlFields(value === undefined ? ttlOf(negativeTtl) : ttlMs);
       const jitter = ttlJitterPct === undefined ? {} : { ttlJitterPct };
-      const kept = { tags: [...tags], ...ttl, ...grace, ...jitter, writeConcern };
+      const cached = { tags: [...tags], ...ttl, ...grace, ...jitter, writeConcern };
       const outcome = value === undefined ? { notFound: true } : { value: value.bytes };
-      return await this.#fill(keyBytes(key), { token, ...outcome, ...kept });
+      return await this.#fill(keyBytes(key), { token, ...outcome, ...cached });
     } catch (reason) {
       const { name: namespace } = this.#home;
       const isOld = status !== "MISS" && isUnstorable(reason);
@@ -315,7 +313,7 @@ export class LoadCalls<Value> {
     this.#end(keyBytes(key), claim.token, false);
     if (claim.status === "MISS") return;
     if (!this.#hasFailedAgain(key)) return;
-    const leaseMs = Math.ceil(restMs * (0.5 + Math.random() / 2));
+    const leaseMs = Math.ceil(backoffMs * (0.5 + Math.random() / 2));
     const load = { lease, leaseMs, waitMs: 0, acceptStale: true };
     const { encodedName: namespace } = this.#home;
     const request = { namespace, item: itemBytes(key), key, readMode: 0, near: false, load };
@@ -327,12 +325,12 @@ export class LoadCalls<Value> {
     );
   }
 
-  /** Notes a failure. Returns whether the previous load of the key failed as well. */
+  /** Records a failure. Returns whether the previous load of the key failed as well. */
   #hasFailedAgain(key: Key): boolean {
     const name = nameOfLoad(this.#home.parts.router, this.#home.name, key);
-    if (troubled.has(name)) return true;
-    if (troubled.size >= troubledMax) troubled.clear();
-    troubled.add(name);
+    if (failing.has(name)) return true;
+    if (failing.size >= failingMax) failing.clear();
+    failing.add(name);
     return false;
   }
 
@@ -348,7 +346,7 @@ export class LoadCalls<Value> {
     return this.#run(operation, options);
   }
 
-  #tellUnreadable(cause: unknown): void {
+  #reportUnreadable(cause: unknown): void {
     const { name: namespace, parts } = this.#home;
     const text = `the codec cannot decode the cached value: ${String(cause)}`;
     const error = new CacheError("INTERNAL", text, { cause });

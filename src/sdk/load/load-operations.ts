@@ -58,7 +58,7 @@ export function nearbyClaim<Value>(reply: ReplyFrame, value: Value | undefined):
 export type Claimant<Value> = {
   readonly codec: Codec<Value>;
   readonly hot?: HotNamespace | undefined;
-  /** Notes that the caller has seen the shard at this sequence. */
+  /** Records that the caller has seen the shard at this sequence. */
   readonly saw: (slot: Slot, sequence: number) => void;
   /** Called when the codec cannot read a value. */
   readonly unreadable: (error: unknown) => void;
@@ -71,7 +71,7 @@ export type Claimant<Value> = {
 export class LoadOperation<Value> implements Operation<Claim<Value>> {
   readonly kind = "get";
   readonly requestSeq = 0;
-  readonly anyCopy = false;
+  readonly anyReplica = false;
   readonly slot: Slot;
   readonly waitMs: number;
   readonly #claimant: Claimant<Value>;
@@ -143,7 +143,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
     return { status, value, token, loadStamp, leaseMs };
   }
 
-  unheard(from: FrameReader, result: ResultFrame): void {
+  onUndelivered(from: FrameReader, result: ResultFrame): void {
     if (result.field !== resultField.get) return;
     const token = tokenOf(this.#decode(from, result));
     if (token !== undefined) this.#claimant.giveBack(this.#request.key, token);

@@ -12,7 +12,7 @@ import {
   ttlOf,
   wholeNumber,
 } from "../item-fields.js";
-import type { Names } from "../unheeded-options.js";
+import type { Names } from "../unknown-options.js";
 
 /** The argument passed to a loader. */
 export type LoadContext<Value> = {
@@ -130,14 +130,14 @@ function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
   const { tags = [], grace, softTimeout, hardTimeout, ttlJitterPct } = options;
   const fixed = typeof tags === "function" ? [] : tagList(tags);
   if (ttlJitterPct !== undefined) wholeNumber("ttlJitterPct", ttlJitterPct, 0, 100);
-  const { loadLeaseMs, loadLeaseMsMax: most } = limits;
+  const { loadLeaseMs, loadLeaseMsMax: max } = limits;
   return {
     ttlMs: ttlOf(options.ttl),
     tags: fixed,
     tagsOf: typeof tags === "function" ? tags : () => fixed,
     graceMs: grace === undefined ? undefined : keepingTime("grace", grace, 0),
-    softMs: durationOf("softTimeout", softTimeout ?? 0, 0, most),
-    hardMs: durationOf("hardTimeout", hardTimeout ?? loadLeaseMs, 1, most),
+    softMs: durationOf("softTimeout", softTimeout ?? 0, 0, max),
+    hardMs: durationOf("hardTimeout", hardTimeout ?? loadLeaseMs, 1, max),
     ttlJitterPct,
     writeConcern: concernOf(options.writeConcern),
     waitOnce: options.waitOnce ?? false,

@@ -3,7 +3,7 @@
 // and the others wait there for its result.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { demand } from "../../model/argument-check.js";
+import { assertValid } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import { whenAborted } from "../call-options.js";
 import { type Key, listOf, ownKey, slotOfKey } from "../item-fields.js";
@@ -14,7 +14,7 @@ import { isDeclined } from "./declined-load.js";
 import type { Fallback } from "./fallback.js";
 import { Flight } from "./flight.js";
 import { HeldValues } from "./held-values.js";
-import { LoadCalls, type LoadHome, type LoadQuestion, questionOf } from "./load-calls.js";
+import { LoadCalls, type LoadHome, type LoadQuery, requestOf } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import {
   type Loader,
@@ -32,10 +32,10 @@ type Owed<Value> = { readonly key: Key; readonly at: number; readonly claim: Cla
 
 /** A key whose first response has arrived. */
 type Begun<Value> = {
-  readonly question: LoadQuestion<Value>;
+  readonly question: LoadQuery<Value>;
   readonly claim: Claim<Value> | undefined;
-  /** When the question was asked, by `performance.now()`. */
-  readonly begunAt: number;
+  /** When the request was made, by `performance.now()`. */
+  readonly startedAt: number;
 };
 
 /** The claim for a key while the cache is unavailable. */
@@ -68,57 +68,57 @@ export class Loads<Value> {
   /** See {@link NamespaceClient.getOrLoad}. Creates few promises, to keep hits fast. */
   one(given: Key, loader: Loader<Value>, options: LoadOptions<Value>): Promise<Value | undefined> {
     try {
-      demand(this.#home.misnamed);
+      assertValid(this.#home.misnamed);
       const settings = loadSettings(options);
       checkLoader(loader);
-      const question = questionOf(given, settings);
+      const request = requestOf(given, settings);
       const { signal } = options;
       signal?.throwIfAborted();
-      const answer = isInLoader()
-        ? this.#withinLoader(question, loader, signal)
-        : this.#shared(question, loader, signal);
-      return orAborted(answer, signal);
+      const response = isInLoader()
+        ? this.#withinLoader(request, loader, signal)
+        : this.#shared(request, loader, signal);
+      return orAborted(response, signal);
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
   #withinLoader(
-    question: LoadQuestion<Value>,
+    request: LoadQuery<Value>,
     loader: Loader<Value>,
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
-    return awaited(this.#namesOf([question.key]), () => this.#shared(question, loader, signal));
+    return awaited(this.#namesOf([request.key]), () => this.#shared(request, loader, signal));
   }
 
   /** Joins another caller's flight or starts one. */
   #shared(
-    question: LoadQuestion<Value>,
+    request: LoadQuery<Value>,
     loader: Loader<Value>,
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
-    const flight = this.#flights.find(question);
-    if (flight === undefined) return this.#begin(question, loader);
-    return this.#join(flight, question, loader, signal);
+    const flight = this.#flights.find(request);
+    if (flight === undefined) return this.#begin(request, loader);
+    return this.#join(flight, request, loader, signal);
   }
 
   /** Joins a flight, and moves to the next one if the result is too old for this caller. */
   #join(
     flight: Flight<Value | undefined>,
-    question: LoadQuestion<Value>,
+    request: LoadQuery<Value>,
     loader: Loader<Value>,
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
     if (flight.isLoading && isInLoader())
-      for (const name of this.#namesOf([question.key])) checkEnds(name);
+      for (const name of this.#namesOf([request.key])) checkEnds(name);
     const ticket = flight.join();
     return flight.result.then((value) => {
       if (flight.isFor(ticket) || signal?.aborted) return flight.copy ? flight.copy() : value;
-      return this.#shared(question, loader, signal);
+      return this.#shared(request, loader, signal);
     });
   }
 
-  #begin(question: LoadQuestion<Value>, loader: Loader<Value>): Promise<Value | undefined> {
+  #begin(question: LoadQuery<Value>, loader: Loader<Value>): Promise<Value | undefined> {
     const flight = new Flight<Value | undefined>();
     const failed = (error: unknown): never => {
       this.#flights.delete(question, flight);
@@ -128,8 +128,8 @@ export class Loads<Value> {
       if (claim?.status === "HIT" && claim.token === undefined) {
         return this.#landed(question, flight, claim.value);
       }
-      const begunAt = flight.sentAt ?? performance.now();
-      const going = this.#goOn({ question, claim, begunAt }, loader, flight);
+      const startedAt = flight.sentAt ?? performance.now();
+      const going = this.#resume({ question, claim, startedAt }, loader, flight);
       return going.then((value) => this.#landed(question, flight, value), failed);
     };
     flight.result = this.#claims.first(question, answered, failed);
@@ -142,11 +142,11 @@ export class Loads<Value> {
 
   /** Ends a flight, before any of its callers has the value. */
   #landed(
-    question: LoadQuestion<Value>,
+    request: LoadQuery<Value>,
     flight: Flight<Value | undefined>,
     value: Value | undefined,
   ): Value | undefined {
-    this.#flights.delete(question, flight);
+    this.#flights.delete(request, flight);
     if (flight.callers > 1 && isChangeable(value)) {
       const form = formOf(this.#home.codec, value);
       flight.copy = () => form?.copy();
@@ -169,7 +169,7 @@ export class Loads<Value> {
     loader: ManyLoader<Name, Value>,
     options: LoadOptions<Value>,
   ): Promise<(Value | undefined)[]> {
-    demand(this.#home.misnamed);
+    assertValid(this.#home.misnamed);
     const settings = loadSettings(options);
     checkLoader(loader);
     listOf("keys", keys);
@@ -270,8 +270,8 @@ export class Loads<Value> {
   }
 
   /**
-   * The claim of each key. If one fails, or the caller aborts, all leases are given back, since
-   * other callers would wait for them in vain.
+   * The claim of each key. If one fails, or the caller aborts, all leases are released, since other
+   * callers would otherwise keep waiting.
    */
   async #claimAll(
     keys: readonly Key[],
@@ -279,28 +279,30 @@ export class Loads<Value> {
     signal: AbortSignal | undefined,
   ): Promise<readonly Claim<Value>[]> {
     // No claim waits yet: two callers could each wait for a key that the other must load.
-    const answers = await Promise.allSettled(keys.map((key) => this.#keptOrClaimed(key, settings)));
-    const claims = answers.map((one) => (one.status === "fulfilled" ? one.value : nothing));
-    const failure = answers.find((one) => one.status === "rejected");
+    const responses = await Promise.allSettled(
+      keys.map((key) => this.#cachedOrClaimed(key, settings)),
+    );
+    const claims = responses.map((one) => (one.status === "fulfilled" ? one.value : nothing));
+    const failure = responses.find((one) => one.status === "rejected");
     if (failure === undefined && !signal?.aborted) return claims;
     for (const [at, key] of keys.entries()) this.#calls.giveBack(key, claims[at] ?? nothing);
     throw failure === undefined ? signal?.reason : failure.reason;
   }
 
-  async #keptOrClaimed(key: Key, settings: LoadSettings<Value>): Promise<Claim<Value>> {
-    const kept = this.#home.kept(key);
-    if (kept !== undefined) return { ...nothing, status: "HIT", value: kept.value as Value };
-    return (await this.#claims.ask(questionOf(key, settings))) ?? nothing;
+  async #cachedOrClaimed(key: Key, settings: LoadSettings<Value>): Promise<Claim<Value>> {
+    const cached = this.#home.cached(key);
+    if (cached !== undefined) return { ...nothing, status: "HIT", value: cached.value as Value };
+    return (await this.#claims.ask(requestOf(key, settings))) ?? nothing;
   }
 
   /** Continues after a first response that was not a plain hit. */
-  async #goOn(
-    { question, claim: first, begunAt }: Begun<Value>,
+  async #resume(
+    { question, claim: first, startedAt }: Begun<Value>,
     loader: Loader<Value>,
     flight: Flight<Value | undefined>,
   ): Promise<Value | undefined> {
     const { key, settings } = question;
-    const claim = await this.#claims.settle(question, first, begunAt);
+    const claim = await this.#claims.settle(question, first, startedAt);
     if (claim === undefined) {
       const { codec, parts } = this.#home;
       const { now } = parts;
@@ -311,8 +313,12 @@ export class Loads<Value> {
       const turnMs = this.#turnMs(settings.hardMs);
       const isBack = turnMs > 0 && (await this.#fallback.pause(turnMs));
       if (isBack) {
-        const again = await this.#claims.first(question, (answer) => answer, rethrow);
-        return this.#goOn({ question, claim: again, begunAt: performance.now() }, loader, flight);
+        const again = await this.#claims.first(question, (response) => response, rethrow);
+        return this.#resume(
+          { question, claim: again, startedAt: performance.now() },
+          loader,
+          flight,
+        );
       }
       const until = now() + this.#home.heldMs();
       const load = (): Promise<LoaderResult<Value>> => {
@@ -335,11 +341,11 @@ export class Loads<Value> {
   }
 
   /** Refreshes a value that a replica has served stale, unless another caller does. */
-  async #refresh(question: LoadQuestion<Value>, loader: Loader<Value>): Promise<Value | undefined> {
-    const claim = await this.#claims.toRefresh(question);
+  async #refresh(request: LoadQuery<Value>, loader: Loader<Value>): Promise<Value | undefined> {
+    const claim = await this.#claims.toRefresh(request);
     if (claim === undefined) return undefined;
     const flight = new Flight<Value | undefined>();
-    return this.#loadAndFill(question.key, loader, question.settings, { claim, flight });
+    return this.#loadAndFill(request.key, loader, request.settings, { claim, flight });
   }
 
   /** As {@link #refresh}, with one call of the loader. */
@@ -348,11 +354,11 @@ export class Loads<Value> {
     loader: ManyLoader<Name, Value>,
     settings: LoadSettings<Value>,
   ): Promise<unknown> {
-    const asked = keys.map(async (key, at) => {
-      const claim = await this.#claims.toRefresh(questionOf(key, settings));
+    const pending = keys.map(async (key, at) => {
+      const claim = await this.#claims.toRefresh(requestOf(key, settings));
       return claim === undefined ? [] : [{ key, at, claim }];
     });
-    return this.#loadMany((await Promise.all(asked)).flat(), loader, settings);
+    return this.#loadMany((await Promise.all(pending)).flat(), loader, settings);
   }
 
   async #loadAndFill(
@@ -362,7 +368,7 @@ export class Loads<Value> {
     { claim, flight }: { readonly claim: Claim<Value>; readonly flight: Flight<Value | undefined> },
   ): Promise<Value | undefined> {
     let loaded: LoaderResult<Value>;
-    // Callers that joined while a stale value was on its way may know of a later change.
+    // Callers that joined while a stale value was in flight may know of a later change.
     if (claim.status === "MISS") {
       flight.answers(flight.callers);
       flight.isLoading = true;

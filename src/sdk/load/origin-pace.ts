@@ -3,7 +3,7 @@
 // coordination.
 
 /** A node's rate is dropped once it is this many milliseconds older than the newest. */
-const keptMs = 60_000;
+const retainedMs = 60_000;
 
 export class OriginPace {
   readonly #random: () => number;
@@ -28,21 +28,21 @@ export class OriginPace {
   learn(node: string, perSecond: number, now: number): void {
     if (perSecond === 0) this.#rates.delete(node);
     else this.#rates.set(node, { perSecond, at: now });
-    for (const [one, { at }] of this.#rates) if (at < now - keptMs) this.#rates.delete(one);
+    for (const [one, { at }] of this.#rates) if (at < now - retainedMs) this.#rates.delete(one);
   }
 
   /**
    * Reserves the next load. Returns the wait in milliseconds, or undefined if it exceeds
-   * `patienceMs`. The spacing is jittered, so that clients that lost the cache together do not load
+   * `timeoutMs`. The spacing is jittered, so that clients that lost the cache together do not load
    * together.
    */
-  take(now: number, patienceMs: number): number | undefined {
+  take(now: number, timeoutMs: number): number | undefined {
     const { perSecond } = this;
     if (perSecond === undefined) return 0;
     const apartMs = 1000 / perSecond;
     // The first load after an idle period is jittered too, since others may have been idle.
     const at = Math.max(this.#next, now + this.#random() * apartMs);
-    if (at - now > patienceMs) return undefined;
+    if (at - now > timeoutMs) return undefined;
     this.#next = at + apartMs * (0.5 + this.#random());
     return at - now;
   }

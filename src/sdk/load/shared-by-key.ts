@@ -7,16 +7,16 @@ import type { Key } from "../item-fields.js";
 import type { LoadSettings } from "./load-options.js";
 
 /** The settings that decide how long a caller waits, and for what. */
-export type Patience = Pick<LoadSettings<never>, "softMs" | "hardMs" | "strict">;
+export type Timeouts = Pick<LoadSettings<never>, "softMs" | "hardMs" | "strict">;
 
 /** A hash table entry: the value that a key's callers share, and the next entry of its bucket. */
-type Entry<Shared> = Question & {
+type Entry<Shared> = KeyRequest & {
   readonly shared: Shared;
   next: Entry<Shared> | undefined;
 };
 
 /** A key, which must not change, and how its caller waits. */
-export type Question<Settings extends Patience = Patience> = {
+export type KeyRequest<Settings extends Timeouts = Timeouts> = {
   readonly key: Key;
   /** By {@link hashOf}. */
   readonly hash: number;
@@ -33,7 +33,7 @@ export class SharedByKey<Shared> {
   #rows: (Entry<Shared> | undefined)[] = new Array(rowsMin).fill(undefined);
   #count = 0;
 
-  find({ key, hash, settings }: Question): Shared | undefined {
+  find({ key, hash, settings }: KeyRequest): Shared | undefined {
     let entry = this.#rows[hash & (this.#rows.length - 1)];
     for (; entry !== undefined; entry = entry.next) {
       if (entry.hash === hash && areSame(entry.key, key) && areAlike(entry.settings, settings))
@@ -42,13 +42,13 @@ export class SharedByKey<Shared> {
     return entry?.shared;
   }
 
-  add({ key, hash, settings }: Question, shared: Shared): void {
+  add({ key, hash, settings }: KeyRequest, shared: Shared): void {
     if (++this.#count > this.#rows.length) this.#grow();
     this.#put({ key, hash, settings, shared, next: undefined });
   }
 
   /** Has no effect if it is gone already. */
-  delete({ hash }: Question, shared: Shared): void {
+  delete({ hash }: KeyRequest, shared: Shared): void {
     const row = hash & (this.#rows.length - 1);
     let before: Entry<Shared> | undefined;
     let entry = this.#rows[row];
@@ -97,7 +97,7 @@ function areSame(one: Key, other: Key): boolean {
   return Buffer.compare(one, other) === 0;
 }
 
-function areAlike(one: Patience, other: Patience): boolean {
+function areAlike(one: Timeouts, other: Timeouts): boolean {
   if (one === other) return true;
   return one.softMs === other.softMs && one.hardMs === other.hardMs && one.strict === other.strict;
 }

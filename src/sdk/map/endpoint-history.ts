@@ -10,7 +10,7 @@ export class EndpointHistory {
     return this.#reports.has(endpoint);
   }
 
-  /** Notes what an endpoint has reported while the `followed` cluster was responding. */
+  /** Records what an endpoint has reported while the `followed` cluster was responding. */
   note(endpoint: string, clusterId: string, followed: string): void {
     const wasFollowed = clusterId === followed;
     if (clusterId === "" || (!wasFollowed && this.has(endpoint))) return;

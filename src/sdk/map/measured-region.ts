@@ -29,16 +29,16 @@ const nodesEach = 2;
 /** Milliseconds until a client looks again: it may have moved, or a region may be new. */
 const againMs = 10 * 60_000;
 
-/** Milliseconds until a node answers the simplest question; undefined = it does not. */
+/** Milliseconds until a node answers the simplest request; undefined = it does not. */
 export async function pingMs(
   { pool, now }: Pick<MeasuredRegionParts, "pool" | "now">,
   address: string,
   timeoutMs = callMsMax,
 ): Promise<number | undefined> {
-  const askedAt = now();
+  const requestedAt = now();
   try {
     await callUnary(healthCheck, {}, { pool, address, timeoutMs });
-    return now() - askedAt;
+    return now() - requestedAt;
   } catch {
     return undefined;
   }

@@ -14,7 +14,7 @@ export type NamespaceRules = {
   readonly ttlMaxMs?: number;
 };
 
-/** By name. Nodes of the first releases tell none. */
+/** By name. Nodes of the first releases report none. */
 export type AllRules = ReadonlyMap<string, NamespaceRules>;
 
 export const noRules: AllRules = new Map();

@@ -34,9 +34,9 @@ const unsettledMs = 2500;
 const triesRemembered = 2;
 /**
  * When only a different cluster has answered for this long, the client switches to it. The old
- * cluster was created anew at the same addresses, or recovered from one voter's data.
+ * cluster was created again at the same addresses, or recovered from one voter's data.
  */
-const strangerMs = 2000;
+const foreignClusterMs = 2000;
 const noEpoch = epoch(0);
 
 export class Router {
@@ -55,7 +55,7 @@ export class Router {
   /** Addresses of fenced nodes. They are asked last. */
   #away: ReadonlySet<string> = new Set();
   /** The other cluster that answered last, and since when it has been the only one. */
-  #stranger: { readonly id: string; readonly since: number } | undefined;
+  #foreignCluster: { readonly id: string; readonly since: number } | undefined;
   #turn = 0;
   /** The route to each shard's primary while all is well, by the shard's position in the map. */
   #direct: (Route | undefined)[] = [];
@@ -105,30 +105,30 @@ export class Router {
 
   /**
    * Takes a newer map and ignores an older one. Returns false for another cluster's map, which is
-   * taken only once nobody else answers.
+   * taken only once no other node responds.
    * @param isEverywhere whether every configured endpoint has reported this map's cluster
    */
   learn(map: ClusterMap, now: number, isEverywhere = false): boolean {
     const clusterId = this.#map.clusterId;
     if (clusterId !== "" && map.clusterId !== clusterId) {
       if (map.clusterId === "") return true;
-      if (!isEverywhere && !this.#isAllThereIs(map.clusterId, now)) return false;
+      if (!isEverywhere && !this.#isOnlyOption(map.clusterId, now)) return false;
       this.#map = emptyMap;
     }
-    this.#stranger = undefined;
+    this.#foreignCluster = undefined;
     if (map.mapVersion >= this.#map.mapVersion) this.#renew(map, now);
     return true;
   }
 
   /** Whether this other cluster has been the only one to answer for long enough. */
-  #isAllThereIs(id: string, now: number): boolean {
-    if (this.#stranger?.id !== id) this.#stranger = { id, since: now };
-    return now - this.#stranger.since >= strangerMs;
+  #isOnlyOption(id: string, now: number): boolean {
+    if (this.#foreignCluster?.id !== id) this.#foreignCluster = { id, since: now };
+    return now - this.#foreignCluster.since >= foreignClusterMs;
   }
 
   #renew(map: ClusterMap, now: number): void {
     const before = this.#map;
-    for (const shard of map.shards) this.#note(before.shards[shard.id], shard, now);
+    for (const shard of map.shards) this.#record(before.shards[shard.id], shard, now);
     const ahead = before.shards.filter((shard) => isNewer(shard, map.shards[shard.id]));
     const newer = ahead.filter((shard) => map.shards[shard.id] !== undefined);
     this.#take(mapWithShards(map, newer));
@@ -144,7 +144,7 @@ export class Router {
     // The map lacks a shard from before its own version only if that was merged.
     const isGone = before === undefined && shard.epoch <= this.#map.mapVersion;
     if (isGone || !isNewer(shard, before)) return false;
-    this.#note(before, shard, now);
+    this.#record(before, shard, now);
     this.#take(mapWithShards(this.#map, [shard]));
     return true;
   }
@@ -266,14 +266,14 @@ export class Router {
    * in another region, a local one comes first, since it knows whether the region is partitioned.
    */
   #other(shard: ShardView | undefined, tried: ReadonlySet<string>, now: number): string {
-    const copies = (shard?.inSync ?? [])
+    const replicas = (shard?.inSync ?? [])
       .map(({ node }) => this.addressOf(node))
       .filter((address) => address !== undefined);
     const turn = this.#turn++;
     const near = rotated(this.nearby, turn);
     const rest = [...near, ...rotated(this.#addresses.slice(this.#nearby), turn)];
     const isFar = [...tried].some((address) => !near.includes(address));
-    const order = isFar ? [...near, ...copies, ...rest] : [...copies, ...rest];
+    const order = isFar ? [...near, ...replicas, ...rest] : [...replicas, ...rest];
     const fresh = order.filter((address) => !tried.has(address));
     const calm = (address: string) =>
       !this.#away.has(address) && !this.#health.isSuspect(address, now);
@@ -308,7 +308,7 @@ export class Router {
       .filter((node) => node.state !== "GONE" && node.address !== "")
       .sort((a, b) => this.#distance(a.id) - this.#distance(b.id));
     this.#nearby = nodes.filter((node) => node.region === this.#locality.region).length;
-    // Endpoints may name nodes near by once more.
+    // Endpoints may name nodes nearby once more.
     this.#elsewhere = nodes.slice(this.#nearby).map((node) => node.address);
     return [...new Set([...nodes.map((node) => node.address), ...this.#endpoints])];
   }
@@ -319,7 +319,7 @@ export class Router {
     return far + (node?.zone === this.#locality.zone ? 0 : 1);
   }
 
-  #note(before: ShardView | undefined, after: ShardView, now: number): void {
+  #record(before: ShardView | undefined, after: ShardView, now: number): void {
     if (before === undefined || after.epoch <= before.epoch) return;
     if (after.takeover === "fenced") this.#unsettled.set(after.id, now + unsettledMs);
     else this.#unsettled.delete(after.id);

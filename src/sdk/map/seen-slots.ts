@@ -41,8 +41,8 @@ export class SeenSlots implements Seen {
     this.token.note(slots, Math.max(sequence, mergedThrough) as Sequence);
   }
 
-  /** Notes an invalidation: the session must not read anything older. */
-  noteAll(parts: readonly { readonly slots: SlotRange; readonly sequence: number }[]): void {
+  /** Records an invalidation: the session must not read anything older. */
+  recordAll(parts: readonly { readonly slots: SlotRange; readonly sequence: number }[]): void {
     for (const { slots, sequence } of parts) this.token.note(slots, sequence as Sequence);
   }
 

@@ -7,7 +7,7 @@ import { topologyServiceDefinition } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isSuccessor } from "../../model/ids.js";
 import { unsentError } from "../call/call-failure.js";
-import { askAround } from "../call/hedged.js";
+import { queryPeers } from "../call/hedged.js";
 import { type BackoffOptions, backoffDelay, nextDelay } from "../call/retry-policy.js";
 import { type CallPool, callUnary } from "../call/unary-call.js";
 import { EndpointHistory } from "./endpoint-history.js";
@@ -28,7 +28,7 @@ export type TopologyParts = {
 /** Milliseconds after which a second node is asked as well. */
 const hedgeMs = 300;
 /** The time-out of one topology request in milliseconds. */
-const askTimeoutMs = 2000;
+const requestTimeoutMs = 2000;
 /** The same for a request that nothing waits for. */
 const surveyMs = 10_000;
 /** Milliseconds over which the clients of a lost node spread when they go to the next. */
@@ -48,7 +48,7 @@ export class TopologyWatcher {
   #reconnect: NodeJS.Timeout | undefined;
   #refresh: NodeJS.Timeout | undefined;
   #refreshing: Promise<void> | undefined;
-  #newestHeardOf = 0;
+  #newestObserved = 0;
 
   /** Called with every newer map. */
   onChange: (map: ClusterMap) => void = () => {};
@@ -62,7 +62,7 @@ export class TopologyWatcher {
    * the present one at a configured endpoint, and no node of the present one responds.
    * @throws {CacheError} when no node answers within `timeoutMs`
    */
-  async fetch(timeoutMs: number = askTimeoutMs): Promise<void> {
+  async fetch(timeoutMs: number = requestTimeoutMs): Promise<void> {
     const { router, now } = this.#parts;
     const { endpoints, addresses } = router;
     const reported = new Map<string, ClusterMap>();
@@ -75,8 +75,8 @@ export class TopologyWatcher {
     };
     try {
       // Without a cluster id, other addresses cannot be verified.
-      const asked = router.map.clusterId === "" ? endpoints : addresses;
-      this.#learn(await askAround(ask, { addresses: asked, hedgeMs, timeoutMs, now }));
+      const requested = router.map.clusterId === "" ? endpoints : addresses;
+      this.#learn(await queryPeers(ask, { addresses: requested, hedgeMs, timeoutMs, now }));
     } catch (error) {
       // A recovered cluster may be seen beside the last nodes of the lost one, but its id names it.
       const hasReplaced = ([at, { clusterId }]: [string, ClusterMap]): boolean =>
@@ -151,16 +151,16 @@ export class TopologyWatcher {
   }
 
   /** A reply named this map version. If the stream does not bring it soon, it is fetched. */
-  heardOf(version: number): void {
-    if (version <= this.#newestHeardOf || version <= this.#parts.router.map.mapVersion) return;
-    this.#newestHeardOf = version;
+  observeVersion(version: number): void {
+    if (version <= this.#newestObserved || version <= this.#parts.router.map.mapVersion) return;
+    this.#newestObserved = version;
     // A new stream starts with the newest map anyway.
     if (this.#refresh !== undefined || this.#closed || this.#stream === undefined) return;
     this.#refresh = setTimeout(() => {
       this.#refresh = undefined;
-      if (this.#closed || this.#parts.router.map.mapVersion >= this.#newestHeardOf) return;
+      if (this.#closed || this.#parts.router.map.mapVersion >= this.#newestObserved) return;
       this.fetch().catch(() => {
-        this.#newestHeardOf = 0;
+        this.#newestObserved = 0;
       });
     }, refreshAfterMs);
     this.#refresh.unref();
@@ -222,7 +222,7 @@ export class TopologyWatcher {
     const isOurs = router.learn(map, now(), isEverywhere);
     if (router.map === before) return isOurs;
     if (router.map.clusterId !== before.clusterId) {
-      this.#newestHeardOf = 0;
+      this.#newestObserved = 0;
       // By then, `fetch` has noted the endpoints that it asked.
       queueMicrotask(() => this.#survey());
     }

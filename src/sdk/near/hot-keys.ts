@@ -22,12 +22,12 @@ export type HotKey = {
   reads: number;
 };
 
-/** The fields of a reply that tell of a hot key. `hotMs` 0 = it is not hot. */
+/** The fields of a reply that describe a hot key. `hotMs` 0 = it is not hot. */
 export type HotReply = {
   readonly hotMs: number;
   readonly hot: boolean;
   /** Whether a backup answered, which does not know if the value is worth keeping. */
-  readonly isCopys?: boolean;
+  readonly isFromReplica?: boolean;
 };
 
 export type HotKeysParts = {
@@ -51,7 +51,7 @@ export const hotTickMs = 400;
 const ticksPerReport = 2;
 /** Hot keys of one namespace that a client helps with. */
 const keysMax = 64;
-/** How much longer than told a client may help, so that not all ask again at the same time. */
+/** How much longer than advised a client may help, so that not all ask again at the same time. */
 const spreadShare = 0.3;
 
 /** The hot keys of one client. */
@@ -116,23 +116,23 @@ export class HotNamespace {
   }
 
   /** Takes the hint of a reply. */
-  learn(key: Key, slot: Slot, { hotMs, hot: isKept, isCopys = false }: HotReply): void {
+  learn(key: Key, slot: Slot, { hotMs, hot: isCached, isFromReplica = false }: HotReply): void {
     const { now, onHot, near, open, random } = this.#parts;
     const until = now() + hotMs * (1 + spreadShare * random());
     const name = nameOf(key);
     const existing = this.#keys.get(name);
     if (existing !== undefined) {
       existing.until = until;
-      if (existing.isKept === isKept || isCopys) return;
-      existing.isKept = isKept;
+      if (existing.isKept === isCached || isFromReplica) return;
+      existing.isKept = isCached;
     } else {
       if (this.#keys.size >= keysMax) return;
-      const hotKey: HotKey = { key, slot, isKept, until, reads: 0 };
+      const hotKey: HotKey = { key, slot, isKept: isCached, until, reads: 0 };
       this.#keys.set(name, hotKey);
       onHot(this.name, hotKey);
     }
     if (near?.namespace(this.name) !== undefined) return;
-    if (isKept) this.own ??= open(this.name, (shard) => this.#isIn(shard));
+    if (isCached) this.own ??= open(this.name, (shard) => this.#isIn(shard));
     this.own?.settle();
   }
 

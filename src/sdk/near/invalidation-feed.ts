@@ -4,7 +4,7 @@
 import type { cache } from "../../gen/messages.js";
 import { InvalidationFollower, type NearConnect } from "../../near/invalidation-follower.js";
 import type { NearShard } from "../../near/near-shard.js";
-import type { NearNews } from "../../near/near-table.js";
+import type { NearUpdate } from "../../near/near-table.js";
 import { type SavedPositions, ShardPositions } from "../../near/shard-positions.js";
 import { primaryAddressIn } from "../map/router.js";
 import type { ClusterMap, ShardView } from "../map/shard-view.js";
@@ -23,7 +23,7 @@ export type FeedParts = {
   readonly greeting: cache.v1.SubscribeRequest.$Properties;
   readonly positions: SavedPositions;
   /** Called before the shard's position advances. */
-  readonly apply: (shard: NearShard, news: NearNews) => void;
+  readonly apply: (shard: NearShard, update: NearUpdate) => void;
   /** Called when another cluster has replaced the source. */
   readonly replaced: () => void;
   /** Resolves when all events so far have taken effect. */
@@ -44,9 +44,9 @@ export class InvalidationFeed {
     this.#follower = new InvalidationFollower({
       consumer: {
         shard: (id, slots) => positions.shard(id, slots),
-        apply: (shard, news) => {
-          apply(shard, news);
-          positions.advance(shard, news);
+        apply: (shard, update) => {
+          apply(shard, update);
+          positions.advance(shard, update);
         },
         ...(flushed && { flushed }),
         forgetAll: () => {

@@ -1,5 +1,5 @@
 // Notifies callers when a key changes, so that they need not poll it. A watch subscribes to the
-// invalidations of the key's shard, and ends when nobody has used it for a while.
+// invalidations of the key's shard, and ends when it has been unused for a while.
 
 import { bytesEqual } from "../../base/bytes.js";
 import { slotOf } from "../../model/slot.js";

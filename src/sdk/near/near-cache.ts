@@ -104,7 +104,7 @@ export class NearCache {
 
   readonly now = (): number => this.#parts.now();
 
-  /** The counters so far, and the present size. */
+  /** The counters so far, and the current size. */
   stats(): NearStats {
     return { ...this.table.size, hits: this.#hits, misses: this.#misses };
   }

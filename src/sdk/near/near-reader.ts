@@ -16,7 +16,7 @@ import type { NearCache } from "./near-cache.js";
 
 const { Role } = cache.v1.ServedBy;
 
-/** How fresh a read's answer must be. */
+/** How fresh a read's response must be. */
 export type Freshness = {
   readonly readMode?: string | undefined;
   readonly maxStalenessMs?: number | undefined;
@@ -27,7 +27,7 @@ export type NearReply = Pick<
   ReplyFrame,
   "valueLength" | "version" | "ttlMs" | "ageMs" | "nearTtlMs" | "tags"
 > & {
-  /** The last sequence of the copy that answered; undefined = the primary did. */
+  /** The last sequence of the replica that answered; undefined = the primary did. */
   readonly position?: number | undefined;
 };
 
@@ -42,11 +42,11 @@ export function nearReplyOf(reply: cache.v1.GetResponse): NearReply {
 /** Offers the result of a read to the near cache. */
 export type Keep<Value> = (reply: NearReply, value: Value, node: string) => void;
 
-/** An answer from a near cache. */
-export type Kept = Pick<NearItem, "answer" | "fields">;
+/** A response from a near cache. */
+export type CachedItem = Pick<NearItem, "answer" | "fields">;
 
-/** The answer for one caller, who gets a value of its own. */
-class OwnAnswer implements Kept {
+/** The response for one caller, who gets a value of its own. */
+class OwnResponse implements CachedItem {
   readonly #item: NearItem;
   readonly #value: unknown;
 
@@ -89,9 +89,9 @@ export class NearReader<Value> {
     this.#codec = codec;
   }
 
-  /** The value under a key, if the read's options allow an answer from the near cache. */
+  /** The value under a key, if the read's options allow a response from the near cache. */
   find(key: string | Uint8Array, options: Freshness | null): NearItem | undefined {
-    // Invalid arguments go on to the cluster's read, which reports them.
+    // Invalid arguments continue to the cluster's read, which reports them.
     if (options === null || (typeof key !== "string" && !(key instanceof Uint8Array))) {
       return undefined;
     }
@@ -103,14 +103,14 @@ export class NearReader<Value> {
 
   /**
    * The same for a near cache that the application did not ask for. Only reads that name an age, or
-   * take any copy, may be answered from it.
+   * take any replica, may be answered from it.
    */
-  findBounded(key: string | Uint8Array, options: Freshness | null): Kept | undefined {
+  findBounded(key: string | Uint8Array, options: Freshness | null): CachedItem | undefined {
     // ⚑ hot-key-read-allows-age
     if (options?.maxStalenessMs === undefined && options?.readMode !== "any") return undefined;
     const item = this.find(key, options);
     const value = item?.fields.value;
-    return item && value instanceof StoredForm ? new OwnAnswer(item, value.copy()) : item;
+    return item && value instanceof StoredForm ? new OwnResponse(item, value.copy()) : item;
   }
 
   /** Call before a read is sent; undefined if the result could not be kept. */
@@ -118,10 +118,10 @@ export class NearReader<Value> {
     const { table, now } = this.#cache;
     const read = table.beginRead(this.#namespace, nameOf(key), slot);
     if (read === undefined) return undefined;
-    const askedAt = now();
+    const requestedAt = now();
     return ({ valueLength, nearTtlMs, ttlMs, ageMs, version, tags, position }, value, node) => {
       if (nearTtlMs === 0) return;
-      // Changes up to that position will not be heard of again: the copy must have had them ⚑.
+      // Changes up to that position will not be delivered again: the copy must have had them ⚑.
       // ⚑ near-copy-has-position
       if (position !== undefined && position < read.sequence) return;
       table.endRead(read, {
@@ -130,10 +130,10 @@ export class NearReader<Value> {
         length: valueLength,
         version,
         tags,
-        // Counted from the request. The answer was given later, so this is on the safe side.
-        expiresAt: ttlMs < 0 ? Number.POSITIVE_INFINITY : askedAt + ttlMs,
-        keepUntil: askedAt + nearTtlMs,
-        writtenAt: askedAt - ageMs,
+        // Counted from the request. The response was given later, so this is on the safe side.
+        expiresAt: ttlMs < 0 ? Number.POSITIVE_INFINITY : requestedAt + ttlMs,
+        keepUntil: requestedAt + nearTtlMs,
+        writtenAt: requestedAt - ageMs,
         node,
         hot: this.#hot?.find(key),
       });

@@ -13,13 +13,13 @@ export class CallWatch {
     this.#telemetry = telemetry;
   }
 
-  /** Whether anybody wants to know of calls. */
+  /** Whether calls have any observer. */
   get isOn(): boolean {
-    return this.#telemetry !== undefined || this.#events.isHeard("call");
+    return this.#telemetry !== undefined || this.#events.hasListeners("call");
   }
 
   /**
-   * Runs a call and tells how it went.
+   * Runs a call and reports its outcome.
    * @param hitsIn how many keys had a value, if the call reads any
    */
   watch<Result>(

@@ -22,7 +22,7 @@ import { certifiedUri, issuedUri, processesUri } from "../../model/certified-nam
 /** A certificate and its private key, in PEM form. */
 export type KeyPair = { readonly cert: string; readonly key: string };
 
-/** Whom a certificate is for. `hosts`: names and addresses by which programs reach a node. */
+/** A certificate's subject. `hosts`: names and addresses by which programs reach a node. */
 export type Subject =
   | {
       readonly kind: "node";
@@ -63,8 +63,8 @@ export async function issue(authority: KeyPair, subject: Subject, days: number):
   const issuer = new X509Certificate(authority.cert);
   const { notBefore, notAfter } = validFor(days);
   if (issuer.notAfter.getTime() <= Date.now()) {
-    const cure = "renew it with `holdfast cert init --renew`";
-    throw new Error(`the CA expired at ${issuer.notAfter.toISOString()}; ${cure}`);
+    const fix = "renew it with `holdfast cert init --renew`";
+    throw new Error(`the CA expired at ${issuer.notAfter.toISOString()}; ${fix}`);
   }
   const signingKey = await crypto.subtle.importKey(
     "pkcs8",

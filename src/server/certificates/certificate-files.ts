@@ -13,7 +13,7 @@ import { issue, type KeyPair, makeAuthority, type Subject } from "./authority.js
 export const defaultDays = { authority: 3650, certificate: 365 } as const;
 
 const ownerOnly = 0o600;
-const everybody = 0o644;
+const worldReadable = 0o644;
 
 /**
  * Makes the folder's authority.
@@ -27,7 +27,7 @@ export async function initAuthority(folder: string, days: number): Promise<strin
   const { cert, key } = await makeAuthority(days);
   makeDirectory(folder);
   writeSecret(keyPath, key);
-  writeWhole(certPath, cert, everybody);
+  writeWhole(certPath, cert, worldReadable);
   return certPath;
 }
 
@@ -39,15 +39,15 @@ export async function renewAuthority(folder: string, days: number): Promise<stri
   const [certPath, keyPath] = authorityPaths(folder);
   const before = readPart(certPath);
   const { cert, key } = await makeAuthority(days);
-  writeWhole(certPath, cert + before, everybody);
+  writeWhole(certPath, cert + before, worldReadable);
   writeSecret(keyPath, key);
   return certPath;
 }
 
-/** Leaves only the present authority in `ca.pem`. */
+/** Leaves only the current authority in `ca.pem`. */
 export function retireAuthorities(folder: string): string {
   const [certPath] = authorityPaths(folder);
-  writeWhole(certPath, firstIn(readPart(certPath)), everybody);
+  writeWhole(certPath, firstIn(readPart(certPath)), worldReadable);
   return certPath;
 }
 
@@ -62,7 +62,7 @@ export async function writeCertificate(
   makeDirectory(to);
   const path = join(to, `${file}.pem`);
   writeSecret(join(to, `${file}.key`), key);
-  writeWhole(path, cert, everybody);
+  writeWhole(path, cert, worldReadable);
   return path;
 }
 
@@ -77,8 +77,8 @@ function authorityIn(certPath: string, keyPath: string): KeyPair {
   try {
     const { chain, key } = keyPairIn(textOf(certPath), textOf(keyPath));
     if (key.asymmetricKeyDetails?.namedCurve !== "prime256v1") {
-      const cure = "issue certificates with that CA's own tools";
-      throw new UsageError(`${keyPath} is not a P-256 key; ${cure}`);
+      const fix = "issue certificates with that CA's own tools";
+      throw new UsageError(`${keyPath} is not a P-256 key; ${fix}`);
     }
     return { cert: `${chain[0]}`, key: `${key.export({ type: "pkcs8", format: "pem" })}` };
   } catch (error) {

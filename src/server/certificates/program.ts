@@ -60,11 +60,11 @@ const verbs: Readonly<Record<string, Verb>> = {
 };
 
 /**
- * Runs the words after `holdfast cert`. Returns what to print.
+ * Runs the arguments after `holdfast cert`. Returns what to print.
  * @throws {UsageError} naming the mistake
  */
-export async function runCertificates(words: readonly string[]): Promise<string> {
-  const [verb = "", ...rest] = words;
+export async function runCertificates(args: readonly string[]): Promise<string> {
+  const [verb = "", ...rest] = args;
   const spec = Object.hasOwn(verbs, verb) ? verbs[verb] : undefined;
   if (spec === undefined) {
     if (verb !== "--help") throw new UsageError("usage: holdfast cert init, node or client");

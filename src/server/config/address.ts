@@ -4,7 +4,7 @@ import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { redacted } from "../../base/redaction.js";
 import { UsageError } from "./flags.js";
 
-/** These mean every address of a machine. A node can listen on them, but nobody can call them. */
+/** These mean every address of a machine. A node can listen on them, but they cannot be dialed. */
 const wildcards: ReadonlySet<string> = new Set(["0.0.0.0", "[::]", "[::0]", "[0:0:0:0:0:0:0:0]"]);
 
 /** @throws {UsageError} when the text is not "host:port" */
@@ -67,7 +67,7 @@ export function advertisedListener(listen: string, advertise: string): string {
 }
 
 /** Without TLS nothing is authenticated, so by default only this machine may connect. */
-export function demandLoopback(one: string): void {
+export function requireLoopback(one: string): void {
   const host = hostOf(one);
   if (one === "" || host === "localhost" || host === "[::1]" || /^127(?:\.\d+){3}$/.test(host)) {
     return;

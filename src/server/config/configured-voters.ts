@@ -13,18 +13,18 @@ export type ConfiguredVoter = {
 };
 
 /** A node that founds the cluster together with others. */
-export type Founder = Pick<ConfiguredVoter, "id" | "address">;
+export type InitialVoter = Pick<ConfiguredVoter, "id" | "address">;
 
-/** Either voters with data directories, or founders by name; never both. */
+/** Either voters with data directories, or initial voters by name; never both. */
 export type FirstVoters = {
   readonly voters: readonly ConfiguredVoter[];
-  readonly founders: readonly Founder[];
+  readonly founders: readonly InitialVoter[];
 };
 
 /** Reads "id@host:port,…" or "id=storeId@host:port,…". @throws {UsageError} naming the mistake */
 export function firstVotersOf(text: string | undefined, origin: string): FirstVoters {
   const voters: ConfiguredVoter[] = [];
-  const founders: Founder[] = [];
+  const founders: InitialVoter[] = [];
   for (const part of (text ?? "").split(",").flatMap((one) => one.trim() || [])) {
     const [, id = "", store, where = ""] = /^([^=@]*)(?:=([^@]*))?@(.*)$/.exec(part) ?? [];
     if (!isNodeId(id) || (store !== undefined && !/^[0-9a-f]{32}$/.test(store))) {

@@ -9,18 +9,18 @@ import { firstShardsFor } from "../../model/first-shards.js";
 import { isNodeId, type NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { parseDuration, parseSize } from "../../model/quantity.js";
+import { defaultMemory } from "../../platform/default-memory.js";
 import { type LogLevel, logLevels } from "../../platform/log-level.js";
 import type { TlsPaths } from "../../platform/tls-material.js";
-import { usualMemory } from "../../platform/usual-memory.js";
 import {
   address,
   advertisedBy,
   type ConfiguredAddresses,
-  demandLoopback,
   reachable,
+  requireLoopback,
 } from "./address.js";
 import { readConfigObject } from "./config-file.js";
-import { type ConfiguredVoter, type Founder, firstVotersOf } from "./configured-voters.js";
+import { type ConfiguredVoter, firstVotersOf, type InitialVoter } from "./configured-voters.js";
 import { type FlagSpecs, type Flags, helpFlag, UsageError, wholeNumberFlag } from "./flags.js";
 import { flagNameOf, nodeFields, parseNodeFile } from "./node-fields.js";
 import { withVariables } from "./variables.js";
@@ -42,7 +42,7 @@ export type NodeConfig = {
   /** Empty = this node alone starts a new cluster, unless it joins or founds one with others. */
   readonly voters: readonly ConfiguredVoter[];
   /** The nodes that found the cluster together. Any other node joins it there. */
-  readonly founders: readonly Founder[];
+  readonly founders: readonly InitialVoter[];
   /** Some nodes of the cluster to join, "host:port,…". */
   readonly join: string | undefined;
   /** Whether the node discards its store once it was removed, and joins again as a new one. */
@@ -77,7 +77,7 @@ export type NodeConfig = {
   readonly namespaceMetrics: boolean;
   /** How many nodes run on this machine, as it was given: a number, or `auto`. */
   readonly processes: string;
-  /** Whether it may serve other machines without TLS, so that anybody may do everything. */
+  /** Whether it may serve other machines without TLS, which leaves access unrestricted. */
   readonly insecureListen: boolean;
   /** Absent = no TLS. Its files are absolute paths. */
   readonly tls?: TlsPaths & {
@@ -100,7 +100,7 @@ export const nodeFlags: FlagSpecs = {
 };
 
 const idRule = "1-64 characters of a-z 0-9 -";
-const stopMsMost = 3_600_000;
+const stopMsLimit = 3_600_000;
 
 /** A field's text, and where it was given. */
 type Field = { readonly text: string; readonly origin: string };
@@ -202,8 +202,8 @@ function checked(given: Given): NodeConfig {
   const redis = optional("redis");
   const redisProxy = optional("redisProxy");
   const isFree = insecureListen || tls !== undefined;
-  for (const one of [listen, http, redis, redisProxy]) if (!isFree) demandLoopback(one);
-  const memoryBytes = memoryOf(text("memory") ?? usualMemory(), origin("memory"));
+  for (const one of [listen, http, redis, redisProxy]) if (!isFree) requireLoopback(one);
+  const memoryBytes = memoryOf(text("memory") ?? defaultMemory(), origin("memory"));
   return {
     id,
     data: isAbsolute(data) ? data : resolve(data),
@@ -255,7 +255,7 @@ function tlsOf(text: (name: string) => string | undefined): NodeConfig["tls"] {
 /** What the configuration knows of addresses: this node's own, and those of others. */
 function addressesFor(
   id: string,
-  named: readonly Founder[],
+  named: readonly InitialVoter[],
   join: string | undefined,
 ): ConfiguredAddresses {
   return {
@@ -272,13 +272,13 @@ function addressesOf(text: string, origin: string): string {
 /** The memory for items in bytes. @throws {UsageError} when the size is malformed or too small */
 export function memoryOf(text: string, origin: string): number {
   const bytes = parseSize(text);
-  const least = 16 * 1024 * 1024;
-  if (bytes !== undefined && bytes >= least) return bytes;
+  const min = 16 * 1024 * 1024;
+  if (bytes !== undefined && bytes >= min) return bytes;
   throw new UsageError(`${origin} is "${text}"; it must be a size of at least 16mb, such as 1gb`);
 }
 
 /** @throws {UsageError} when one process cannot address so much memory for items */
-export function demandAddressable(memoryBytes: number): void {
+export function requireAddressable(memoryBytes: number): void {
   const gibMax = arenaBytesMax / 1024 ** 3;
   if (memoryBytes <= arenaBytesMax) return;
   const processes = Math.ceil(memoryBytes / arenaBytesMax);
@@ -302,12 +302,12 @@ function isOn(text: string, origin: string): boolean {
 /** Time for the handover, and for a slow disk to write all items. The Helm chart uses the same. */
 function stopTimeoutFor(memoryBytes: number): string {
   const ms = 5000 + Math.floor((20 * memoryBytes) / 2 ** 30) * 1000;
-  return `${Math.min(stopMsMost, Math.max(25_000, ms))}ms`;
+  return `${Math.min(stopMsLimit, Math.max(25_000, ms))}ms`;
 }
 
 function stopMsOf(text: string, origin: string): number {
   const ms = parseDuration(text);
-  if (ms !== undefined && ms >= 0 && ms <= stopMsMost) return ms;
+  if (ms !== undefined && ms >= 0 && ms <= stopMsLimit) return ms;
   throw new UsageError(`${origin} is "${text}"; it must be a duration from 0s to 1h`);
 }
 

@@ -14,7 +14,7 @@ import type { NodeConfig } from "./node-config.js";
 /** A node's TLS. Absent = it has none. */
 export type NodeTls = {
   readonly material: TlsMaterial;
-  readonly doors: TlsListener;
+  readonly tlsListener: TlsListener;
   /** Whether connections without TLS are accepted, too. */
   readonly plainToo: boolean;
 };
@@ -49,18 +49,18 @@ export async function openTls(
 ): Promise<NodeTls | undefined> {
   if (config.tls === undefined) return undefined;
   const material = await openMaterial(config);
-  const { flaw } = material;
+  const { defect } = material;
   const { join, voters, founders } = config;
   const hasPeers = join !== undefined || voters.length > 1 || founders.length > 1;
-  if (flaw !== undefined && hasPeers) throw new UsageError(flaw);
-  if (flaw !== undefined)
-    parts.logger.warn("certificate is unusable for connections between nodes", { flaw });
+  if (defect !== undefined && hasPeers) throw new UsageError(defect);
+  if (defect !== undefined)
+    parts.logger.warn("certificate is unusable for connections between nodes", { flaw: defect });
   material.watch(parts);
   const plainToo = config.tls.optional;
   return {
     material,
     plainToo,
-    doors: new TlsListener({ material, plainToo, logger: parts.logger }),
+    tlsListener: new TlsListener({ material, plainToo, logger: parts.logger }),
   };
 }
 

@@ -32,7 +32,9 @@ export function banner(facts: BannerFacts): string {
   const rows = nodes.map(
     (node) => `  ${pc.bold(node.id)}  ${node.address}  ${scheme}://${node.httpAddress}/`,
   );
-  const [door] = nodes.flatMap(({ doors }) => /:(\d+)$/.exec(doors?.redisProxy ?? "")?.[1] ?? []);
+  const [listener] = nodes.flatMap(
+    ({ redisAddresses }) => /:(\d+)$/.exec(redisAddresses?.redisProxy ?? "")?.[1] ?? [],
+  );
   const redisCli = facts.secure
     ? 'REDISCLI_AUTH="$HOLDFAST_TOKEN" redis-cli --tls --cacert "$HOLDFAST_CA"'
     : "redis-cli";
@@ -45,7 +47,7 @@ export function banner(facts: BannerFacts): string {
     `  ${ctl} set greeting hello`,
     `  ${ctl} get greeting`,
     `  ${ctl} status`,
-    ...(door === undefined ? [] : [`  ${redisCli} -p ${door} get greeting`]),
+    ...(listener === undefined ? [] : [`  ${redisCli} -p ${listener} get greeting`]),
     "",
     pc.dim(
       `Data in ${shownPath(facts.data)}. Ctrl-C stops everything; starting again keeps the data.`,
@@ -72,7 +74,7 @@ function environment(data: string): string[] {
   ];
 }
 
-/** Tells that a node has ended, why, and how to restart it. */
+/** Reports that a node has ended, why, and how to restart it. */
 export function deathNotice(node: PlannedNode, reason: string, storeIsLost: boolean): string {
   const ended = `${pc.yellow(`${node.id} has ended`)} (${reason}).`;
   if (!storeIsLost) return `${ended} Start it again with\n  ${restartCommand(node)}\n`;

@@ -3,17 +3,17 @@
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition } from "../../gen/services.js";
-import { askNode, clientOf, Unanswered } from "../node/ask-node.js";
+import { clientOf, queryNode, Unanswered } from "../node/query-node.js";
 
 type Status = cache.v1.GetStatusResponse;
 
-/** Milliseconds for one answer, and between questions. */
-const askMsMax = 1000;
+/** Milliseconds for one response, and between requests. */
+const requestMsMax = 1000;
 const pauseMs = 50;
 
-export type HealthWish = {
+export type HealthOptions = {
   readonly addresses: readonly string[];
-  /** Whether shards can have copies besides the primary. */
+  /** Whether shards can have replicas besides the primary. */
   readonly replicated: boolean;
   /** The running nodes, all of which must belong to the cluster. */
   readonly nodes: () => readonly string[];
@@ -22,15 +22,15 @@ export type HealthWish = {
   readonly secured?: ChannelCredentials | undefined;
 };
 
-/** Resolves once every shard serves and has all its copies; undefined when aborted. */
-export async function untilWhole(wish: HealthWish): Promise<Status | undefined> {
-  const clients = wish.addresses.map((address) => clientOf(address, wish.secured));
+/** Resolves once every shard serves and has all its replicas; undefined when aborted. */
+export async function untilWhole(options: HealthOptions): Promise<Status | undefined> {
+  const clients = options.addresses.map((address) => clientOf(address, options.secured));
   try {
-    for (let turn = 0; !wish.signal.aborted; turn++) {
+    for (let turn = 0; !options.signal.aborted; turn++) {
       const client = clients[turn % clients.length];
       if (client === undefined) return undefined;
-      const status = await askNode(client, adminServiceDefinition.getStatus, {}, askMsMax);
-      if (!(status instanceof Unanswered) && isWhole(status, wish)) return status;
+      const status = await queryNode(client, adminServiceDefinition.getStatus, {}, requestMsMax);
+      if (!(status instanceof Unanswered) && isWhole(status, options)) return status;
       await pause(pauseMs);
     }
     return undefined;
@@ -39,12 +39,12 @@ export async function untilWhole(wish: HealthWish): Promise<Status | undefined> 
   }
 }
 
-function isWhole(status: Status, wish: HealthWish): boolean {
+function isWhole(status: Status, options: HealthOptions): boolean {
   const { shards } = status;
   if (!shards || shards.total === 0 || shards.serving < shards.total) return false;
   const present = new Set(status.nodes.map(({ id }) => id));
-  if (!wish.nodes().every((id) => present.has(id))) return false;
-  return !wish.replicated || shards.underReplicated === 0;
+  if (!options.nodes().every((id) => present.has(id))) return false;
+  return !options.replicated || shards.underReplicated === 0;
 }
 
 function pause(milliseconds: number): Promise<void> {

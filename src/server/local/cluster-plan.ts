@@ -6,15 +6,15 @@ import { dirname, join } from "node:path";
 import { votersFor } from "../../control/leader/voters.js";
 import { firstShardsFor } from "../../model/first-shards.js";
 import { nodeId, type StoreId, storeId } from "../../model/ids.js";
-import { demandUnlocked, formatStore } from "../../platform/level-log-store.js";
+import { defaultMemory } from "../../platform/default-memory.js";
+import { formatStore, requireUnlocked } from "../../platform/level-log-store.js";
 import { makeDirectory } from "../../platform/make-directory.js";
-import { usualMemory } from "../../platform/usual-memory.js";
 import { readConfigObject } from "../config/config-file.js";
 import { checkNodeFile, configPath } from "../config/node-config.js";
 import { tlsPathsOf } from "./credential-paths.js";
 
 /** The starter's flags. */
-export type ClusterWish = {
+export type ClusterSpec = {
   readonly nodes: number;
   /** The regions of n1, n2, …, the home region first; undefined = unchanged, or one region. */
   readonly regions?: readonly string[] | undefined;
@@ -38,7 +38,7 @@ export type PlannedNode = {
   readonly address: string;
   readonly httpAddress: string;
   /** Where clients of Redis connect, with and without Redis Cluster; "none" = nowhere. */
-  readonly doors?: { readonly redis: string; readonly redisProxy: string };
+  readonly redisAddresses?: { readonly redis: string; readonly redisProxy: string };
 };
 
 type Voter = { readonly id: string; readonly storeId: string; readonly address: string };
@@ -52,8 +52,8 @@ const redisProxyPortOffset = 50;
 const redisNodesMax = 50;
 
 /** The nodes of the cluster. Creates no files. */
-export function planCluster(wish: ClusterWish): PlannedNode[] {
-  return Array.from({ length: wish.nodes }, (_, at) => planNode(wish, at));
+export function planCluster(options: ClusterSpec): PlannedNode[] {
+  return Array.from({ length: options.nodes }, (_, at) => planNode(options, at));
 }
 
 /**
@@ -63,22 +63,23 @@ export function planCluster(wish: ClusterWish): PlannedNode[] {
  * @throws {DataDirectoryError} when a node of the cluster is running
  */
 export async function prepareCluster(
-  wish: ClusterWish,
+  options: ClusterSpec,
   planned: readonly PlannedNode[],
 ): Promise<string[]> {
   const present = planned.map((node) => readConfig(node.config));
   const made = present.find((config) => votersIn(config) !== undefined);
   const unknown = new Map(planned.map((node) => [node.id, noStore]));
-  for (const [path, config] of configsOf(wish, planned, present, unknown)) {
+  for (const [path, config] of configsOf(options, planned, present, unknown)) {
     checkNodeFile(config, path);
   }
-  for (const node of planned) await demandUnlocked(node.directory);
+  for (const node of planned) await requireUnlocked(node.directory);
   // All stores are formatted before the first file names them, so an interrupted start can be
   // repeated.
   const stores = new Map<string, StoreId>();
   for (const node of planned) stores.set(node.id, await formatStore(node.directory));
-  for (const [path, config] of configsOf(wish, planned, present, stores)) writeConfig(path, config);
-  return made === undefined ? [] : ignoredWishes(wish, made);
+  for (const [path, config] of configsOf(options, planned, present, stores))
+    writeConfig(path, config);
+  return made === undefined ? [] : ignoredOptions(options, made);
 }
 
 /** A placeholder for the identity of a store that does not exist yet. */
@@ -86,22 +87,22 @@ const noStore = storeId("0".repeat(32));
 
 /** The contents of all config files, by path. */
 function configsOf(
-  wish: ClusterWish,
+  options: ClusterSpec,
   planned: readonly PlannedNode[],
   present: readonly (ConfigFile | undefined)[],
   stores: ReadonlyMap<string, StoreId>,
 ): [string, ConfigFile][] {
   const made = present.find((config) => votersIn(config) !== undefined);
-  const voters = (votersIn(made) ?? newVoters(wish, stores)).map((voter) => {
+  const voters = (votersIn(made) ?? newVoters(options, stores)).map((voter) => {
     const address = planned.find((node) => node.id === voter.id)?.address ?? voter.address;
     return { ...voter, address };
   });
   return planned.map((node, at) => {
-    const region = wish.regions?.[at];
+    const region = options.regions?.[at];
     const location = region === undefined ? {} : { region };
     const before = { ...decidedIn(made ?? {}), ...present[at], ...location };
-    const config = configOf(wish, node, voters, before);
-    return [node.config, made === undefined ? { ...config, ...decidedIn(wish) } : config];
+    const config = configOf(options, node, voters, before);
+    return [node.config, made === undefined ? { ...config, ...decidedIn(options) } : config];
   });
 }
 
@@ -116,31 +117,31 @@ function decidedIn(from: { readonly [field: string]: unknown }): ConfigFile {
   return Object.fromEntries(fields.map(({ field }) => [field, from[field]]));
 }
 
-function ignoredWishes(wish: ClusterWish, made: ConfigFile): string[] {
+function ignoredOptions(options: ClusterSpec, made: ConfigFile): string[] {
   const lines: string[] = [];
   for (const { flag, field } of decided) {
-    const [wanted, present] = [wish[field], made[field]];
+    const [wanted, present] = [options[field], made[field]];
     if (wanted === undefined || present === undefined || wanted === present) continue;
     lines.push(
-      `${flag} ${wanted} is ignored: the cluster in ${wish.data} was made with ${present}; ` +
+      `${flag} ${wanted} is ignored: the cluster in ${options.data} was made with ${present}; ` +
         "to create a new cluster, use another --data",
     );
   }
   return lines;
 }
 
-export function planNode(wish: Pick<ClusterWish, "data" | "basePort">, at: number): PlannedNode {
+export function planNode(options: Pick<ClusterSpec, "data" | "basePort">, at: number): PlannedNode {
   const id = nodeId(`n${at + 1}`);
-  const directory = join(wish.data, id);
+  const directory = join(options.data, id);
   return {
     id,
     directory,
     config: configPath(directory),
-    address: `127.0.0.1:${wish.basePort + at}`,
-    httpAddress: `127.0.0.1:${wish.basePort + httpPortOffset + at}`,
-    doors: {
-      redis: redisAddress(wish.basePort + redisPortOffset, at),
-      redisProxy: redisAddress(wish.basePort + redisProxyPortOffset, at),
+    address: `127.0.0.1:${options.basePort + at}`,
+    httpAddress: `127.0.0.1:${options.basePort + httpPortOffset + at}`,
+    redisAddresses: {
+      redis: redisAddress(options.basePort + redisPortOffset, at),
+      redisProxy: redisAddress(options.basePort + redisProxyPortOffset, at),
     },
   };
 }
@@ -151,35 +152,35 @@ function redisAddress(first: number, at: number): string {
 }
 
 /** The plan without the ports for clients of Redis that are taken. */
-export function withoutDoors(
+export function withoutRedis(
   planned: readonly PlannedNode[],
   taken: readonly string[],
 ): PlannedNode[] {
   const free = (address: string) => (taken.includes(address) ? "none" : address);
   return planned.map((node) => {
-    const { redis = "none", redisProxy = "none" } = node.doors ?? {};
-    return { ...node, doors: { redis: free(redis), redisProxy: free(redisProxy) } };
+    const { redis = "none", redisProxy = "none" } = node.redisAddresses ?? {};
+    return { ...node, redisAddresses: { redis: free(redis), redisProxy: free(redisProxy) } };
   });
 }
 
 /** The first voters: as many as the nodes need, from different regions as far as possible. */
-function newVoters(wish: ClusterWish, stores: ReadonlyMap<string, StoreId>): Voter[] {
+function newVoters(options: ClusterSpec, stores: ReadonlyMap<string, StoreId>): Voter[] {
   const seen = new Map<string, number>();
   const ranked = [...stores].map(([id, storeId], at) => {
-    const region = wish.regions?.[at] ?? "";
+    const region = options.regions?.[at] ?? "";
     const rank = seen.get(region) ?? 0;
     seen.set(region, rank + 1);
     return { id, storeId, rank, at };
   });
   return ranked
     .sort((a, b) => a.rank - b.rank || a.at - b.at)
-    .slice(0, votersFor(wish.nodes))
+    .slice(0, votersFor(options.nodes))
     .sort((a, b) => a.at - b.at)
     .map(({ id, storeId }) => ({ id, storeId, address: "" }));
 }
 
 function configOf(
-  wish: ClusterWish,
+  options: ClusterSpec,
   node: PlannedNode,
   voters: readonly Voter[],
   present: ConfigFile,
@@ -187,25 +188,25 @@ function configOf(
   return {
     region: "local",
     zone: node.id,
-    memory: usualMemory(wish.nodes),
+    memory: defaultMemory(options.nodes),
     leaseMs: 1000,
-    shards: firstShardsFor(wish.nodes),
+    shards: firstShardsFor(options.nodes),
     peers: {},
     ...present,
     id: node.id,
     data: node.directory,
     listen: node.address,
     http: node.httpAddress,
-    ...node.doors,
+    ...node.redisAddresses,
     voters,
-    nodes: wish.nodes,
+    nodes: options.nodes,
     log: join(node.directory, "node.log"),
-    ...(wish.memory === undefined ? {} : { memory: wish.memory }),
-    ...(wish.secure ? tlsFieldsOf(wish, node) : {}),
+    ...(options.memory === undefined ? {} : { memory: options.memory }),
+    ...(options.secure ? tlsFieldsOf(options, node) : {}),
   };
 }
 
-function tlsFieldsOf({ data }: ClusterWish, { directory }: PlannedNode): ConfigFile {
+function tlsFieldsOf({ data }: ClusterSpec, { directory }: PlannedNode): ConfigFile {
   const { cert: tlsCert, key: tlsKey, ca: tlsCa } = tlsPathsOf(data, directory);
   return { tlsCert, tlsKey, tlsCa };
 }

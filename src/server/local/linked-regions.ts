@@ -14,11 +14,11 @@ import { CacheError } from "../../model/cache-error.js";
 import { linkNamePattern } from "../../model/cluster-settings.js";
 import { defaultNamespaceName } from "../../model/namespace-config.js";
 import { selfLink } from "../../model/settings.js";
+import { defaultMemory } from "../../platform/default-memory.js";
 import { onEndSignal } from "../../platform/end-signals.js";
-import { usualMemory } from "../../platform/usual-memory.js";
 import { type Flags, UsageError } from "../config/flags.js";
-import { askNode, clientOf, Unanswered } from "../node/ask-node.js";
-import { type ClusterWish, planCluster } from "./cluster-plan.js";
+import { clientOf, queryNode, Unanswered } from "../node/query-node.js";
+import { type ClusterSpec, planCluster } from "./cluster-plan.js";
 import { credentialsFolder, isSecured } from "./credential-paths.js";
 import { administrator } from "./local-credentials.js";
 import { mainModule } from "./node-process.js";
@@ -26,7 +26,7 @@ import { watchParent } from "./parent-watch.js";
 
 type Region = {
   readonly name: string;
-  readonly wish: ClusterWish;
+  readonly spec: ClusterSpec;
   readonly addresses: readonly string[];
 };
 
@@ -36,7 +36,7 @@ const regionsMax = 5;
 const setupMsMax = 60_000;
 
 /** Starts everything, and stops it on a signal. @throws {UsageError} */
-export async function runLinkedRegions(flags: Flags, base: ClusterWish): Promise<void> {
+export async function runLinkedRegions(flags: Flags, base: ClusterSpec): Promise<void> {
   const regions = regionsOf(flags, base);
   const children: ChildProcess[] = [];
   const stop = (): void => {
@@ -54,7 +54,7 @@ export async function runLinkedRegions(flags: Flags, base: ClusterWish): Promise
   process.stdout.write(banner(regions));
 }
 
-function regionsOf(flags: Flags, base: ClusterWish): Region[] {
+function regionsOf(flags: Flags, base: ClusterSpec): Region[] {
   const text = flags.get("linked") ?? "";
   const names = [...new Set(text.split(",").map((name) => name.trim()))];
   const isNamed = names.every((name) => linkNamePattern.test(name) && name !== selfLink);
@@ -66,23 +66,23 @@ function regionsOf(flags: Flags, base: ClusterWish): Region[] {
   if (flags.has("regions")) throw new UsageError("use either --linked or --regions");
   const nodes = flags.has("nodes") ? base.nodes : 1;
   if (nodes > portsEach) throw new UsageError(`with --linked, --nodes is at most ${portsEach}`);
-  const memory = base.memory ?? usualMemory(nodes * names.length);
+  const memory = base.memory ?? defaultMemory(nodes * names.length);
   return names.map((name, at) => {
     const data = join(base.data, name);
     const own = { data, basePort: base.basePort + at * portsEach };
-    const wish = { ...base, ...own, nodes, memory, secure: base.secure || isSecured(data) };
-    return { name, wish, addresses: planCluster(wish).map(({ address }) => address) };
+    const spec = { ...base, ...own, nodes, memory, secure: base.secure || isSecured(data) };
+    return { name, spec, addresses: planCluster(spec).map(({ address }) => address) };
   });
 }
 
 /** Resolves once the cluster is up. Of its output, only what follows the banner is shown. */
-function startCluster({ name, wish }: Region, children: ChildProcess[]): Promise<void> {
-  const { data, basePort, nodes, memory, shards, leaseMs, secure } = wish;
+function startCluster({ name, spec }: Region, children: ChildProcess[]): Promise<void> {
+  const { data, basePort, nodes, memory, shards, leaseMs, secure } = spec;
   const given = { data, regions: `${name}:${nodes}`, memory, shards };
-  const words = Object.entries({ ...given, "base-port": basePort, "lease-ms": leaseMs })
+  const args = Object.entries({ ...given, "base-port": basePort, "lease-ms": leaseMs })
     .filter(([, value]) => value !== undefined)
     .map(([flag, value]) => `--${flag}=${value}`);
-  const child = start(["dev", ...words, ...(secure ? ["--secure"] : [])], "pipe", children);
+  const child = start(["dev", ...args, ...(secure ? ["--secure"] : [])], "pipe", children);
   child.stderr?.pipe(process.stderr);
   return new Promise((resolve, reject) => {
     let isInBanner = false;
@@ -99,9 +99,9 @@ function startCluster({ name, wish }: Region, children: ChildProcess[]): Promise
   });
 }
 
-function start(words: readonly string[], output: "pipe" | number, children: ChildProcess[]) {
+function start(args: readonly string[], output: "pipe" | number, children: ChildProcess[]) {
   // Otherwise a Ctrl-C would reach the children twice, and a second one discards the cache.
-  const child = spawn(process.execPath, [...process.execArgv, mainModule(), ...words], {
+  const child = spawn(process.execPath, [...process.execArgv, mainModule(), ...args], {
     stdio: ["ignore", output, output, "ipc"],
     detached: true,
   });
@@ -111,7 +111,7 @@ function start(words: readonly string[], output: "pipe" | number, children: Chil
 
 /** Links the default namespace of a new cluster, starts the worker, and waits until it delivers. */
 async function link(region: Region, all: readonly Region[], children: ChildProcess[]) {
-  const { data, secure } = region.wish;
+  const { data, secure } = region.spec;
   const client = clientOf(
     region.addresses[0] ?? "",
     secure ? await administrator(data) : undefined,
@@ -119,11 +119,11 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
   const { getCluster, setNamespace } = adminServiceDefinition;
   const [file, log] = [join(data, "link.yaml"), join(data, "link.log")];
   await retried(`configure ${region.name}`, async () => {
-    const cluster = await askNode(client, getCluster, {}, 1000);
+    const cluster = await queryNode(client, getCluster, {}, 1000);
     if (cluster instanceof Unanswered) return cluster.why;
     if (cluster.links.length > 0) return undefined;
     const request = { name: defaultNamespaceName, config: { link: "deletes", ttl_max: "1h" } };
-    const changed = await askNode(client, setNamespace, request, 5000);
+    const changed = await queryNode(client, setNamespace, request, 5000);
     return changed instanceof Unanswered ? changed.why : undefined;
   });
   const targets = all.filter((one) => one !== region).map((one) => [one.name, accessTo(one)]);
@@ -143,7 +143,7 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
   });
   closeSync(output);
   await retried(`link ${region.name}`, async () => {
-    const status = await askNode(client, invalidationServiceDefinition.listLinks, {}, 2000);
+    const status = await queryNode(client, invalidationServiceDefinition.listLinks, {}, 2000);
     const links = status instanceof Unanswered ? [] : status.links;
     const ready = links.filter(({ connected, pending }) => connected && pending === 0);
     return ready.length >= targets.length ? undefined : `see ${log}`;
@@ -151,7 +151,7 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
   client.close();
 }
 
-function accessTo({ addresses, wish: { data, secure } }: Region): object {
+function accessTo({ addresses, spec: { data, secure } }: Region): object {
   const cache = addresses.join(",");
   if (!secure) return { cache, tls: false };
   const folder = credentialsFolder(data);
@@ -169,7 +169,7 @@ async function retried(what: string, attempt: () => Promise<string | undefined>)
 }
 
 function banner(regions: readonly Region[]): string {
-  const [first, second] = regions.map(({ addresses, wish: { data, secure } }) => {
+  const [first, second] = regions.map(({ addresses, spec: { data, secure } }) => {
     const folder = credentialsFolder(data);
     const login = `HOLDFAST_CA="${folder}/ca.pem" HOLDFAST_TOKEN="$(cat "${folder}/admin.token")" `;
     return `${secure ? login : ""}npx cachectl --endpoints ${addresses[0]}`;

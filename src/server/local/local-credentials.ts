@@ -10,7 +10,7 @@ import { adminServiceDefinition as admin } from "../../gen/services.js";
 import { adminName, tokenIdOf, tokenText } from "../../model/user.js";
 import { credentialsFor } from "../../platform/peer/peer-credentials.js";
 import { TlsMaterial } from "../../platform/tls-material.js";
-import { askNode, clientOf, Unanswered } from "../node/ask-node.js";
+import { clientOf, queryNode, Unanswered } from "../node/query-node.js";
 import type { PlannedNode } from "./cluster-plan.js";
 import { credentialsFolder, isSecured } from "./credential-paths.js";
 
@@ -18,7 +18,7 @@ const dayMs = 24 * 3_600_000;
 /** Certificates are replaced at a start when they expire within this many days. */
 const renewalDays = 60;
 /** Milliseconds for one request, and for the whole cluster to accept a token. */
-const askMsMax = 2000;
+const requestMsMax = 2000;
 const tokenMsMax = 20_000;
 const pauseMs = 100;
 
@@ -36,15 +36,15 @@ export async function prepareCredentials(
   const days = defaultDays.certificate;
   const hosts = ["localhost", "127.0.0.1", "::1"];
   for (const { id, directory } of nodes) {
-    if (isLasting(join(directory, "node.pem"))) continue;
+    if (isPersistent(join(directory, "node.pem"))) continue;
     const subject = { kind: "node", name: id, hosts } as const;
     await writeCertificate(folder, subject, { days, to: directory, file: "node" });
   }
-  if (isLasting(join(folder, "client.pem"))) return;
+  if (isPersistent(join(folder, "client.pem"))) return;
   await writeCertificate(folder, { kind: "user", name: adminName }, { days, file: "client" });
 }
 
-function isLasting(path: string): boolean {
+function isPersistent(path: string): boolean {
   if (!existsSync(path)) return false;
   const { validTo } = new X509Certificate(readFileSync(path));
   return Date.parse(validTo) - Date.now() > renewalDays * dayMs;
@@ -76,16 +76,16 @@ export async function ensureToken(data: string, addresses: readonly string[]): P
     for (let turn = 0; Date.now() < endsAt; turn++) {
       const client = clients[turn % clients.length];
       if (client === undefined) break;
-      const listed = await askNode(client, admin.listUsers, {}, askMsMax);
+      const listed = await queryNode(client, admin.listUsers, {}, requestMsMax);
       if (!(listed instanceof Unanswered)) {
         const present = existsSync(path) ? tokenIdOf(readFileSync(path, "utf8").trim()) : undefined;
         const tokens = listed.users.find(({ name }) => name === adminName)?.tokens ?? [];
         if (tokens.some((one) => one.id === present)) return;
-        const added = await askNode(
+        const added = await queryNode(
           client,
           admin.addToken,
           { ...request, basisIndex: 0 },
-          askMsMax,
+          requestMsMax,
         );
         if (!(added instanceof Unanswered)) {
           writeSecret(path, `${token}\n`);

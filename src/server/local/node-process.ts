@@ -15,22 +15,22 @@ export class NodeProcess {
   stopMsMax = 25_000;
   readonly #child: ChildProcess;
   #alive = true;
-  #lastWord: string | undefined;
+  #lastMessage: string | undefined;
   #storeIsLost = false;
 
   constructor(node: PlannedNode) {
     this.node = node;
     const output = openSync(join(node.directory, "node.out"), "a");
     // A user who tries things out expects to find them at the next start, however late it is.
-    const words = ["--config", node.config, "--trust-outages", "on"];
-    this.#child = fork(mainModule(), words, {
+    const args = ["--config", node.config, "--trust-outages", "on"];
+    this.#child = fork(mainModule(), args, {
       stdio: ["ignore", output, output, "ipc"],
     });
     closeSync(output);
     this.#child.on("message", (notice: NodeNotice) => {
       if (notice.kind === "started") this.stopMsMax = notice.stopMsMax;
       if (notice.kind !== "failed") return;
-      this.#lastWord = notice.message;
+      this.#lastMessage = notice.message;
       this.#storeIsLost = notice.storeIsLost;
     });
     this.ended = new Promise((resolve) => {
@@ -40,7 +40,9 @@ export class NodeProcess {
       });
       this.#child.once("exit", (code, signal) => {
         this.#alive = false;
-        resolve(this.#lastWord ?? (signal === null ? `exit code ${code}` : `killed by ${signal}`));
+        resolve(
+          this.#lastMessage ?? (signal === null ? `exit code ${code}` : `killed by ${signal}`),
+        );
       });
     });
   }

@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs";
 
 /** Milliseconds between checks. */
-const lookMs = 250;
+const pollMs = 250;
 
 /** Calls `gone` once when the parent has died. Returns a function that stops watching. */
 export function watchParent(gone: () => void): () => void {
@@ -16,15 +16,15 @@ export function watchParent(gone: () => void): () => void {
     if (!orphaned && !shellOrphaned) return;
     clearInterval(timer);
     gone();
-  }, lookMs);
+  }, pollMs);
   timer.unref();
   return () => clearInterval(timer);
 }
 
 /** Whether the process is a shell that runs one command, as npm's shells do. */
 function isCommandShell(pid: number): boolean {
-  const words = readProc(`${pid}/cmdline`)?.split("\0") ?? [];
-  return /(?:^|\/)(?:ba|da|z|k)?sh$/.test(words[0] ?? "") && words[1] === "-c";
+  const args = readProc(`${pid}/cmdline`)?.split("\0") ?? [];
+  return /(?:^|\/)(?:ba|da|z|k)?sh$/.test(args[0] ?? "") && args[1] === "-c";
 }
 
 function parentOf(pid: number): number | undefined {

@@ -3,7 +3,7 @@
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
 import { UsageError } from "../config/flags.js";
-import { askNode, clientOf, Unanswered } from "../node/ask-node.js";
+import { clientOf, queryNode, Unanswered } from "../node/query-node.js";
 
 /** Reads "eu:2,us:2,ap:1": the region of each node in turn. @throws {UsageError} */
 export function regionsOf(text: string): readonly string[] {
@@ -18,37 +18,37 @@ export function regionsOf(text: string): readonly string[] {
   });
 }
 
-/** How long the cluster may take to accept its home, and the pause between two questions. */
-const patienceMs = 20_000;
+/** How long the cluster may take to accept its home, and the pause between two requests. */
+const timeoutMs = 20_000;
 const pauseMs = 250;
 
 /**
  * Makes the first region home, unless the cluster has one. A home with a single node keeps the
- * other copy in the next region. Returns why that was not possible; undefined = it is done.
+ * other replica in the next region. Returns why that was not possible; undefined = it is done.
  */
-export async function settleAtHome(wish: {
+export async function settleAtHome(options: {
   readonly address: string;
   readonly regions: readonly string[];
   readonly secured: ChannelCredentials | undefined;
   readonly signal: AbortSignal;
 }): Promise<string | undefined> {
-  const { address, regions, signal } = wish;
+  const { address, regions, signal } = options;
   const [home = ""] = regions;
   if (new Set(regions).size < 2) return undefined;
   const isSmall = regions.filter((region) => region === home).length < 2;
   const settings = { home, survive: isSmall ? "region" : "zone" };
-  const client = clientOf(address, wish.secured);
+  const client = clientOf(address, options.secured);
   try {
     let reason = "";
-    for (let waitedMs = 0; waitedMs < patienceMs && !signal.aborted; waitedMs += pauseMs) {
+    for (let waitedMs = 0; waitedMs < timeoutMs && !signal.aborted; waitedMs += pauseMs) {
       const { getCluster, setCluster } = adminServiceDefinition;
-      const present = await askNode(client, getCluster, {}, 1000);
+      const present = await queryNode(client, getCluster, {}, 1000);
       if (!(present instanceof Unanswered) && present.regions?.home) return undefined;
       const request = { settings, requestId: `home-${process.pid}-${waitedMs}` };
-      const changed = await askNode(client, setCluster, request, 5000);
+      const changed = await queryNode(client, setCluster, request, 5000);
       if (!(changed instanceof Unanswered)) return undefined;
       reason = changed.why;
-      // A new cluster can be told a few seconds after it began.
+      // A new cluster accepts the change a few seconds after it starts.
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }
     return signal.aborted ? undefined : reason;

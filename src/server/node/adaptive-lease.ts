@@ -9,11 +9,11 @@ import type { Clock } from "../../ports/clock.js";
 import type { AdminService } from "../../service/admin/admin-service.js";
 
 /**
- * The ticks of a node at rest are too far apart to measure delays. Once one is `suspectMs` late, a
- * timer looks every `lookMs`, until nothing has been that late for `watchMs`.
+ * The ticks of an idle node are too far apart to measure delays. Once one is `suspectMs` late, a
+ * timer looks every `pollMs`, until nothing has been that late for `watchMs`.
  */
 const suspectMs = 25;
-const lookMs = 50;
+const pollMs = 50;
 const watchMs = 10_000;
 /** Milliseconds for a change of the settings. */
 const changeMs = 5000;
@@ -33,18 +33,18 @@ export function adaptLeases(
   let watchUntil: Instant = longAgo;
   let isChanging = false;
   let isEnded = false;
-  const note = (lateMs: Duration, now: Instant): void => {
+  const record = (lateMs: Duration, now: Instant): void => {
     slowness.note(lateMs, now);
     if (lateMs >= suspectMs) watchUntil = after(now, watchMs);
   };
-  const planLook = (now: Instant): void => {
-    dueAt = after(now, lookMs);
-    timer = now < watchUntil ? setTimeout(look, lookMs).unref() : undefined;
+  const scheduleCheck = (now: Instant): void => {
+    dueAt = after(now, pollMs);
+    timer = now < watchUntil ? setTimeout(check, pollMs).unref() : undefined;
   };
-  const look = (): void => {
+  const check = (): void => {
     const now = clock.now();
-    note(Math.max(0, now - dueAt), now);
-    planLook(now);
+    record(Math.max(0, now - dueAt), now);
+    scheduleCheck(now);
     adjust(now);
   };
   const adjust = (now: Instant): void => {
@@ -63,8 +63,8 @@ export function adaptLeases(
   };
   node.onTick((now, lateMs) => {
     if (isEnded || timer !== undefined) return;
-    note(lateMs, now);
-    planLook(now);
+    record(lateMs, now);
+    scheduleCheck(now);
     adjust(now);
   });
   return () => {

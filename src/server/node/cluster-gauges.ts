@@ -3,7 +3,7 @@
 import type { NodeDriver } from "../../driver/node.js";
 import { healthOf } from "../../model/cluster-health.js";
 import { counterOf, ordinalOf } from "../../model/sequence.js";
-import { copiesOf } from "../../model/shard-map.js";
+import { replicasOf } from "../../model/shard-map.js";
 import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
 import type { DelayMeter } from "../../service/admin/delay-meter.js";
 import { factsIn } from "./readiness.js";
@@ -22,7 +22,7 @@ export class ClusterGauges {
     this.#node = node;
     node.machine.listen(({ history }, before) => {
       if (history === before.history) return;
-      // Events from before this process knew the cluster are not news.
+      // Events from before this process knew the cluster are not counted.
       if (before.clusterId !== undefined) this.#count(history);
       this.#seen = history.at(-1)?.index ?? 0;
     });
@@ -78,7 +78,7 @@ export class ClusterGauges {
     }
   }
 
-  /** The most records by which each other node's copies are behind the primaries here. */
+  /** The most records by which each other node's replicas are behind the primaries here. */
   #lags(): { readonly labels: { readonly to: string }; readonly value: number }[] {
     const lags = new Map<string, number>();
     const { shards } = this.#node.state;
@@ -86,7 +86,7 @@ export class ClusterGauges {
       if (replica.role() !== "primary") continue;
       const { last, copies } = replica.status();
       const record = shards[shard];
-      const members = record === undefined ? [] : copiesOf(record).map(({ node }) => node);
+      const members = record === undefined ? [] : replicasOf(record).map(({ node }) => node);
       for (const { member, acked } of copies) {
         if (!members.includes(member.node)) continue;
         // Sequences of different epochs cannot be subtracted.

@@ -8,7 +8,7 @@ import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition as admin } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isNodeId, storeId } from "../../model/ids.js";
-import { demandUnlocked } from "../../platform/level-log-store.js";
+import { requireUnlocked } from "../../platform/level-log-store.js";
 import { makeDirectory } from "../../platform/make-directory.js";
 import { credentialsFor } from "../../platform/peer/peer-credentials.js";
 import { renameDurably } from "../../platform/sync-path.js";
@@ -18,21 +18,21 @@ import type { ConfiguredVoter } from "../config/configured-voters.js";
 import { UsageError } from "../config/flags.js";
 import type { NodeConfig } from "../config/node-config.js";
 import { openMaterial } from "../config/node-security.js";
-import { askNode, clientOf, Unanswered } from "./ask-node.js";
-import { WaitingRoom } from "./waiting-room.js";
+import { clientOf, queryNode, Unanswered } from "./query-node.js";
+import { StartupServer } from "./startup-server.js";
 
-/** Milliseconds for one answer. A status waits up to a second for nodes that do not report. */
-const askMsMax = 2000;
+/** Milliseconds for one response. A status waits up to a second for nodes that do not report. */
+const requestMsMax = 2000;
 const pauseMs = 250;
 /** Milliseconds before a known member starts with the voters that it saved earlier. */
-const memberPatienceMs = 1000;
-/** Milliseconds before joining fails: when nobody answers, and when there is no leader. */
-const patienceMs = { silent: 10_000, leaderless: 60_000 };
+const memberTimeoutMs = 1000;
+/** Milliseconds before joining fails: when no node responds, and when there is no leader. */
+const waitLimitMs = { silent: 10_000, leaderless: 60_000 };
 /** Milliseconds without success before the user is told what the node waits for. */
 const quietMs = 700;
 
 /**
- * The result of a search. `silent`: nobody answers. `leaderless`: a node answers, but has no
+ * The result of a search. `silent`: no node responds. `leaderless`: a node answers, but has no
  * leader.
  */
 type SearchResult =
@@ -41,38 +41,38 @@ type SearchResult =
 
 /**
  * Adds the cluster's voters to a configuration. They come from the nodes in `join`, or from the
- * founders if this node is not one of them. It waits for founders without a limit, since all nodes
- * may be started at once.
- * @param say called with a line about what the node waits for
- * @throws {UsageError} when nobody answers, or a living node has the same name
+ * initial voters if this node is not one of them. It waits for initial voters without a limit,
+ * since all nodes may be started at once.
+ * @param print called with a line about what the node waits for
+ * @throws {UsageError} when no node responds, or a live node has the same name
  * @throws {CacheError} NO_LEADER when the nodes that answer have no leader
  * @throws {DataDirectoryError} when another process uses the data directory
  */
 export async function joined(
   config: NodeConfig,
-  say: (line: string) => void = () => undefined,
-  timeoutMs = patienceMs,
+  print: (line: string) => void = () => undefined,
+  timeoutMs = waitLimitMs,
 ): Promise<NodeConfig> {
   const { data, id, founders } = config;
-  const isFounder = founders.some((one) => one.id === id);
+  const isInitialVoter = founders.some((one) => one.id === id);
   const addresses = config.join?.split(",") ?? founders.map(({ address }) => address);
-  if (addresses.length === 0 || isFounder) return config;
-  await demandUnlocked(data);
+  if (addresses.length === 0 || isInitialVoter) return config;
+  await requireUnlocked(data);
   const file = join(data, "cluster.json");
   const isKnown = existsSync(file);
-  const beganAt = Date.now();
-  let said = "";
+  const startedAt = Date.now();
+  let printed = "";
   using material = config.tls && (await openMaterial(config));
   const plainToo = config.tls?.optional === true;
-  const doors = material && new TlsListener({ material, plainToo });
-  await using room = await WaitingRoom.open(config.http, doors);
+  const tls = material && new TlsListener({ material, plainToo });
+  await using room = await StartupServer.open(config.http, tls);
   // While a cluster changes over, its nodes may not have TLS yet.
-  const ways = [
+  const methods = [
     ...(material === undefined ? [] : [() => credentialsFor(material)]),
     ...(material === undefined || plainToo ? [credentials.createInsecure] : []),
   ];
   for (;;) {
-    const search = await clusterAmong(addresses, ways, isKnown ? undefined : id);
+    const search = await clusterAmong(addresses, methods, isKnown ? undefined : id);
     if (search.kind === "cluster") {
       makeDirectory(data);
       writeFileSync(`${file}.new`, `${JSON.stringify(search.voters, undefined, 2)}\n`, {
@@ -82,8 +82,8 @@ export async function joined(
       return { ...config, join: addresses.join(","), voters: search.voters, founders: [] };
     }
     const { kind, what } = search;
-    const waitedMs = Date.now() - beganAt;
-    if (isKnown && waitedMs >= memberPatienceMs) {
+    const waitedMs = Date.now() - startedAt;
+    if (isKnown && waitedMs >= memberTimeoutMs) {
       const voters = readVoters(file);
       return { ...config, join: addresses.join(","), voters, founders: [] };
     }
@@ -91,9 +91,9 @@ export async function joined(
       throw givenUp(kind, config.join, what);
     }
     room.reason = `is waiting to join: ${what}`;
-    if (waitedMs >= quietMs && what !== said) {
-      said = what;
-      say(`${id} ${room.reason}`);
+    if (waitedMs >= quietMs && what !== printed) {
+      printed = what;
+      print(`${id} ${room.reason}`);
     }
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
@@ -111,13 +111,13 @@ function readVoters(file: string): readonly ConfiguredVoter[] {
 /** The first cluster with a leader at these addresses, or else the most advanced answer. */
 async function clusterAmong(
   addresses: readonly string[],
-  ways: readonly (() => ChannelCredentials)[],
+  methods: readonly (() => ChannelCredentials)[],
   newcomer: string | undefined,
 ): Promise<SearchResult> {
   let nearest: SearchResult | undefined;
   for (const address of addresses) {
-    for (const way of ways) {
-      const search = await clusterAt(address, way(), newcomer);
+    for (const method of methods) {
+      const search = await clusterAt(address, method(), newcomer);
       if (search.kind === "cluster") return search;
       if (nearest?.kind !== "leaderless") nearest = search;
     }
@@ -137,8 +137,8 @@ async function clusterAt(
   newcomer: string | undefined,
 ): Promise<SearchResult> {
   const client = clientOf(address, secured);
-  const status = await askNode(client, admin.getStatus, {}, askMsMax);
-  const raft = await askNode(client, admin.raftStatus, {}, askMsMax);
+  const status = await queryNode(client, admin.getStatus, {}, requestMsMax);
+  const raft = await queryNode(client, admin.raftStatus, {}, requestMsMax);
   client.close();
   if (status instanceof Unanswered) return { kind: "silent", what: `${address}: ${status.why}` };
   if (raft instanceof Unanswered) return { kind: "silent", what: `${address}: ${raft.why}` };
@@ -149,14 +149,14 @@ async function clusterAt(
   const voters = raft.members.filter((member) => member.voter).map(voterOf);
   if (status.clusterId === "" || (status.leader ?? "") === "" || voters.length === 0) {
     const names = voters.map(({ id }) => id).join(", ");
-    const isFounded = voters.length > 0;
-    const lacks = isFounded
+    const isBootstrapped = voters.length > 0;
+    const lacks = isBootstrapped
       ? `its cluster has no Raft leader; it needs a majority of its voters ${names}`
       : "its cluster is not bootstrapped yet";
     const what = `${status.answeredBy} at ${address} answers, but ${lacks}`;
     return { kind: "leaderless", what };
   }
-  // A node that began with these voters could reach nobody.
+  // A node that began with these voters could reach no peer.
   if (!voters.some((voter) => voter.id === status.leader && voter.address !== "")) {
     const what = `${status.answeredBy} at ${address} does not know its leader's address yet`;
     return { kind: "leaderless", what };

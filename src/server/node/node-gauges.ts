@@ -35,7 +35,7 @@ const totals = [
 ] as const;
 
 /**
- * Metric names of the first release: all are gauges, and the copies of all roles are summed. They
+ * Metric names of the first release: all are gauges, and the replicas of all roles are summed. They
  * are kept for existing dashboards.
  */
 const formerNames = {
@@ -90,7 +90,7 @@ export async function measureNode(
   const slices = new Slices();
   const counted = [...(await countsByName(node, byNamespace, slices))];
   for (const show of [showContents, showTotals, showFormerNames]) {
-    if (slices.isOver) await slices.rest();
+    if (slices.isOver) await slices.pause();
     show(counted, metrics);
   }
 }
@@ -126,7 +126,7 @@ const flushGauges: Readonly<Record<string, (stats: FlushStats) => number>> = {
   holdfast_unflushed_age_seconds: ({ oldestMs }) => oldestMs / 1000,
 };
 
-/** How this node's copies do, and what it sends across borders, under the name of its region. */
+/** How this node's replicas do, and what it sends across borders, under the name of its region. */
 function showRegion(node: NodeDriver, metrics: PrometheusMetrics): void {
   const region = node.state.nodes.get(node.self)?.region;
   if (region === undefined) return;
@@ -202,21 +202,21 @@ function entriesOf<Name extends string, Value>(record: Readonly<Record<Name, Val
 }
 
 /**
- * The contents of the copies by role, and the counters since the start, for each namespace, or for
- * all together under the name "".
+ * The contents of the replicas by role, and the counters since the start, for each namespace, or
+ * for all together under the name "".
  */
 async function countsByName(
   node: NodeDriver,
   byNamespace: boolean,
   slices: Slices,
 ): Promise<Map<string, Record<Role, NamespaceCounts>>> {
-  // Copies of an unused namespace share one object, and most copies are unused. So it is counted
-  // how often each occurs, before anything is added.
+  // Replicas of an unused namespace share one object, and most replicas are unused. So it is
+  // counted how often each occurs, before anything is added.
   const times = { primary: new Map<NamespaceStats, number>(), backup: new Map() } as const;
   for (const { leads, stats } of countedBy(node)) {
     const seen: Map<NamespaceStats, number> = times[leads ? "primary" : "backup"];
     seen.set(stats, (seen.get(stats) ?? 0) + 1);
-    if (slices.isOver) await slices.rest();
+    if (slices.isOver) await slices.pause();
   }
   const byName = new Map<string, Record<Role, NamespaceCounts>>();
   for (const [role, seen] of entriesOf<Role, Map<NamespaceStats, number>>(times)) {
@@ -225,7 +225,7 @@ async function countsByName(
       const counts = byName.get(name) ?? { primary: noCounts, backup: noCounts };
       counts[role] = sumOfCounts(counts[role], stats, count);
       byName.set(name, counts);
-      if (slices.isOver) await slices.rest();
+      if (slices.isOver) await slices.pause();
     }
   }
   return byName;

@@ -11,7 +11,7 @@ const triesPerWarning = 1800;
 
 /** Resolves after the first try, with a function that ends the tries. */
 export async function openRedisListeners(
-  doors: Pick<RedisListener, "listen">,
+  listeners: Pick<RedisListener, "listen">,
   { redis, redisProxy }: Pick<NodeConfig, "redis" | "redisProxy">,
   logger: Logger,
 ): Promise<() => void> {
@@ -19,7 +19,7 @@ export async function openRedisListeners(
   let isEnded = false;
   const open = async (kind: "cluster" | "proxy", address: string, tries = 0): Promise<void> => {
     try {
-      await doors.listen(kind, address);
+      await listeners.listen(kind, address);
       if (tries > 0) logger.info("Redis listener bound", { kind, address });
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);

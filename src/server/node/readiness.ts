@@ -18,8 +18,8 @@ export function notReady(node: NodeDriver, startUp: StartUp): string | undefined
 
 /**
  * Why the next node must not be stopped now: the problems of the cluster as the log has them;
- * undefined = it may. A node that restarts is still a member, so its copies are missing until they
- * have caught up.
+ * undefined = it may. A node that restarts is still a member, so its replicas are missing until
+ * they have caught up.
  * @param isLate whether the asker has waited long enough for nodes that are down
  */
 export function unhealthy(node: NodeDriver, isLate: boolean): string | undefined {
@@ -29,7 +29,7 @@ export function unhealthy(node: NodeDriver, isLate: boolean): string | undefined
   return isHealthy ? undefined : problems.join("; ");
 }
 
-/** The cluster's health without asking anybody. */
+/** The cluster's health from local state alone. */
 export function factsIn(node: NodeDriver): HealthFacts {
   const { state, leader, lostVotes } = node;
   const voters = node.raftStatus().membership.voters.map(({ id }) => id);

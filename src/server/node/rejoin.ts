@@ -3,7 +3,7 @@
 
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { demandUnlocked } from "../../platform/level-log-store.js";
+import { requireUnlocked } from "../../platform/level-log-store.js";
 import { syncPathNow } from "../../platform/sync-path.js";
 
 const markName = "removed";
@@ -13,7 +13,7 @@ const markName = "removed";
  */
 const ownNames = ["raft", "store-id", "durable-mark", "copies", "cluster.json"];
 
-/** Notes that the cluster has removed the node of this data directory. */
+/** Records that the cluster has removed the node of this data directory. */
 export function markRemoved(directory: string): void {
   try {
     writeFileSync(join(directory, markName), "This node was removed from its cluster.\n");
@@ -29,7 +29,7 @@ export function markRemoved(directory: string): void {
  */
 export async function discardIfRemoved(directory: string): Promise<boolean> {
   if (!existsSync(join(directory, markName))) return false;
-  await demandUnlocked(directory);
+  await requireUnlocked(directory);
   for (const name of [...ownNames, markName]) {
     rmSync(join(directory, name), { recursive: true, force: true });
     syncPathNow(directory);

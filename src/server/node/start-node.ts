@@ -54,9 +54,9 @@ import { guardOf, insecurityOf, openTls } from "../config/node-security.js";
 import { StepEngine } from "../step-world.js";
 import { adaptLeases } from "./adaptive-lease.js";
 import { ClusterGauges } from "./cluster-gauges.js";
+import { ExclusionDetector } from "./exclusion-detector.js";
 import { measureFlushes, measureLinks, measureNode } from "./node-gauges.js";
 import { openRedisListeners } from "./open-redis-listeners.js";
-import { Outside } from "./outside.js";
 import { notReady, unhealthy } from "./readiness.js";
 import { RequestGauges } from "./request-gauges.js";
 import { StartUp } from "./start-up.js";
@@ -99,7 +99,7 @@ export async function startNode(
   });
   const opened = await openLogStore(config.data);
   try {
-    await demandFree([config.listen, config.http].filter((address) => address !== ""));
+    await requireFree([config.listen, config.http].filter((address) => address !== ""));
     const reload = new Reload(fields, logger);
     return await compose(config, opened, { logger, metrics, reload }, onFatal);
   } catch (error) {
@@ -109,7 +109,7 @@ export async function startNode(
 }
 
 /** Checked first, so that one error names all addresses that are taken. */
-async function demandFree(addresses: readonly string[]): Promise<void> {
+async function requireFree(addresses: readonly string[]): Promise<void> {
   const busy = await busyAddresses(addresses);
   if (busy.length === 0) return;
   const text = `cannot listen on ${busy.join(", ")}: in use, or not a local address`;
@@ -148,14 +148,14 @@ async function compose(
   const services = createNodeServices<messages.v1.OriginWorker>(node, serviceOptions);
   const { shards: cache, origins, backend, meter, data } = services;
   const guard = guardOf(tls, node, { logger, metrics });
-  const bounds = new RateLimiters(config.rates, systemClock);
+  const limiters = new RateLimiters(config.rates, systemClock);
   const startUp = new StartUp(node);
-  const redis = redisListener(config, services, { node, startUp, guard, bounds, tls, logger });
+  const redis = redisListener(config, services, { node, startUp, guard, limiters, tls, logger });
   steps.subscribers = (audience) => redis.services.pubsub.subscribers(audience);
   const inspector = new ItemInspector({ ...services, data: redis.services.data });
   const local = { exports: new ShardExports(node), rejections: () => redis.rejections() };
   const grpc = new GrpcServer({
-    context: { clock: systemClock, logger, guard, bounds, queue: queueOf(backend.admin) },
+    context: { clock: systemClock, logger, guard, limiters, queue: queueOf(backend.admin) },
     transport,
     cache: { keys: data.keys, region: config.region, map: () => node.map() },
     services,
@@ -170,20 +170,20 @@ async function compose(
   const counted = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
   const links = services.linkHealth;
   const measured = { cache, flushes: origins.flushes, links, admin: backend.admin, ...counted };
-  const commands = restApiOf(node, grpc, backend.admin, { redis, guard, bounds });
+  const commands = restApiOf(node, grpc, backend.admin, { redis, guard, limiters });
   const http = httpServer(node, { ...measured, guard, console: shown, commands, startUp });
-  await grpc.listen(config.listen, tls?.doors);
+  await grpc.listen(config.listen, tls?.tlsListener);
   if (config.http !== "")
-    await http.listen(config.http, tls && ((hear) => tls.doors.secured(hear)));
+    await http.listen(config.http, tls && ((listener) => tls.tlsListener.secured(listener)));
   const endRetries = await openRedisListeners(redis, config, logger);
   node.onTick(() => grpc.health.set(notReady(node, startUp) ? "NOT_SERVING" : "SERVING"));
   node.start();
   const unwatch = watchDescriptors(logger);
-  const endPatience = adaptLeases(node, backend.admin, systemClock);
+  const stopAdaptingLeases = adaptLeases(node, backend.admin, systemClock);
   logStart(config, logger);
   const stop = async (): Promise<void> => {
     unwatch();
-    endPatience();
+    stopAdaptingLeases();
     endRetries();
     // Callers first, while the node can still forward their requests.
     await Promise.all([grpc.close(), http.close(), redis.close()]);
@@ -217,7 +217,7 @@ function restApiOf(
   parts: {
     readonly redis: RedisListener;
     readonly guard: AccessGuard;
-    readonly bounds: RateLimiters;
+    readonly limiters: RateLimiters;
   },
 ): RestApi {
   const nodes = () => [...node.state.nodes.values()].filter(({ state }) => state !== "GONE");
@@ -312,7 +312,7 @@ function httpServer(
   const journalSyncs = [{ labels: {}, latencies: node.disk.journalSyncs }];
   metrics.addDurations("holdfast_journal_sync_seconds", () => journalSyncs);
   const cluster = new ClusterGauges(node, admin.delays);
-  const outside = new Outside(node);
+  const outside = new ExclusionDetector(node);
   metrics.gauge("holdfast_build_info", 1, { version: releaseVersion(), node: node.self });
   return new HttpServer({
     guard,
@@ -348,7 +348,7 @@ function redisListener(
     startUp,
     tls,
     ...parts
-  }: Pick<RedisListenerOptions, "bounds" | "guard" | "logger" | "node"> & {
+  }: Pick<RedisListenerOptions, "limiters" | "guard" | "logger" | "node"> & {
     readonly startUp: StartUp;
     readonly tls: Awaited<ReturnType<typeof openTls>>;
   },
@@ -362,7 +362,7 @@ function redisListener(
     forwarder,
     statistics: backend.statistics,
     admin: backend.admin,
-    secured: tls && ((hear) => tls.doors.secured(hear)),
+    secured: tls && ((listener) => tls.tlsListener.secured(listener)),
     clock: systemClock,
     version: releaseVersion(),
     advertised: config.redis === "" ? "" : advertisedListener(config.redis, config.advertise),
@@ -425,7 +425,7 @@ function nodeOptions(
     joined: config.join !== undefined,
     founders: config.founders.map(({ id }) => id),
     peers: config.peers,
-    // A voter that never registered has no address that the cluster could tell to joining nodes.
+    // A voter that never registered has no address that the cluster could give to joining nodes.
     firstAddresses: new Map(
       [...config.voters, ...config.founders].map(({ id, address }) => [id, address]),
     ),

@@ -1,5 +1,5 @@
-// Tells whether a node is still starting and loading its durable data. Clients hold their commands
-// meanwhile, so this never includes a wait for absent nodes, which may not end.
+// Reports whether a node is still starting and loading its durable data. Clients hold their
+// commands meanwhile, so this never includes a wait for absent nodes, which may not end.
 
 import { after, type Instant } from "../../base/time.js";
 import { sourceOf } from "../../control/state/recovery-source.js";
@@ -10,7 +10,7 @@ import { type Shard, sameMember } from "../../model/shard-map.js";
 /** `stuck` = an operator has to deal with a journal. */
 type Phase = "joining" | "restoring" | "stuck" | "done";
 
-/** A node that has not joined after so many milliseconds and two leases waits for others. */
+/** A node that has not joined after this many milliseconds and two leases waits for others. */
 const joinMs = 3000;
 
 export class StartUp {

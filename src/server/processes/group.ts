@@ -10,7 +10,7 @@ import type { NodeNotice } from "../local/notices.js";
 
 /** Milliseconds before a node that ended is started again. */
 const restartMs = 1000;
-/** A node that ends so many times within this time will not recover. */
+/** A node that ends this many times within this time will not recover. */
 const endsMax = 5;
 const endsMs = 60_000;
 
@@ -19,20 +19,20 @@ type Child = {
   process: ChildProcess | undefined;
   /** Whether it ever ran: a node that cannot start has a wrong flag or file. */
   hasStarted: boolean;
-  /** Its disk can be used only after somebody emptied it. */
+  /** Its disk can be used only after it is wiped. */
   storeIsLost: boolean;
-  /** When it ended lately. */
+  /** The times of its recent exits. */
   ends: readonly number[];
 };
 
 export class ProcessGroup {
   readonly #children: readonly Child[];
-  readonly #say: (line: string) => void;
+  readonly #print: (line: string) => void;
   #isStopping = false;
   #exitCode = 0;
 
-  constructor(plan: readonly Flags[], say: (line: string) => void) {
-    this.#say = say;
+  constructor(plan: readonly Flags[], print: (line: string) => void) {
+    this.#print = print;
     const state = { process: undefined, hasStarted: false, storeIsLost: false, ends: [] };
     this.#children = plan.map((flags) => ({ flags, ...state }));
   }
@@ -68,13 +68,13 @@ export class ProcessGroup {
     const now = performance.now();
     child.ends = [...child.ends.filter((at) => now - at < endsMs), now];
     if (!child.hasStarted || child.ends.length >= endsMax) {
-      this.#say(`${what}; stopping all nodes on this machine`);
+      this.#print(`${what}; stopping all nodes on this machine`);
       this.#stop(code === 0 ? 1 : code);
     } else if (child.storeIsLost) {
-      this.#say(`${what} and cannot restart with this data directory`);
+      this.#print(`${what} and cannot restart with this data directory`);
       if (this.#children.every((one) => one.process === undefined)) this.#stop(1);
     } else {
-      this.#say(`${what}; restarting it`);
+      this.#print(`${what}; restarting it`);
       setTimeout(() => {
         if (!this.#isStopping) this.#start(child);
       }, restartMs);
@@ -99,8 +99,8 @@ export class ProcessGroup {
 function launch(flags: Flags): ChildProcess {
   const self = fileURLToPath(import.meta.url);
   const program = join(dirname(self), `../main${extname(self)}`);
-  const words = [...flags].map(([name, value]) =>
+  const args = [...flags].map(([name, value]) =>
     value === "" ? `--${name}` : `--${name}=${value}`,
   );
-  return fork(program, words, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
+  return fork(program, args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
 }

@@ -8,7 +8,7 @@ import { basename, dirname, join } from "node:path";
 import { isNodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { type Flags, UsageError, wholeNumberFlag } from "../config/flags.js";
-import { demandAddressable, type NodeConfig } from "../config/node-config.js";
+import { type NodeConfig, requireAddressable } from "../config/node-config.js";
 
 /** HTTP ports are usually 100 above those of gRPC. */
 const { processesMax } = limits;
@@ -36,7 +36,7 @@ export function planProcesses(
   if (memory < memoryMin) {
     throw new UsageError(`--memory is too small for ${processes} processes of at least 16mb each`);
   }
-  demandAddressable(memory);
+  requireAddressable(memory);
   const first = voters.length + founders.length;
   const isAlone = joined === undefined && first === 0;
   const all = Array.from({ length: processes }, (_, at) => {
@@ -45,7 +45,7 @@ export function planProcesses(
     if (given.has("config")) flags.set("processes", "1");
     else flags.delete("processes");
     flags.set("zone", zone).set("memory", `${memory}`);
-    // Unless told otherwise, the other machines of the list run as many.
+    // By default, the other machines of the list run as many.
     if (config.nodes === Math.max(1, first)) flags.set("nodes", `${config.nodes * processes}`);
     if (at === 0) return flags;
     const own = `${id}-${at + 1}`;
@@ -67,11 +67,11 @@ export function planProcesses(
     }
     return flags;
   });
-  demandDistinct(all, config);
+  requireDistinct(all, config);
   return all;
 }
 
-/** The address with a port that is higher by so many. */
+/** The address with its port increased by an offset. */
 function later(address: string, by: number): string {
   const colon = address.lastIndexOf(":");
   const port = Number(address.slice(colon + 1)) + by;
@@ -84,11 +84,11 @@ function ownFile(path: string, id: string, own: string): string {
   return join(dirname(path), basename(path).replace(id, own));
 }
 
-function demandDistinct(all: readonly Flags[], first: NodeConfig): void {
-  const doors = [first.listen, first.http, first.redis, first.redisProxy];
+function requireDistinct(all: readonly Flags[], first: NodeConfig): void {
+  const addresses = [first.listen, first.http, first.redis, first.redisProxy];
   const names = ["listen", "http", "redis", "redis-proxy"];
   const more = all.slice(1).flatMap((flags) => names.flatMap((name) => flags.get(name) ?? []));
-  const ports = [...doors, ...more].filter((one) => one !== "" && one !== "none");
+  const ports = [...addresses, ...more].filter((one) => one !== "" && one !== "none");
   const numbers = ports.map((one) => one.slice(one.lastIndexOf(":") + 1));
   const twice = numbers.find((port, at) => numbers.indexOf(port) !== at);
   if (twice === undefined) return;

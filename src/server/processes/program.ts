@@ -8,11 +8,11 @@ import { ProcessGroup } from "./group.js";
 import { planProcesses, processesOf } from "./plan.js";
 
 /** Flags that make `holdfast` do one thing and end. */
-const errands = ["help", "version", "format", "recover-from"];
+const oneShotFlags = ["help", "version", "format", "recover-from"];
 
-const say = (line: string): void => void process.stderr.write(`holdfast: ${line}\n`);
+const print = (line: string): void => void process.stderr.write(`holdfast: ${line}\n`);
 
-/** undefined = it has a mistake, of which the node itself tells. */
+/** undefined = it is invalid, which the node itself reports. */
 function configOf(flags: Flags): NodeConfig | undefined {
   try {
     return readNodeConfig(flags, process.cwd());
@@ -24,10 +24,10 @@ function configOf(flags: Flags): NodeConfig | undefined {
 
 try {
   const flags = parseFlags(process.argv.slice(2), nodeFlags);
-  const config = errands.some((name) => flags.has(name)) ? undefined : configOf(flags);
+  const config = oneShotFlags.some((name) => flags.has(name)) ? undefined : configOf(flags);
   const processes = processesOf(config?.processes ?? flags.get("processes") ?? "1");
   if (config === undefined || processes === 1) await import("../program.js");
-  else new ProcessGroup(planProcesses(flags, config, processes), say).run();
+  else new ProcessGroup(planProcesses(flags, config, processes), print).run();
 } catch (error) {
   printFailure(error);
   process.exitCode = exitCodeOfStart(error);

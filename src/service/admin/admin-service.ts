@@ -7,9 +7,9 @@ import { budgetSites, roomFor } from "../../control/commands/budget.js";
 import type { Command, CommandResult, SetNamespace } from "../../control/commands/command.js";
 import { firstVersionOf } from "../../control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
-import { copiesAt } from "../../control/state/sites.js";
+import { replicasAt } from "../../control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
-import type { ControlPlaneWish } from "../../driver/raft/voter-changes.js";
+import type { ControlPlaneRequest } from "../../driver/raft/voter-changes.js";
 import { CacheError } from "../../model/cache-error.js";
 import { needsVersion } from "../../model/cluster-version.js";
 import { isNodeId, type NodeId, type ShardId } from "../../model/ids.js";
@@ -24,10 +24,10 @@ import {
   namespaceNameProblem,
   parseNamespaceAssignments,
 } from "../../model/namespace-schema.js";
-import { askNodes } from "./ask-nodes.js";
 import { ControlReader, refusalAsOf, type StateAge } from "./control-reader.js";
 import { DelayMeter } from "./delay-meter.js";
 import { fullNodeReport, fullReportsSince, type NodeReport, nodeReport } from "./node-report.js";
+import { queryNodes } from "./query-nodes.js";
 import { Waiters } from "./waiters.js";
 
 /** A committed change, or the reason why there is none. */
@@ -42,7 +42,7 @@ export type ChangeTerms = {
   /** 0 = the last index that this node has applied. */
   readonly basisIndex: number;
   readonly deadline: Instant;
-  /** The user who asks, for the history; undefined = nobody in particular. */
+  /** The user who asks, for the history; undefined = anonymous. */
   readonly by?: string | undefined;
   /** Answers as usual, but changes nothing. The result's index is 0. */
   readonly dryRun?: boolean;
@@ -56,7 +56,7 @@ type SetRequest = {
   readonly expectVersion: number;
 };
 
-/** `known` = the answer, whoever leads; `refused` = the answer, if the state is the newest. */
+/** `known` = the result under any leader; `refused` = the result, if the state is the newest. */
 type PlannedSet =
   | { readonly kind: "change"; readonly command: SetNamespace }
   | { readonly kind: "answered"; readonly changed: Changed }
@@ -71,9 +71,9 @@ export type StatusReport = {
   readonly reports: ReadonlyMap<NodeId, NodeReport>;
   /** Shards that are served, according to their primaries. */
   readonly serving: ReadonlySet<ShardId>;
-  /** Who votes in the control plane. */
+  /** The control plane's voters. */
   readonly voters: readonly NodeId[];
-  /** Voters whose vote nobody can cast. */
+  /** Voters whose votes are lost. */
   readonly lostVotes: readonly NodeId[];
   readonly asOf: StateAge;
 };
@@ -82,11 +82,14 @@ export type AdminServiceOptions = {
   readonly node: NodeDriver;
   readonly pid: number;
   readonly links?: () => readonly LinkHealth[];
-  /** Tells whether a namespace has any key. Absent = whoever changes `one_slot` knows that. */
+  /**
+   * Returns whether a namespace has any key. Absent = the caller that changes `one_slot` knows
+   * that.
+   */
   readonly hasKeys?: (
     namespace: string,
     deadline: Instant,
-    respond: (answer: boolean | CacheError) => void,
+    respond: (response: boolean | CacheError) => void,
   ) => void;
 };
 
@@ -146,7 +149,7 @@ export class AdminService {
     const reports = new Map<NodeId, NodeReport>([[this.#node.self, this.ownReport()]]);
     const others = this.#knownNodes().filter((id) => id !== this.#node.self);
     const isFull = this.#node.state.clusterVersion >= fullReportsSince;
-    const question = {
+    const request = {
       method: "status",
       payload: isFull ? Uint8Array.of(fullReportsSince) : nothing,
       deadline,
@@ -157,7 +160,7 @@ export class AdminService {
     const end = (): void => {
       if (isHeard && asOf !== undefined) respond(this.#statusOf(reports, asOf));
     };
-    askNodes(this.#node.calls, others, question, {
+    queryNodes(this.#node.calls, others, request, {
       take: (from, report) => reports.set(from, report),
       done: () => {
         isHeard = true;
@@ -189,7 +192,7 @@ export class AdminService {
       return;
     }
     if (options.dryRun === true) {
-      this.#rehearse(command, options.deadline, respond);
+      this.#dryRun(command, options.deadline, respond);
       return;
     }
     const requestId = options.requestId || this.#node.options.ports.identity.unique();
@@ -209,13 +212,13 @@ export class AdminService {
     });
   }
 
-  /** Changes who votes in the control plane or leads it; see {@link VoterChanges}. */
+  /** Changes the control plane's voters or leader; see {@link VoterChanges}. */
   changeVoters(
-    wish: ControlPlaneWish,
+    request: ControlPlaneRequest,
     deadline: Instant,
     respond: (error: CacheError | undefined) => void,
   ): void {
-    this.#node.voters.ask(wish, deadline, respond);
+    this.#node.voters.ask(request, deadline, respond);
   }
 
   /** Creates a namespace from assignments by field name. */
@@ -270,9 +273,9 @@ export class AdminService {
       this.change(command, options, respond);
       return;
     }
-    this.#hasKeys(name, options.deadline, (answer) => {
-      if (answer instanceof CacheError) respond({ ok: false, error: answer });
-      else if (!answer) this.change(command, options, respond);
+    this.#hasKeys(name, options.deadline, (response) => {
+      if (response instanceof CacheError) respond({ ok: false, error: response });
+      else if (!response) this.change(command, options, respond);
       else {
         const text = `namespace ${name} has keys, which cannot move to other slots`;
         const advice = `flush it first (cachectl namespace flush ${name}), or create another one`;
@@ -324,7 +327,7 @@ export class AdminService {
     return { ok: false, error: needsVersion(tooNew.what, { needed: tooNew.needed, present }) };
   }
 
-  /** Hands a shard over to another in-sync copy and waits for the end. */
+  /** Hands a shard over to another in-sync replica and waits for the end. */
   failoverShard(
     request: {
       readonly shard: number;
@@ -377,9 +380,9 @@ export class AdminService {
   }
 
   /** Applies the command to a copy of the state, to see its result. */
-  #rehearse(command: Command, deadline: Instant, respond: (changed: Changed) => void): void {
+  #dryRun(command: Command, deadline: Instant, respond: (changed: Changed) => void): void {
     this.read(deadline, (state, asOf) => {
-      const after = rehearsed(state, command);
+      const after = dryRunResult(state, command);
       if (after instanceof CacheError) respond({ ok: false, error: refusalAsOf(after, asOf) });
       else respond({ ok: true, result: { ...after.result, index: 0, value: 0 } });
     });
@@ -439,7 +442,7 @@ export function rememberedOf(state: ControlState, requestId: string): Changed | 
   return result.ok ? { ok: true, result } : refusedChange(result.code, result.message);
 }
 
-/** The refusal in words that help: a budget that does not fit is told with the most that would. */
+/** Makes the rejection actionable: for a budget that does not fit, adds the largest that would. */
 function explained(
   { code, message }: Extract<CommandResult, { ok: false }>,
   command: Command,
@@ -452,16 +455,16 @@ function explained(
   if (!isBudget || message.startsWith("one_slot"))
     return message.replace(sizes, (_, verb, bytes) => `${verb} ${mibText(+bytes)}`);
   const { name, config } = command;
-  const copies = `the replication factor is ${copiesAt(budgetSites(state))}`;
+  const replicas = `the replication factor is ${replicasAt(budgetSites(state))}`;
   const room = roomFor(name, state);
-  const most = room === 0 ? "no memory is left" : `at most max_bytes=${mibText(room)} fits`;
-  const asked = `max_bytes=${mibText(config.maxBytes)} of ${name}`;
+  const max = room === 0 ? "no memory is left" : `at most max_bytes=${mibText(room)} fits`;
+  const requested = `max_bytes=${mibText(config.maxBytes)} of ${name}`;
   const why = "does not fit into the memory that the other namespaces leave";
-  return `${asked} ${why}: ${most} (${copies})`;
+  return `${requested} ${why}: ${max} (${replicas})`;
 }
 
 /** The state and result that a command would produce as the next entry, or its refusal. */
-export function rehearsed(
+export function dryRunResult(
   before: ControlState,
   command: Command,
 ): { state: ControlState; result: Extract<CommandResult, { ok: true }> } | CacheError {

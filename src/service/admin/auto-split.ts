@@ -12,7 +12,7 @@ import type { AdminService, ChangeTerms } from "./admin-service.js";
 import type { HotKeyReports, HotKeysOfAll } from "./hot-key-reports.js";
 import { MergePolicy, type MergePolicyOptions } from "./merge-policy.js";
 import type { Resharding } from "./resharding.js";
-import { type LoadedShard, type Look, SplitPolicy } from "./split-policy.js";
+import { type LoadedShard, type LoadSample, SplitPolicy } from "./split-policy.js";
 import type { ShardReport } from "./transfer-report.js";
 
 export type AutoSplitOptions = MergePolicyOptions & {
@@ -23,14 +23,14 @@ export type AutoSplitOptions = MergePolicyOptions & {
   readonly everyMs?: number;
 };
 
-const usualMs = 10_000;
+const defaultIntervalMs = 10_000;
 /** A node that works for less than this part of the time gains nothing by a split. */
 const busyFrom = 0.5;
 
 type Sample = { readonly at: Instant; readonly epoch: Epoch; readonly requests: number };
 type Work = Pick<HotKeysOfAll, "busy" | "keys">;
 
-/** The answers to one look. */
+/** The responses to one poll. */
 type Reports = {
   readonly at: Instant;
   readonly shards: ReadonlyMap<ShardId, ShardReport>;
@@ -52,7 +52,7 @@ export class AutoSplit {
   }
 
   #tick(at: Instant): void {
-    const { node, resharding, hotKeys, above, everyMs = usualMs } = this.#options;
+    const { node, resharding, hotKeys, above, everyMs = defaultIntervalMs } = this.#options;
     if (at < this.#nextAt) return;
     const deadline = after(at, everyMs);
     this.#nextAt = deadline;
@@ -63,15 +63,15 @@ export class AutoSplit {
       this.#hotHalf = undefined;
       return;
     }
-    hotKeys.ask(deadline, (answer) => {
-      const work = answer instanceof CacheError ? { busy: new Map(), keys: [] } : answer;
+    hotKeys.ask(deadline, (response) => {
+      const work = response instanceof CacheError ? { busy: new Map(), keys: [] } : response;
       resharding.reports(deadline, (state, shards) => {
-        if (node.leader === node.self) this.#judge(state, { at, shards, work });
+        if (node.leader === node.self) this.#evaluate(state, { at, shards, work });
       });
     });
   }
 
-  #judge(state: ControlState, reports: Reports): void {
+  #evaluate(state: ControlState, reports: Reports): void {
     const loads = state.shards.flatMap((shard) => this.#loadOf(shard, reports) ?? []);
     // Without all reports the mean is wrong, and the cluster has other work.
     if (state.underWay.size > 0 || loads.length < state.shards.length) return;
@@ -81,10 +81,10 @@ export class AutoSplit {
       .map(({ memoryBytes }) => memoryBytes);
     const options = this.#options;
     this.#policies ??= { split: new SplitPolicy(options), merge: new MergePolicy(options) };
-    const look = { loads, memories, isAutomatic: state.settings.autoSplit };
-    const choice = this.#policies.split.next(look);
+    const sample = { loads, memories, isAutomatic: state.settings.autoSplit };
+    const choice = this.#policies.split.next(sample);
     if (choice === undefined) {
-      this.#merge(this.#policies.merge, look, reports.at);
+      this.#merge(this.#policies.merge, sample, reports.at);
       return;
     }
     const { shard, measure, reason } = choice;
@@ -96,8 +96,8 @@ export class AutoSplit {
     });
   }
 
-  #merge(policy: MergePolicy, look: Look, now: Instant): void {
-    const choice = policy.next(look, now);
+  #merge(policy: MergePolicy, sample: LoadSample, now: Instant): void {
+    const choice = policy.next(sample, now);
     if (choice === undefined) return;
     const { node, resharding } = this.#options;
     resharding.mergeShards(choice, this.#terms(), ({ ok }) => {
@@ -125,7 +125,7 @@ export class AutoSplit {
 
   #terms(): ChangeTerms {
     const now = this.#options.node.options.ports.clock.now();
-    return { requestId: "", basisIndex: 0, deadline: after(now, usualMs) };
+    return { requestId: "", basisIndex: 0, deadline: after(now, defaultIntervalMs) };
   }
 
   #loadOf(shard: Shard, { at, shards, work }: Reports): LoadedShard | undefined {
@@ -138,7 +138,7 @@ export class AutoSplit {
     const isSame = before?.epoch === shard.epoch && at > before.at;
     const requestsPerSecond = isSame ? ((requests - before.requests) * 1000) / (at - before.at) : 0;
     const isBusy = (work.busy.get(shard.primary.node) ?? 0) >= busyFrom;
-    const isStrained = isBusy && !work.keys.some((key) => key.shard === shard.id);
-    return { shard, bytes, requestsPerSecond, isStrained };
+    const isOverloaded = isBusy && !work.keys.some((key) => key.shard === shard.id);
+    return { shard, bytes, requestsPerSecond, isOverloaded };
   }
 }

@@ -1,6 +1,6 @@
 // Cluster-wide administration: settings, cluster version and backup.
 
-import { obstacleText, type UpgradeObstacle } from "../../control/leader/upgrade.js";
+import { blockerText, type UpgradeBlocker } from "../../control/leader/upgrade.js";
 import { nextSwap, spreadProblem } from "../../control/leader/vote-spread.js";
 import { decisiveRegion } from "../../control/leader/voters.js";
 import type { ControlState } from "../../control/state/control-state.js";
@@ -52,7 +52,7 @@ export class ClusterAdmin {
     const { clusterVersion: version, settings } = this.#node.state;
     const next = this.#node.upgrade.next();
     if (next === undefined) return { version, next: undefined, waitsFor: [] };
-    const waitsFor = next.obstacles.map(obstacleText);
+    const waitsFor = next.obstacles.map(blockerText);
     if (!settings.autoUpgrade) waitsFor.push("auto_upgrade is off");
     return { version, next: next.version, waitsFor };
   }
@@ -146,11 +146,11 @@ export class ClusterAdmin {
     const isAutomatic = autoVoters ?? settings.autoVoters !== false;
     const wanted = { nodes, settings: { ...settings, home } };
     if (isAutomatic && nextSwap(wanted, voters, others) !== undefined) return undefined;
-    const cure = isAutomatic
+    const fix = isAutomatic
       ? "start nodes or witnesses in regions that lack voters, or remove two voters " +
         "with `cachectl raft remove`"
       : "move voters with `cachectl raft promote` and `raft remove`, or set auto_voters=on";
-    return `${problem}, so one failed link could make ${home} unavailable: ${cure}`;
+    return `${problem}, so one failed link could make ${home} unavailable: ${fix}`;
   }
 
   /** The region that must not be lost although the changed settings promise to survive it. */
@@ -177,9 +177,9 @@ export class ClusterAdmin {
       respond(refusedChange("CONFLICT", newest));
       return;
     }
-    const hindering = next.obstacles.filter(isHindering);
-    if (hindering.length > 0) {
-      const text = hindering.map(obstacleText).join(", ");
+    const blocking = next.obstacles.filter(isBlocking);
+    if (blocking.length > 0) {
+      const text = blocking.map(blockerText).join(", ");
       respond(refusedChange("CONFLICT", `cannot upgrade to version ${next.version} yet: ${text}`));
       return;
     }
@@ -192,7 +192,7 @@ export class ClusterAdmin {
   }
 }
 
-/** An explicit request overrides a node's wish to hold the version. */
-function isHindering({ why }: UpgradeObstacle): boolean {
+/** An explicit request overrides a node's preference to hold the version. */
+function isBlocking({ why }: UpgradeBlocker): boolean {
   return why !== "held";
 }

@@ -9,20 +9,20 @@ import {
   slotsMax,
   type TrafficHistory,
   trafficCallOf,
-  trafficQuestion,
+  trafficRequest,
 } from "../traffic/traffic-history.js";
 import type { AdminService, StatusReport } from "./admin-service.js";
-import { askNodes } from "./ask-nodes.js";
 import type { HotKeyReport, HotKeyReports } from "./hot-key-reports.js";
+import { queryNodes } from "./query-nodes.js";
 import type { Resharding } from "./resharding.js";
 import type { ShardReport } from "./transfer-report.js";
 
-/** The present knowledge. Its parts arrive one after the other. */
+/** The current knowledge. Its parts arrive one after the other. */
 export type Watched = {
   readonly status: StatusReport | undefined;
   readonly traffic: ClusterTraffic;
   readonly hotKeys: readonly HotKeyReport[];
-  /** Progress of transfers, while operations are under way. */
+  /** Progress of transfers, while operations are in progress. */
   readonly reports: ReadonlyMap<ShardId, ShardReport>;
 };
 
@@ -34,11 +34,11 @@ export type ClusterWatchParts = {
   readonly history: TrafficHistory;
 };
 
-/** Milliseconds between two looks at the cluster, and at its traffic. */
+/** Milliseconds between polls of the cluster, and of its traffic. */
 const statusMs = 1000;
 const trafficMs = 2000;
 /** Milliseconds that other nodes have to answer. */
-const answerMs = 1000;
+const responseMs = 1000;
 /** Before this cluster version, other nodes cannot be asked for their traffic. */
 const neededVersion = 2;
 
@@ -53,7 +53,7 @@ export class ClusterWatch {
   constructor(parts: ClusterWatchParts) {
     this.#parts = parts;
     parts.node.onTick((now) => {
-      if (this.#listeners.size > 0) this.#look(now);
+      if (this.#listeners.size > 0) this.#check(now);
       return this.#listeners.size > 0 && "again";
     });
   }
@@ -74,7 +74,7 @@ export class ClusterWatch {
     };
   }
 
-  #look(now: Instant): void {
+  #check(now: Instant): void {
     if (now >= this.#statusAt && !this.#isAsking) {
       this.#statusAt = after(now, statusMs);
       this.#isAsking = true;
@@ -82,23 +82,23 @@ export class ClusterWatch {
         this.#isAsking = false;
         this.#learn({ status });
       });
-      if (this.#parts.node.state.underWay.size > 0) this.#askForProgress(now);
+      if (this.#parts.node.state.underWay.size > 0) this.#requestProgress(now);
     }
     if (now < this.#trafficAt) return;
     this.#trafficAt = after(now, trafficMs);
-    this.#askForTraffic(now);
-    this.#parts.hotKeys.ask(after(now, answerMs), (answer) => {
-      this.#learn({ hotKeys: answer instanceof CacheError ? [] : answer.keys });
+    this.#requestTraffic(now);
+    this.#parts.hotKeys.ask(after(now, responseMs), (response) => {
+      this.#learn({ hotKeys: response instanceof CacheError ? [] : response.keys });
     });
   }
 
-  #askForProgress(now: Instant): void {
-    this.#parts.resharding.reports(after(now, answerMs), (_state, reports) => {
+  #requestProgress(now: Instant): void {
+    this.#parts.resharding.reports(after(now, responseMs), (_state, reports) => {
       this.#learn({ reports });
     });
   }
 
-  #askForTraffic(now: Instant): void {
+  #requestTraffic(now: Instant): void {
     const { node, history } = this.#parts;
     const { traffic } = this.#watched;
     const own = history.since(traffic.wantedOf(node.self));
@@ -110,21 +110,21 @@ export class ClusterWatch {
     traffic.countItemsOf(new Set(shards.map(({ primary }) => primary?.node)));
     for (const { id, state } of nodes.values()) {
       if (id === node.self || state === "GONE") continue;
-      const question = {
+      const request = {
         method,
-        payload: trafficQuestion.encode({ from: traffic.wantedOf(id) }),
-        deadline: earlier(after(now, answerMs), this.#trafficAt),
+        payload: trafficRequest.encode({ from: traffic.wantedOf(id) }),
+        deadline: earlier(after(now, responseMs), this.#trafficAt),
         decode: answer.decode,
       } as const;
       const take = traffic.take.bind(traffic);
-      askNodes(node.calls, [id], question, { take, done: () => undefined });
+      queryNodes(node.calls, [id], request, { take, done: () => undefined });
     }
   }
 
-  #learn(news: Partial<Watched>): void {
+  #learn(update: Partial<Watched>): void {
     if (this.#listeners.size === 0) return;
-    this.#watched = { ...this.#watched, ...news };
-    if (news.status !== undefined) for (const listener of [...this.#listeners]) listener();
+    this.#watched = { ...this.#watched, ...update };
+    if (update.status !== undefined) for (const listener of [...this.#listeners]) listener();
   }
 }
 

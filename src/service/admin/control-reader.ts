@@ -17,7 +17,7 @@ export type StateAge = {
 };
 
 /** Refusals that depend on the state of the cluster. All others depend only on the request. */
-const restsOnState: ReadonlySet<ErrorCode> = new Set([
+const dependsOnState: ReadonlySet<ErrorCode> = new Set([
   "BUDGET_EXCEEDED",
   "CONFLICT",
   "NAMESPACE_EXISTS",
@@ -27,7 +27,7 @@ const restsOnState: ReadonlySet<ErrorCode> = new Set([
 
 /** Marks a refusal as not final if no leader confirmed the state behind it. */
 export function refusalAsOf(error: CacheError, { confirmed }: StateAge): CacheError {
-  if (confirmed || !restsOnState.has(error.code)) return error;
+  if (confirmed || !dependsOnState.has(error.code)) return error;
   return new CacheError(
     "NO_LEADER",
     `${error.message} (may be out of date: no Raft leader has confirmed this node's state)`,
@@ -36,7 +36,7 @@ export function refusalAsOf(error: CacheError, { confirmed }: StateAge): CacheEr
 }
 
 /** The index that the leader confirmed, or undefined if it does not lead. */
-export const readIndexAnswer = message(optional(counter()));
+export const readIndexResponse = message(optional(counter()));
 
 const nothing = new Uint8Array(0);
 /** Milliseconds that a read waits for the leader before it uses the local state. */
@@ -54,7 +54,7 @@ export class ControlReader {
     this.#ledAt = node.options.ports.clock.now();
     node.calls.serve("read-index", ({ reply }) => {
       node.readIndex((index) => {
-        reply(readIndexAnswer.encode(index));
+        reply(readIndexResponse.encode(index));
       });
     });
     node.onTick((now) => {
@@ -99,14 +99,14 @@ export class ControlReader {
       done(undefined);
       return;
     }
-    const question = {
+    const request = {
       to: leader,
       method: "read-index",
       payload: nothing,
       deadline,
-      decode: readIndexAnswer.decode,
+      decode: readIndexResponse.decode,
     } as const;
-    this.#node.calls.call(question, (outcome) => {
+    this.#node.calls.call(request, (outcome) => {
       done(outcome.kind === "answered" ? outcome.answer : undefined);
     });
   }

@@ -21,7 +21,7 @@ export class DelayMeter {
   /** The newest first. */
   readonly #seconds = Array.from({ length: windowSeconds.eventLoop }, () => new Second());
   #current = new Second();
-  #begunAt: Instant = longAgo;
+  #startedAt: Instant = longAgo;
 
   queued(ms: Duration): void {
     this.#current.queueMs = Math.max(this.#current.queueMs, Math.min(ms, queueMsMax));
@@ -36,11 +36,11 @@ export class DelayMeter {
     current.ticks++;
     current.lateMs += lateMs;
     current.replicationMs = Math.max(current.replicationMs, replicationMs);
-    if (now - this.#begunAt < 1000) return;
+    if (now - this.#startedAt < 1000) return;
     this.#seconds.pop();
     this.#seconds.unshift(current);
     this.#current = new Second();
-    this.#begunAt = now;
+    this.#startedAt = now;
   }
 
   report(): Omit<NodeDelays, "node"> {

@@ -14,7 +14,7 @@ import type { NodeReport } from "./node-report.js";
 export type HealthSources = {
   readonly state: ControlState;
   readonly leader: NodeId | undefined;
-  /** Who votes in the control plane, and whose vote nobody can cast. */
+  /** The control plane's voters, and those whose votes are lost. */
   readonly voters: readonly NodeId[];
   readonly lostVotes: readonly NodeId[];
   /** What all nodes were asked just now. Without it, the leader's judgement in the log counts. */
@@ -24,7 +24,7 @@ export type HealthSources = {
   };
 };
 
-/** Whether the shard's copies are all in one region although writes are to survive its loss. */
+/** Whether the shard's replicas are all in one region although writes are to survive its loss. */
 function isRefusing(
   { inSync, epoch }: ControlState["shards"][number],
   { nodes, settings }: ControlState,
@@ -38,17 +38,17 @@ export function healthFacts(sources: HealthSources): HealthFacts {
   const { state, leader, voters, lostVotes, asked } = sources;
   const { nodes, shards, settings } = state;
   const members = [...nodes.values()].filter((node) => node.state !== "GONE");
-  const answers = (id: NodeId): boolean => {
+  const isResponsive = (id: NodeId): boolean => {
     const record = nodes.get(id);
-    // A node that is shut out may answer all the same, but nothing there counts.
+    // A fenced node may still respond, but its data does not count.
     if (record === undefined || record.state === "GONE" || record.state === "FENCED") return false;
     return asked === undefined || asked.reports.has(id);
   };
   const isThere = ({ node, incarnation }: Member): boolean =>
-    answers(node) && nodes.get(node)?.incarnation === incarnation;
+    isResponsive(node) && nodes.get(node)?.incarnation === incarnation;
   const serves = ({ id, primary }: (typeof shards)[number]): boolean =>
     asked === undefined ? primary !== undefined && isThere(primary) : asked.serving.has(id);
-  // One node alone lacks the second copy, too: there is only one of everything.
+  // One node alone lacks the second replica, too: there is only one of everything.
   const possible = Math.max(2, members.filter(holdsItems).length);
   const wanted = Math.min(settings.copies, possible);
   const unserved = shards.filter((shard) => !serves(shard)).map(({ id }) => id);
@@ -75,11 +75,11 @@ export function healthFacts(sources: HealthSources): HealthFacts {
       [...(asked?.reports.values() ?? [])].flatMap(({ links }) => links ?? []),
     ),
     members: members.map(({ id }) => id),
-    silent: members.filter(({ id }) => !answers(id)).map(({ id }) => id),
+    silent: members.filter(({ id }) => !isResponsive(id)).map(({ id }) => id),
     locations: members,
     hasLeader: leader !== undefined,
     voters,
-    silentVoters: voters.filter((id) => !answers(id)),
+    silentVoters: voters.filter((id) => !isResponsive(id)),
     lostVotes,
     delays: [...(asked?.reports ?? [])].flatMap(([node, { delays }]) =>
       delays ? { node, ...delays } : [],

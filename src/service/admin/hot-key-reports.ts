@@ -18,8 +18,8 @@ import { type NodeId, nodeName, type ShardId } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
 import { OneSlots } from "../one-slots.js";
 import type { AdminService } from "./admin-service.js";
-import { askNodes } from "./ask-nodes.js";
 import { refusalAsOf, type StateAge } from "./control-reader.js";
+import { queryNodes } from "./query-nodes.js";
 
 /** As in HotKey of admin.proto. */
 const report = struct({
@@ -38,7 +38,7 @@ const report = struct({
   keptNear: flag,
 });
 export type HotKeyReport = ValueOf<typeof report>;
-const hotKeysAnswer = message(
+const hotKeysResponse = message(
   struct({
     /** The part of the last second in which the node was working. */
     busyPermille: counter(),
@@ -56,7 +56,7 @@ export type HotKeysOfAll = {
 };
 
 /** Milliseconds that other nodes have to answer. */
-const answerMs = 1000;
+const responseMs = 1000;
 /** The first cluster version in which all nodes can be asked. */
 const neededVersion = 2;
 
@@ -72,12 +72,12 @@ export class HotKeyReports {
     this.#admin = options.admin;
     this.#node.calls.serve("hot-keys", ({ reply }) => {
       const busyPermille = Math.round(1000 * this.#node.hotKeys.busy);
-      reply(hotKeysAnswer.encode({ busyPermille, keys: this.#own() }));
+      reply(hotKeysResponse.encode({ busyPermille, keys: this.#own() }));
     });
   }
 
   /** Asks all nodes and answers within about a second. */
-  ask(deadline: Instant, respond: (answer: HotKeysOfAll | CacheError) => void): void {
+  ask(deadline: Instant, respond: (response: HotKeysOfAll | CacheError) => void): void {
     this.#admin.read(deadline, (state, asOf) => {
       const { self, calls, options } = this.#node;
       const others = [...state.nodes.values()]
@@ -91,16 +91,16 @@ export class HotKeyReports {
       }
       const keys = [...this.#own()];
       const busy = new Map([[self, this.#node.hotKeys.busy]]);
-      const question = {
+      const request = {
         method: "hot-keys",
         payload: new Uint8Array(0),
-        deadline: earlier(deadline, after(options.ports.clock.now(), answerMs)),
-        decode: hotKeysAnswer.decode,
+        deadline: earlier(deadline, after(options.ports.clock.now(), responseMs)),
+        decode: hotKeysResponse.decode,
       } as const;
-      askNodes(calls, others, question, {
-        take: (from, answer) => {
-          keys.push(...answer.keys);
-          busy.set(from, answer.busyPermille / 1000);
+      queryNodes(calls, others, request, {
+        take: (from, response) => {
+          keys.push(...response.keys);
+          busy.set(from, response.busyPermille / 1000);
         },
         done: (silent) => {
           keys.sort((a, b) => b.weightPermille - a.weightPermille);

@@ -31,11 +31,11 @@ export type HotNodeOffloadOptions = {
 };
 
 const everyMs = 2000;
-/** The same after a look at which no node was busier than this. */
+/** The same after a check at which no node was busier than this. */
 const idleMs = 6000;
 const idleBelow = 0.03;
-/** A node is relieved after so many looks in a row at which it needed it. */
-const looksNeeded = 4;
+/** A node is offloaded after needing it in this many consecutive checks. */
+const checksNeeded = 4;
 /** A node needs relief when it is this busy, and hot keys take this part of its ability. */
 const busyFrom = 0.6;
 const hotFrom = 0.25;
@@ -83,7 +83,7 @@ export class HotNodeOffload {
   /** At how many looks in a row each node needed relief. */
   readonly #looks = new Map<NodeId, number>();
   /** Shards that were handed over, the epoch since then, and where they belong. */
-  readonly #lent = new Map<ShardId, { readonly home: NodeId; readonly epoch: Epoch }>();
+  readonly #offloaded = new Map<ShardId, { readonly home: NodeId; readonly epoch: Epoch }>();
 
   constructor(options: HotNodeOffloadOptions) {
     this.#options = options;
@@ -96,61 +96,65 @@ export class HotNodeOffload {
     this.#nextAt = after(now, everyMs);
     if (node.leader !== node.self) {
       this.#looks.clear();
-      this.#lent.clear();
+      this.#offloaded.clear();
       return;
     }
-    hotKeys.ask(after(now, everyMs), (answer) => {
-      if (node.leader !== node.self || answer instanceof CacheError) return;
-      const isIdle = [...answer.busy.values()].every((busy) => busy < idleBelow);
-      if (isIdle && answer.keys.length + this.#lent.size === 0) this.#nextAt = after(now, idleMs);
-      this.#judge(answer, now);
+    hotKeys.ask(after(now, everyMs), (response) => {
+      if (node.leader !== node.self || response instanceof CacheError) return;
+      const isIdle = [...response.busy.values()].every((busy) => busy < idleBelow);
+      if (isIdle && response.keys.length + this.#offloaded.size === 0)
+        this.#nextAt = after(now, idleMs);
+      this.#evaluate(response, now);
     });
   }
 
-  #judge(answer: HotKeysOfAll, now: Instant): void {
-    const work = workOf(answer);
+  #evaluate(response: HotKeysOfAll, now: Instant): void {
+    const work = workOf(response);
     let inNeed: NodeId | undefined;
     for (const [id, one] of work) {
       const looks = needsOffload(one) ? (this.#looks.get(id) ?? 0) + 1 : 0;
       this.#looks.set(id, looks);
-      if (looks >= looksNeeded) inNeed ??= id;
+      if (looks >= checksNeeded) inNeed ??= id;
     }
     const { state } = this.#options.node;
     if (state.underWay.size > 0) return;
     this.#adopt(state);
-    const back = this.#backHome(state, work);
+    const back = this.#moveBack(state, work);
     if (back !== undefined) this.#handOver(back, true, now);
-    else if (inNeed !== undefined) this.#relieve(inNeed, work, now);
+    else if (inNeed !== undefined) this.#offloadFrom(inNeed, work, now);
   }
 
-  #relieve(from: NodeId, work: ReadonlyMap<NodeId, NodeWork>, now: Instant): void {
+  #offloadFrom(from: NodeId, work: ReadonlyMap<NodeId, NodeWork>, now: Instant): void {
     this.#options.resharding.reports(after(now, everyMs), (state, reports) => {
       const requests = new Map([...reports].map(([shard, one]) => [shard, one.requests]));
-      const relief = offloadOf(from, state, work, requests);
-      if (relief !== undefined) this.#handOver(relief, false, now);
+      const offload = offloadOf(from, state, work, requests);
+      if (offload !== undefined) this.#handOver(offload, false, now);
     });
   }
 
-  /** Takes over what an earlier leader had lent. */
+  /** Adopts the shards that an earlier leader offloaded. */
   #adopt({ shards }: ControlState): void {
     for (const { id, epoch, chosen } of shards) {
-      if (chosen?.why === "hot key") this.#lent.set(id, { home: chosen.over, epoch });
+      if (chosen?.why === "hot key") this.#offloaded.set(id, { home: chosen.over, epoch });
     }
   }
 
-  /** A lent shard whose home has cooled. Shards that something else has moved are forgotten. */
-  #backHome(state: ControlState, work: ReadonlyMap<NodeId, NodeWork>): Offload | undefined {
-    for (const [id, { home, epoch }] of this.#lent) {
+  /**
+   * An offloaded shard whose original node is no longer busy. Shards that something else has moved
+   * are forgotten.
+   */
+  #moveBack(state: ControlState, work: ReadonlyMap<NodeId, NodeWork>): Offload | undefined {
+    for (const [id, { home, epoch }] of this.#offloaded) {
       const shard = state.shards[id];
       const isOurs = shard?.epoch === epoch && state.nodes.get(home)?.state === "ACTIVE";
       if (!isOurs || shard.primary === undefined) {
-        this.#lent.delete(id);
+        this.#offloaded.delete(id);
         continue;
       }
       const isReady = shard.inSync.some(({ node }) => node === home);
       const own = work.get(home);
       if (!isReady || own === undefined || own.hot >= cooledBelow) continue;
-      this.#lent.delete(id);
+      this.#offloaded.delete(id);
       return { shard: id, from: shard.primary.node, to: home };
     }
     return undefined;
@@ -170,7 +174,7 @@ export class HotNodeOffload {
       });
       const record = node.state.shards[shard];
       if (!ok || isBack || record?.primary?.node !== to) return;
-      this.#lent.set(shard, { home: from, epoch: record.epoch });
+      this.#offloaded.set(shard, { home: from, epoch: record.epoch });
     });
   }
 }

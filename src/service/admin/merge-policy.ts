@@ -5,7 +5,7 @@ import type { Duration, Instant } from "../../base/time.js";
 import type { ShardId } from "../../model/ids.js";
 import {
   type LoadedShard,
-  type Look,
+  type LoadSample,
   type SplitPolicyOptions,
   splitLimits,
 } from "./split-policy.js";
@@ -36,9 +36,9 @@ export class MergePolicy {
   }
 
   /** The shards to merge now. */
-  next(look: Look, now: Instant): MergeChoice | undefined {
+  next(sample: LoadSample, now: Instant): MergeChoice | undefined {
     const { smallMs = dayMs } = this.#options;
-    const pairs = (look.isAutomatic ? this.#smallPairs(look) : []).map(([lower, upper]) => {
+    const pairs = (sample.isAutomatic ? this.#smallPairs(sample) : []).map(([lower, upper]) => {
       const slots = `${lower.shard.slots.lo} ${upper.shard.slots.hi}`;
       return { slots, since: this.#smallSince.get(slots) ?? now, lower, upper };
     });
@@ -51,9 +51,9 @@ export class MergePolicy {
     return { shard: due.lower.shard.id, other: due.upper.shard.id, reason };
   }
 
-  #smallPairs(look: Look): readonly (readonly [LoadedShard, LoadedShard])[] {
-    const limits = splitLimits(look, this.#options);
-    const inOrder = look.loads.toSorted((a, b) => a.shard.slots.lo - b.shard.slots.lo);
+  #smallPairs(sample: LoadSample): readonly (readonly [LoadedShard, LoadedShard])[] {
+    const limits = splitLimits(sample, this.#options);
+    const inOrder = sample.loads.toSorted((a, b) => a.shard.slots.lo - b.shard.slots.lo);
     return inOrder.flatMap((upper, at) => {
       const lower = inOrder[at - 1];
       if (lower === undefined || upper.shard.isSplitOff !== true) return [];
@@ -65,7 +65,7 @@ export class MergePolicy {
   }
 }
 
-/** A merge moves copies, and an operator wants these where they are. */
+/** A merge moves replicas, and an operator wants these where they are. */
 function isPlaced({ shard }: LoadedShard): boolean {
   return shard.chosen !== undefined || shard.pinned !== undefined;
 }

@@ -23,17 +23,17 @@ import {
   sumOfCounts,
 } from "../../model/statistics/namespace-stats.js";
 import type { AdminService } from "./admin-service.js";
-import { askNodes } from "./ask-nodes.js";
 import { refusalAsOf, type StateAge } from "./control-reader.js";
+import { queryNodes } from "./query-nodes.js";
 
-const question = struct({
+const requestShape = struct({
   /** Empty = all namespaces. */
   namespace: text(),
   /** Whether to report each shard's counters, besides the sums. */
   byShard: flag,
 });
-type StatsQuestion = ValueOf<typeof question>;
-export const statsQuestion = message(question);
+type StatsRequest = ValueOf<typeof requestShape>;
+export const statsRequest = message(requestShape);
 
 const row = struct({
   namespace: text(),
@@ -42,7 +42,7 @@ const row = struct({
   counts: namespaceCounts,
 });
 export type StatsRow = ValueOf<typeof row>;
-export const statsAnswer = message(list(row));
+export const statsResponse = message(list(row));
 
 /** Sorted by namespace and shard. The sums lack the nodes that did not answer. */
 export type Statistics = {
@@ -52,7 +52,7 @@ export type Statistics = {
 };
 
 /** Milliseconds that other nodes have to answer. */
-const answerMs = 1000;
+const responseMs = 1000;
 
 export class NamespaceStatistics {
   readonly #node: NodeDriver;
@@ -65,18 +65,18 @@ export class NamespaceStatistics {
     this.#node = options.node;
     this.#admin = options.admin;
     this.#node.calls.serve("namespace-stats", ({ payload, reply }) => {
-      reply(statsAnswer.encode(rowsOf(this.#node, statsQuestion.decode(payload))));
+      reply(statsResponse.encode(rowsOf(this.#node, statsRequest.decode(payload))));
     });
   }
 
   /** Asks all nodes and answers within about a second. UNKNOWN_NAMESPACE when there is none. */
   ask(
-    question: StatsQuestion,
+    request: StatsRequest,
     deadline: Instant,
-    respond: (answer: Statistics | CacheError) => void,
+    respond: (response: Statistics | CacheError) => void,
   ): void {
     this.#admin.read(deadline, (state, asOf) => {
-      const { namespace } = question;
+      const { namespace } = request;
       if (namespace !== "" && !state.namespaces.has(namespace)) {
         const error = new CacheError(
           "UNKNOWN_NAMESPACE",
@@ -90,17 +90,17 @@ export class NamespaceStatistics {
       const take = (rows: readonly StatsRow[]): void => {
         for (const row of rows) add(sums, row);
       };
-      take(rowsOf(this.#node, question));
+      take(rowsOf(this.#node, request));
       const others = [...state.nodes.values()]
         .filter((node) => node.id !== self && node.state !== "GONE")
         .map((node) => node.id);
       const call = {
         method: "namespace-stats",
-        payload: statsQuestion.encode(question),
-        deadline: earlier(deadline, after(options.ports.clock.now(), answerMs)),
-        decode: statsAnswer.decode,
+        payload: statsRequest.encode(request),
+        deadline: earlier(deadline, after(options.ports.clock.now(), responseMs)),
+        decode: statsResponse.decode,
       } as const;
-      askNodes(calls, others, call, {
+      queryNodes(calls, others, call, {
         take: (_from, rows) => take(rows),
         done: (silent) => {
           respond({ rows: [...sums.values()].sort(byNamespaceAndShard), silent, asOf });
@@ -110,7 +110,7 @@ export class NamespaceStatistics {
   }
 }
 
-/** The counters of a node since it started, including those of copies that it no longer has. */
+/** The counters of a node since it started, including those of replicas that it no longer has. */
 export function* countedBy(
   node: NodeDriver,
   isExact = false,
@@ -124,7 +124,7 @@ export function* countedBy(
     for (const stats of store.stats(isExact)) yield { shard, leads, stats };
   }
   const { namespaces } = node.state;
-  for (const { shard, stats } of node.options.engine.past()) {
+  for (const { shard, stats } of node.options.engine.retiredCounters()) {
     for (const one of stats) {
       // The counters of a deleted namespace do not count any more.
       if (namespaces.get(one.name)?.id === one.namespace) yield { shard, leads: false, stats: one };
@@ -132,7 +132,7 @@ export function* countedBy(
   }
 }
 
-/** The same, summed over shards: `times` copies with the same role have equal counters. */
+/** The same, summed over shards: `times` replicas with the same role have equal counters. */
 export function* countedByRole(
   node: NodeDriver,
   isExact = false,
@@ -143,7 +143,7 @@ export function* countedByRole(
 }> {
   const [led, others] = [new Map<NamespaceStats, number>(), new Map<NamespaceStats, number>()];
   for (const { leads, stats } of countedBy(node, isExact)) {
-    // All copies of an unused namespace share one object, and most copies are unused.
+    // All replicas of an unused namespace share one object, and most replicas are unused.
     const seen = leads ? led : others;
     seen.set(stats, (seen.get(stats) ?? 0) + 1);
   }
@@ -152,17 +152,17 @@ export function* countedByRole(
 }
 
 /** This node's part of the sums. Items count only at their primary. */
-function rowsOf(node: NodeDriver, question: StatsQuestion): readonly StatsRow[] {
+function rowsOf(node: NodeDriver, request: StatsRequest): readonly StatsRow[] {
   const sums = new Map<string, StatsRow>();
   const isWanted = ({ name }: NamespaceStats): boolean =>
-    question.namespace === "" || question.namespace === name;
+    request.namespace === "" || request.namespace === name;
   // DBSIZE must count all keys of an atomic operation.
   for (const { leads, stats, times } of countedByRole(node, true)) {
     if (!isWanted(stats)) continue;
     const row = { namespace: stats.name, shard: undefined, counts: countsOf(stats, leads) };
     add(sums, row, times);
   }
-  if (!question.byShard) return [...sums.values()];
+  if (!request.byShard) return [...sums.values()];
   for (const { shard, leads, stats } of countedBy(node)) {
     if (isWanted(stats))
       add(sums, { namespace: stats.name, shard, counts: countsOf(stats, leads) });

@@ -3,9 +3,9 @@
 import {
   counter,
   flag,
-  lackable,
   list,
   message,
+  omittable,
   optional,
   since,
   struct,
@@ -40,9 +40,9 @@ const report = struct({
   bytesUsed: counter(),
   /** Shards that the node serves as primary with a valid lease. */
   serving: list(counter<ShardId>()),
-  delays: lackable(since(fullReportsSince, optional(delays), undefined), undefined),
-  disk: lackable(since(fullReportsSince, optional(disk), undefined), undefined),
-  links: lackable(since(fullReportsSince, optional(list(linkHealth)), undefined), undefined),
+  delays: omittable(since(fullReportsSince, optional(delays), undefined), undefined),
+  disk: omittable(since(fullReportsSince, optional(disk), undefined), undefined),
+  links: omittable(since(fullReportsSince, optional(list(linkHealth)), undefined), undefined),
 });
 export type NodeReport = ValueOf<typeof report>;
 

@@ -19,10 +19,10 @@ import {
   type AdminServiceOptions,
   type Changed,
   type ChangeTerms,
-  rehearsed,
+  dryRunResult,
   rememberedOf,
 } from "./admin-service.js";
-import type { ChangesEverywhere } from "./changes-everywhere.js";
+import type { ChangePropagation } from "./change-propagation.js";
 import type { ClusterAdmin } from "./cluster-admin.js";
 import { keepAccess, keepRiskySettings, ownershipWarnings } from "./policy-safeguards.js";
 
@@ -53,7 +53,7 @@ type Respond<T> = (result: T | CacheError) => void;
 type Parts = {
   readonly admin: Pick<AdminService, "read">;
   readonly cluster: Pick<ClusterAdmin, "prepare">;
-  readonly users: Pick<ChangesEverywhere, "change">;
+  readonly users: Pick<ChangePropagation, "change">;
   readonly hasKeys: NonNullable<AdminServiceOptions["hasKeys"]>;
 };
 
@@ -152,12 +152,12 @@ function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError 
     return invalid([`a policy can have at most ${namespacesMax} namespaces and ${usersMax} users`]);
   }
   const { namespaces = [], users = [] } = policy;
-  const kept = request.force ? undefined : keepRiskySettings(namespaces, state.namespaces);
+  const retained = request.force ? undefined : keepRiskySettings(namespaces, state.namespaces);
   const spared = prunesUsers ? keepAccess(users, state.users, request.caller) : undefined;
-  const warnings = [...(kept?.warnings ?? []), ...(spared?.warnings ?? [])];
+  const warnings = [...(retained?.warnings ?? []), ...(spared?.warnings ?? [])];
   const { problems, ...parsed } = parsePolicy({
     ...policy,
-    namespaces: kept?.entries ?? namespaces,
+    namespaces: retained?.entries ?? namespaces,
     users: spared?.entries ?? users,
   });
   // A kept setting may conflict with one that the policy changes.
@@ -171,7 +171,7 @@ function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError 
   const declared: ApplyPolicy = { kind: "apply-policy", ...parsed, settings: wanted, ...pruning };
   const discards = endangeredBy(declared, state.namespaces).map(({ id }) => id);
   const command = { ...declared, discards };
-  const after = rehearsed(state, command);
+  const after = dryRunResult(state, command);
   if (after instanceof CacheError) {
     const message = [after.message, ...warnings].slice(0, problemsMax).join("; ");
     return new CacheError(after.code, message);

@@ -23,7 +23,7 @@ export type Safeguarded<T> = {
 
 const defaults = configTexts(newNamespaceConfig);
 
-/** Adds the present values of omitted settings whose reset could lose data. */
+/** Adds the current values of omitted settings whose reset could lose data. */
 export function keepRiskySettings(
   declared: readonly PolicyNamespace[],
   namespaces: ControlState["namespaces"],
@@ -69,9 +69,9 @@ export function ownershipWarnings(
   const overridden = policy.namespaces.flatMap(({ name, config }) => {
     const present = namespaces.get(name);
     if (present?.overridden === undefined) return [];
-    const kept = { ...config, ...overridingValues(withOverridesUnder(present, config)) };
+    const retained = { ...config, ...overridingValues(withOverridesUnder(present, config)) };
     const declared = configTexts(config);
-    return Object.entries(configTexts(kept))
+    return Object.entries(configTexts(retained))
       .filter(([field, text]) => text !== declared[field])
       .map(([field, text]) => `namespaces.${name}: keeping ${field}=${text} from CONFIG SET`);
   });

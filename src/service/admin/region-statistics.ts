@@ -4,26 +4,26 @@ import { counter, message, optional, struct, type ValueOf } from "../../base/sha
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { NodeId } from "../../model/ids.js";
-import { askNodes } from "./ask-nodes.js";
+import { queryNodes } from "./query-nodes.js";
 
 const nodeCounts = struct({
   copyReads: counter(),
-  /** undefined = some copy cannot prove its age, or there is none. */
+  /** undefined = some replica cannot prove its age, or there is none. */
   stalenessMs: optional(counter()),
-  /** Copies here whose primary is elsewhere. */
+  /** Replicas here whose primary is elsewhere. */
   copies: counter(),
   sentBytes: counter(),
 });
 export type RegionCounts = ValueOf<typeof nodeCounts>;
-const regionQuestion = message(struct({}));
-const regionAnswer = message(nodeCounts);
+const regionRequest = message(struct({}));
+const regionResponse = message(nodeCounts);
 
 export type RegionRow = RegionCounts & { readonly region: string; readonly nodes: number };
 
-/** The first cluster version whose nodes know the question. */
+/** The first cluster version whose nodes know the request. */
 const version = 2;
 /** Milliseconds that other nodes have to answer. */
-const answerMs = 1000;
+const responseMs = 1000;
 
 /** The counters of this node. */
 export function regionCountsOf(node: NodeDriver): RegionCounts {
@@ -51,7 +51,7 @@ export class RegionStatistics {
 
   constructor(node: NodeDriver) {
     this.#node = node;
-    node.calls.serve("regions", ({ reply }) => reply(regionAnswer.encode(regionCountsOf(node))));
+    node.calls.serve("regions", ({ reply }) => reply(regionResponse.encode(regionCountsOf(node))));
   }
 
   /** Asks all nodes. Empty in a cluster with one region. */
@@ -72,13 +72,13 @@ export class RegionStatistics {
     const others = [...regions.keys()].filter((id) => id !== self);
     const call = {
       method: "regions",
-      payload: regionQuestion.encode({}),
-      deadline: earlier(deadline, after(options.ports.clock.now(), answerMs)),
-      decode: regionAnswer.decode,
+      payload: regionRequest.encode({}),
+      deadline: earlier(deadline, after(options.ports.clock.now(), responseMs)),
+      decode: regionResponse.decode,
     } as const;
     const sorted = (): RegionRow[] =>
       [...rows.values()].sort((a, b) => (a.region < b.region ? -1 : 1));
-    askNodes(calls, others, call, { take, done: () => respond(sorted()) });
+    queryNodes(calls, others, call, { take, done: () => respond(sorted()) });
   }
 }
 

@@ -3,7 +3,7 @@
 
 import { after, type Instant } from "../../base/time.js";
 import { type Command, firstVersionOf, type MoveItem } from "../../control/commands/command.js";
-import { mergeObstacle } from "../../control/commands/merges.js";
+import { mergeBlocker } from "../../control/commands/merges.js";
 import { type PlannedMove, planRebalance } from "../../control/leader/placement/rebalance.js";
 import type { ControlState, NodeRecord } from "../../control/state/control-state.js";
 import { cutOf, type OperationRecord } from "../../control/state/operation.js";
@@ -13,22 +13,22 @@ import { CacheError } from "../../model/cache-error.js";
 import { needsVersion } from "../../model/cluster-version.js";
 import { isNodeId, type NodeId, type ShardId, type Slot, slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { copiesOf, type Member, type Shard } from "../../model/shard-map.js";
+import { type Member, replicasOf, type Shard } from "../../model/shard-map.js";
 import { DrainCheck } from "../memory/drain-check.js";
 import {
   type AdminService,
   type Changed,
   type ChangeTerms,
-  rehearsed,
+  dryRunResult,
   rememberedOf,
 } from "./admin-service.js";
-import { askNodes } from "./ask-nodes.js";
 import { refusalAsOf, type StateAge } from "./control-reader.js";
+import { queryNodes } from "./query-nodes.js";
 import {
   type ShardReport,
   shardReports,
-  transferAnswer,
-  transferQuestion,
+  transferRequest,
+  transferResponse,
 } from "./transfer-report.js";
 
 /** The plan of a rebalance. */
@@ -63,12 +63,12 @@ export class Resharding {
     this.#admin = options.admin;
     this.#drains = new DrainCheck(options.node);
     this.#node.calls.serve("transfers", ({ payload, reply }) => {
-      const only = payload.length === 0 ? undefined : new Set(transferQuestion.decode(payload));
-      reply(transferAnswer.encode(shardReports(this.#node, only)));
+      const only = payload.length === 0 ? undefined : new Set(transferRequest.decode(payload));
+      reply(transferResponse.encode(shardReports(this.#node, only)));
     });
   }
 
-  /** Moves a copy to another node; `from` empty = the primary's. */
+  /** Moves a replica to another node; `from` empty = the primary's. */
   moveShard(request: MoveRequest, options: ChangeTerms, respond: Respond): void {
     this.#make(options, respond, (state) => moveCommand(state, request));
   }
@@ -80,7 +80,7 @@ export class Resharding {
     respond: (plan: RebalancePlan | CacheError) => void,
   ): void {
     this.#plan(deadline, respond, (state) => {
-      const after = rehearsed(state, moveCommand(state, request));
+      const after = dryRunResult(state, moveCommand(state, request));
       if (after instanceof CacheError) throw after;
       const move = after.state.operations.get(after.result.value);
       return move?.kind === "move" ? [move] : [];
@@ -209,14 +209,14 @@ export class Resharding {
         if (primary !== undefined && only?.has(id) !== false) others.add(primary.node);
       }
       others.delete(this.#node.self);
-      const question = {
+      const request = {
         method: "transfers",
-        payload: only === undefined ? nothing : transferQuestion.encode([...only]),
+        payload: only === undefined ? nothing : transferRequest.encode([...only]),
         deadline: after(this.#node.options.ports.clock.now(), reportMs),
-        decode: transferAnswer.decode,
+        decode: transferResponse.decode,
       } as const;
-      askNodes(this.#node.calls, [...others], question, {
-        take: (_from, answer) => take(answer),
+      queryNodes(this.#node.calls, [...others], request, {
+        take: (_from, response) => take(response),
         done: () => respond(state, reports, asOf),
       });
     });
@@ -243,14 +243,14 @@ export class Resharding {
   }
 }
 
-/** The present step of an operation, in a few words. */
+/** The current step of an operation, in a few words. */
 export function stepOf(operation: OperationRecord, state: ControlState): string {
   if (operation.kind === "split" && operation.phase === "queued") {
     const isPausing = cutOf(state.underWay, state.shards[operation.shard]) !== undefined;
     return isPausing ? "releasing" : "waiting";
   }
   if (operation.kind === "merge" && operation.phase === "queued") {
-    return mergeObstacle(state, operation) ?? "releasing";
+    return mergeBlocker(state, operation) ?? "releasing";
   }
   if (operation.kind !== "move" || operation.phase !== "moving") return operation.phase;
   const shard = state.shards[operation.shard];
@@ -263,12 +263,12 @@ export function stepOf(operation: OperationRecord, state: ControlState): string 
 function moveCommand(state: ControlState, request: MoveRequest): Command {
   const { shard: number, reason } = request;
   const shard = shardOf(state, number);
-  const copies = copiesOf(shard);
+  const replicas = replicasOf(shard);
   const from =
-    request.from === "" ? shard.primary : copies.find(({ node }) => node === request.from);
+    request.from === "" ? shard.primary : replicas.find(({ node }) => node === request.from);
   if (from === undefined) {
     const who = request.from === "" ? "no primary" : `no replica on "${request.from}"`;
-    const have = copies.map(({ node }) => node).join(", ") || "nobody";
+    const have = replicas.map(({ node }) => node).join(", ") || "nobody";
     throw new CacheError("CONFLICT", `shard ${number} has ${who}; its replicas are on ${have}`);
   }
   const items = [{ shard: shard.id, from, to: memberOf(nodeOf(state, request.to)) }];

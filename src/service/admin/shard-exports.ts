@@ -20,7 +20,7 @@ import type { StreamRecord } from "../../replication/message.js";
 import { encodeStreamRecord, roomFor } from "../../replication/stream-record.js";
 
 /** See ExportShardRequest. */
-export type ExportQuestion = {
+export type ExportRequest = {
   readonly namespaces: readonly string[];
   readonly slot: number;
   readonly session: string;
@@ -75,8 +75,8 @@ export class ShardExports {
   }
 
   /** @throws {CacheError} after which the caller has to begin the shard again */
-  next(question: ExportQuestion): ExportPart {
-    const session = question.session === "" ? this.#open(question) : this.#resume(question);
+  next(request: ExportRequest): ExportPart {
+    const session = request.session === "" ? this.#open(request) : this.#resume(request);
     const { driver, shard, ids } = session;
     const { clock } = this.#node.options.ports;
     const now = clock.now();
@@ -98,7 +98,7 @@ export class ShardExports {
     return { session: session.id, frames, lastSlot: shard.slots.hi, progress, done, ...position };
   }
 
-  #open({ namespaces, slot, clusterVersion }: ExportQuestion): Session {
+  #open({ namespaces, slot, clusterVersion }: ExportRequest): Session {
     const { state, options } = this.#node;
     if (clusterVersion < state.clusterVersion) {
       throw new CacheError(
@@ -144,7 +144,7 @@ export class ShardExports {
     throw new CacheError("NOT_ENOUGH_REPLICAS", text);
   }
 
-  #resume({ session: id, part, namespaces }: ExportQuestion): Session {
+  #resume({ session: id, part, namespaces }: ExportRequest): Session {
     const session = this.#sessions.get(id);
     // The caller's permissions were checked for the names in the request.
     if (session?.part !== part || session.names !== namespaces.join()) {

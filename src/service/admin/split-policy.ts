@@ -10,11 +10,11 @@ export type Load = { readonly bytes: number; readonly requestsPerSecond: number 
 export type LoadedShard = Load & {
   readonly shard: Pick<Shard, "id" | "slots" | "isSplitOff" | "chosen" | "pinned">;
   /** Whether its primary's node is busy, and no single hot key in this shard explains that. */
-  readonly isStrained: boolean;
+  readonly isOverloaded: boolean;
 };
 
 /** The cluster at one moment. */
-export type Look = {
+export type LoadSample = {
   readonly loads: readonly LoadedShard[];
   /** The memory of each node that holds items. */
   readonly memories: readonly number[];
@@ -23,7 +23,7 @@ export type Look = {
 };
 
 export type SplitPolicyOptions = {
-  /** `--split-above`: so many times the mean bytes or requests suffice, whatever else holds. */
+  /** `--split-above`: this many times the mean bytes or requests suffice, whatever else holds. */
   readonly above: number | undefined;
   /** Shards below this load are never split. */
   readonly floor?: Load | undefined;
@@ -35,9 +35,9 @@ export type SplitChoice = {
   readonly reason: string;
 };
 
-const usualFloor: Load = { bytes: 64 * 1024 * 1024, requestsPerSecond: 2000 };
-/** A shard is split after so many looks in a row at which it needed it. */
-const looksNeeded = 3;
+const defaultFloor: Load = { bytes: 64 * 1024 * 1024, requestsPerSecond: 2000 };
+/** A shard is split after needing it in this many consecutive checks. */
+const checksNeeded = 3;
 /** A hot shard has this many times the mean requests. */
 const hotTimes = 4;
 /** A node must have room for this many shards, or it cannot be given its exact share. */
@@ -61,36 +61,36 @@ export class SplitPolicy {
   readonly #rateBefore = new Map<ShardId, number>();
   #shards = 0;
 
-  constructor({ above, floor = usualFloor }: SplitPolicyOptions) {
+  constructor({ above, floor = defaultFloor }: SplitPolicyOptions) {
     this.#above = above;
     this.#floor = floor;
   }
 
   /** The shard to split now. The new shard is expected to get the next free id. */
-  next(look: Look): SplitChoice | undefined {
-    this.#forgetMerged(look);
+  next(sample: LoadSample): SplitChoice | undefined {
+    this.#forgetMerged(sample);
     const needs = [
-      ...this.#aboveMean(look),
-      ...this.#hot(look),
-      ...this.#few(look),
-      ...this.#large(look),
+      ...this.#aboveMean(sample),
+      ...this.#hot(sample),
+      ...this.#few(sample),
+      ...this.#large(sample),
     ]
-      .filter((need) => this.#canHelp(need, look))
+      .filter((need) => this.#canHelp(need, sample))
       .sort((a, b) => b.excess - a.excess);
     this.#looks = new Map(needs.map(({ shard }) => [shard, (this.#looks.get(shard) ?? 0) + 1]));
-    const due = needs.find(({ shard }) => (this.#looks.get(shard) ?? 0) >= looksNeeded);
+    const due = needs.find(({ shard }) => (this.#looks.get(shard) ?? 0) >= checksNeeded);
     if (due === undefined) return undefined;
     const { shard, measure, reason } = due;
     this.#looks = new Map([...this.#looks].filter(([id]) => id !== shard));
     if (measure === "requestsPerSecond") {
-      const rate = look.loads[shard]?.requestsPerSecond ?? 0;
-      for (const half of [shard, look.loads.length as ShardId]) this.#rateBefore.set(half, rate);
+      const rate = sample.loads[shard]?.requestsPerSecond ?? 0;
+      for (const half of [shard, sample.loads.length as ShardId]) this.#rateBefore.set(half, rate);
     }
     return { shard, measure, reason };
   }
 
   /** After a merge, ids stand for other slots. */
-  #forgetMerged({ loads }: Look): void {
+  #forgetMerged({ loads }: LoadSample): void {
     const isMerged = loads.length < this.#shards;
     this.#shards = loads.length;
     if (!isMerged) return;
@@ -98,7 +98,7 @@ export class SplitPolicy {
     this.#rateBefore.clear();
   }
 
-  #canHelp({ shard, measure }: Need, { loads }: Look): boolean {
+  #canHelp({ shard, measure }: Need, { loads }: LoadSample): boolean {
     const load = loads[shard];
     if (load === undefined || widthOf(load) === 1 || loads.length >= limits.shardsMax) return false;
     if (load[measure] < this.#floor[measure]) return false;
@@ -106,7 +106,7 @@ export class SplitPolicy {
     return measure === "bytes" || load.requestsPerSecond <= before * oneSlotShare;
   }
 
-  #aboveMean({ loads }: Look): readonly Need[] {
+  #aboveMean({ loads }: LoadSample): readonly Need[] {
     const times = this.#above;
     if (times === undefined) return [];
     return (["bytes", "requestsPerSecond"] as const).flatMap((measure) => {
@@ -116,31 +116,31 @@ export class SplitPolicy {
     });
   }
 
-  #hot(look: Look): readonly Need[] {
-    if (!hasRoom(look)) return [];
+  #hot(sample: LoadSample): readonly Need[] {
+    if (!hasRoom(sample)) return [];
     const measure = "requestsPerSecond";
-    const limit = hotTimes * meanOf(look.loads, measure);
+    const limit = hotTimes * meanOf(sample.loads, measure);
     const reason = `it has at least ${hotTimes} times the mean requests, on a busy node`;
-    const strained = look.loads.filter(({ isStrained }) => isStrained);
-    return beyond(strained, { measure, limit, reason });
+    const overloaded = sample.loads.filter(({ isOverloaded }) => isOverloaded);
+    return beyond(overloaded, { measure, limit, reason });
   }
 
-  #few({ isAutomatic, loads, memories }: Look): readonly Need[] {
+  #few({ isAutomatic, loads, memories }: LoadSample): readonly Need[] {
     if (!isAutomatic || loads.length >= shardsPerNodeMin * memories.length) return [];
     const measure = "requestsPerSecond";
     const reason = `its node is busy, and there are fewer than ${shardsPerNodeMin} shards per node`;
-    const strained = loads.filter(({ isStrained }) => isStrained);
-    return beyond(strained, { measure, limit: meanOf(loads, measure), reason });
+    const overloaded = loads.filter(({ isOverloaded }) => isOverloaded);
+    return beyond(overloaded, { measure, limit: meanOf(loads, measure), reason });
   }
 
-  #large(look: Look): readonly Need[] {
-    if (!hasRoom(look)) return [];
-    const { loads, memories } = look;
+  #large(sample: LoadSample): readonly Need[] {
+    if (!hasRoom(sample)) return [];
+    const { loads, memories } = sample;
     const limit = Math.min(...memories) / shardsPerMemory;
     // Keys spread evenly. Far more than the usual bytes of a slot stand in one slot, and stay so.
     const densities = loads.map((one) => one.bytes / widthOf(one)).sort((a, b) => a - b);
-    const usual = densities[densities.length >> 1] ?? 0;
-    const spread = loads.filter((one) => usual * widthOf(one) >= limit / 2);
+    const median = densities[densities.length >> 1] ?? 0;
+    const spread = loads.filter((one) => median * widthOf(one) >= limit / 2);
     const reason = "it fills more than an eighth of a node";
     return beyond(spread, { measure: "bytes", limit, reason });
   }
@@ -148,17 +148,17 @@ export class SplitPolicy {
 
 /** No shard with less than this is split automatically. */
 export function splitLimits(
-  { memories }: Look,
-  { above, floor = usualFloor }: SplitPolicyOptions,
+  { memories }: LoadSample,
+  { above, floor = defaultFloor }: SplitPolicyOptions,
 ): Load {
   const isByMemory = above === undefined && memories.length > 0;
   const large = isByMemory ? Math.min(...memories) / shardsPerMemory : 0;
   return { ...floor, bytes: Math.max(floor.bytes, large) };
 }
 
-function hasRoom({ isAutomatic, loads, memories }: Look): boolean {
-  const most = Math.max(shardsMax.atLeast, shardsMax.perNode * memories.length);
-  return isAutomatic && loads.length < most;
+function hasRoom({ isAutomatic, loads, memories }: LoadSample): boolean {
+  const max = Math.max(shardsMax.atLeast, shardsMax.perNode * memories.length);
+  return isAutomatic && loads.length < max;
 }
 
 function beyond(

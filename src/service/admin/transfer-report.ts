@@ -6,7 +6,7 @@ import type { NodeDriver } from "../../driver/node.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { counterOf } from "../../model/sequence.js";
 
-/** A copy that is being sent. */
+/** A replica that is being sent. */
 const transfer = struct({ to: text<NodeId>(), items: counter(), bytes: counter() });
 
 /** A shard's report from its primary. */
@@ -22,8 +22,8 @@ const shardReport = struct({
 export type ShardReport = ValueOf<typeof shardReport>;
 
 /** The shards to report on; no bytes = all. Released nodes ignore it, and report on all. */
-export const transferQuestion = message(list(counter<ShardId>()));
-export const transferAnswer = message(list(shardReport));
+export const transferRequest = message(list(counter<ShardId>()));
+export const transferResponse = message(list(shardReport));
 
 export function shardReports(
   node: NodeDriver,
@@ -40,7 +40,7 @@ export function shardReports(
       requests += one.hits + one.misses + one.stale + one.negative;
     }
     const transfers = copies
-      .filter((copy) => copy.state === "walking")
+      .filter((peer) => peer.state === "walking")
       .map(({ member, itemsWalked, bytesWalked }) => {
         return { to: member.node, items: itemsWalked, bytes: bytesWalked };
       });

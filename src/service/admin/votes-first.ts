@@ -5,11 +5,11 @@
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 
-/** Milliseconds between two questions to the leader, and for one of them. */
-const askEveryMs = 50;
-const askMs = 1000;
+/** Milliseconds between two requests to the leader, and for one of them. */
+const pollMs = 50;
+const requestMs = 1000;
 /** Milliseconds of the caller's time that are left for the change itself. */
-const restMs = 500;
+const pauseMs = 500;
 
 type Wait = {
   readonly home: string;
@@ -27,7 +27,7 @@ export class VotesFirst {
   constructor(node: NodeDriver) {
     this.#node = node;
     const isWaiting = () => this.#waits.size > 0;
-    node.onTick((now) => this.#look(now), isWaiting);
+    node.onTick((now) => this.#check(now), isWaiting);
     node.onStop(() => {
       for (const wait of this.#waits) this.#end(wait, "this node is stopping");
     });
@@ -36,13 +36,13 @@ export class VotesFirst {
   /** Calls `done` once: with an empty text when the votes suit it, or with what is missing. */
   moved(home: string, deadline: Instant, done: Wait["done"]): void {
     const now = this.#node.options.ports.clock.now();
-    const until = after(deadline, -restMs);
+    const until = after(deadline, -pauseMs);
     const wait = { home, until, done, nextAt: now, isAsking: false, missing: "" };
     this.#waits.add(wait);
-    this.#look(now);
+    this.#check(now);
   }
 
-  #look(now: Instant): void {
+  #check(now: Instant): void {
     for (const wait of this.#waits) {
       if (now >= wait.until) this.#end(wait, wait.missing || "the Raft leader is not responding");
       else if (!wait.isAsking && now >= wait.nextAt) this.#ask(wait, now);
@@ -51,8 +51,8 @@ export class VotesFirst {
 
   #ask(wait: Wait, now: Instant): void {
     wait.isAsking = true;
-    wait.nextAt = after(now, askEveryMs);
-    const deadline = earlier(wait.until, after(now, askMs));
+    wait.nextAt = after(now, pollMs);
+    const deadline = earlier(wait.until, after(now, requestMs));
     this.#node.voters.home.ask(wait.home, deadline, (missing) => {
       wait.isAsking = false;
       wait.missing = missing;

@@ -134,7 +134,7 @@ export class BatchView implements StepItems, StepItem {
     this.#exists ??= this.#lookUp();
     if (this.#isCounting && !this.#isCounted) {
       this.shard.store.countAgain(this.#route.id, this.#exists);
-      this.#noteCounted(this.#exists);
+      this.#recordCounted(this.#exists);
     }
     return this.#exists ? this : undefined;
   }
@@ -161,7 +161,7 @@ export class BatchView implements StepItems, StepItem {
     if (this.#isRead) decline();
     if (this.get(key) === undefined) return false;
     this.#expireIn(ttl);
-    if (isSooner(this.#expiry, this.#storedExpiry)) this.awaitCopies();
+    if (isSooner(this.#expiry, this.#storedExpiry)) this.awaitReplicas();
     this.change ??= "touch";
     return true;
   }
@@ -174,7 +174,7 @@ export class BatchView implements StepItems, StepItem {
     return existed;
   }
 
-  awaitCopies(): void {
+  awaitReplicas(): void {
     if (!this.shard.replica.acksAtOnce()) decline();
   }
 
@@ -224,7 +224,7 @@ export class BatchView implements StepItems, StepItem {
     return true;
   }
 
-  #noteCounted(isHit: boolean): void {
+  #recordCounted(isHit: boolean): void {
     this.#isCounted = true;
     this.#lookups.push({ shard: this.shard, isHit });
   }
@@ -237,7 +237,7 @@ export class BatchView implements StepItems, StepItem {
       : shard.lookUp(item, result, now, false);
     if (!isServed) decline();
     const { isHit } = result;
-    if (this.#isCounting) this.#noteCounted(isHit);
+    if (this.#isCounting) this.#recordCounted(isHit);
     else shard.store.uncount(this.#route.id, isHit);
     this.#storedExpiry = isHit ? result.expiresAt : -1;
     if (!isHit) return false;

@@ -10,10 +10,10 @@ import {
   type ImportNote,
   importsNamespace,
   noteKey,
-  type RelayAnswer,
-  type RelayQuestion,
-  relayAnswer,
-  relayQuestion,
+  type RelayRequest,
+  type RelayResponse,
+  relayRequest,
+  relayResponse,
 } from "../../model/relay.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Timers } from "../../ports/timers.js";
@@ -40,10 +40,10 @@ export type RelayTerms = {
   readonly isRead: boolean;
 };
 
-/** What the old server has said. */
-export type Relayed = Extract<RelayAnswer, { kind: "replies" | "item" | "keys" }>;
+/** The source server's reply. */
+export type Relayed = Extract<RelayResponse, { kind: "replies" | "item" | "keys" }>;
 
-/** Milliseconds between two looks at something that has no event. */
+/** The polling interval, in milliseconds, for conditions that have no event. */
 const pauseMs = 10;
 /** Milliseconds that a request must have left to be sent to an importer again. */
 const againMsMin = 300;
@@ -59,7 +59,7 @@ export class ImportGate {
     this.#parts = parts;
   }
 
-  /** undefined = no import is under way there. */
+  /** undefined = no import is in progress there. */
   phaseOf(namespace: string): ImportPhase | undefined {
     const namespaces = this.#parts.namespaces();
     if (this.#seen !== namespaces) {
@@ -117,34 +117,34 @@ export class ImportGate {
    * @param respond gets undefined if the cluster answers: it must then run the request at once
    */
   relay(
-    question: RelayQuestion,
+    request: RelayRequest,
     terms: RelayTerms,
-    respond: (answer: Relayed | CacheError | undefined) => void,
+    respond: (response: Relayed | CacheError | undefined) => void,
   ): void {
     const { namespace, deadline, isRead } = terms;
     const { workers, clock, timers } = this.#parts;
-    const task = { kind: "relay", question: relayQuestion.encode(question), isRead } as const;
+    const task = { kind: "relay", question: relayRequest.encode(request), isRead } as const;
     const attempt = (): void => {
       if (!this.relays(namespace)) respond(undefined);
-      else workers.ask(task, { namespace, deadline }, (end) => take(answerOf(end)));
+      else workers.ask(task, { namespace, deadline }, (end) => take(responseOf(end)));
     };
-    const take = (answer: RelayAnswer): void => {
-      if (answer.kind === "failed") respond(new CacheError(answer.code, answer.message));
-      else if (answer.kind === "switched") {
-        if (this.#versionOf(namespace) <= answer.configVersion) respond(undefined);
+    const take = (response: RelayResponse): void => {
+      if (response.kind === "failed") respond(new CacheError(response.code, response.message));
+      else if (response.kind === "switched") {
+        if (this.#versionOf(namespace) <= response.configVersion) respond(undefined);
         // A rollback may have begun since the importer said so.
         else timers.after(pauseMs, attempt);
-      } else if (answer.kind !== "again") respond(answer);
+      } else if (response.kind !== "again") respond(response);
       else if (deadline - clock.now() >= againMsMin) timers.after(pauseMs, attempt);
       else {
-        const what = `namespace ${namespace} is being imported, and ${answer.reason}`;
+        const what = `namespace ${namespace} is being imported, and ${response.reason}`;
         respond(new CacheError("ORIGIN_FAILED", `${what}; see cachectl import status`));
       }
     };
     attempt();
   }
 
-  /** Notes a write that runs in the cluster. Call the result when it has ended. */
+  /** Records a write that runs in the cluster. Call the result when it has ended. */
   beginWrite(namespace: string): () => void {
     const write = { namespace };
     this.#writes.add(write);
@@ -179,7 +179,7 @@ export class ImportGate {
   }
 }
 
-function answerOf(end: TaskEnd): RelayAnswer {
+function responseOf(end: TaskEnd): RelayResponse {
   if (end.kind === "failed") {
     const { code, message } = end.error;
     if (end.isUnused !== true) return { kind: "failed", code, message };
@@ -187,7 +187,7 @@ function answerOf(end: TaskEnd): RelayAnswer {
     return { kind: "again", reason };
   }
   try {
-    if (end.kind === "item") return relayAnswer.decode(end.value);
+    if (end.kind === "item") return relayResponse.decode(end.value);
   } catch {
     // The same as any other answer that does not fit.
   }

@@ -8,7 +8,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
 import { type DataReply, type DataRequest, isRead, waitMsOf } from "../../model/data-request.js";
 import { matchesGlob } from "../../model/glob.js";
-import type { RelayQuestion } from "../../model/relay.js";
+import type { RelayRequest } from "../../model/relay.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import { payloadBytes } from "../../model/step.js";
@@ -36,7 +36,7 @@ export type ImportedParts = {
 const relayedKinds = new Set(["get", "load", "fill", "set", "delete", "touch", "increment"]);
 /** Milliseconds that a step waits at once after the switch: the way back waits for its end. */
 const turnMs = 500;
-/** Milliseconds between two questions of a caller that waits for another's load. */
+/** Milliseconds between two requests of a caller that waits for another's load. */
 const loadPauseMs = 15;
 
 export class ImportedCache implements ClientCache {
@@ -84,11 +84,11 @@ export class ImportedCache implements ClientCache {
     const terms = { namespace: request.namespace, deadline, isRead: isRead(request) };
     const waitUntil = Math.min(clock.now() + waitMsOf(request), deadline - 2 * loadPauseMs);
     const attempt = (): void =>
-      gate.relay({ kind: "item", request }, terms, (answer) => {
-        if (answer === undefined) return this.#runHere(request, options, respond);
-        if (answer instanceof CacheError) return respond({ ok: false, error: answer });
-        if (answer.kind !== "item") return respond({ ok: false, error: unexpected() });
-        const { reply } = answer;
+      gate.relay({ kind: "item", request }, terms, (response) => {
+        if (response === undefined) return this.#runHere(request, options, respond);
+        if (response instanceof CacheError) return respond({ ok: false, error: response });
+        if (response.kind !== "item") return respond({ ok: false, error: unexpected() });
+        const { reply } = response;
         const isLoading = reply.kind === "get" && reply.status === "LOADING";
         if (!isLoading || clock.now() >= waitUntil || options.isWanted?.() === false) {
           return respond({ ok: true, reply: this.#withShard(request, reply) });
@@ -126,10 +126,10 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
       // No item of the old server has tags.
       if (!isRelayed || !result.ok || tags.length > 0) return respond(result);
       const terms = { namespace, deadline, isRead: false };
-      gate.relay({ kind: "delete", keys }, terms, (answer) => {
+      gate.relay({ kind: "delete", keys }, terms, (response) => {
         // The importer may have copied the items again before the switch.
-        if (answer === undefined) invalidate(invalidation, respond);
-        else respond(answer instanceof CacheError ? { ok: false, error: answer } : result);
+        if (response === undefined) invalidate(invalidation, respond);
+        else respond(response instanceof CacheError ? { ok: false, error: response } : result);
       });
     });
   };
@@ -152,16 +152,19 @@ export function importedKeys(keys: Pick<KeyScan, "scan">, parts: ImportedParts):
         return here(request, deadline, respond);
       }
       const terms = { namespace: request.namespace, deadline, isRead: true };
-      parts.gate.relay(scanQuestion(request), terms, (answer) => {
-        if (answer === undefined) here(request, deadline, respond);
-        else if (answer instanceof CacheError) respond(answer);
-        else respond(answer.kind === "keys" ? scanned(request, answer, parts.map()) : unexpected());
+      parts.gate.relay(scanRequest(request), terms, (response) => {
+        if (response === undefined) here(request, deadline, respond);
+        else if (response instanceof CacheError) respond(response);
+        else
+          respond(
+            response.kind === "keys" ? scanned(request, response, parts.map()) : unexpected(),
+          );
       });
     },
   };
 }
 
-function scanQuestion(request: KeyScanRequest): RelayQuestion {
+function scanRequest(request: KeyScanRequest): RelayRequest {
   const { count, prefix, type = "" } = request;
   const cursor = Math.max(0, request.cursor - cursorEnd);
   const pattern = request.pattern.length > 0 ? request.pattern : globOf(prefix);
@@ -170,17 +173,17 @@ function scanQuestion(request: KeyScanRequest): RelayQuestion {
 
 function scanned(
   { prefix, includes }: KeyScanRequest,
-  answer: Extract<Relayed, { kind: "keys" }>,
+  response: Extract<Relayed, { kind: "keys" }>,
   { shards, slotTable }: ShardMap,
 ): ScannedKeys {
-  const wanted = answer.keys.filter((key) => {
+  const wanted = response.keys.filter((key) => {
     const shard = shards[slotTable[slotOf(key)] ?? -1];
     const isIncluded = includes === undefined || (shard !== undefined && includes(shard.id));
     return isIncluded && (prefix.length === 0 || matchesGlob(globOf(prefix), key));
   });
   return {
     entries: wanted.map((key) => ({ key, head: emptyBytes })),
-    cursor: answer.cursor === 0 ? 0 : cursorEnd + answer.cursor,
+    cursor: response.cursor === 0 ? 0 : cursorEnd + response.cursor,
     isOfType: true,
   };
 }

@@ -20,13 +20,13 @@ import { type InvalidateShardRequest, slotRange } from "../../model/data-request
 import type { Epoch, MapVersion } from "../../model/ids.js";
 import type { Shard } from "../../model/shard-map.js";
 import { tagSkipsSince } from "../../model/tag-skips.js";
-import { type ForwardAnswer, forwardAnswer, forwardAnswerShape } from "../forward.js";
+import { type ForwardResponse, forwardResponse, forwardResponseShape } from "../forward.js";
 import { confirmedPart, type ReceiptPart } from "./receipt-part.js";
 
 /** What all shards are asked to do. */
 export type SharedRequest = Omit<InvalidateShardRequest, "slots">;
 
-export type FanOutQuestion = {
+export type FanOutRequest = {
   readonly request: SharedRequest;
   /** Whether a shard may confirm tags that it cannot hold without a record. */
   readonly maySkip: boolean;
@@ -34,7 +34,7 @@ export type FanOutQuestion = {
   readonly parts: readonly Pick<Shard, "epoch" | "slots">[];
 };
 
-const sentQuestion = struct({
+const sentRequest = struct({
   namespace: text(),
   tags: list(text()),
   /** Bit 0 = soft. From cluster version 4, bit 1 = local. From 5, bit 2 = gap, 3 = may skip. */
@@ -43,8 +43,8 @@ const sentQuestion = struct({
   parts: list(struct({ epoch: counter<Epoch>(), slots: slotRange })),
 });
 
-export const invalidateQuestion = message(
-  sentAs<FanOutQuestion, ValueOf<typeof sentQuestion>>(sentQuestion, {
+export const invalidateRequest = message(
+  sentAs<FanOutRequest, ValueOf<typeof sentRequest>>(sentRequest, {
     to({ request: { namespace, tags, soft, wait, local }, maySkip, parts }) {
       const flags =
         (soft ? 1 : 0) | (local ? 2 : 0) | (local === "gap" ? 4 : 0) | (maySkip ? 8 : 0);
@@ -66,15 +66,15 @@ export type PartResult = ReceiptPart | "refused" | "indeterminate";
  * The results are in the order of the question, and confirm a shard only at its epoch there. Under
  * another map version the primary may have counted other replicas, so nothing is delivered then.
  */
-type AnswerFormat = {
+type ResponseFormat = {
   readonly method: CallMethod;
   encode(parts: readonly ReceiptPart[], mapVersion: MapVersion): Uint8Array;
-  decode(payload: Uint8Array, asked: readonly Shard[], mapVersion: MapVersion): PartResult[];
+  decode(payload: Uint8Array, requested: readonly Shard[], mapVersion: MapVersion): PartResult[];
 };
 
 const status = { refused: 0, indeterminate: 1, confirmed: 2, delivered: 3 } as const;
 
-const currentFormat: AnswerFormat = {
+const currentFormat: ResponseFormat = {
   method: "invalidate-5",
   encode(parts, mapVersion) {
     const writer = new Writer(16 + 10 * parts.length).varint(mapVersion);
@@ -88,10 +88,10 @@ const currentFormat: AnswerFormat = {
     }
     return writer.finishPooled();
   },
-  decode(payload, asked, mapVersion) {
+  decode(payload, requested, mapVersion) {
     const reader = new Reader(payload);
     const isSameMap = reader.varint() === mapVersion;
-    const results = asked.map((shard): PartResult => {
+    const results = requested.map((shard): PartResult => {
       const code = reader.u8();
       if (code < status.confirmed) return code === status.refused ? "refused" : "indeterminate";
       const isDelivered = isSameMap && code === status.delivered;
@@ -104,54 +104,56 @@ const currentFormat: AnswerFormat = {
 
 // Up to cluster version 4, each result is a whole reply.
 
-export const invalidateAnswer = message(
+export const invalidateResponse = message(
   list(
-    sentAs<ForwardAnswer, Uint8Array>(bytes, {
-      to: forwardAnswer.encode,
-      from: forwardAnswer.decode,
+    sentAs<ForwardResponse, Uint8Array>(bytes, {
+      to: forwardResponse.encode,
+      from: forwardResponse.decode,
     }),
   ),
 );
-const answerOf4 = message(
-  list(struct({ answer: forwardAnswerShape, isDelivered: flag })),
+const responseOf4 = message(
+  list(struct({ answer: forwardResponseShape, isDelivered: flag })),
   undefined,
   4,
 );
 
-function wholeReply(part: ReceiptPart, mapVersion: MapVersion): ForwardAnswer {
+function wholeReply(part: ReceiptPart, mapVersion: MapVersion): ForwardResponse {
   const { shard, slots, epoch, sequence, achieved, error } = part;
   if (error !== undefined) return { ok: false, error, shard: undefined };
   const fence = { shard, epoch: epoch as Epoch, mapVersion, sequence };
   return { ok: true, reply: { kind: "invalidate", slots, sequence, achieved, fence } };
 }
 
-function resultOf(answer: ForwardAnswer, deliveredAt?: MapVersion): PartResult {
-  if (!answer.ok) return answer.error.outcome;
-  if (answer.reply.kind !== "invalidate") return "indeterminate";
-  const { fence, slots, achieved } = answer.reply;
+function resultOf(response: ForwardResponse, deliveredAt?: MapVersion): PartResult {
+  if (!response.ok) return response.error.outcome;
+  if (response.reply.kind !== "invalidate") return "indeterminate";
+  const { fence, slots, achieved } = response.reply;
   const shard = { id: fence.shard, epoch: fence.epoch, slots };
   return confirmedPart(shard, fence.sequence, achieved, fence.mapVersion === deliveredAt);
 }
 
-const formatOf4: AnswerFormat = {
+const formatOf4: ResponseFormat = {
   method: "invalidate-4",
   encode: (parts, at) =>
-    answerOf4.encode(
+    responseOf4.encode(
       parts.map((one) => ({ answer: wholeReply(one, at), isDelivered: one.isDelivered })),
     ),
   decode: (payload, _asked, at) =>
-    answerOf4.decode(payload).map((one) => resultOf(one.answer, one.isDelivered ? at : undefined)),
+    responseOf4
+      .decode(payload)
+      .map((one) => resultOf(one.answer, one.isDelivered ? at : undefined)),
 };
 
-const firstFormat: AnswerFormat = {
+const firstFormat: ResponseFormat = {
   method: "invalidate",
-  encode: (parts, at) => invalidateAnswer.encode(parts.map((part) => wholeReply(part, at))),
-  decode: (payload) => invalidateAnswer.decode(payload).map((answer) => resultOf(answer)),
+  encode: (parts, at) => invalidateResponse.encode(parts.map((part) => wholeReply(part, at))),
+  decode: (payload) => invalidateResponse.decode(payload).map((response) => resultOf(response)),
 };
 
-export const answerFormats: readonly AnswerFormat[] = [firstFormat, formatOf4, currentFormat];
+export const responseFormats: readonly ResponseFormat[] = [firstFormat, formatOf4, currentFormat];
 
-export function answerFormatOf(clusterVersion: number): AnswerFormat {
+export function responseFormatOf(clusterVersion: number): ResponseFormat {
   if (clusterVersion >= tagSkipsSince) return currentFormat;
   return clusterVersion === 4 ? formatOf4 : firstFormat;
 }

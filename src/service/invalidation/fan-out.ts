@@ -14,25 +14,25 @@ import { DirectCall } from "../direct-call.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { hasFailed, resendTimer } from "../resends.js";
 import {
-  answerFormatOf,
-  answerFormats,
-  type FanOutQuestion,
-  invalidateQuestion,
+  type FanOutRequest,
+  invalidateRequest,
   type PartResult,
+  responseFormatOf,
+  responseFormats,
   type SharedRequest,
 } from "./fan-out-message.js";
 import type { ReachObserver } from "./reach.js";
 import { confirmedPart, partOf, type ReceiptPart } from "./receipt-part.js";
 
 /** Called with the result for the slots at an index of the question. */
-type Heard = (part: ReceiptPart, asked: SlotRange, at: number) => void;
+type OnResponse = (part: ReceiptPart, requested: SlotRange, at: number) => void;
 
 type Observer = Pick<ReachObserver, "concernsOthers" | "isDelivered">;
 
 const anyEpoch = 0;
 
 /** Milliseconds that a node has for its parts. Those that it fails are tried one by one. */
-const answerMs = 1000;
+const responseMs = 1000;
 /** The share of the asker's time that the node may use: a stuck shard must not hide others. */
 const servedShare = 0.9;
 
@@ -46,14 +46,14 @@ export class FanOut {
     this.#node = node;
     this.#cache = cache;
     this.#observer = observer;
-    for (const { method, encode } of answerFormats) {
+    for (const { method, encode } of responseFormats) {
       node.calls.serve(method, ({ payload, remaining, reply }) => {
         const deadline = after(node.clock.now(), remaining * servedShare);
-        const question = invalidateQuestion.decode(payload);
+        const request = invalidateRequest.decode(payload);
         const { mapVersion } = node.map();
-        let open = question.parts.length;
+        let open = request.parts.length;
         const results = new Array<ReceiptPart>(open);
-        this.#run(question, { deadline, mayForward: false }, (part, _asked, at) => {
+        this.#run(request, { deadline, mayForward: false }, (part, _asked, at) => {
           results[at] = part;
           if (--open === 0) reply(encode(results, mapVersion));
         });
@@ -76,12 +76,12 @@ export class FanOut {
     const options = { deadline, mayForward: true, epoch: anyEpoch };
     const results: ReceiptPart[] = [];
     let open = shards.length;
-    const heard = (part: ReceiptPart, asked: SlotRange): void => {
+    const onResponse = (part: ReceiptPart, requested: SlotRange): void => {
       results.push(part);
       // The shard was split in the meantime. The missing slots belong to another shard now ⚑.
       // ⚑ invalidate-both-halves
-      const rest = restOf(asked, part.slots);
-      if (rest !== undefined) this.#route(request, rest, options, heard);
+      const rest = restOf(requested, part.slots);
+      if (rest !== undefined) this.#route(request, rest, options, onResponse);
       else if (--open === 0) done(results);
     };
     const byNode = new Map<NodeId, Shard[]>();
@@ -93,26 +93,26 @@ export class FanOut {
     }
     let here: Shard[] = [];
     for (const [to, parts] of byNode) {
-      // Nobody waits for a region out of reach: the cache refuses these parts at once.
+      // An unreachable region is not awaited: the cache refuses these parts at once.
       if (to === this.#node.self || this.#node.isCutOffFrom(to)) here = here.concat(parts);
-      else this.#ask(to, { request, maySkip, parts }, deadline, heard);
+      else this.#ask(to, { request, maySkip, parts }, deadline, onResponse);
     }
-    this.#run({ request, maySkip, parts: here }, options, heard);
+    this.#run({ request, maySkip, parts: here }, options, onResponse);
   }
 
   #ask(
     to: NodeId,
-    question: Omit<FanOutQuestion, "parts"> & { readonly parts: readonly Shard[] },
+    query: Omit<FanOutRequest, "parts"> & { readonly parts: readonly Shard[] },
     deadline: Instant,
-    heard: (part: ReceiptPart, asked: SlotRange) => void,
+    onResponse: (part: ReceiptPart, requested: SlotRange) => void,
   ): void {
-    const { request, parts } = question;
+    const { request, parts } = query;
     const { clock, calls, state } = this.#node;
-    const serveBy = earlier(deadline, after(clock.now(), answerMs));
-    const payload = invalidateQuestion.encode(question);
-    const { method, decode: read } = answerFormatOf(state.clusterVersion);
+    const serveBy = earlier(deadline, after(clock.now(), responseMs));
+    const payload = invalidateRequest.encode(query);
+    const { method, decode: read } = responseFormatOf(state.clusterVersion);
     const { mapVersion } = this.#node.map();
-    const decode = (answer: Uint8Array): PartResult[] => read(answer, parts, mapVersion);
+    const decode = (response: Uint8Array): PartResult[] => read(response, parts, mapVersion);
     const timer = resendTimer(this.#node, deadline);
     const isOverdue = (now: Instant): boolean =>
       timer.isOverdue?.(now) === true || parts.some((shard) => hasFailed(this.#node, shard));
@@ -123,11 +123,11 @@ export class FanOut {
       const results = outcome.kind === "answered" ? outcome.answer : [];
       parts.forEach(({ slots }, at) => {
         const result = results[at];
-        if (typeof result === "object") heard(result, slots);
+        if (typeof result === "object") onResponse(result, slots);
         else {
           const isRepeated = result === "indeterminate" || outcome.kind === "timed-out";
           const options = { deadline, isRepeated, mayForward: true, epoch: anyEpoch };
-          this.#route(request, slots, options, heard);
+          this.#route(request, slots, options, onResponse);
         }
       });
     };
@@ -140,18 +140,18 @@ export class FanOut {
     request: SharedRequest,
     slots: SlotRange,
     options: ExecuteOptions,
-    heard: (part: ReceiptPart, asked: SlotRange) => void,
+    onResponse: (part: ReceiptPart, requested: SlotRange) => void,
   ): void {
     this.#cache.execute({ slots, ...request }, options, (executed) => {
-      heard(partOf(this.#node.map(), slots, executed), slots);
+      onResponse(partOf(this.#node.map(), slots, executed), slots);
     });
   }
 
   /** Starts parts on local primaries. Only those that fail there need the cache's routing state. */
   #run(
-    { request, maySkip, parts }: FanOutQuestion,
+    { request, maySkip, parts }: FanOutRequest,
     { deadline, mayForward }: Pick<ExecuteOptions, "deadline" | "mayForward">,
-    heard: Heard,
+    heard: OnResponse,
   ): void {
     const node = this.#node;
     const now = node.clock.now();
@@ -214,6 +214,6 @@ export class FanOut {
 }
 
 /** The requested slots that the answering shard does not own. */
-function restOf(asked: SlotRange, reached: SlotRange): SlotRange | undefined {
-  return reached.hi >= asked.hi ? undefined : { lo: slot(reached.hi + 1), hi: asked.hi };
+function restOf(requested: SlotRange, reached: SlotRange): SlotRange | undefined {
+  return reached.hi >= requested.hi ? undefined : { lo: slot(reached.hi + 1), hi: requested.hi };
 }

@@ -30,13 +30,13 @@ export type Invalidation = {
   /** Whether the items may still be served as stale, within their grace. */
   readonly soft: boolean;
   /**
-   * The copies that the call waits for: the primaries, all in-sync copies, all copies in the
-   * caller's region, or all copies and near caches.
+   * The replicas that the call waits for: the primaries, all in-sync replicas, all replicas in the
+   * caller's region, or all replicas and near caches.
    */
   readonly wait: "PRIMARY" | "IN_SYNC" | "REGION" | "ALL";
   /** Whether it is withheld from linked clusters, and does not wait for them. */
   readonly local?: InvalidateShardRequest["local"];
-  /** The caller's region, if it has said so. Default: that of this node. */
+  /** The caller's region, if specified. Default: that of this node. */
   readonly region?: string;
   readonly deadline: Instant;
   /** The trace of the caller, for the log. */
@@ -60,8 +60,8 @@ export type Invalidated =
 
 /** Milliseconds for which an invalidation is followed for traces, when no caller waits for it. */
 const traceMs = 10_000;
-/** Milliseconds of the caller's time that are reserved for the answer. */
-const answerMs = 50;
+/** Milliseconds of the caller's time that are reserved for the response. */
+const responseMs = 50;
 
 export class InvalidationService {
   readonly #node: DataNode;
@@ -101,21 +101,21 @@ export class InvalidationService {
     const { trace } = invalidation;
     this.#begin(
       invalidation,
-      trace === undefined ? respond : this.#telling(trace, invalidation, respond),
+      trace === undefined ? respond : this.#withTraceLog(trace, invalidation, respond),
     );
   }
 
   /** The same as `respond`, but the log names the invalidation with its trace. */
-  #telling(
+  #withTraceLog(
     trace: TraceContext,
     { namespace, keys, tags }: Invalidation,
     respond: (result: Invalidated) => void,
   ): (result: Invalidated) => void {
-    const begun = this.#node.clock.now();
+    const startedAt = this.#node.clock.now();
     return (result) => {
       const about = { operation: "invalidate", namespace, keys: keys.length, tags: tags.length };
       const failed = result.ok ? result.receipt.parts.find((part) => part.error) : result;
-      this.#node.traced.tell({ trace, begun, error: failed?.error, about });
+      this.#node.traced.log({ trace, begun: startedAt, error: failed?.error, about });
       respond(result);
     };
   }
@@ -133,14 +133,14 @@ export class InvalidationService {
 
   #run(invalidation: Invalidation, respond: (result: Invalidated) => void): void {
     const { namespace, keys, tags, soft, deadline } = invalidation;
-    const began = this.#node.clock.now();
+    const startedAt = this.#node.clock.now();
     const { shards } = this.#node.map();
     const waits = waitsBeyondInSync(invalidation);
     const finish = (parts: readonly ReceiptPart[]): void => {
       if (waits || parts.some(({ isDelivered }) => !isDelivered)) {
-        this.#finish(invalidation, began, parts, respond);
+        this.#finish(invalidation, startedAt, parts, respond);
       } else {
-        const id = this.receipts.addDelivered({ namespace, began, parts }, shards);
+        const id = this.receipts.addDelivered({ namespace, began: startedAt, parts }, shards);
         respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
       }
     };
@@ -173,7 +173,7 @@ export class InvalidationService {
     }
   }
 
-  /** All shards have answered. Waits for the further copies that the caller asked for. */
+  /** All shards have answered. Waits for the further replicas that the caller asked for. */
   #finish(
     invalidation: Invalidation,
     began: Instant,
@@ -195,7 +195,7 @@ export class InvalidationService {
     const { namespace, wait, deadline } = invalidation;
     const waits = waitsBeyondInSync(invalidation);
     const region = wait === "REGION" ? this.#regionOf(invalidation) : undefined;
-    const until = after(waits ? deadline : began, waits ? -answerMs : traceMs);
+    const until = after(waits ? deadline : began, waits ? -responseMs : traceMs);
     const isKeysOnly = invalidation.tags.length === 0 && !invalidation.wholeNamespace;
     const what = {
       namespace,
@@ -214,7 +214,7 @@ export class InvalidationService {
     if (!waits) respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
   }
 
-  /** A caller whose own nodes are cut off asks one elsewhere, and still means its own. */
+  /** A caller whose own nodes are partitioned asks one elsewhere, and still means its own. */
   #regionOf({ region }: Invalidation): string | undefined {
     const { nodes } = this.#node.map();
     const isThere = [...nodes.values()].some((one) => {
@@ -267,6 +267,6 @@ function problemOf({ keys, tags, wholeNamespace }: Invalidation): Problem | unde
     const message = "specify exactly one of keys, tags or the whole namespace";
     return { code: "INVALID_ARGUMENT", message };
   }
-  const most = limits.invalidateTargetsMax;
-  return countProblem("keys", keys.length, most) ?? tagsProblem(tags, most);
+  const max = limits.invalidateTargetsMax;
+  return countProblem("keys", keys.length, max) ?? tagsProblem(tags, max);
 }

@@ -18,13 +18,13 @@ import type { CallMethod } from "../../driver/peer-calls.js";
 import { slotRange } from "../../model/data-request.js";
 import type { Epoch, NodeId, Sequence, ShardId } from "../../model/ids.js";
 import type { DataNode } from "../data-node.js";
-import { type ShardNews, ShardReader } from "./shard-news.js";
-import { type ReadPosition, Subscription, type Telling } from "./subscription.js";
+import { ShardReader, type ShardUpdate } from "./shard-updates.js";
+import { type Notification, type ReadPosition, Subscription } from "./subscription.js";
 
 const named = { namespace: text(), sequence: counter<Sequence>() };
 
 /** The events of one shard in a response. */
-const shardNews = struct({
+const shardUpdate = struct({
   shard: counter<ShardId>(),
   epoch: counter<Epoch>(),
   sequence: counter<Sequence>(),
@@ -40,14 +40,14 @@ const shardNews = struct({
   slots: optional(slotRange),
   ended: flag,
 });
-export type SentNews = ValueOf<typeof shardNews>;
+export type SentUpdate = ValueOf<typeof shardUpdate>;
 
 const pollRequest = message(
   list(
     struct({ shard: counter<ShardId>(), epoch: counter<Epoch>(), sequence: counter<Sequence>() }),
   ),
 );
-const pollResponse = message(list(shardNews));
+const pollResponse = message(list(shardUpdate));
 
 export type Poll = {
   readonly positions: readonly ReadPosition[];
@@ -55,7 +55,7 @@ export type Poll = {
   readonly isLong: boolean;
 };
 
-type Respond = (news: readonly SentNews[]) => void;
+type Respond = (updates: readonly SentUpdate[]) => void;
 type HeldPoll = Pick<Poll, "positions"> & { readonly until: Instant; readonly respond: Respond };
 
 const timeoutMs = 1000;
@@ -74,7 +74,7 @@ export class PeerPolls {
     for (const isLong of [false, true]) {
       node.calls.serve(methodOf(isLong), ({ from, payload, reply }) => {
         const poll = { positions: pollRequest.decode(payload), isLong };
-        this.#serve(from, poll, (news) => reply(pollResponse.encode(news)));
+        this.#serve(from, poll, (update) => reply(pollResponse.encode(update)));
       });
     }
     node.onProgress(() => this.#wake());
@@ -94,7 +94,7 @@ export class PeerPolls {
    * Polls a node, which may be this one. The response omits the shards that it does not serve.
    * `done` is called once, with undefined if there was no response.
    */
-  send(to: NodeId, poll: Poll, done: (news: readonly SentNews[] | undefined) => void): void {
+  send(to: NodeId, poll: Poll, done: (updates: readonly SentUpdate[] | undefined) => void): void {
     const { self, calls, clock, state } = this.#node;
     if (to === self) this.#serve(to, poll, done);
     else if (state.clusterVersion < since.poll) done(undefined);
@@ -112,13 +112,13 @@ export class PeerPolls {
    * The local events since these positions. The caller is not a subscriber: it does not count
    * against their limit, and receipts do not wait for it.
    */
-  read(positions: readonly ReadPosition[]): readonly ShardNews[] {
-    const news: ShardNews[] = [];
-    const tell = ({ shards }: Telling): boolean => {
-      news.push(...shards);
+  read(positions: readonly ReadPosition[]): readonly ShardUpdate[] {
+    const updates: ShardUpdate[] = [];
+    const send = ({ shards }: Notification): boolean => {
+      updates.push(...shards);
       return true;
     };
-    const subscriber = { name: "", namespaces: undefined, tell };
+    const subscriber = { name: "", namespaces: undefined, send };
     const subscription = new Subscription(this.#node, subscriber, undefined);
     for (const position of positions) {
       const { shard } = position;
@@ -128,7 +128,7 @@ export class PeerPolls {
     }
     // A probe also advances the positions past records that invalidate nothing.
     subscription.probe(1);
-    return news;
+    return updates;
   }
 
   #serve(from: NodeId, { positions, isLong }: Poll, respond: Respond): void {

@@ -4,9 +4,9 @@ import { concatBytes } from "../../base/bytes.js";
 import {
   counter,
   flag,
-  lackable,
   list,
   message,
+  omittable,
   optional,
   since,
   struct,
@@ -19,54 +19,54 @@ import type { Sequence, ShardId } from "../../model/ids.js";
 export const reached = struct({ name: text(), ms: optional(counter()) });
 export type Reached = ValueOf<typeof reached>;
 
-/** Asks a primary which copies have its shards' records up to these sequences. */
-const question = struct({
+/** Asks a primary which replicas have its shards' records up to these sequences. */
+const requestShape = struct({
   positions: list(struct({ shard: counter<ShardId>(), sequence: counter<Sequence>() })),
-  /** Only the copies in this region, and no near caches; undefined = all. */
+  /** Only the replicas in this region, and no near caches; undefined = all. */
   region: optional(text()),
-  /** Whether a caller waits for the answer. Otherwise it is only for later traces. */
+  /** Whether a caller waits for the response. Otherwise it is only for later traces. */
   isAwaited: flag,
   /** What was invalidated; empty = it is not known. */
-  namespace: lackable(since(3, text(), ""), ""),
+  namespace: omittable(since(3, text(), ""), ""),
 });
-export type ReachQuestion = ValueOf<typeof question> & {
+export type ReachRequest = ValueOf<typeof requestShape> & {
   /** Whether no tag and no whole namespace was invalidated. Sent from cluster version 4. */
   readonly isKeysOnly?: boolean;
   /** Whether it was withheld from linked clusters. Sent from cluster version 4. */
   readonly isLocal?: boolean;
 };
-export type InvalidationScope = Pick<ReachQuestion, "namespace" | "isKeysOnly">;
-export const reachQuestion = message(question);
+export type InvalidationScope = Pick<ReachRequest, "namespace" | "isKeysOnly">;
+export const reachRequest = message(requestShape);
 /** Earlier ones begin with the number of their positions, which is never 0. */
-const newestQuestion = message(
-  question,
+const newestRequest = message(
+  requestShape,
   { what: "an invalidation progress request", format: 0 },
   3,
 );
 
 /** @param clusterVersion says what all nodes can read */
-export function encodeQuestion(asked: ReachQuestion, clusterVersion: number): Uint8Array {
-  const bytes = (clusterVersion < 3 ? reachQuestion : newestQuestion).encode(asked);
-  const flags = (asked.isKeysOnly ? 1 : 0) | (asked.isLocal ? 2 : 0);
+export function encodeRequest(request: ReachRequest, clusterVersion: number): Uint8Array {
+  const bytes = (clusterVersion < 3 ? reachRequest : newestRequest).encode(request);
+  const flags = (request.isKeysOnly ? 1 : 0) | (request.isLocal ? 2 : 0);
   if (clusterVersion < 4 || flags === 0) return bytes;
   // A second leading 0 announces the flags.
   return concatBytes([Uint8Array.of(0, 0, flags), bytes]);
 }
 
-export function decodeQuestion(bytes: Uint8Array): ReachQuestion {
+export function decodeRequest(bytes: Uint8Array): ReachRequest {
   if (bytes[0] === 0 && bytes[1] === 0) {
     const [, , flags = 0] = bytes;
     const scope = { isKeysOnly: (flags & 1) !== 0, isLocal: (flags & 2) !== 0 };
-    return { ...scope, ...newestQuestion.decode(bytes.subarray(3)) };
+    return { ...scope, ...newestRequest.decode(bytes.subarray(3)) };
   }
-  return (bytes[0] === 0 ? newestQuestion : reachQuestion).decode(bytes);
+  return (bytes[0] === 0 ? newestRequest : reachRequest).decode(bytes);
 }
 
-/** A primary's answer, once all have confirmed, or at the deadline. */
-const answer = struct({
+/** A primary's response, once all have confirmed, or at the deadline. */
+const responseShape = struct({
   /** The requested shards that it serves. */
   shards: list(struct({ shard: counter<ShardId>(), copies: list(reached) })),
   nearCaches: list(reached),
 });
-export type Reach = ValueOf<typeof answer>;
-export const reachAnswer = message(answer);
+export type Reach = ValueOf<typeof responseShape>;
+export const reachResponse = message(responseShape);

@@ -9,21 +9,21 @@ import { followersOf, hasMember, type Member, sameMember } from "../../model/sha
 import type { DataNode } from "../data-node.js";
 import type { LinkProgress } from "../link/link-progress.js";
 import type { SharedRequest } from "./fan-out-message.js";
-import { decodeQuestion, type Reach, type ReachQuestion, reachAnswer } from "./reach-message.js";
+import { decodeRequest, type Reach, type ReachRequest, reachResponse } from "./reach-message.js";
 import { lapseMs } from "./subscription.js";
 import type { Listener, Subscriptions } from "./subscriptions.js";
 
-type Copy = { readonly member: Member; ms: number | undefined };
+type Replica = { readonly member: Member; ms: number | undefined };
 type ObservedShard = {
   readonly driver: ShardDriver;
   readonly shard: ShardId;
   readonly sequence: Sequence;
-  readonly copies: readonly Copy[];
+  readonly copies: readonly Replica[];
   readonly links: readonly { readonly name: string; ms: number | undefined }[];
 };
 type Near = { readonly listener: Listener; ms: number | undefined };
 
-/** The most open questions. Further ones are answered at once with what is known. */
+/** The most open requests. Further ones are answered at once with what is known. */
 const openMax = 1024;
 /** The share of the asker's time that this node may use. */
 const waitShare = 0.8;
@@ -39,28 +39,28 @@ export class ReachObserver {
     this.#subscriptions = subscriptions;
     node.calls.serve("reach", ({ payload, remaining, reply }) => {
       const deadline = after(node.clock.now(), remaining * waitShare);
-      const question = decodeQuestion(payload);
-      this.observe(question, deadline, (reach) => reply(reachAnswer.encode(reach)));
+      const request = decodeRequest(payload);
+      this.observe(request, deadline, (reach) => reply(reachResponse.encode(reach)));
     });
-    // Questions without a waiting caller need no exact times.
-    node.onProgress(() => this.#look(({ isAwaited }) => isAwaited, false));
-    subscriptions.links.onReport(() => this.#look(({ isAwaited }) => isAwaited, false));
+    // Requests without a waiting caller need no exact times.
+    node.onProgress(() => this.#check(({ isAwaited }) => isAwaited, false));
+    subscriptions.links.onReport(() => this.#check(({ isAwaited }) => isAwaited, false));
     const isWaiting = () => this.#open.size > 0;
-    node.onTick(() => this.#look(() => true, false), isWaiting);
-    node.onStop(() => this.#look(() => true, true));
+    node.onTick(() => this.#check(() => true, false), isWaiting);
+    node.onStop(() => this.#check(() => true, true));
   }
 
   /** Answers once all have confirmed, or at the deadline. */
-  observe(question: ReachQuestion, deadline: Instant, done: (reach: Reach) => void): void {
-    const listeners = question.region === undefined ? this.#listeners(question) : [];
-    const observation = new Observation(this.#node, this.#subscriptions.links, question, {
+  observe(request: ReachRequest, deadline: Instant, done: (reach: Reach) => void): void {
+    const listeners = request.region === undefined ? this.#listeners(request) : [];
+    const observation = new Observation(this.#node, this.#subscriptions.links, request, {
       deadline,
       done,
     });
-    observation.hear(listeners, () => {
-      if (this.#open.has(observation) && observation.look(false)) this.#open.delete(observation);
+    observation.subscribe(listeners, () => {
+      if (this.#open.has(observation) && observation.check(false)) this.#open.delete(observation);
     });
-    if (!observation.look(this.#open.size >= openMax)) this.#open.add(observation);
+    if (!observation.check(this.#open.size >= openMax)) this.#open.add(observation);
   }
 
   /** Whether {@link observe} might report a near cache, a link or a fenced node. */
@@ -85,14 +85,14 @@ export class ReachObserver {
     return achieved === replicas && after(predecessorGoneAt, lapseMs) <= now;
   }
 
-  #look(which: (open: Observation) => boolean, isOver: boolean): void {
+  #check(which: (open: Observation) => boolean, isOver: boolean): void {
     for (const open of this.#open) {
-      if (which(open) && open.look(isOver)) this.#open.delete(open);
+      if (which(open) && open.check(isOver)) this.#open.delete(open);
     }
   }
 
   /** This node's near caches, and those that may still trust a former primary. */
-  #listeners({ positions, ...scope }: ReachQuestion): Listener[] {
+  #listeners({ positions, ...scope }: ReachRequest): Listener[] {
     const now = this.#node.clock.now();
     const listeners = this.#subscriptions.audience(now, scope);
     for (const { shard } of positions) {
@@ -113,7 +113,7 @@ class Observation {
   readonly #namespace: string;
   readonly #began: Instant;
   readonly #shards: readonly ObservedShard[];
-  /** Whether all copies count, also those that are cut off. */
+  /** Whether all replicas count, also those that are partitioned. */
   readonly #isEverywhere: boolean;
   #near: readonly Near[] = [];
   readonly #end: { readonly deadline: Instant; readonly done: (reach: Reach) => void };
@@ -121,42 +121,42 @@ class Observation {
   constructor(
     node: DataNode,
     links: LinkProgress,
-    question: ReachQuestion,
+    request: ReachRequest,
     end: { readonly deadline: Instant; readonly done: (reach: Reach) => void },
   ) {
-    this.isAwaited = question.isAwaited;
+    this.isAwaited = request.isAwaited;
     this.#node = node;
     this.#links = links;
-    this.#namespace = question.namespace ?? "";
+    this.#namespace = request.namespace ?? "";
     this.#began = node.clock.now();
     this.#end = end;
-    const isAllMeant = question.region === undefined || isShutOut(node, question.region);
-    this.#isEverywhere = isAllMeant && mayReadOld(node, question.namespace);
-    this.#shards = observedShardsOf(node, question, this.#isEverywhere);
+    const isAllMeant = request.region === undefined || isShutOut(node, request.region);
+    this.#isEverywhere = isAllMeant && mayReadOld(node, request.namespace);
+    this.#shards = observedShardsOf(node, request, this.#isEverywhere);
   }
 
-  /** Also waits for near caches. Calls `news` whenever one confirms. */
-  hear(listeners: readonly Listener[], news: () => void): void {
+  /** Also waits for near caches. Calls `onChange` whenever one confirms. */
+  subscribe(listeners: readonly Listener[], onChange: () => void): void {
     this.#near = listeners.map((listener) => ({ listener, ms: undefined }));
     for (const near of this.#near) {
       near.listener.whenReached?.(() => {
         near.ms ??= this.#elapsed();
-        news();
+        onChange();
       }, this.isAwaited);
     }
   }
 
   /** Checks for confirmations. If none is missing or time is up, answers and returns true. */
-  look(isOver: boolean): boolean {
+  check(isOver: boolean): boolean {
     const now = this.#node.clock.now();
     let open = 0;
     for (const observed of this.#shards) {
       // Another node serves the shard now, or none does.
       if (!observed.driver.mayServe()) continue;
-      for (const copy of observed.copies) {
-        if (copy.ms === undefined && has(this.#node, observed, copy.member))
-          copy.ms = this.#elapsed();
-        if (copy.ms === undefined && !this.#isAway(copy.member)) open++;
+      for (const replica of observed.copies) {
+        if (replica.ms === undefined && has(this.#node, observed, replica.member))
+          replica.ms = this.#elapsed();
+        if (replica.ms === undefined && !this.#isAway(replica.member)) open++;
       }
       open += this.#openLinks(observed);
     }
@@ -179,8 +179,9 @@ class Observation {
   }
 
   /**
-   * Whether nobody has to wait for a copy: its process is gone, or was shut out. A region that is
-   * cut off goes on answering reads that accept old values, so who waits for all must hear of it.
+   * Whether a replica need not be awaited: its process has ended, or was fenced. A partitioned
+   * region keeps serving stale-tolerant reads, so it must be reported to a caller that waits for
+   * all.
    */
   #isAway({ node, incarnation }: Member): boolean {
     const address = this.#node.map().nodes.get(node);
@@ -217,7 +218,7 @@ function isShutOut({ state }: DataNode, region: string): boolean {
   });
 }
 
-/** Whether a node that is cut off may go on answering reads of the namespace. */
+/** Whether a node that is partitioned may continue answering reads of the namespace. */
 function mayReadOld({ state }: DataNode, namespace = ""): boolean {
   const { readMode, staleIfCutOff } = state.namespaces.get(namespace)?.config ?? {};
   const isLax = readMode === "session" || readMode === "any" || staleIfCutOff === true;
@@ -227,25 +228,25 @@ function mayReadOld({ state }: DataNode, namespace = ""): boolean {
 /** The links that must confirm, whether or not their workers are running. */
 function awaitedLinks(
   { state }: DataNode,
-  question: Pick<ReachQuestion, "namespace" | "isLocal" | "region">,
+  request: Pick<ReachRequest, "namespace" | "isLocal" | "region">,
 ): string[] {
-  const { link = "none" } = state.namespaces.get(question.namespace ?? "")?.config ?? {};
-  if (link === "none" || question.isLocal) return [];
+  const { link = "none" } = state.namespaces.get(request.namespace ?? "")?.config ?? {};
+  if (link === "none" || request.isLocal) return [];
   const all = linksOf(state.settings);
   // ⚑ link-region-awaits-self
   const own = all.filter((name) => name === selfLink);
-  return question.region === undefined ? all : own;
+  return request.region === undefined ? all : own;
 }
 
 function observedShardsOf(
   node: DataNode,
-  question: ReachQuestion,
+  request: ReachRequest,
   isEverywhere: boolean,
 ): ObservedShard[] {
-  const { positions, region } = question;
-  const linkNames = awaitedLinks(node, question);
+  const { positions, region } = request;
+  const linkNames = awaitedLinks(node, request);
   const { nodes } = node.map();
-  // A node that is cut off may still answer from copies that the map no longer lists.
+  // A node that is partitioned may still answer from replicas that the map no longer lists.
   const shutOut = [...node.state.nodes.values()].filter((one) => {
     return isEverywhere && one.state === "FENCED" && holdsItems(one);
   });
@@ -270,13 +271,13 @@ function observedShardsOf(
 
 function has(node: DataNode, { driver, sequence }: ObservedShard, member: Member): boolean {
   const { record, replica } = driver;
-  // Whatever it has, nobody knows what it answers.
+  // Whatever it has applied, what it serves is unknown.
   if (node.map().nodes.get(member.node)?.state === "FENCED") return false;
   if (sameMember(member, record?.primary)) return replica.last() >= sequence;
-  // Most copies are in sync, and all of those have what the primary counts as acknowledged.
+  // Most replicas are in sync, and all of those have what the primary counts as acknowledged.
   if (replica.acked() >= sequence && record && hasMember(record.inSync, member)) return true;
   const { copies } = replica.status();
-  const copy = copies.find((one) => sameMember(one.member, member));
-  // A copy that has left the shard answers no reads.
-  return copy === undefined || copy.acked >= sequence;
+  const peer = copies.find((one) => sameMember(one.member, member));
+  // A replica that has left the shard answers no reads.
+  return peer === undefined || peer.acked >= sequence;
 }

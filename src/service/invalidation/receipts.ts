@@ -13,7 +13,13 @@ import {
 } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
 import type { ReachObserver } from "./reach.js";
-import { encodeQuestion, type Reach, type Reached, reachAnswer, reached } from "./reach-message.js";
+import {
+  encodeRequest,
+  type Reach,
+  type Reached,
+  reached,
+  reachResponse,
+} from "./reach-message.js";
 
 /** One shard's part of an invalidation. */
 const tracedPart = struct({
@@ -32,10 +38,10 @@ const trace = struct({
 });
 export type Trace = ValueOf<typeof trace>;
 
-/** The answer to a question for a receipt; undefined = this node does not know it. */
+/** The response to a request for a receipt; undefined = this node does not know it. */
 /** The id of a receipt. */
-export const traceQuestion = message(text());
-export const traceAnswer = message(optional(trace));
+export const traceRequest = message(text());
+export const traceResponse = message(optional(trace));
 
 /** An invalidation to follow. */
 export type Followed = {
@@ -46,7 +52,7 @@ export type Followed = {
   readonly parts: readonly (Pick<TracedPart, "shard" | "epoch" | "sequence"> & {
     readonly slots: SlotRange;
   })[];
-  /** Only copies in this region count; undefined = all copies and near caches. */
+  /** Only replicas in this region count; undefined = all replicas and near caches. */
   readonly region: string | undefined;
   /** Whether a caller waits for all of them. */
   readonly isAwaited: boolean;
@@ -64,10 +70,10 @@ export type ReceiptListener = (
 const receiptsMax = 1000;
 const followedMax = 256;
 /**
- * Milliseconds for one question to a primary, within which a silent near cache expires. And
+ * Milliseconds for one request to a primary, within which a silent near cache expires. And
  * milliseconds until a shard without a primary is asked again.
  */
-const askMs = 2000;
+const requestMs = 2000;
 const againMs = 100;
 
 export class Receipts {
@@ -81,17 +87,17 @@ export class Receipts {
     this.#node = node;
     this.#observer = observer;
     node.calls.serve("receipt", ({ payload, reply }) => {
-      const trace = this.#receipts.get(traceQuestion.decode(payload))?.trace(node.clock.now());
-      reply(traceAnswer.encode(trace));
+      const trace = this.#receipts.get(traceRequest.decode(payload))?.trace(node.clock.now());
+      reply(traceResponse.encode(trace));
     });
     node.onTick((now) => {
-      for (const receipt of this.#open) this.#look(receipt, now);
+      for (const receipt of this.#open) this.#check(receipt, now);
       return this.#open.size > 0 && "again";
     });
   }
 
   /**
-   * Remembers and follows an invalidation, and returns its id. Calls `done` once, with the copies
+   * Remembers and follows an invalidation, and returns its id. Calls `done` once, with the replicas
    * and near caches of each shard that did not confirm by the deadline.
    */
   follow(followed: Followed, done: ReceiptListener): string {
@@ -103,7 +109,7 @@ export class Receipts {
     if (this.#open.size >= followedMax) receipt.end(followed.began);
     else {
       this.#open.add(receipt);
-      this.#look(receipt, this.#node.clock.now());
+      this.#check(receipt, this.#node.clock.now());
     }
     return id;
   }
@@ -140,15 +146,15 @@ export class Receipts {
       respond(this.#receipts.get(id)?.trace(this.#node.clock.now()));
       return;
     }
-    const payload = traceQuestion.encode(id);
-    const question = {
+    const payload = traceRequest.encode(id);
+    const request = {
       to: name,
       method: "receipt",
       payload,
       deadline,
-      decode: traceAnswer.decode,
+      decode: traceResponse.decode,
     } as const;
-    this.#node.calls.call(question, (outcome) => {
+    this.#node.calls.call(request, (outcome) => {
       const state = this.#node.map().nodes.get(name)?.state ?? "GONE";
       if (outcome.kind === "answered") respond(outcome.answer);
       else respond(state === "GONE" ? undefined : "silent");
@@ -166,8 +172,8 @@ export class Receipts {
   }
 
   /** Asks the primaries about missing parts, and ends receipts that are complete or late. */
-  #look(receipt: Receipt, now: Instant): void {
-    // An answer may come after the end.
+  #check(receipt: Receipt, now: Instant): void {
+    // A response may come after the end.
     if (!this.#open.has(receipt)) return;
     // ⚑ receipt-follows-splits
     receipt.spread(this.#node.map(), now);
@@ -192,10 +198,10 @@ export class Receipts {
 
   #ask(receipt: Receipt, to: NodeId, shards: readonly ShardId[]): void {
     const { clock, calls, self } = this.#node;
-    const askedAt = clock.now();
-    const deadline = earlier(receipt.followed.deadline, after(askedAt, askMs));
+    const requestedAt = clock.now();
+    const deadline = earlier(receipt.followed.deadline, after(requestedAt, requestMs));
     const { region, isAwaited, namespace, isKeysOnly, isLocal } = receipt.followed;
-    const question = {
+    const request = {
       positions: receipt.positions(shards),
       region,
       isAwaited,
@@ -204,18 +210,20 @@ export class Receipts {
       isLocal,
     };
     receipt.asking++;
-    const heard = (reach: Reach | undefined): void => {
+    const onResponse = (reach: Reach | undefined): void => {
       receipt.asking--;
-      if (reach !== undefined) receipt.take(to, reach, askedAt);
-      this.#look(receipt, clock.now());
+      if (reach !== undefined) receipt.take(to, reach, requestedAt);
+      this.#check(receipt, clock.now());
     };
     if (to === self) {
-      this.#observer.observe(question, deadline, heard);
+      this.#observer.observe(request, deadline, onResponse);
       return;
     }
-    const payload = encodeQuestion(question, this.#node.state.clusterVersion);
-    const call = { to, method: "reach", payload, deadline, decode: reachAnswer.decode } as const;
-    calls.call(call, (outcome) => heard(outcome.kind === "answered" ? outcome.answer : undefined));
+    const payload = encodeRequest(request, this.#node.state.clusterVersion);
+    const call = { to, method: "reach", payload, deadline, decode: reachResponse.decode } as const;
+    calls.call(call, (outcome) =>
+      onResponse(outcome.kind === "answered" ? outcome.answer : undefined),
+    );
   }
 }
 
@@ -259,7 +267,7 @@ type Part = {
 class Receipt {
   readonly #id: string;
   readonly followed: Followed;
-  /** The number of open questions, and when the next may be sent. */
+  /** The number of open requests, and when the next may be sent. */
   asking = 0;
   nextAt: Instant;
   readonly #parts = new Map<ShardId, Part>();
@@ -267,9 +275,9 @@ class Receipt {
   readonly #origins = new Map<ShardId, ShardId>();
   /** By name, then by node. A near cache must have confirmed to every node that it follows. */
   readonly #nearCaches = new Map<string, Map<NodeId, number | undefined>>();
-  /** The last merge that it has followed, and when. Answers to earlier questions do not count. */
+  /** The last merge that it has followed, and when. Responses to earlier requests do not count. */
   #renumbering = 0;
-  #followedAnewAt: Instant = longAgo;
+  #resubscribedAt: Instant = longAgo;
   #done: ReceiptListener | undefined;
 
   constructor(id: string, followed: Followed, done: ReceiptListener) {
@@ -280,7 +288,7 @@ class Receipt {
     for (const part of followed.parts) this.#follow(part.shard, part);
   }
 
-  /** Extends the receipt to shards that were split off since: they have their own copies ⚑. */
+  /** Extends the receipt to shards that were split off since: they have their own replicas ⚑. */
   spread(map: ShardMap, now: Instant): void {
     const { shards, mapVersion } = map;
     this.#followMerges(map, now);
@@ -298,22 +306,22 @@ class Receipt {
     }
   }
 
-  /** After a merge, ids stand for other slots and copies. All parts are then followed anew. */
+  /** After a merge, ids stand for other slots and replicas. All parts are then followed again. */
   #followMerges({ shards, mapVersion }: ShardMap, now: Instant): void {
     const isOutdated = ([id, { epoch }]: [ShardId, Part]) =>
       epoch <= mapVersion && isReplaced(Math.max(epoch, this.#renumbering), shards[id]);
     // ⚑ receipt-follows-merges
     if (![...this.#parts].some(isOutdated)) return;
     this.#renumbering = lastRenumbering(shards);
-    this.#followedAnewAt = now;
+    this.#resubscribedAt = now;
     this.#parts.clear();
     this.#origins.clear();
   }
 
-  /** Waits for a shard's copies to have the part. False if a later part is already waited for. */
+  /** Waits for a shard's replicas to have the part. False if a later part is already waited for. */
   #follow(shard: ShardId, { epoch: at, sequence: last }: Followed["parts"][number]): boolean {
     const existing = this.#parts.get(shard);
-    // With several keys of one shard, a copy that has the last one has them all.
+    // With several keys of one shard, a replica that has the last one has them all.
     // ⚑ receipt-waits-for-last-key
     if (existing !== undefined && existing.sequence >= last) return false;
     this.#parts.set(shard, { epoch: at, sequence: last, copies: [], missing: undefined });
@@ -337,15 +345,15 @@ class Receipt {
     }));
   }
 
-  /** Adds a primary's answer. Its times count from the question. */
-  take(from: NodeId, { shards, nearCaches }: Reach, askedAt: Instant): void {
-    if (askedAt < this.#followedAnewAt) return;
-    const late = Math.max(0, Math.ceil(askedAt - this.followed.began));
+  /** Adds a primary's response. Its times count from the request. */
+  take(from: NodeId, { shards, nearCaches }: Reach, requestedAt: Instant): void {
+    if (requestedAt < this.#resubscribedAt) return;
+    const late = Math.max(0, Math.ceil(requestedAt - this.followed.began));
     const since = ({ name, ms }: Reached): Reached => ({
       name,
       ms: ms === undefined ? undefined : ms + late,
     });
-    for (const { name, ms } of nearCaches.map(since)) this.#noteNear(name, from, ms);
+    for (const { name, ms } of nearCaches.map(since)) this.#recordNear(name, from, ms);
     const absent = nearCaches
       .filter(({ ms }) => ms === undefined)
       .map(({ name }) => `near cache ${name}`);
@@ -359,7 +367,7 @@ class Receipt {
     }
   }
 
-  #noteNear(name: string, from: NodeId, ms: number | undefined): void {
+  #recordNear(name: string, from: NodeId, ms: number | undefined): void {
     let existing = this.#nearCaches.get(name);
     if (existing === undefined) {
       existing = new Map();

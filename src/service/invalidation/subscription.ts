@@ -8,13 +8,13 @@ import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { isReplaced } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
-import { type LinkReader, linkNews } from "../link/link-news.js";
+import { type LinkReader, linkUpdate } from "../link/link-updates.js";
 import type { InvalidationScope } from "./reach-message.js";
-import type { NamespaceFilter, ShardNews, ShardReader } from "./shard-news.js";
+import type { NamespaceFilter, ShardReader, ShardUpdate } from "./shard-updates.js";
 
 /** A message to a subscriber. An empty one is a sign of life. */
-export type Telling = {
-  readonly shards: readonly ShardNews[];
+export type Notification = {
+  readonly shards: readonly ShardUpdate[];
   /** The last probe, if the subscriber now knows everything; otherwise 0. */
   readonly answers: number;
   /** The subscriber returns this once it has applied all earlier messages; otherwise 0. */
@@ -36,8 +36,8 @@ export type Subscriber = {
   readonly ignoresKeys?: boolean;
   /** The link that it delivers for. It then reads the link log, and confirms by its reports. */
   readonly link?: LinkReader | undefined;
-  /** Sends news. False = send no more until {@link Subscription.drained}. */
-  tell(telling: Telling): boolean;
+  /** Sends updates. False = send no more until {@link Subscription.drained}. */
+  send(notification: Notification): boolean;
 };
 
 /** A subscriber's position in one shard. Epoch 0 = it begins now. */
@@ -51,13 +51,13 @@ export type ReadPosition = {
 type Follower = Listable & {
   readonly shard: ShardId;
   readonly reader: ShardReader;
-  /** The subscriber's position, and the last sequence that it was told. */
+  /** The subscriber's position, and the last sequence sent to it. */
   epoch: Epoch;
   sequence: Sequence;
   sent: Sequence;
-  /** The copy to read from; undefined while the shard is not served here. */
+  /** The replica to read from; undefined while the shard is not served here. */
   driver: ShardDriver | undefined;
-  /** The index of the next record in the copy's window. */
+  /** The index of the next record in the replica's window. */
   next: number;
   /** For a link, the end of the log when it was last sent events. */
   loggedAtEvents: Sequence;
@@ -66,7 +66,7 @@ type Follower = Listable & {
 };
 
 /** The most parts in one message. */
-const partsPerTellingMax = 48;
+const partsPerNotificationMax = 48;
 /** The most unconfirmed marks of one subscriber. */
 const awaitedMax = 1024;
 /**
@@ -86,7 +86,7 @@ export class Subscription {
   readonly #node: Pick<DataNode, "shard" | "clock" | "state">;
   readonly #subscriber: Subscriber;
   readonly #followers = new Map<ShardId, Follower>();
-  /** Shards that may have news. */
+  /** Shards that may have updates. */
   readonly #due = new WorkList<Follower>();
   #isFull = false;
   #probe = 0;
@@ -147,7 +147,7 @@ export class Subscription {
   }
 
   /**
-   * Confirms a follow request. Later news refer to the new positions and earlier ones do not, so
+   * Confirms a follow request. Later updates refer to the new positions and earlier ones do not, so
    * the subscriber must be able to tell them apart ⚑.
    */
   followed(request: number): void {
@@ -155,7 +155,7 @@ export class Subscription {
     this.flush();
   }
 
-  /** Marks a shard as having news. False if the subscriber does not follow it. */
+  /** Marks a shard as having updates. False if the subscriber does not follow it. */
   note(shard: ShardId): boolean {
     const follower = this.#followers.get(shard);
     if (follower !== undefined) this.#due.add(follower);
@@ -186,8 +186,8 @@ export class Subscription {
 
   /**
    * Calls back when the subscriber has applied everything logged so far. If it is silent, that
-   * never happens, and {@link lapsesAt} counts. Without a waiting caller, the question leaves with
-   * the next news, or at a tick.
+   * never happens, and {@link lapsesAt} counts. Without a waiting caller, the request leaves with
+   * the next updates, or at a tick.
    */
   whenReached(done: () => void, isAwaited: boolean): void {
     if (this.#awaited.length >= awaitedMax) this.#awaited.shift();
@@ -214,26 +214,26 @@ export class Subscription {
   beat(now: Instant, silenceMs: number): void {
     if (this.#isMarkDue(now)) this.flush();
     if (this.#isFull || now - this.#sentAt < silenceMs) return;
-    this.#lookAtAll();
-    this.#tell({ shards: [...this.#gather(), ...this.#cursorNews()], answers: 0, mark: 0 });
+    this.#checkAll();
+    this.#send({ shards: [...this.#gather(), ...this.#cursorUpdate()], answers: 0, mark: 0 });
   }
 
-  /** Sends all news, as long as there is room. */
+  /** Sends all updates, as long as there is room. */
   flush(): void {
     while (!this.#isFull) {
       const now = this.#node.clock.now();
       const isMarkDue = this.#isMarkDue(now);
       // Include records logged in this very turn, which have not been reported yet ⚑.
       // ⚑ answer-after-news
-      if (this.#probe !== 0 || isMarkDue) this.#lookAtAll();
+      if (this.#probe !== 0 || isMarkDue) this.#checkAll();
       const shards = this.#gather();
-      // An answer must not be sent before the last of the news that it covers ⚑.
+      // A response must not be sent before the last of the updates that it covers ⚑.
       const isAll = this.#due.length === 0;
       const answers = isAll && !this.#awaitsReplication() ? this.#probe : 0;
       const mark = isAll && isMarkDue ? this.#mark : 0;
       if (shards.length === 0 && answers === 0 && mark === 0) return;
       if (answers !== 0) {
-        shards.push(...this.#cursorNews());
+        shards.push(...this.#cursorUpdate());
         this.#probe = 0;
         this.#answeredAt = now;
       }
@@ -241,39 +241,39 @@ export class Subscription {
         this.#markSent = mark;
         this.#markDueAt = after(now, marksApartMs);
       }
-      this.#tell({ shards, answers, mark });
+      this.#send({ shards, answers, mark });
     }
   }
 
-  #tell(telling: Omit<Telling, "following">): void {
+  #send(notification: Omit<Notification, "following">): void {
     const following = this.#following;
     this.#following = 0;
     this.#sentAt = this.#node.clock.now();
-    this.#isFull = !this.#subscriber.tell({ ...telling, following });
+    this.#isFull = !this.#subscriber.send({ ...notification, following });
   }
 
   #isMarkDue(now: Instant): boolean {
     return this.#mark > this.#markSent && now >= this.#markDueAt;
   }
 
-  #lookAtAll(): void {
+  #checkAll(): void {
     for (const follower of this.#followers.values()) this.#due.add(follower);
   }
 
-  #gather(): ShardNews[] {
-    const news: ShardNews[] = [];
+  #gather(): ShardUpdate[] {
+    const updates: ShardUpdate[] = [];
     this.#due.run((follower) => {
       for (let part = this.#next(follower); part !== undefined; part = this.#next(follower)) {
-        news.push(part);
-        if (news.length >= partsPerTellingMax) return false;
+        updates.push(part);
+        if (updates.length >= partsPerNotificationMax) return false;
       }
       return true;
     });
-    return news;
+    return updates;
   }
 
-  /** The next news for a follower; undefined when there are none. */
-  #next(follower: Follower): ShardNews | undefined {
+  /** The next update for a follower; undefined if there is none. */
+  #next(follower: Follower): ShardUpdate | undefined {
     const driver = this.#node.shard(follower.shard);
     // Without a lease, this node proves nothing ⚑: a successor may have logged newer records.
     // ⚑ proof-needs-lease
@@ -291,19 +291,19 @@ export class Subscription {
       if (part === undefined) return this.#begin(follower, driver);
       follower.next = part.next;
       follower.sequence = part.sequence;
-      if (part.news === undefined) continue;
+      if (part.update === undefined) continue;
       follower.sent = part.sequence;
-      return part.news;
+      return part.update;
     }
     return undefined;
   }
 
-  #nextLinked(link: LinkReader, follower: Follower, driver: ShardDriver): ShardNews | undefined {
+  #nextLinked(link: LinkReader, follower: Follower, driver: ShardDriver): ShardUpdate | undefined {
     const epoch = driver.replica.epoch();
     const isFirst = follower.driver !== driver || follower.epoch !== epoch;
-    const news = linkNews(driver, link, follower, this.#node.state);
-    if (news === undefined) return follower.driver && this.#end(follower);
-    const { sequence, events, gap } = news;
+    const update = linkUpdate(driver, link, follower, this.#node.state);
+    if (update === undefined) return follower.driver && this.#end(follower);
+    const { sequence, events, gap } = update;
     follower.driver = driver;
     follower.epoch = epoch;
     follower.sequence = sequence;
@@ -313,11 +313,11 @@ export class Subscription {
     if (isFirst || gap || events.length > 0) follower.loggedAtEvents = driver.replica.last();
     else if (!isOwed) return undefined;
     follower.sent = sequence;
-    return newsOf(follower, { events, gap, slots: isFirst ? driver.record?.slots : undefined });
+    return updateOf(follower, { events, gap, slots: isFirst ? driver.record?.slots : undefined });
   }
 
   /** Starts to read a shard that is served here, after the subscriber's position if possible. */
-  #begin(follower: Follower, driver: ShardDriver): ShardNews {
+  #begin(follower: Follower, driver: ShardDriver): ShardUpdate {
     const { replica } = driver;
     const isNew = follower.epoch === 0;
     // The subscriber may know this id for other slots, and have values of these by another id.
@@ -333,29 +333,29 @@ export class Subscription {
     follower.sequence = next === undefined || shared === undefined ? replica.last() : shared;
     follower.sent = follower.sequence;
     const gap = isOther || (next === undefined && !isNew);
-    return newsOf(follower, { gap, slots: driver.record?.slots });
+    return updateOf(follower, { gap, slots: driver.record?.slots });
   }
 
-  #end(follower: Follower): ShardNews {
+  #end(follower: Follower): ShardUpdate {
     this.#followers.delete(follower.shard);
     this.#due.delete(follower);
     follower.driver = undefined;
-    return newsOf(follower, { ended: true });
+    return updateOf(follower, { ended: true });
   }
 
   /** Positions that advanced without an invalidation. */
-  #cursorNews(): ShardNews[] {
-    const news: ShardNews[] = [];
+  #cursorUpdate(): ShardUpdate[] {
+    const updates: ShardUpdate[] = [];
     for (const follower of this.#followers.values()) {
       if (follower.driver === undefined || follower.sent === follower.sequence) continue;
       follower.sent = follower.sequence;
-      news.push(newsOf(follower, {}));
+      updates.push(updateOf(follower, {}));
     }
-    return news;
+    return updates;
   }
 }
 
-function newsOf(follower: Follower, more: Partial<ShardNews>): ShardNews {
+function updateOf(follower: Follower, more: Partial<ShardUpdate>): ShardUpdate {
   const { shard, epoch, sequence } = follower;
   const nothing = { events: [], gap: false, slots: undefined, ended: false };
   return { shard, epoch, sequence, ...nothing, ...more };

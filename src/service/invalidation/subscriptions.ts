@@ -8,7 +8,7 @@ import { limits } from "../../model/limits.js";
 import type { DataNode } from "../data-node.js";
 import { LinkProgress, type LinkReport } from "../link/link-progress.js";
 import type { InvalidationScope } from "./reach-message.js";
-import { type NamespaceFilter, ShardReader } from "./shard-news.js";
+import { type NamespaceFilter, ShardReader } from "./shard-updates.js";
 import { type ReadPosition, type Subscriber, Subscription } from "./subscription.js";
 
 /** Milliseconds of silence after which a subscriber gets a sign of life. */
@@ -26,7 +26,7 @@ export type Subscribed = Pick<Subscription, "probe" | "reached" | "drained"> & {
 /** A near cache that may still use the values it has. */
 export type Listener = {
   readonly name: string;
-  /** Until when it may use them, unless it hears more. */
+  /** Until when it may use them, unless that is extended. */
   readonly lapsesAt: Instant;
   /** Calls back when it has applied everything logged so far. Absent = it is disconnected. */
   readonly whenReached?: Subscription["whenReached"];
@@ -80,7 +80,7 @@ export class Subscriptions {
       close: () => {
         if (!this.#open.delete(subscription)) return;
         if (link !== undefined) this.links.leave(link);
-        this.#noteDeparted(subscription);
+        this.#recordDeparted(subscription);
         if (this.#open.size === 0) this.#readers.clear();
       },
     };
@@ -102,7 +102,7 @@ export class Subscriptions {
   }
 
   /** A disconnected near cache may use its values a little longer. */
-  #noteDeparted({ name, lapsesAt }: Subscription): void {
+  #recordDeparted({ name, lapsesAt }: Subscription): void {
     const now = this.#node.clock.now();
     this.#departed = this.#departed.filter((one) => one.lapsesAt > now);
     if (lapsesAt > now) this.#departed.push({ name, lapsesAt });

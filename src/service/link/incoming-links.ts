@@ -16,7 +16,7 @@ import {
   linkStateSince,
 } from "../../model/links.js";
 import type { AdminService } from "../admin/admin-service.js";
-import { askNodes } from "../admin/ask-nodes.js";
+import { queryNodes } from "../admin/query-nodes.js";
 import type { DataNode } from "../data-node.js";
 
 type Sender = {
@@ -36,7 +36,7 @@ export type IncomingStatus = Omit<IncomingLink, "namespaces"> & {
 type Progress = {
   /** When this node began to expect heartbeats. */
   readonly since: Instant;
-  heardAt: Instant | undefined;
+  lastContactAt: Instant | undefined;
   /** By namespace. */
   readonly caughtUpAt: Map<string, number>;
   /** When a heartbeat first found each namespace linked. */
@@ -69,7 +69,7 @@ export class IncomingLinks {
     this.#node = node;
     this.#admin = admin;
     node.calls.serve("link-heartbeat", ({ payload, reply }) => {
-      reply(readingMessage.encode(this.#note(noticeMessage.decode(payload))));
+      reply(readingMessage.encode(this.#record(noticeMessage.decode(payload))));
     });
     node.onTick(() => void this.#links());
   }
@@ -129,10 +129,12 @@ export class IncomingLinks {
     return this.#links().map((link) => {
       const { clusterId, address } = link;
       const progress = this.#progress.get(clusterId);
-      const heardAt = progress?.heardAt ?? progress?.since ?? now;
+      const lastContactAt = progress?.lastContactAt ?? progress?.since ?? now;
       const times = this.#linked()
         .filter((name) => covers(link, name))
-        .map((name) => progress?.caughtUpAt.get(name) ?? progress?.linkedAt.get(name) ?? heardAt);
+        .map(
+          (name) => progress?.caughtUpAt.get(name) ?? progress?.linkedAt.get(name) ?? lastContactAt,
+        );
       const ages = [...(progress?.caughtUpAt ?? [])].map(([name, at]) => [
         name,
         Math.ceil(now - at),
@@ -142,7 +144,7 @@ export class IncomingLinks {
         clusterId,
         address,
         isConnected: this.#isConnected(link),
-        lagMs: Math.ceil(now - Math.min(heardAt, ...times)),
+        lagMs: Math.ceil(now - Math.min(lastContactAt, ...times)),
         caughtUpMs: Object.fromEntries(ages),
       };
     });
@@ -200,20 +202,20 @@ export class IncomingLinks {
     // ⚑ link-rejected-is-behind
     const namespaces = writable.filter((name) => !rejected.includes(name));
     const sent = { clusterId, namespaces, caughtUp };
-    const readings = [this.#note(sent)];
+    const readings = [this.#record(sent)];
     const others = [...state.nodes.values()].filter((one) => {
       return one.id !== self && one.state !== "GONE" && one.state !== "FENCED";
     });
-    const question = {
+    const request = {
       method: "link-heartbeat",
       payload: noticeMessage.encode(sent),
       deadline: earlier(deadline, after(clock.now(), noticeMs)),
       decode: readingMessage.decode,
     } as const;
-    askNodes(
+    queryNodes(
       calls,
       others.map(({ id }) => id),
-      question,
+      request,
       {
         take: (_from, reading) => readings.push(reading),
         done: () => respond({ clocks: Object.fromEntries(readings), missed: [] }),
@@ -221,14 +223,18 @@ export class IncomingLinks {
     );
   }
 
-  #note({ clusterId, namespaces, caughtUp }: ValueOf<typeof notice>): ValueOf<typeof clockReading> {
+  #record({
+    clusterId,
+    namespaces,
+    caughtUp,
+  }: ValueOf<typeof notice>): ValueOf<typeof clockReading> {
     const { bootId, clock } = this.#node;
     const now = clock.now();
     this.#links();
     const progress = this.#progress.get(clusterId);
     if (progress === undefined) return [bootId, now];
     const { caughtUpAt, linkedAt } = progress;
-    progress.heardAt = now;
+    progress.lastContactAt = now;
     const linked = new Set(this.#linked());
     for (const name of linked) if (!linkedAt.has(name)) linkedAt.set(name, now);
     const [, at] = caughtUp.find(([id]) => id === bootId) ?? [];
@@ -242,13 +248,13 @@ export class IncomingLinks {
   }
 
   #isConnected(link: IncomingLink): boolean {
-    const isHeard = this.#progress.get(link.clusterId)?.heardAt !== undefined;
+    const isHeard = this.#progress.get(link.clusterId)?.lastContactAt !== undefined;
     return isHeard && this.#silenceMs(link) < silenceMsMax;
   }
 
   #silenceMs({ clusterId }: IncomingLink): number {
     const progress = this.#progress.get(clusterId);
-    return progress ? this.#node.clock.now() - (progress.heardAt ?? progress.since) : 0;
+    return progress ? this.#node.clock.now() - (progress.lastContactAt ?? progress.since) : 0;
   }
 
   #linked(): string[] {
@@ -264,7 +270,7 @@ export class IncomingLinks {
     this.#progress = new Map();
     for (const { clusterId } of links) {
       const since = this.#node.clock.now();
-      const none = { since, heardAt: undefined, caughtUpAt: new Map(), linkedAt: new Map() };
+      const none = { since, lastContactAt: undefined, caughtUpAt: new Map(), linkedAt: new Map() };
       this.#progress.set(clusterId, before.get(clusterId) ?? none);
     }
     return links;

@@ -9,9 +9,9 @@ import type { Sequence, ShardId } from "../../model/ids.js";
 import { advanced, linkStateSince, positionIn, type StoredPosition } from "../../model/links.js";
 import { linksOf } from "../../model/settings.js";
 import type { LinkLogView } from "../../model/shard-store.js";
-import { askNodes } from "../admin/ask-nodes.js";
+import { queryNodes } from "../admin/query-nodes.js";
 import type { DataNode } from "../data-node.js";
-import { isInHistory, type LinkPosition, type LinkReader } from "./link-news.js";
+import { isInHistory, type LinkPosition, type LinkReader } from "./link-updates.js";
 
 export type LinkReport = {
   /** The target has confirmed every invalidation up to these positions. */
@@ -38,7 +38,7 @@ const statusMessage = message(list(linkStatus));
 type Heard = {
   readonly report: LinkReport | undefined;
   /** The time of the report, or when this node began to expect one. */
-  readonly heardAt: Instant;
+  readonly lastContactAt: Instant;
 };
 
 type Worker = Heard & {
@@ -74,14 +74,14 @@ export class LinkProgress {
     if (!this.#links.has(reader.name)) this.#follow();
     const link = this.#links.get(reader.name);
     if (link === undefined) return;
-    const heardAt = this.#node.clock.now();
+    const lastContactAt = this.#node.clock.now();
     const delivered: Worker["delivered"] = link.workers.get(reader)?.delivered ?? new Map();
     const { rejected } = report;
     for (const position of report.delivered)
       delivered.set(position.shard, { rejected, ...position });
-    link.last = { report, heardAt };
-    link.workers.set(reader, { report, heardAt, delivered });
-    if (heardAt >= this.#storeAt) this.#store();
+    link.last = { report, lastContactAt };
+    link.workers.set(reader, { report, lastContactAt, delivered });
+    if (lastContactAt >= this.#storeAt) this.#store();
     this.#onReport();
   }
 
@@ -113,9 +113,9 @@ export class LinkProgress {
     });
   }
 
-  #statusOf(name: string, { report, heardAt }: Heard): LinkStatus {
+  #statusOf(name: string, { report, lastContactAt }: Heard): LinkStatus {
     const { clock, self } = this.#node;
-    const silentMs = Math.ceil(clock.now() - heardAt);
+    const silentMs = Math.ceil(clock.now() - lastContactAt);
     const isConnected = report !== undefined && silentMs < silenceMsMax;
     const lagMs = (report?.lagMs ?? 0) + (isConnected ? 0 : silentMs);
     const error = isConnected ? report.error : `no link worker is connected to ${self}`;
@@ -132,7 +132,7 @@ export class LinkProgress {
       const driver = node.shard(id);
       if (!driver?.replica.isPrimary()) continue;
       const positions = names.flatMap((name) => this.#positionOf(name, driver) ?? []);
-      const isDue = positions.some((position) => isNews(position, driver.store.links));
+      const isDue = positions.some((position) => isNew(position, driver.store.links));
       // ⚑ link-stores-positions
       if (isDue && driver.mayServe()) driver.logLinkPositions(positions, now);
     }
@@ -155,9 +155,9 @@ export class LinkProgress {
     const primaries = new Set(this.#node.map().shards.flatMap((one) => one.primary?.node ?? []));
     primaries.delete(self);
     const { decode } = statusMessage;
-    const question = { method: "links", payload: new Uint8Array(), deadline, decode } as const;
+    const request = { method: "links", payload: new Uint8Array(), deadline, decode } as const;
     const names = linksOf(state.settings);
-    askNodes(calls, names.length === 0 ? [] : [...primaries], question, {
+    queryNodes(calls, names.length === 0 ? [] : [...primaries], request, {
       take: (_from, links) => seen.push(...links),
       done: () => done(names.map((name) => worstOf(name, seen))),
     });
@@ -173,14 +173,14 @@ export class LinkProgress {
       if (this.#links.has(name)) continue;
       this.#links.set(name, {
         workers: new Map(),
-        last: { report: undefined, heardAt: clock.now() },
+        last: { report: undefined, lastContactAt: clock.now() },
       });
     }
   }
 }
 
 /** Whether a position has passed an entry. Its own record must not make the next one due. */
-function isNews(position: StoredPosition, { positions, newest }: LinkLogView): boolean {
+function isNew(position: StoredPosition, { positions, newest }: LinkLogView): boolean {
   const stored = positions?.find(({ link }) => link === position.link);
   if (stored === undefined || stored.sequence < Math.min(newest, position.sequence)) return true;
   return stored.held.some(({ namespace, sequence }) => positionIn(position, namespace) > sequence);

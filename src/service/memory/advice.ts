@@ -66,13 +66,13 @@ export function roundBytes(bytes: number): number {
 function bestMove(from: Contender, to: Contender): MemoryAdvice | undefined {
   const { curve } = to;
   // The curve says nothing below a half, or beyond four times the size.
-  const most = Math.min(spareBytesOf(from), 3 * to.maxBytes);
-  if (curve === undefined || most <= 0) return undefined;
+  const max = Math.min(spareBytesOf(from), 3 * to.maxBytes);
+  if (curve === undefined || max <= 0) return undefined;
   const missesPerSecond = missesOf(from, 0) + missesOf(to, 0);
   const gainMin = (gainedReadsMin / curve.sampledReads) * curve.readsPerSecond;
   const moves: MemoryAdvice[] = [];
   for (let part = 1; part <= tries; part++) {
-    const bytes = roundBytes((most * part) / tries);
+    const bytes = roundBytes((max * part) / tries);
     const gain = missesOf(to, 0) - missesOf(to, bytes);
     const loss = Math.max(0, missesOf(from, -bytes) - missesOf(from, 0));
     const pays = gain >= gainFactorMin * loss && gain - loss >= savedPartMin * missesPerSecond;
@@ -88,7 +88,7 @@ function spareBytesOf({ maxBytes, bytes, curve, keptBytes }: Contender): number 
   return maxBytes - Math.max(keptBytes, maxBytes / 2, curve === undefined ? headroom * bytes : 0);
 }
 
-/** Its misses a second with so many more bytes. */
+/** Its misses a second with this many more bytes. */
 function missesOf({ curve, maxBytes }: Contender, moreBytes: number): number {
   return curve === undefined ? 0 : missesPerSecondAt(curve, 1 + moreBytes / maxBytes);
 }

@@ -5,8 +5,8 @@ import { after, type Instant } from "../../base/time.js";
 import type { MemoryAdvice } from "../../model/statistics/memory-report.js";
 import { adviceFor, type Contender, roundBytes } from "./advice.js";
 
-/** Curves must have been counted for this long. They begin anew with every change of size. */
-const usualSettledMs = 5 * 60_000;
+/** Curves must have been counted for this long. They restart with every change of size. */
+const defaultSettledMs = 5 * 60_000;
 /** One step takes at most this part from one namespace, and adds at most this part to the other. */
 const takenPartMax = 0.1;
 const addedPartMax = 0.5;
@@ -16,17 +16,17 @@ const holdMsMax = 7 * 24 * 60 * 60_000;
 
 export class Balancer {
   readonly #settledMs: number;
-  /** The direction that the last look has advised. */
+  /** The direction that the last check has advised. */
   #advised: string | undefined;
   /** By direction: until when it is closed, and for how long it was. */
   readonly #holds = new Map<string, { readonly until: Instant; readonly ms: number }>();
 
-  constructor(settledMs = usualSettledMs) {
+  constructor(settledMs = defaultSettledMs) {
     this.#settledMs = settledMs;
   }
 
-  /** The step to take now, with the figures of the whole move. Two looks in a row must agree. */
-  look(contenders: readonly Contender[], now: Instant): MemoryAdvice | undefined {
+  /** The step to take now, with the figures of the whole move. Two checks in a row must agree. */
+  check(contenders: readonly Contender[], now: Instant): MemoryAdvice | undefined {
     for (const [direction, { until }] of this.#holds) {
       if (now > until + holdMsMax) this.#holds.delete(direction);
     }
@@ -39,8 +39,8 @@ export class Balancer {
     this.#advised = move && directionOf(move.from, move.to);
     if (move === undefined || before !== this.#advised) return undefined;
     const sizeOf = (name: string) => settled.find((one) => one.name === name)?.maxBytes ?? 0;
-    const most = Math.min(takenPartMax * sizeOf(move.from), addedPartMax * sizeOf(move.to));
-    const bytes = roundBytes(Math.min(move.bytes, most));
+    const max = Math.min(takenPartMax * sizeOf(move.from), addedPartMax * sizeOf(move.to));
+    const bytes = roundBytes(Math.min(move.bytes, max));
     return bytes > 0 ? { ...move, bytes } : undefined;
   }
 

@@ -17,7 +17,7 @@ const ageEnds = [1, 10, 60, 24 * 60, 7 * 24 * 60, 0].map((minutes) => minutes * 
 const patternsMax = 20;
 const itemsPerStep = 32;
 
-export type ContentsQuestion = {
+export type ContentsRequest = {
   /** The namespace's exact totals, which the sample is scaled to. */
   readonly items: number;
   readonly bytes: number;
@@ -56,12 +56,12 @@ class Tally {
 
 export function* contentsOf(
   sample: readonly SampledItem[],
-  question: ContentsQuestion,
+  request: ContentsRequest,
 ): Steps<MemoryContents> {
-  const { prefix } = question;
+  const { prefix } = request;
   // A sample is a moment older than the totals, and may lack a shard.
   const factorOf = (field: "items" | "bytes") =>
-    question[field] / (sample.reduce((sum, item) => sum + item[field], 0) || 1);
+    request[field] / (sample.reduce((sum, item) => sum + item[field], 0) || 1);
   const factors = { items: factorOf("items"), bytes: factorOf("bytes") };
   const [live, dead] = [new Tally(), new Tally()];
   const ages = ageEnds.map((belowMs) => ({ belowMs, tally: new Tally() }));

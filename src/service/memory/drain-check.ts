@@ -18,10 +18,10 @@ import {
   shardUsage,
 } from "../../model/memory/room.js";
 import { isVolatile } from "../../model/namespace-config.js";
-import { askNodes } from "../admin/ask-nodes.js";
+import { queryNodes } from "../admin/query-nodes.js";
 
 /** Milliseconds that other nodes have to answer. */
-const answerMs = 1000;
+const responseMs = 1000;
 const usages = message(list(shardUsage));
 
 export class DrainCheck {
@@ -32,7 +32,9 @@ export class DrainCheck {
     node.calls.serve("shard-usage", ({ reply }) => reply(usages.encode(this.#own())));
   }
 
-  /** Answers within about a second; undefined = the drain fits, as far as the nodes have said. */
+  /**
+   * Answers within about a second; undefined = the drain fits, as far as the nodes have reported.
+   */
   ask(
     state: ControlState,
     leaving: NodeId,
@@ -49,14 +51,14 @@ export class DrainCheck {
     const all = this.#own();
     const others = new Set(state.shards.flatMap(({ primary }) => primary?.node ?? []));
     others.delete(self);
-    const deadline = after(options.ports.clock.now(), answerMs);
-    const question = { payload: new Uint8Array(0), deadline, decode: usages.decode };
-    askNodes(
+    const deadline = after(options.ports.clock.now(), responseMs);
+    const request = { payload: new Uint8Array(0), deadline, decode: usages.decode };
+    queryNodes(
       calls,
       [...others],
-      { method: "shard-usage", ...question },
+      { method: "shard-usage", ...request },
       {
-        take: (_from, answer) => all.push(...answer),
+        take: (_from, response) => all.push(...response),
         done: () => respond(refusalOf(state, leaving, all)),
       },
     );

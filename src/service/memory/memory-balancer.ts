@@ -14,19 +14,19 @@ export type MemoryBalancerParts = {
   readonly node: NodeDriver;
   readonly admin: Pick<AdminService, "change">;
   readonly memory: Pick<MemoryReports, "contenders">;
-  /** Milliseconds between two looks, and for which curves must have been counted. */
-  readonly lookMs?: number;
+  /** Milliseconds between checks, and for which curves must have been counted. */
+  readonly pollMs?: number;
   readonly settledMs?: number;
 };
 
-/** Milliseconds between two looks, and for each question or change. */
-const usualLookMs = 60_000;
-const answerMs = 10_000;
+/** Milliseconds between checks, and for each request or change. */
+const defaultPollMs = 60_000;
+const responseMs = 10_000;
 
 export class MemoryBalancer {
   readonly #parts: MemoryBalancerParts;
   readonly #balancer: Balancer;
-  #lookAt: Instant = longAgo;
+  #checkAt: Instant = longAgo;
 
   constructor(parts: MemoryBalancerParts) {
     this.#parts = parts;
@@ -35,15 +35,15 @@ export class MemoryBalancer {
   }
 
   #tick(now: Instant): void {
-    const { node, memory, lookMs = usualLookMs } = this.#parts;
-    if (now < this.#lookAt) return;
-    this.#lookAt = after(now, lookMs);
+    const { node, memory, pollMs = defaultPollMs } = this.#parts;
+    if (now < this.#checkAt) return;
+    this.#checkAt = after(now, pollMs);
     const balanced = [...node.state.namespaces.values()].filter(
       ({ config }) => config.balance === "auto",
     );
     // While shards move, their requests are counted at two nodes or at none.
     if (node.leader !== node.self || balanced.length < 2 || node.state.underWay.size > 0) return;
-    memory.contenders(after(now, answerMs), (contenders, state) => {
+    memory.contenders(after(now, responseMs), (contenders, state) => {
       if (node.leader === node.self) this.#step(contenders, state);
     });
   }
@@ -56,13 +56,13 @@ export class MemoryBalancer {
       if (config?.balance !== "auto") return [];
       return { ...one, keptBytes: Math.max(one.keptBytes, config.balanceMinBytes) };
     });
-    const step = this.#balancer.look(balanced, clock.now());
+    const step = this.#balancer.check(balanced, clock.now());
     if (step === undefined) return;
     const { from, to, bytes } = step;
     const reason = `balance=auto, expecting ${Math.round(100 * savedPartOf(step))} % fewer loads`;
     const expectVersions = [from, to].map((name) => namespaces.get(name)?.version ?? 0);
     const command = { kind: "move-memory", from, to, bytes, expectVersions, reason } as const;
-    const terms = { requestId: "", basisIndex: 0, deadline: after(clock.now(), answerMs) };
+    const terms = { requestId: "", basisIndex: 0, deadline: after(clock.now(), responseMs) };
     admin.change(command, terms, (changed) => {
       if (changed.ok) this.#balancer.moved(step, clock.now());
       logger.info("moved memory between namespaces (balance=auto)", {

@@ -4,7 +4,7 @@
 import { DecodeError } from "../../base/binary.js";
 import { toHex } from "../../base/bytes.js";
 import { after, earlier, type Instant } from "../../base/time.js";
-import { keptBytesOf, sizeRefusal } from "../../control/commands/move-memory.js";
+import { retainedBytesOf, sizeRefusal } from "../../control/commands/move-memory.js";
 import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -25,28 +25,28 @@ import {
   sampledReadsMin,
 } from "../../model/statistics/miss-curve.js";
 import type { AdminService } from "../admin/admin-service.js";
-import { askNodes } from "../admin/ask-nodes.js";
 import { refusalAsOf, type StateAge } from "../admin/control-reader.js";
+import { queryNodes } from "../admin/query-nodes.js";
 import { adviceFor, type Contender } from "./advice.js";
 import { contentsOf } from "./contents.js";
 import {
   NodeSurvey,
   type Survey,
-  type SurveyQuestion,
+  type SurveyRequest,
   samplePart,
-  surveyAnswer,
-  surveyQuestion,
+  surveyRequest,
+  surveyResponse,
 } from "./node-survey.js";
 import { PacedWork } from "./paced-work.js";
 
-export type MemoryQuestion = {
+export type MemoryRequest = {
   /** Empty = all. */
   readonly namespace: string;
   /** Only the contents of the keys that begin so. It needs a namespace. */
   readonly prefix: Uint8Array;
 };
 
-export type MemoryAnswer = MemoryReport & { readonly asOf: StateAge };
+export type MemoryResponse = MemoryReport & { readonly asOf: StateAge };
 
 type Surveys = { readonly byNode: ReadonlyMap<NodeId, Survey>; readonly silent: readonly NodeId[] };
 
@@ -63,7 +63,7 @@ type Contents = ReadonlyMap<NamespaceId, MemoryContents>;
 /** The items that all nodes sample together: a share of the memory is then right within a point. */
 const sampleSize = 10_000;
 /** Milliseconds that other nodes have to answer. */
-const answerMs = 10_000;
+const responseMs = 10_000;
 /** The first cluster version in which all nodes can be asked. */
 const neededVersion = 3;
 
@@ -83,17 +83,17 @@ export class MemoryReports {
 
   /** Totals and curves are those of this moment. Contents may be up to a few minutes old. */
   ask(
-    question: MemoryQuestion,
+    request: MemoryRequest,
     deadline: Instant,
-    respond: (answer: MemoryAnswer | CacheError) => void,
+    respond: (response: MemoryResponse | CacheError) => void,
   ): void {
     this.#admin.read(deadline, (state, asOf) => {
-      const refusal = refusalOf(question, state);
+      const refusal = refusalOf(request, state);
       if (refusal !== undefined) {
         respond(refusalAsOf(refusal, asOf));
         return;
       }
-      const { namespace, prefix } = question;
+      const { namespace, prefix } = request;
       const name = `${namespace} ${toHex(prefix)}`;
       const recent = this.#work.recent(name);
       const size = recent === undefined ? Math.ceil(sampleSize / state.nodes.size) : 0;
@@ -128,44 +128,44 @@ export class MemoryReports {
 
   #askAll(
     state: ControlState,
-    question: SurveyQuestion,
+    request: SurveyRequest,
     deadline: Instant,
     respond: (surveys: Surveys) => void,
   ): void {
     const { self, calls, options } = this.#node;
     const leading = new Set(state.shards.map(({ primary }) => primary?.node));
-    // A node that is away and leads nothing would only keep everybody waiting.
+    // A node that is down and has no primaries would only delay the report.
     const others = [...state.nodes.values()]
       .filter(({ id, state }) => id !== self && (state === "ACTIVE" || leading.has(id)))
       .map(({ id }) => id);
     const now = options.ports.clock.now();
     const call = {
       method: "memory",
-      payload: surveyQuestion.encode(question),
-      deadline: earlier(after(now, (deadline - now) / 2), after(now, answerMs)),
-      decode: surveyAnswer.decode,
+      payload: surveyRequest.encode(request),
+      deadline: earlier(after(now, (deadline - now) / 2), after(now, responseMs)),
+      decode: surveyResponse.decode,
     } as const;
     const byNode = new Map<NodeId, Survey>();
     let silent: readonly NodeId[] | undefined;
     const end = (): void => {
       if (silent !== undefined && byNode.has(self)) respond({ byNode, silent });
     };
-    askNodes(calls, others, call, {
+    queryNodes(calls, others, call, {
       take: (from, survey) => byNode.set(from, survey),
       done: (nodes) => {
         silent = nodes;
         end();
       },
     });
-    this.#survey.take(question, (survey) => {
+    this.#survey.take(request, (survey) => {
       byNode.set(self, survey);
       end();
     });
   }
 }
 
-function refusalOf(question: MemoryQuestion, state: ControlState): CacheError | undefined {
-  const { namespace, prefix } = question;
+function refusalOf(request: MemoryRequest, state: ControlState): CacheError | undefined {
+  const { namespace, prefix } = request;
   if (state.clusterVersion < neededVersion) {
     return needsVersion("memory", { needed: neededVersion, present: state.clusterVersion });
   }
@@ -217,7 +217,7 @@ function contendersOf(
     .filter(({ record }) => sizeRefusal(record, state.namespaces) === undefined)
     .map(({ record: { name, config }, bytes, curve }) => {
       const { maxBytes } = config;
-      return { name, maxBytes, bytes, curve: reliable(curve), keptBytes: keptBytesOf(config) };
+      return { name, maxBytes, bytes, curve: reliable(curve), keptBytes: retainedBytesOf(config) };
     });
 }
 

@@ -20,7 +20,7 @@ export class NamePatterns {
   #bytes = 0;
   #vocabulary: ReadonlySet<string> | undefined;
 
-  /** A name that stands for so many bytes of memory. */
+  /** A name that stands for this many bytes of memory. */
   count(name: string, bytes: number): void {
     this.#bytes += bytes;
     const counted = new Set<string>();
@@ -47,8 +47,8 @@ export class NamePatterns {
     for (let at = 0; at < parts.length; at += 2) {
       const word = parts[at] ?? "";
       const stem = stemOf(word) ?? "*";
-      const isKept = word === "" || vocabulary.has(word);
-      const shown = isKept ? word : vocabulary.has(stem) ? stem : "*";
+      const isRetained = word === "" || vocabulary.has(word);
+      const shown = isRetained ? word : vocabulary.has(stem) ? stem : "*";
       const isSameRun = (shown === "*" || shown === "") && pattern.endsWith("*");
       if (isSameRun) continue;
       let separator = parts[at - 1] ?? "";

@@ -22,16 +22,16 @@ import { curveCounts } from "../../model/statistics/miss-curve.js";
 import { OneSlots } from "../one-slots.js";
 import { PacedWork } from "./paced-work.js";
 
-const question = struct({
+const requestShape = struct({
   /** About how many items to sample; 0 = none. */
   sampleSize: counter(),
   /** Whose; empty = those of the largest namespaces. */
   namespace: text(),
 });
-export type SurveyQuestion = ValueOf<typeof question>;
-export const surveyQuestion = message(question);
+export type SurveyRequest = ValueOf<typeof requestShape>;
+export const surveyRequest = message(requestShape);
 
-/** A sample travels in small parts, so that nobody has to encode or decode it at once. */
+/** A sample travels in small parts, so that it is never encoded or decoded all at once. */
 export const samplePart = message(
   struct({ namespace: counter<NamespaceId>(), items: list(sampledItem) }),
 );
@@ -51,7 +51,7 @@ const survey = struct({
   sample: optional(list(bytes)),
 });
 export type Survey = ValueOf<typeof survey>;
-export const surveyAnswer = message(survey);
+export const surveyResponse = message(survey);
 
 type Totals = { items: number; bytes: number };
 
@@ -60,8 +60,8 @@ const passMs = 1000;
 const itemsPerPart = 128;
 /** A sample ends here, however long keys and tags are. */
 const sampleBytesMax = limits.messageBytesMax / 4;
-/** The items that may be looked at for each sampled one, to find those of small namespaces. */
-const looksPerItem = 32;
+/** The items that may be examined for each sampled one, to find those of small namespaces. */
+const visitsPerItem = 32;
 
 export class NodeSurvey {
   readonly #node: NodeDriver;
@@ -82,18 +82,24 @@ export class NodeSurvey {
     });
     node.onStop(() => this.#work.stop());
     node.calls.serve("memory", ({ payload, reply }) => {
-      this.take(surveyQuestion.decode(payload), (answer) => reply(surveyAnswer.encode(answer)));
+      this.take(surveyRequest.decode(payload), (response) =>
+        reply(surveyResponse.encode(response)),
+      );
     });
   }
 
-  take(asked: SurveyQuestion, respond: (survey: Survey) => void): void {
-    if (asked.sampleSize === 0) {
+  take(request: SurveyRequest, respond: (survey: Survey) => void): void {
+    if (request.sampleSize === 0) {
       respond(this.#surveyWith([]));
       return;
     }
-    this.#work.run(`${asked.sampleSize} ${asked.namespace}`, this.#sample(asked), (sample) => {
-      respond(this.#surveyWith(sample instanceof CacheError ? undefined : sample));
-    });
+    this.#work.run(
+      `${request.sampleSize} ${request.namespace}`,
+      this.#sample(request),
+      (sample) => {
+        respond(this.#surveyWith(sample instanceof CacheError ? undefined : sample));
+      },
+    );
   }
 
   #surveyWith(sample: readonly Uint8Array[] | undefined): Survey {
@@ -123,7 +129,7 @@ export class NodeSurvey {
   }
 
   /** The part of their items to sample. Half of the sample is divided evenly, half by memory. */
-  #samplingRates({ namespace, sampleSize }: SurveyQuestion): Map<NamespaceId, number> {
+  #samplingRates({ namespace, sampleSize }: SurveyRequest): Map<NamespaceId, number> {
     const wanted = this.#node.state.namespaces.get(namespace)?.id;
     const largest = [...this.#totals()]
       .filter(([id]) => namespace === "" || id === wanted)
@@ -137,12 +143,12 @@ export class NodeSurvey {
     );
   }
 
-  *#sample(asked: SurveyQuestion): Steps<readonly Uint8Array[]> {
+  *#sample(request: SurveyRequest): Steps<readonly Uint8Array[]> {
     const { state, options } = this.#node;
-    const rates = this.#samplingRates(asked);
+    const rates = this.#samplingRates(request);
     const slots = new OneSlots(() => state.namespaces);
     const led = this.#led();
-    const looksMax = (asked.sampleSize * looksPerItem) / led.length;
+    const looksMax = (request.sampleSize * visitsPerItem) / led.length;
     const parts: Uint8Array[] = [];
     let partBytes = 0;
     for (const { store, replica } of led) {

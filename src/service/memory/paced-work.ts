@@ -13,10 +13,10 @@ const pauseMs = 1 as Duration;
 /** A result is reused for this many times as long as it took, but not longer than the maximum. */
 const reuseFactor = 300;
 const reuseMsMax = 120_000;
-/** The part of the time that different questions may take, and the milliseconds for a burst. */
+/** The part of the time that different requests may take, and the milliseconds for a burst. */
 const timePart = 0.003;
 const burstMs = 5000;
-/** Results that are kept or under way, and callers that wait for one. */
+/** Results that are kept or in flight, and callers that wait for one. */
 const jobsMax = 8;
 const waitersMax = 64;
 
@@ -39,16 +39,16 @@ export class PacedWork<Result> {
     this.#creditAt = clock.now();
   }
 
-  /** The result for a question, if it is recent enough. */
-  recent(question: string): Result | undefined {
+  /** The result for a request, if it is recent enough. */
+  recent(request: string): Result | undefined {
     this.expire();
-    return this.#jobs.get(question)?.done?.result;
+    return this.#jobs.get(request)?.done?.result;
   }
 
-  /** Answers with a recent result, or that of the work. OVERLOADED after too many questions. */
-  run(question: string, work: Steps<Result>, respond: (result: Result | CacheError) => void): void {
+  /** Answers with a recent result, or that of the work. OVERLOADED after too many requests. */
+  run(request: string, work: Steps<Result>, respond: (result: Result | CacheError) => void): void {
     this.expire();
-    const existing = this.#jobs.get(question);
+    const existing = this.#jobs.get(request);
     if (existing?.done !== undefined) respond(existing.done.result);
     else if (existing !== undefined && existing.waiters.length < waitersMax)
       existing.waiters.push(respond);
@@ -57,7 +57,7 @@ export class PacedWork<Result> {
       respond(new CacheError("OVERLOADED", text));
     } else {
       const job = { waiters: [respond] };
-      this.#jobs.set(question, job);
+      this.#jobs.set(request, job);
       this.#slice(job, work, 0);
     }
   }
@@ -67,8 +67,8 @@ export class PacedWork<Result> {
     const now = this.#clock.now();
     this.#creditMs = Math.min(burstMs, this.#creditMs + (now - this.#creditAt) * timePart);
     this.#creditAt = now;
-    for (const [question, { done }] of this.#jobs) {
-      if (done !== undefined && done.until <= now) this.#jobs.delete(question);
+    for (const [request, { done }] of this.#jobs) {
+      if (done !== undefined && done.until <= now) this.#jobs.delete(request);
     }
   }
 
@@ -88,12 +88,12 @@ export class PacedWork<Result> {
       for (const respond of job.waiters.splice(0)) respond(error);
       return;
     }
-    const began = this.#clock.now();
+    const startedAt = this.#clock.now();
     let step = work.next();
-    while (step.done !== true && this.#clock.now() - began < sliceMs) step = work.next();
+    while (step.done !== true && this.#clock.now() - startedAt < sliceMs) step = work.next();
     const now = this.#clock.now();
-    const totalMs = spentMs + (now - began);
-    this.#creditMs -= now - began;
+    const totalMs = spentMs + (now - startedAt);
+    this.#creditMs -= now - startedAt;
     if (step.done !== true) {
       this.#timers.after(pauseMs, () => this.#slice(job, work, totalMs));
       return;

@@ -24,7 +24,7 @@ export function leaseRequest({ namespace, key }: ItemName, ms: number): LoadRequ
 }
 
 /** Options of a write that also apply to the item that is kept. */
-type Kept = Partial<Pick<SetRequest, "ttl" | "ttlJitterPct" | "graceMs" | "writeConcern">> & {
+type FillFields = Partial<Pick<SetRequest, "ttl" | "ttlJitterPct" | "graceMs" | "writeConcern">> & {
   readonly tags?: readonly string[];
 };
 
@@ -39,10 +39,10 @@ export function fillRequest(
   { namespace, key }: ItemName,
   lease: number,
   end: LoadEnd,
-  kept: Kept = {},
+  fields: FillFields = {},
 ): FillRequest {
   const item = typeof end === "string" ? undefined : end;
-  const tags = [...new Set([...(kept.tags ?? []), ...(item?.tags ?? [])])];
+  const tags = [...new Set([...(fields.tags ?? []), ...(item?.tags ?? [])])];
   return {
     kind: "fill",
     namespace,
@@ -54,11 +54,11 @@ export function fillRequest(
         : item === undefined
           ? { kind: "not-found" }
           : { kind: "value", value: item.value },
-    ttl: item?.ttlMs ?? kept.ttl ?? "default",
-    ttlJitterPct: kept.ttlJitterPct,
+    ttl: item?.ttlMs ?? fields.ttl ?? "default",
+    ttlJitterPct: fields.ttlJitterPct,
     tags: tags.slice(0, limits.tagsPerItemMax),
-    graceMs: kept.graceMs,
-    writeConcern: kept.writeConcern,
+    graceMs: fields.graceMs,
+    writeConcern: fields.writeConcern,
     identity: undefined,
   };
 }

@@ -15,8 +15,8 @@ type Namespaces = ReadonlyMap<
   { readonly id: NamespaceId; readonly config: Pick<NamespaceConfig, "writePolicy"> }
 >;
 
-/** A shard's copy on this node. */
-type Copy = {
+/** A shard's replica on this node. */
+type Replica = {
   takeFlushes(behind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[];
   flushStats(now: Instant): readonly FlushStats[];
 };
@@ -24,14 +24,14 @@ type Copy = {
 export type FlushesParts = {
   readonly workers: Pick<OriginWorkers, "ask">;
   readonly clock: Clock;
-  readonly copies: () => Iterable<Copy>;
+  readonly copies: () => Iterable<Replica>;
   /** The present ones; the same object as long as nothing changes. */
-  readonly areCopiesAtRest: () => boolean;
+  readonly areReplicasIdle: () => boolean;
   readonly namespaces: () => Namespaces;
   /** Calls the listener regularly. */
   readonly onTick: (listener: (now: Instant) => void) => void;
-  /** Hears why writes of a namespace wait; undefined = they do not any more. */
-  readonly onTrouble?: (namespace: string, trouble: string | undefined) => void;
+  /** Called with the reason why a namespace's writes are stalled; undefined = they resumed. */
+  readonly onProblem?: (namespace: string, problem: string | undefined) => void;
 };
 
 /** The batches of one namespace. */
@@ -40,7 +40,7 @@ type Lane = {
   isBusy: boolean;
   nextAt: Instant;
   /** Why the last transaction failed; undefined = it did not. */
-  trouble: string | undefined;
+  problem: string | undefined;
 };
 
 /** Milliseconds between the starts of two transactions: the changes of a key meanwhile are one. */
@@ -65,8 +65,8 @@ export class Flushes {
   stats(): readonly FlushStats[] {
     const now = this.#parts.clock.now();
     const sums = new Map<string, FlushStats>();
-    for (const copy of this.#parts.copies()) {
-      for (const one of copy.flushStats(now)) {
+    for (const replica of this.#parts.copies()) {
+      for (const one of replica.flushStats(now)) {
         const sum = sums.get(one.namespace);
         sums.set(one.namespace, {
           namespace: one.namespace,
@@ -81,10 +81,11 @@ export class Flushes {
 
   #tick(now: Instant): void {
     const behind = this.#namespacesBehind();
-    // A copy with dirty items does not rest.
-    if (behind.size > 0 || !this.#parts.areCopiesAtRest()) {
-      for (const copy of this.#parts.copies()) {
-        for (const flush of copy.takeFlushes(behind, now)) this.#laneOf(flush).waiting.push(flush);
+    // A replica with dirty items does not rest.
+    if (behind.size > 0 || !this.#parts.areReplicasIdle()) {
+      for (const replica of this.#parts.copies()) {
+        for (const flush of replica.takeFlushes(behind, now))
+          this.#laneOf(flush).waiting.push(flush);
       }
     }
     for (const [namespace, lane] of this.#lanes) {
@@ -106,7 +107,7 @@ export class Flushes {
   }
 
   #laneOf({ namespace }: ReadyFlush): Lane {
-    const idle = { waiting: [], isBusy: false, nextAt: longAgo, trouble: undefined };
+    const idle = { waiting: [], isBusy: false, nextAt: longAgo, problem: undefined };
     const lane: Lane = this.#lanes.get(namespace) ?? idle;
     this.#lanes.set(namespace, lane);
     return lane;
@@ -121,10 +122,10 @@ export class Flushes {
     const scope = { namespace, deadline: after(now, flushMs) };
     workers.ask({ kind: "flush", parts }, scope, (end) => {
       lane.isBusy = false;
-      const trouble = troubleIn(end);
-      this.counts[trouble === undefined ? "done" : "failed"]++;
-      if (trouble !== lane.trouble) this.#parts.onTrouble?.(namespace, trouble);
-      lane.trouble = trouble;
+      const problem = problemIn(end);
+      this.counts[problem === undefined ? "done" : "failed"]++;
+      if (problem !== lane.problem) this.#parts.onProblem?.(namespace, problem);
+      lane.problem = problem;
       for (const [at, part] of parts.entries()) part.ended(endOf(end, at), clock.now());
     });
   }
@@ -141,7 +142,7 @@ function fitting(waiting: readonly ReadyFlush[]): readonly ReadyFlush[] {
 }
 
 /** Why nothing was written; undefined = it was. */
-function troubleIn(end: TaskEnd): string | undefined {
+function problemIn(end: TaskEnd): string | undefined {
   if (end.kind === "failed") return end.error.message;
   if (end.kind !== "flushed") return "unexpected response from the origin worker";
   if (end.outdated.length === 0) return undefined;

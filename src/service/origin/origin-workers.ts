@@ -72,7 +72,7 @@ type Asked = {
 };
 
 /** A write that has not begun, since no worker could do it. */
-type Hopeful = {
+type PendingRequest = {
   readonly namespace: string;
   readonly workerBy: Instant;
   readonly done: (refusal: CacheError | undefined) => void;
@@ -103,14 +103,15 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   readonly #clock: Clock;
   readonly #workers = new Set<Worker<View>>();
   #waiting: Asked[] = [];
-  #hopeful: Hopeful[] = [];
+  #pendingRequests: PendingRequest[] = [];
   #ids = 0;
 
   /** @param onTick calls the listener regularly */
   constructor(clock: Clock, onTick: (listener: (now: Instant) => void) => void) {
     this.#clock = clock;
     onTick((now) => {
-      if (this.#waiting.length + this.#hopeful.length + this.#workers.size === 0) return false;
+      if (this.#waiting.length + this.#pendingRequests.length + this.#workers.size === 0)
+        return false;
       this.#tick(now);
       return "again";
     });
@@ -128,20 +129,20 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     return {
       show: (view) => {
         worker.view = view;
-        for (const asked of this.#waiting.splice(0)) this.#assign(asked);
-        for (const hopeful of this.#hopeful.splice(0)) this.#hope(hopeful);
+        for (const requested of this.#waiting.splice(0)) this.#assign(requested);
+        for (const pending of this.#pendingRequests.splice(0)) this.#awaitWorker(pending);
       },
       ended: (id, end) => {
-        const asked = worker.tasks.get(id);
+        const requested = worker.tasks.get(id);
         worker.tasks.delete(id);
-        asked?.done(end);
+        requested?.done(end);
       },
       gone: () => {
         if (!this.#workers.delete(worker)) return;
-        for (const asked of worker.tasks.values()) {
+        for (const requested of worker.tasks.values()) {
           // Another worker can repeat anything but a write.
-          if (!mayHaveWritten(asked.task)) this.#assign(asked);
-          else asked.done(unknown("the origin worker disconnected during the write"));
+          if (!mayHaveWritten(requested.task)) this.#assign(requested);
+          else requested.done(unknown("the origin worker disconnected during the write"));
         }
       },
     };
@@ -153,17 +154,18 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
    */
   whenWritable(
     { namespace, deadline }: { readonly namespace: string; readonly deadline: Instant },
-    done: Hopeful["done"],
+    done: PendingRequest["done"],
   ): void {
     const workerBy = earlier(deadline, after(this.#clock.now(), writableMs));
-    this.#hope({ namespace, workerBy, done });
+    this.#awaitWorker({ namespace, workerBy, done });
   }
 
-  #hope(hopeful: Hopeful): void {
-    const { namespace, workerBy, done } = hopeful;
+  #awaitWorker(pending: PendingRequest): void {
+    const { namespace, workerBy, done } = pending;
     if (this.#workerFor("write", namespace) !== undefined) done(undefined);
     else if (this.#clock.now() >= workerBy) done(noWorker("write", namespace));
-    else if (this.#hopeful.length < limits.originTasksMax) this.#hopeful.push(hopeful);
+    else if (this.#pendingRequests.length < limits.originTasksMax)
+      this.#pendingRequests.push(pending);
     else done(new CacheError("OVERLOADED", tooMany));
   }
 
@@ -177,20 +179,20 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     this.#assign({ id: ++this.#ids, namespace, task, deadline, workerBy, done });
   }
 
-  #assign(asked: Asked): void {
-    const { id, namespace, task, deadline } = asked;
+  #assign(requested: Asked): void {
+    const { id, namespace, task, deadline } = requested;
     const worker = this.#workerFor(task.kind, namespace);
     const now = this.#clock.now();
-    if (worker === undefined && now < asked.workerBy) {
-      if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(asked);
-      else asked.done(refused(new CacheError("OVERLOADED", tooMany)));
+    if (worker === undefined && now < requested.workerBy) {
+      if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(requested);
+      else requested.done(refused(new CacheError("OVERLOADED", tooMany)));
     } else if (worker === undefined) {
-      asked.done(refused(noWorker(task.kind, namespace)));
+      requested.done(refused(noWorker(task.kind, namespace)));
     } else if (worker.tasks.size >= limits.originTasksMax) {
       const text = `origin worker ${worker.view?.name} has too many tasks`;
-      asked.done(refused(new CacheError("OVERLOADED", text)));
+      requested.done(refused(new CacheError("OVERLOADED", text)));
     } else {
-      worker.tasks.set(id, asked);
+      worker.tasks.set(id, requested);
       worker.give({ id, namespace, task, waitMs: Math.max(1, Math.floor(deadline - now)) });
     }
   }
@@ -220,10 +222,10 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     const late = this.#waiting.filter(({ workerBy }) => workerBy <= now);
     if (late.length > 0) {
       this.#waiting = this.#waiting.filter(({ workerBy }) => workerBy > now);
-      for (const asked of late) this.#assign(asked);
+      for (const requested of late) this.#assign(requested);
     }
-    if (this.#hopeful.some(({ workerBy }) => workerBy <= now)) {
-      for (const hopeful of this.#hopeful.splice(0)) this.#hope(hopeful);
+    if (this.#pendingRequests.some(({ workerBy }) => workerBy <= now)) {
+      for (const pending of this.#pendingRequests.splice(0)) this.#awaitWorker(pending);
     }
     for (const { tasks } of this.#workers) {
       for (const [id, { task, deadline, done }] of tasks) {

@@ -7,7 +7,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { GetReply, GetRequest } from "../../model/data-request.js";
 import type { Clock } from "../../ports/clock.js";
 import type { CacheService } from "../cache-service.js";
-import { giveBack } from "../give-back.js";
+import { releaseLease } from "../release-lease.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { fillRequest, type LoadEnd, leaseRequest } from "./fill-requests.js";
 import type { OriginItem, OriginWorkers } from "./origin-workers.js";
@@ -19,7 +19,7 @@ export type OriginParts = {
 };
 
 /** Milliseconds of the caller's time for storing the item and answering. */
-const answerMs = 50;
+const responseMs = 50;
 /** Milliseconds to redeem a lease, whatever time the caller has left. */
 export const fillMs = 1000;
 
@@ -33,9 +33,9 @@ export class ReadThrough {
   /** Answers with the item, loaded if need be. */
   read(request: GetRequest, options: ExecuteOptions, respond: Respond): void {
     const { cache, clock } = this.#parts;
-    const leaseMs = options.deadline - clock.now() - answerMs;
-    const question = { ...leaseRequest(request, leaseMs), near: request.near ?? false };
-    cache.execute(question, options, (executed) => {
+    const leaseMs = options.deadline - clock.now() - responseMs;
+    const query = { ...leaseRequest(request, leaseMs), near: request.near ?? false };
+    cache.execute(query, options, (executed) => {
       if (!executed.ok || executed.reply.kind !== "get") {
         respond(executed);
         return;
@@ -71,11 +71,11 @@ export class ReadThrough {
         return;
       }
       const item = end.kind === "item" ? end : undefined;
-      const isKept = lease !== undefined && item?.ttlMs !== 0;
-      this.#fill(request, lease, isKept ? item : "unused", (filled) => {
+      const isRetained = lease !== undefined && item?.ttlMs !== 0;
+      this.#fill(request, lease, isRetained ? item : "unused", (filled) => {
         const status = filled?.ok && filled.reply.kind === "fill" ? filled.reply.status : undefined;
         // A change came in between, so the item may be outdated already.
-        if (isKept && status === "SUPERSEDED") {
+        if (isRetained && status === "SUPERSEDED") {
           this.read(request, { ...options, epoch: 0 }, respond);
         } else respond({ ok: true, reply: loadedReply(reply, item, filled) });
       });
@@ -97,7 +97,7 @@ export class ReadThrough {
     const options = { deadline: after(clock.now(), fillMs), mayForward: true, epoch: 0 };
     cache.execute(fillRequest(request, lease, loaded), options, (filled) => {
       // Others would wait for a value that is not stored.
-      if (!filled.ok) giveBack(cache, clock, { ...request, lease });
+      if (!filled.ok) releaseLease(cache, clock, { ...request, lease });
       done(filled);
     });
   }

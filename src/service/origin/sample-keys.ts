@@ -10,8 +10,8 @@ import type { CacheService } from "../cache-service.js";
 
 /** Scans of shards that run at the same time. */
 const scansAtOnce = 16;
-/** Items to look at for each key that is wanted: some have expired. */
-const looksPerKey = 2;
+/** Items to examine for each key that is wanted: some have expired. */
+const visitsPerKey = 2;
 
 export type SampleParts = {
   readonly cache: Pick<CacheService, "execute">;
@@ -28,7 +28,7 @@ export function sampleKeys(
   const { namespace, count, deadline } = wanted;
   const shards = [...map().shards];
   const share = Math.max(1, Math.ceil(count / Math.max(1, shards.length)));
-  /** By their bytes: a scan that begins anew may see some twice. */
+  /** By their bytes: a scan that restarts may see some twice. */
   const keys = new Map<string, Uint8Array>();
   let running = 0;
   let failure: CacheError | undefined;
@@ -44,7 +44,7 @@ export function sampleKeys(
     running++;
     scan(shard.slots.lo, random.u32(), share, true);
   };
-  /** Looks at items from a cursor on, and once from the beginning if the end comes first. */
+  /** Examines items from a cursor on, and once from the beginning if the end comes first. */
   const scan = (
     slot: (typeof shards)[0]["slots"]["lo"],
     cursor: number,
@@ -52,7 +52,7 @@ export function sampleKeys(
     mayWrap: boolean,
   ): void => {
     const query = { prefix: emptyBytes, pattern: emptyBytes, headBytes: 0 };
-    const looks = left * looksPerKey;
+    const looks = left * visitsPerKey;
     const request = { kind: "scan", namespace, slot, cursor, looks, ...query } as const;
     cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (executed) => {
       const reply = executed.ok && executed.reply.kind === "scan" ? executed.reply : undefined;

@@ -23,7 +23,7 @@ type Write = {
 };
 
 /** Milliseconds of the caller's time for the way back: silence would say nothing of the reason. */
-const answerMs = 100;
+const responseMs = 100;
 
 export class WriteBehind {
   readonly #parts: OriginParts;
@@ -36,7 +36,7 @@ export class WriteBehind {
     this.#reads = reads;
   }
 
-  /** Answers once two in-sync copies have the change. */
+  /** Answers once two in-sync replicas have the change. */
   write(request: WriteRequest, options: ExecuteOptions, respond: Respond): void {
     // A value that a client has loaded is no change.
     if (request.kind === "set" && request.loadStamp !== undefined) {
@@ -61,7 +61,7 @@ export class WriteBehind {
         respond(executed);
         return;
       }
-      if (clock.now() >= options.deadline - answerMs) {
+      if (clock.now() >= options.deadline - responseMs) {
         respond({ ok: false, error: unread(request.namespace) });
         return;
       }

@@ -5,7 +5,7 @@ import { after } from "../../base/time.js";
 import type { Executed, Respond } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DeleteRequest, SetRequest } from "../../model/data-request.js";
-import { giveBack } from "../give-back.js";
+import { releaseLease } from "../release-lease.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { fillRequest, leaseIn, leaseRequest } from "./fill-requests.js";
 import type { TaskEnd } from "./origin-workers.js";
@@ -53,7 +53,9 @@ export class WriteThrough {
     });
   }
 
-  /** Notes on all copies that the write has begun: its repetition must not write a second time. */
+  /**
+   * Records on all replicas that the write has begun: its repetition must not write a second time.
+   */
   #mark(write: Write, killed: DeleteReply): void {
     const { request, options, respond } = write;
     const identity = request.kind === "set" ? request.identity : undefined;
@@ -66,7 +68,7 @@ export class WriteThrough {
     const insync = { ...mark, writeConcern: "insync" } as const;
     this.#parts.cache.execute(insync, { ...options, epoch: 0 }, (marked) => {
       if (!marked.ok) respond({ ok: false, error: untouched(marked.error) });
-      // An answer from before the item was killed is that of an earlier attempt ⚑.
+      // A response from before the item was killed is that of an earlier attempt ⚑.
       // ⚑ write-once
       else if (marked.reply.fence.sequence < killed.fence.sequence) {
         const text = "an earlier attempt of this write may have reached the origin";
@@ -79,10 +81,10 @@ export class WriteThrough {
     const { options, request } = write;
     const { cache, clock } = this.#parts;
     const leaseMs = options.deadline - clock.now();
-    const question = { ...leaseRequest(request, leaseMs), waitMs: 0 };
-    cache.execute(question, { ...options, epoch: 0 }, (asked) => {
+    const query = { ...leaseRequest(request, leaseMs), waitMs: 0 };
+    cache.execute(query, { ...options, epoch: 0 }, (requested) => {
       // Without the lease, the item is killed again after the write.
-      this.#writeOrigin(write, killed, asked.ok ? leaseIn(asked.reply) : undefined);
+      this.#writeOrigin(write, killed, requested.ok ? leaseIn(requested.reply) : undefined);
     });
   }
 
@@ -93,7 +95,7 @@ export class WriteThrough {
     const scope = { namespace, deadline: options.deadline };
     this.#parts.workers.ask({ kind: "write", key, value }, scope, (end) => {
       if (end.kind === "failed") {
-        // If it happened all the same, the worker that follows the origin's log invalidates it.
+        // If it happened anyway, the worker that follows the origin's log invalidates it.
         if (lease !== undefined) this.#execute(fillRequest(request, lease, "unused"));
         respond({ ok: false, error: end.error });
       } else if (lease === undefined) this.#killAgain(write);
@@ -103,10 +105,10 @@ export class WriteThrough {
 
   #fill(write: Write, killed: DeleteReply, lease: number, end: TaskEnd): void {
     const { request, respond } = write;
-    const kept = request.kind === "set" ? request : {};
+    const fields = request.kind === "set" ? request : {};
     const item = end.kind === "item" && end.ttlMs !== 0 ? end : undefined;
     const loaded = end.kind === "item" && item === undefined ? "unused" : item;
-    const fill = { ...fillRequest(request, lease, loaded, kept), isWrite: true };
+    const fill = { ...fillRequest(request, lease, loaded, fields), isWrite: true };
     this.#execute(fill, (filled) => {
       const reply = filled.ok && filled.reply.kind === "fill" ? filled.reply : undefined;
       // The lease has ended, so another caller may have loaded and stored the row from before ⚑.
@@ -165,7 +167,7 @@ export class WriteThrough {
     const { cache, clock } = this.#parts;
     const deadline = after(clock.now(), fillMs);
     cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (filled) => {
-      if (!filled.ok) giveBack(cache, clock, request);
+      if (!filled.ok) releaseLease(cache, clock, request);
       done(filled);
     });
   }

@@ -2,7 +2,7 @@
 
 import { latencyAt, latencyBuckets } from "../../base/latencies.js";
 import type { NodeId } from "../../model/ids.js";
-import type { TrafficAnswer, TrafficRow, TrafficSlot } from "./traffic-history.js";
+import type { TrafficResponse, TrafficRow, TrafficSlot } from "./traffic-history.js";
 
 /**
  * The traffic of a namespace, or of several, in a slot. Latencies in milliseconds; null = no
@@ -40,7 +40,7 @@ export class ClusterTraffic {
     return this.#present.get(node)?.at ?? 0;
   }
 
-  take(node: NodeId, { present, slots }: TrafficAnswer): void {
+  take(node: NodeId, { present, slots }: TrafficResponse): void {
     this.#revision++;
     for (const slot of slots) {
       if (slot.at === present) this.#present.set(node, slot);
@@ -48,7 +48,9 @@ export class ClusterTraffic {
     }
   }
 
-  /** Only primaries count items. A dead one's last report has those that its heirs report now. */
+  /**
+   * Only primaries count items. A dead one's last report has those that its successors report now.
+   */
   countItemsOf(primaries: ReadonlySet<NodeId | undefined>): void {
     for (const [node, { at, rows }] of this.#present) {
       if (primaries.has(node)) continue;

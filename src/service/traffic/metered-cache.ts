@@ -13,21 +13,21 @@ import type { ListenerMeter } from "./request-meter.js";
 export class MeteredCache implements ClientCache {
   readonly #cache: ClientCache;
   readonly #clock: Clock;
-  readonly #door: ListenerMeter;
+  readonly #meter: ListenerMeter;
 
-  constructor(cache: ClientCache, door: ListenerMeter, clock: Clock) {
+  constructor(cache: ClientCache, meter: ListenerMeter, clock: Clock) {
     this.#cache = cache;
-    this.#door = door;
+    this.#meter = meter;
     this.#clock = clock;
   }
 
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
-    const begun = this.#clock.now();
+    const startedAt = this.#clock.now();
     const { namespace } = request;
     const kind = labelOf(request);
     this.#cache.execute(request, options, (executed) => {
       const code = executed.ok ? undefined : executed.error.code;
-      this.#door.of(kind, namespace).add(this.#clock.now() - begun, code);
+      this.#meter.of(kind, namespace).add(this.#clock.now() - startedAt, code);
       respond(executed);
     });
   }
@@ -41,7 +41,7 @@ type Invalidations = Pick<
 /** The same for invalidations. They concern many shards, so they take a way of their own. */
 export function meteredInvalidations(
   inner: Invalidations,
-  door: ListenerMeter,
+  meter: ListenerMeter,
   clock: Clock,
 ): Invalidations {
   const { receipts, subscriptions, polls } = inner;
@@ -50,11 +50,11 @@ export function meteredInvalidations(
     subscriptions,
     polls,
     invalidate: (invalidation, respond) => {
-      const begun = clock.now();
+      const startedAt = clock.now();
       inner.invalidate(invalidation, (result) => {
         const isPartial = result.ok && !result.receipt.complete;
         const code = result.ok ? (isPartial ? "INDETERMINATE" : undefined) : result.error.code;
-        door.of("invalidate", invalidation.namespace).add(clock.now() - begun, code);
+        meter.of("invalidate", invalidation.namespace).add(clock.now() - startedAt, code);
         respond(result);
       });
     },

@@ -23,8 +23,8 @@ export class MeteredRequests {
   /** The code of the last one. */
   failureCode = "";
 
-  constructor(door: string, operation: string, namespace: string) {
-    this.door = door;
+  constructor(protocol: string, operation: string, namespace: string) {
+    this.door = protocol;
     this.operation = operation;
     this.namespace = namespace;
   }
@@ -39,9 +39,9 @@ export class MeteredRequests {
   }
 }
 
-/** The requests of all doors. */
+/** The requests of all listeners. */
 export class RequestMeter {
-  readonly #doors = new Map<string, ListenerMeter>();
+  readonly #listeners = new Map<string, ListenerMeter>();
   readonly #isKnown: (namespace: string) => boolean;
   #size = 0;
 
@@ -50,26 +50,26 @@ export class RequestMeter {
     this.#isKnown = isKnown;
   }
 
-  /** The requests that come through one door, such as `session`. */
+  /** The requests that come through one listener, such as `session`. */
   door(name: string): ListenerMeter {
-    let door = this.#doors.get(name);
-    if (door === undefined) {
+    let protocol = this.#listeners.get(name);
+    if (protocol === undefined) {
       const mayAdd = (namespace: string): boolean =>
         this.#isKnown(namespace) && this.#size++ < limits.meteredRequestsMax;
-      door = new ListenerMeter(name, mayAdd);
-      this.#doors.set(name, door);
+      protocol = new ListenerMeter(name, mayAdd);
+      this.#listeners.set(name, protocol);
     }
-    return door;
+    return protocol;
   }
 
   *rows(): Iterable<MeteredRequests> {
-    for (const door of this.#doors.values()) yield* door.rows();
+    for (const protocol of this.#listeners.values()) yield* protocol.rows();
   }
 
   /** Forgets the requests of namespaces that are gone. */
   tidy(): void {
     this.#size = 0;
-    for (const door of this.#doors.values()) this.#size += door.tidy(this.#isKnown);
+    for (const protocol of this.#listeners.values()) this.#size += protocol.tidy(this.#isKnown);
   }
 }
 

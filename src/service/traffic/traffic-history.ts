@@ -39,17 +39,17 @@ const slot = struct({ at: counter(), rows: list(row) });
 export type TrafficSlot = ValueOf<typeof slot>;
 
 /** Asks for all slots from this one on. */
-export const trafficQuestion = message(struct({ from: counter() }));
+export const trafficRequest = message(struct({ from: counter() }));
 /** `present` is not over yet. Slots in which nothing changed are missing. */
-const answer = struct({ present: counter(), slots: list(slot) });
-export type TrafficAnswer = ValueOf<typeof answer>;
+const responseShape = struct({ present: counter(), slots: list(slot) });
+export type TrafficResponse = ValueOf<typeof responseShape>;
 /** The call by which nodes of a cluster version ask for it. */
 export function trafficCallOf(clusterVersion: number) {
   return clusterVersion < 3 ? calls[0] : calls[1];
 }
 const calls = [
-  { method: "traffic", answer: message(answer) },
-  { method: "traffic-with-codes", answer: message(answer, undefined, 3) },
+  { method: "traffic", answer: message(responseShape) },
+  { method: "traffic-with-codes", answer: message(responseShape, undefined, 3) },
 ] as const;
 
 /** Totals of a namespace since the node started. */
@@ -65,10 +65,10 @@ export class TrafficHistory {
   readonly #node: NodeDriver;
   readonly #meter: RequestMeter;
   readonly #slots: TrafficSlot[] = [];
-  /** The totals when the present slot began. */
+  /** The totals when the current slot began. */
   #before: ReadonlyMap<string, Totals>;
   #present: number;
-  #lookAt: Instant = longAgo;
+  #checkAt: Instant = longAgo;
 
   constructor(node: NodeDriver, meter: RequestMeter) {
     this.#node = node;
@@ -77,18 +77,18 @@ export class TrafficHistory {
     this.#before = this.#totals();
     for (const { method, answer: form } of calls) {
       node.calls.serve(method, ({ payload, reply }) => {
-        reply(form.encode(this.since(trafficQuestion.decode(payload).from)));
+        reply(form.encode(this.since(trafficRequest.decode(payload).from)));
       });
     }
     node.onTick((now) => {
-      if (now < this.#lookAt) return;
-      this.#lookAt = (now + 1000) as Instant;
+      if (now < this.#checkAt) return;
+      this.#checkAt = (now + 1000) as Instant;
       if (this.#slotNow() !== this.#present) this.#turn();
     });
   }
 
   /** The slots from this one on, and what has happened in the present one. */
-  since(from: number): TrafficAnswer {
+  since(from: number): TrafficResponse {
     const slots = this.#slots.filter(({ at }) => at >= from);
     const present = this.#present;
     return { present, slots: [...slots, { at: present, rows: this.#rows(this.#totals()) }] };
@@ -98,19 +98,19 @@ export class TrafficHistory {
     return Math.floor(this.#node.options.ports.clock.wall() / slotMs);
   }
 
-  /** Closes the present slot. The wall clock may have jumped either way. */
+  /** Closes the current slot. The wall clock may have jumped either way. */
   #turn(): void {
     const totals = this.#totals();
     this.#slots.push({ at: this.#present, rows: this.#rows(totals) });
     this.#present = this.#slotNow();
     const oldest = this.#present - slotsMax;
-    const kept = this.#slots.filter(({ at }) => at > oldest && at < this.#present);
-    this.#slots.splice(0, this.#slots.length, ...kept);
+    const retained = this.#slots.filter(({ at }) => at > oldest && at < this.#present);
+    this.#slots.splice(0, this.#slots.length, ...retained);
     this.#before = totals;
     this.#meter.tidy();
   }
 
-  /** The traffic of each namespace since the present slot began. */
+  /** The traffic of each namespace since the current slot began. */
   #rows(totals: ReadonlyMap<string, Totals>): TrafficRow[] {
     const rows: TrafficRow[] = [];
     for (const [namespace, { latencies, failures, failed, counts }] of totals) {

@@ -55,14 +55,14 @@ const changeMsMax = 10_000;
 /** Measures all ways in turns, after a warm-up of each. */
 export async function measureCommits(
   cluster: BenchCluster,
-  wish: { readonly runs: number; readonly changes: number; readonly etcdPort: number },
+  options: { readonly runs: number; readonly changes: number; readonly etcdPort: number },
   budget: TimeBudget,
 ): Promise<CommitResult> {
   const { admin } = cluster.client;
   await admin.createNamespace(namespace, { max_bytes: "1mb" });
   const leader = await LeaderClient.of(cluster);
   const installed = etcdVersion() !== undefined;
-  await using etcd = installed ? await EtcdPeer.start(wish.etcdPort) : undefined;
+  await using etcd = installed ? await EtcdPeer.start(options.etcdPort) : undefined;
   const bare: Way = { name: "bare", runs: [], change: () => leader.commitNothing() };
   const direct: Way = { name: "change", runs: [], change: (turn) => leader.setNamespace(turn) };
   const sdk: Way = {
@@ -87,15 +87,15 @@ export async function measureCommits(
   };
   const ways = [bare, ...(put === undefined ? [] : [put]), direct, sdk, effective];
   for (const way of ways) await run(way, warmUps);
-  for (let round = 1; round <= wish.runs && (round === 1 || budget.fits(runMs)); round++) {
+  for (let round = 1; round <= options.runs && (round === 1 || budget.fits(runMs)); round++) {
     for (const way of round % 2 === 0 ? [...ways].reverse() : ways) {
-      way.runs.push(await run(way, wish.changes));
+      way.runs.push(await run(way, options.changes));
     }
     const medians = ways.map((way) => `${way.name} ${rounded(median(way.runs.at(-1) ?? []))} ms`);
     say(`run ${round}: medians ${medians.join(", ")}`);
   }
   leader.close();
-  return resultOf({ bare, direct, sdk, effective, put }, wish.changes);
+  return resultOf({ bare, direct, sdk, effective, put }, options.changes);
 }
 
 /** Changes one after the other; milliseconds of each. */

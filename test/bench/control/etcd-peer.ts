@@ -104,8 +104,8 @@ function startMember(data: string, basePort: number, at: number): ChildProcess {
     logger: "zap",
     "log-level": "error",
   };
-  const words = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-  return spawn("etcd", words, { stdio: ["ignore", "ignore", "ignore"] });
+  const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+  return spawn("etcd", args, { stdio: ["ignore", "ignore", "ignore"] });
 }
 
 async function isLeader(port: number): Promise<boolean> {

@@ -30,10 +30,10 @@ export type MapChangeResult = {
 const clientCount = 16;
 const targetP99Ms = 100;
 /** Milliseconds between hand-overs. */
-const restMs = 50;
+const pauseMs = 50;
 const seenMsMax = 10_000;
 
-/** Somebody who is told of new maps: when it first had which version. */
+/** A subscriber to shard maps: when it first received each version. */
 class Observer {
   readonly #seen: { readonly version: number; readonly at: number }[] = [];
 
@@ -51,7 +51,7 @@ class Observer {
     return this.#seen.find((one) => one.version >= version)?.at;
   }
 
-  /** Whether it was told of exactly this version. */
+  /** Whether it was notified of exactly this version. */
   knows(version: number): boolean {
     return this.#seen.some((one) => one.version === version);
   }
@@ -78,7 +78,7 @@ export async function measureMapChanges(
     const version = await untilHandedOver(watchers.map, shard, before);
     await untilAll(everybody, version);
     sinceRequest.push(lastAt(everybody, version) - requestedAt);
-    await delay(restMs);
+    await delay(pauseMs);
     const newest = Math.max(...everybody.map((one) => one.version));
     await untilAll(everybody, newest);
     for (let each = before + 1; each <= newest; each++) {
@@ -146,7 +146,7 @@ class Watchers implements AsyncDisposable {
     this.nodes = this.#channels.map((channel, at) => this.#watch(channel, at === 0));
   }
 
-  /** Resolves once everybody has the present map. */
+  /** Resolves once everybody has the current map. */
   static async open(cluster: BenchCluster): Promise<Watchers> {
     const { addresses } = cluster;
     const open = await Promise.all(

@@ -4,8 +4,8 @@
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";
 import {
+  type BenchOptions,
   type BenchResult,
-  type BenchWish,
   runBench,
   say,
   type TimeBudget,
@@ -20,12 +20,12 @@ const quick = { runs: 5, changes: 100, handOvers: 48 };
 /** etcd's ports begin so far above the cluster's. */
 const etcdPortOffset = 150;
 
-async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> {
-  const { runs, changes, handOvers } = wish.quick ? quick : full;
-  const wants = (part: string) => wish.only === undefined || wish.only.has(part);
+async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
+  const { runs, changes, handOvers } = options.quick ? quick : full;
+  const wants = (part: string) => options.only === undefined || options.only.has(part);
   say("starting 3 nodes");
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort: wish.basePort });
-  const etcdPort = wish.basePort + etcdPortOffset;
+  await using cluster = await BenchCluster.start({ nodes: 3, basePort: options.basePort });
+  const etcdPort = options.basePort + etcdPortOffset;
   const mapChange = wants("map") ? await measureMapChanges(cluster, handOvers, budget) : undefined;
   const commit = wants("commit")
     ? await measureCommits(cluster, { runs, changes, etcdPort }, budget)
@@ -48,7 +48,7 @@ function commitLines(result: CommitResult): string[] {
   const times = ({ medianOfRunsMs, p99Ms, maxMs }: CommitFigures) => [medianOfRunsMs, p99Ms, maxMs];
   const row = (name: string, figures: typeof bare) => {
     const { ratio, targetRatio, met } = figures;
-    return [name, ...times(figures), ratio ?? "", targetRatio, met === null ? "" : word(met)];
+    return [name, ...times(figures), ratio ?? "", targetRatio, met === null ? "" : arg(met)];
   };
   const peer =
     "skipped" in etcdPut
@@ -79,14 +79,14 @@ function mapChangeLines(result: MapChangeResult): string[] {
     table(
       [{ head: "FROM" }, ...heads.map(right), { head: "MET" }],
       [
-        ["applied at the first node", ...cells(spread), `p99 ${result.targetP99Ms}`, word(met)],
+        ["applied at the first node", ...cells(spread), `p99 ${result.targetP99Ms}`, arg(met)],
         ["request of the hand-over", ...cells(sinceRequest), "", ""],
       ],
     ),
   ];
 }
 
-function word(met: boolean): string {
+function arg(met: boolean): string {
   return met ? "yes" : "NO";
 }
 

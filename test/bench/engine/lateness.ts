@@ -14,9 +14,9 @@ export type Pause = {
 const spacingMs = 1;
 
 /**
- * Supposes an event at every millisecond. Whoever runs the event loop says when it comes round, and
- * each event since the last time was late by the time that passed since it arrived: a pause of 50
- * ms counts for all that arrive during it, not once.
+ * Supposes an event at every millisecond. The event loop reports each iteration, and each event
+ * since the last time was late by the time that passed since it arrived: a pause of 50 ms counts
+ * for all that arrive during it, not once.
  */
 export class Lateness {
   readonly #samples: number[] = [];

@@ -190,7 +190,7 @@ export function surgeSubject(items: number): SubjectApi {
   const key = new Uint8Array(keyLength);
   const value = new Uint8Array(valueLength);
   /** Footprint of the items that stay. */
-  let lastingBytes = 0;
+  let persistentBytes = 0;
   const fill = (from: number, ttl: number) => {
     for (let n = from; n < from + items; n++) {
       writeKey(key, n);
@@ -204,7 +204,7 @@ export function surgeSubject(items: number): SubjectApi {
   return {
     fill: () => {
       fill(0, dayMs);
-      lastingBytes = node.engine.bytesUsed();
+      persistentBytes = node.engine.bytesUsed();
       fill(items, 1);
     },
     expire: async (ms): Promise<SurgeResult> => {
@@ -213,7 +213,7 @@ export function surgeSubject(items: number): SubjectApi {
       let reclaimedMs: number | null = null;
       const tick = (now: number) => {
         advance(now);
-        const isFreed = node.engine.bytesUsed() <= lastingBytes;
+        const isFreed = node.engine.bytesUsed() <= persistentBytes;
         if (reclaimedMs === null && isFreed) reclaimedMs = performance.now() - begin;
       };
       const result = await runLoad({ ms, perSecond: 0, request: nothing, tick });

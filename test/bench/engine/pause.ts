@@ -25,14 +25,21 @@ export type SurgeFigures = {
   readonly policySwitch: Beside<SwitchResult>;
 };
 
-export type PauseWish = { readonly items: number; readonly runs: number; readonly runMs: number };
+export type PauseOptions = {
+  readonly items: number;
+  readonly runs: number;
+  readonly runMs: number;
+};
 
 const surgeMs = 8000;
 const switchMs = 3000;
 
 /** Mixed load on a full cache, as often as time allows. */
-export async function measurePauses(wish: PauseWish, budget: TimeBudget): Promise<PauseResult> {
-  const { items, runs, runMs } = wish;
+export async function measurePauses(
+  options: PauseOptions,
+  budget: TimeBudget,
+): Promise<PauseResult> {
+  const { items, runs, runMs } = options;
   await using control = await startSubject<LoadResult>("idle");
   await using node = await startSubject<MixedResult>("pause", "", String(items));
   say(`pauses: filling the budget with ${items} items`);

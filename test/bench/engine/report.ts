@@ -25,7 +25,7 @@ const targets = {
 } as const;
 
 const right = (head: string): Column => ({ head, align: "right" });
-const word = (met: boolean) => (met ? "yes" : "NO");
+const arg = (met: boolean) => (met ? "yes" : "NO");
 
 /** Memory of every holder. */
 export function memoryText(result: MemoryResult): string[] {
@@ -35,7 +35,7 @@ export function memoryText(result: MemoryResult): string[] {
     const least = Math.min(...figures.byCount.map((one) => one.bytesPerItem));
     return [name, figures.bytesPerItem, figures.atItems, least, target, met];
   };
-  const met = word(holdfast.bytesPerItem <= targets.bytesPerItem);
+  const met = arg(holdfast.bytesPerItem <= targets.bytesPerItem);
   return [
     "Resident bytes for an item of 16 B key, 64 B value and TTL, at the worst of several counts",
     table(
@@ -72,7 +72,7 @@ export function speedText({ items, runs, gets, sets }: SpeedResult): string[] {
         row("lru-cache, keys as bytes, values copied", "lruCacheFromBytes"),
       ],
     ),
-    `Target: ${targets.getsOfMap} × Map's gets. Met: ${word(isMet)}`,
+    `Target: ${targets.getsOfMap} × Map's gets. Met: ${arg(isMet)}`,
     "",
   ];
 }
@@ -104,7 +104,7 @@ export function pauseText(result: PauseResult): string[] {
       ],
     ),
     `Target: p99.9 ${targets.p999Ms} ms or ${targets.p999OfControl} × control, ` +
-      `max ${targets.maxMs} ms or control + ${targets.maxAboveControlMs} ms. Met: ${word(isMet)}`,
+      `max ${targets.maxMs} ms or control + ${targets.maxAboveControlMs} ms. Met: ${arg(isMet)}`,
     `A second: ${rate((run) => run.served)} requests, ${rate((run) => run.evictions)} evictions, ` +
       `${rate((run) => run.expirations)} expirations. Over budget: ` +
       `${sum((run) => run.overBudget)} times. ` +
@@ -118,7 +118,7 @@ export function surgeText({ expiry, policySwitch }: SurgeFigures): string[] {
   const { items, reclaimedMs } = expiry;
   const reclaimed = reclaimedMs === null ? "not all" : `${Math.round(reclaimedMs)} ms`;
   const isMet = (ms: number, pause: Pause, control: Pause) =>
-    word(pause.max <= Math.max(ms, control.max + ms));
+    arg(pause.max <= Math.max(ms, control.max + ms));
   const switchTarget = (targets.switchPauseMs * policySwitch.items) / 100_000;
   return [
     "What happens at once, in the same node",
@@ -130,7 +130,7 @@ export function surgeText({ expiry, policySwitch }: SurgeFigures): string[] {
           ...pauseCells(expiry.pause),
           `max ${targets.surgePauseMs}, ${targets.reclaimedMs} ms`,
           (reclaimedMs ?? Number.POSITIVE_INFINITY) > targets.reclaimedMs
-            ? word(false)
+            ? arg(false)
             : isMet(targets.surgePauseMs, expiry.pause, expiry.controlPause),
         ],
         ["control, no work", ...pauseCells(expiry.controlPause), "", ""],

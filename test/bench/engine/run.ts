@@ -4,8 +4,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
+  type BenchOptions,
   type BenchResult,
-  type BenchWish,
   runBench,
   type TimeBudget,
 } from "../../support/command-line.js";
@@ -30,12 +30,17 @@ const quick = {
   surgeItems: million / 4,
 };
 
-async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> {
-  const { memoryItems, speed: speedWish, pause: pauseWish, surgeItems } = wish.quick ? quick : full;
-  const wants = (part: string) => wish.only === undefined || wish.only.has(part);
-  const memory = wants("memory") ? await measureMemory(memoryItems, wish.basePort) : undefined;
-  const speed = wants("speed") ? await measureSpeed(speedWish, budget) : undefined;
-  const pause = wants("pause") ? await measurePauses(pauseWish, budget) : undefined;
+async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
+  const {
+    memoryItems,
+    speed: speedOptions,
+    pause: pauseOptions,
+    surgeItems,
+  } = options.quick ? quick : full;
+  const wants = (part: string) => options.only === undefined || options.only.has(part);
+  const memory = wants("memory") ? await measureMemory(memoryItems, options.basePort) : undefined;
+  const speed = wants("speed") ? await measureSpeed(speedOptions, budget) : undefined;
+  const pause = wants("pause") ? await measurePauses(pauseOptions, budget) : undefined;
   const surge = wants("surge") ? await measureSurge(surgeItems) : undefined;
   const notInstalled = "not installed: skipped";
   return {

@@ -37,7 +37,7 @@ const timeRecordMs = 100;
 /** As src/driver has it: what one tick evicts after a budget shrank. */
 const overflowPerTick = 2000;
 
-/** Requests that the client of {@link ShardedEngine.set} has under way. */
+/** Requests that the client of {@link ShardedEngine.set} has in flight. */
 const inFlight = 64;
 
 /** The shard that owns a key. */

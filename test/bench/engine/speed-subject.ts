@@ -50,13 +50,13 @@ function holdfast(items: number, random: Random): SubjectApi {
     value.fill(n & 0xff);
     node.mutate(shardOf(key), setRequest(key, value, ttlMs));
   }
-  const words = new Uint32Array(key.buffer);
+  const args = new Uint32Array(key.buffer);
   /** Copies the key of a request, as a decoder does. */
   const take = (log: Uint32Array, at: number) => {
-    words[0] = log[4 * at] as number;
-    words[1] = log[4 * at + 1] as number;
-    words[2] = log[4 * at + 2] as number;
-    words[3] = log[4 * at + 3] as number;
+    args[0] = log[4 * at] as number;
+    args[1] = log[4 * at + 1] as number;
+    args[2] = log[4 * at + 2] as number;
+    args[3] = log[4 * at + 3] as number;
   };
   /** Where each request goes: a node has routed it before the engine sees it. */
   const shardsOf = (log: Buffer) =>

@@ -23,7 +23,7 @@ export type SpeedResult = {
   readonly sets: Rates;
 };
 
-export type SpeedWish = {
+export type SpeedOptions = {
   readonly items: number;
   readonly runs: number;
   /** Requests of one kind in one run. */
@@ -31,8 +31,11 @@ export type SpeedWish = {
 };
 
 /** Lets the holders take turns, as often as time allows. */
-export async function measureSpeed(wish: SpeedWish, budget: TimeBudget): Promise<SpeedResult> {
-  const { items, runs, requests } = wish;
+export async function measureSpeed(
+  options: SpeedOptions,
+  budget: TimeBudget,
+): Promise<SpeedResult> {
+  const { items, runs, requests } = options;
   say(`speed: filling three holders with ${items} items`);
   await using holdfast = await startSubject("speed", "holdfast", String(items));
   await using map = await startSubject("speed", "map", String(items));

@@ -17,7 +17,7 @@ export type CrashResult = Summary & {
 };
 
 /** The plan of a series of crashes. */
-export type CrashWish = {
+export type CrashOptions = {
   readonly name: string;
   readonly rounds: number;
   readonly victim: "leader" | "follower";
@@ -33,14 +33,14 @@ const roundMs = 8000;
 /** Kills a node, again and again; the cluster is whole before and after. */
 export async function measureCrashes(
   cluster: BenchCluster,
-  wish: CrashWish,
+  options: CrashOptions,
   budget: TimeBudget,
 ): Promise<CrashResult> {
   const samples: number[] = [];
   let verdict = emptyVerdict;
   let rounds = 0;
-  while (rounds < wish.rounds && (rounds === 0 || budget.fits(roundMs))) {
-    const victim = await chooseVictim(cluster, wish.victim);
+  while (rounds < options.rounds && (rounds === 0 || budget.fits(roundMs))) {
+    const victim = await chooseVictim(cluster, options.victim);
     const load = await ShardLoad.start(cluster, {
       shards: await cluster.shardsLedBy(victim),
       writePauseMs,
@@ -51,10 +51,10 @@ export async function measureCrashes(
     samples.push(...times);
     rounds++;
     const { p50Ms, maxMs } = summarize(times);
-    say(`${wish.name} ${rounds}: ${times.length} shards of ${victim}, ${p50Ms} to ${maxMs} ms`);
+    say(`${options.name} ${rounds}: ${times.length} shards of ${victim}, ${p50Ms} to ${maxMs} ms`);
   }
   const summary = summarize(samples);
-  const { targetP50Ms, targetP99Ms } = wish;
+  const { targetP50Ms, targetP99Ms } = options;
   const met =
     summary.p50Ms <= (targetP50Ms ?? Number.POSITIVE_INFINITY) &&
     summary.p99Ms <= (targetP99Ms ?? Number.POSITIVE_INFINITY);
@@ -91,8 +91,8 @@ export async function restart(cluster: BenchCluster, ids: readonly string[]): Pr
   await cluster.untilWhole();
 }
 
-/** A node of the wished kind that leads its share of the shards. */
-async function chooseVictim(cluster: BenchCluster, kind: CrashWish["victim"]): Promise<string> {
+/** A node of the requested kind that leads its share of the shards. */
+async function chooseVictim(cluster: BenchCluster, kind: CrashOptions["victim"]): Promise<string> {
   const { nodes, leader, shards } = await cluster.untilWhole();
   const candidates = nodes
     .filter((node) => (node.id === leader) === (kind === "leader"))

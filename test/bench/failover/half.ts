@@ -1,9 +1,9 @@
 // Half of the primaries at once: four nodes in two zones, the zone without the control plane's
 // leader killed whole. Beside it the same cluster with one node killed, in turns. Each round has a
-// cluster of its own: after a crash, copies are made anew and no longer spread over the zones.
+// cluster of its own: after a crash, copies are made again and no longer spread over the zones.
 
 import { BenchCluster } from "../../support/cluster.js";
-import { type BenchWish, say, type TimeBudget } from "../../support/command-line.js";
+import { type BenchOptions, say, type TimeBudget } from "../../support/command-line.js";
 import { median, rounded } from "../../support/samples.js";
 import { ShardLoad } from "../../support/shard-load.js";
 import { crash } from "./crash.js";
@@ -32,7 +32,7 @@ const zones = ["a", "a", "b", "b"];
 
 /** Measures both cases in turns. */
 export async function measureHalf(
-  wish: BenchWish,
+  options: BenchOptions,
   budget: TimeBudget,
   roundsMax: number,
 ): Promise<HalfResult> {
@@ -41,7 +41,7 @@ export async function measureHalf(
   let rounds = 0;
   while (rounds < roundsMax && (rounds === 0 || budget.fits(roundMs))) {
     for (const one of rounds % 2 === 0 ? [single, half] : [half, single]) {
-      await measureCase(wish, one);
+      await measureCase(options, one);
     }
     rounds++;
     say(`half ${rounds}: one node ${single.times.at(-1)} ms, zone ${half.times.at(-1)} ms`);
@@ -61,8 +61,8 @@ export async function measureHalf(
   };
 }
 
-async function measureCase(wish: BenchWish, one: Case): Promise<void> {
-  await using cluster = await startLedFromFirstZone(wish);
+async function measureCase(options: BenchOptions, one: Case): Promise<void> {
+  await using cluster = await startLedFromFirstZone(options);
   const led = await Promise.all(one.victims.map((victim) => cluster.shardsLedBy(victim)));
   const load = await ShardLoad.start(cluster, { shards: led.flat(), writePauseMs });
   one.times.push(Math.max(...(await crash(cluster, one.victims, load))));
@@ -74,8 +74,8 @@ async function measureCase(wish: BenchWish, one: Case): Promise<void> {
  * The leader is chosen by chance: clusters are started until one has its leader where nobody is
  * killed, and shards everywhere.
  */
-async function startLedFromFirstZone(wish: BenchWish): Promise<BenchCluster> {
-  const options = { nodes: zones.length, basePort: wish.basePort, zones };
+async function startLedFromFirstZone(spec: BenchOptions): Promise<BenchCluster> {
+  const options = { nodes: zones.length, basePort: spec.basePort, zones };
   for (let attempt = 1; ; attempt++) {
     const cluster = await BenchCluster.start(options);
     const { leader, nodes } = await cluster.untilWhole();

@@ -6,8 +6,8 @@ import "../../../src/server/engine-flags.js";
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";
 import {
+  type BenchOptions,
   type BenchResult,
-  type BenchWish,
   runBench,
   say,
   type TimeBudget,
@@ -31,19 +31,19 @@ type Results = {
   halfThePrimaries?: HalfResult;
 };
 
-async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> {
-  const rounds = wish.quick ? quickRounds : fullRounds;
-  const wants = (part: keyof Rounds) => wish.only === undefined || wish.only.has(part);
+async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
+  const rounds = options.quick ? quickRounds : fullRounds;
+  const wants = (part: keyof Rounds) => options.only === undefined || options.only.has(part);
   const results: Results = {};
-  if (wants("half")) results.halfThePrimaries = await measureHalf(wish, budget, rounds.half);
+  if (wants("half")) results.halfThePrimaries = await measureHalf(options, budget, rounds.half);
   if (wants("crash") || wants("leader") || wants("sigterm") || wants("shard")) {
-    await withDefaults(wish, budget, { rounds, wants, results });
+    await withDefaults(options, budget, { rounds, wants, results });
   }
   if (wants("lease300")) {
     say("starting 3 nodes with a lease of 300 ms");
     await using cluster = await BenchCluster.start({
       nodes: 3,
-      basePort: wish.basePort,
+      basePort: options.basePort,
       leaseMs: 300,
     });
     const kind = { name: "crash, 300 ms lease", victim: "follower", targetP50Ms: 500 } as const;
@@ -60,7 +60,7 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
 
 /** The parts that share one cluster with default settings. */
 async function withDefaults(
-  wish: BenchWish,
+  options: BenchOptions,
   budget: TimeBudget,
   plan: {
     readonly rounds: Rounds;
@@ -70,7 +70,7 @@ async function withDefaults(
 ): Promise<void> {
   const { rounds, wants, results } = plan;
   say("starting 3 nodes");
-  await using cluster = await BenchCluster.start({ nodes: 3, basePort: wish.basePort });
+  await using cluster = await BenchCluster.start({ nodes: 3, basePort: options.basePort });
   if (wants("crash")) {
     const targets = { targetP50Ms: 1200, targetP99Ms: 1800 };
     const series = { name: "crash", victim: "follower", rounds: rounds.crash, ...targets } as const;
@@ -119,7 +119,7 @@ function crashTable(rows: readonly (readonly [string, CrashResult | undefined])[
       ...(result.targetP50Ms === undefined ? [] : [`p50 ${result.targetP50Ms}`]),
       ...(result.targetP99Ms === undefined ? [] : [`p99 ${result.targetP99Ms}`]),
     ].join(", ");
-    return [[name, rounds, samples, p50Ms, p99Ms, maxMs, errors, lost, targets, word(met)]];
+    return [[name, rounds, samples, p50Ms, p99Ms, maxMs, errors, lost, targets, arg(met)]];
   });
   return table([{ head: "KILLED" }, ...heads.map(right), { head: "MET" }], cells);
 }
@@ -133,7 +133,7 @@ function handOverTable(rows: readonly (readonly [string, HandOverResult | undefi
     const { pauseMs, restMs, othersMs, rounds, samples, writes, reads, errors, lost } = result;
     const slashed = (one: typeof restMs) => `${one.p50}/${one.p99}/${one.max}`;
     const times = [pauseMs.p50, pauseMs.p99, pauseMs.max, slashed(restMs), slashed(othersMs)];
-    const counts = [writes, reads, errors, lost, `p99 ${result.targetP99Ms}`, word(result.met)];
+    const counts = [writes, reads, errors, lost, `p99 ${result.targetP99Ms}`, arg(result.met)];
     return [[name, rounds, samples, ...times, ...counts]];
   });
   return table([{ head: "HOW" }, ...[...heads, ...more].map(right), { head: "MET" }], cells);
@@ -148,10 +148,10 @@ function halfTable(result: HalfResult | undefined): string {
 
 function halfCells(result: HalfResult): (string | number)[] {
   const { rounds, single, singleShards, ms, shards, ratio, targetRatio, met } = result;
-  return [rounds, single, singleShards, ms, shards, ratio, targetRatio, word(met)];
+  return [rounds, single, singleShards, ms, shards, ratio, targetRatio, arg(met)];
 }
 
-function word(met: boolean): string {
+function arg(met: boolean): string {
   return met ? "yes" : "NO";
 }
 

@@ -27,7 +27,7 @@ export type HotOutcome = {
   readonly errors: number;
   /** Milliseconds that reads of keys beside the hot one took. */
   readonly besideMs: readonly number[];
-  /** Milliseconds from the start until this client heard that the key is hot. */
+  /** Milliseconds from the start until this client learned that the key is hot. */
   readonly toldMs: number | null;
 };
 
@@ -35,7 +35,7 @@ export type HotTargets = { readonly holdfast: string; readonly redisPorts: reado
 
 const value = Buffer.alloc(200, "v");
 /** A busy machine takes its time to start all of this. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const callers = 64;
 const hotShare = 0.9;
 /** Of the other reads, half are for keys in the hot key's shard. */
@@ -51,7 +51,7 @@ type Read = (key: string) => Promise<unknown>;
 async function holdfast(endpoints: string, hotKeys: boolean): Promise<CacheClient> {
   // As it is published, like the peer.
   const sdk = (await import(resolve("dist/src/sdk/index.js"))) as { connect: typeof connect };
-  return sdk.connect({ endpoints: endpoints.split(","), hotKeys, timeoutMs: patienceMs });
+  return sdk.connect({ endpoints: endpoints.split(","), hotKeys, timeoutMs });
 }
 
 const targets = JSON.parse(process.argv[2] ?? "") as HotTargets;
@@ -139,9 +139,9 @@ async function fill(keys: readonly string[]): Promise<undefined> {
   const others = areOthersThere ? 0 : otherKeys;
   const all = [...keys, ...Array.from({ length: others }, (_, at) => `other-${at}`)];
   areOthersThere = true;
-  const endsAt = performance.now() + patienceMs;
+  const endsAt = performance.now() + timeoutMs;
   const write = async (key: string): Promise<void> => {
-    await patiently(
+    await withRetries(
       () => performance.now() < endsAt,
       () => items.set(key, value),
     );
@@ -151,7 +151,7 @@ async function fill(keys: readonly string[]): Promise<undefined> {
 }
 
 /** Tries again while it may: on an overloaded machine, nodes may lack a leader for a moment. */
-async function patiently<T>(mayTry: () => boolean, act: () => Promise<T>): Promise<T> {
+async function withRetries<T>(mayTry: () => boolean, act: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
       return await act();

@@ -19,7 +19,7 @@ const redisOffset = 150;
 /** The result of all processes together, and the processor time of each server meanwhile. */
 export type FleetOutcome = Omit<HotOutcome, "toldMs"> & {
   readonly serverUs: readonly number[];
-  /** When the first client heard that the key is hot; null = none did. */
+  /** When the first client learned that the key is hot; null = none did. */
   readonly toldMs: number | null;
 };
 

@@ -4,8 +4,8 @@
 
 import { table } from "../../../cli/output/table.js";
 import {
+  type BenchOptions,
   type BenchResult,
-  type BenchWish,
   runBench,
   type TimeBudget,
 } from "../../support/command-line.js";
@@ -25,7 +25,7 @@ const targets = {
 /** Reads a second for the times of other keys: the machine must not be busy by itself. */
 const calmPerSecond = 12_000;
 const hotShare = 0.9;
-/** Milliseconds in which clients hear of a new hot key. */
+/** Milliseconds in which clients learn of a new hot key. */
 const warmUpMs = 3000;
 
 type Round = {
@@ -71,11 +71,11 @@ async function round(fleet: HotFleet, ms: number): Promise<Round> {
   };
 }
 
-async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> {
-  await using fleet = await HotFleet.start(wish.basePort);
-  const ms = wish.quick ? 1500 : 3000;
+async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
+  await using fleet = await HotFleet.start(options.basePort);
+  const ms = options.quick ? 1500 : 3000;
   const rounds: Round[] = [];
-  while (rounds.length < (wish.quick ? 1 : 5) && (rounds.length === 0 || budget.fits(10 * ms))) {
+  while (rounds.length < (options.quick ? 1 : 5) && (rounds.length === 0 || budget.fits(10 * ms))) {
     rounds.push(await round(fleet, ms));
   }
   const middle = (of: (one: Round) => number): number => rounded(median(rounds.map(of)));

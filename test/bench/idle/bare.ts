@@ -1,6 +1,6 @@
-// One of the bare processes of bench:idle. They exchange as many messages as nodes at rest, and do
-// nothing else: what they cost, no program on this machine and runtime can save.
-// Usage: idle-bare.ts <own port> <all ports, the leader's first>
+// One of the bare processes of bench:idle. They exchange as many messages as idle nodes, and do
+// nothing else: what they cost, no program on this machine and runtime can save. Usage:
+// idle-bare.ts <own port> <all ports, the leader's first>
 
 import { connect, createServer, type Socket } from "node:net";
 

@@ -8,14 +8,16 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../../support/command-line.js";
 import { holdfastVersion, home, processorUsOfThreads } from "../../support/machine.js";
 import { rounded } from "../../support/samples.js";
 
 const nodes = 3;
 /** Percent of a core that the whole cluster may use. */
 const targetPercent = 2;
-/** Milliseconds from the start of a cluster until it has nothing left to do, and of the look. */
+/**
+ * Milliseconds from the start of a cluster until it has nothing left to do, and of the measurement.
+ */
 const fullMs = { rest: 60_000, look: 30_000 };
 const quickMs = { rest: 15_000, look: 20_000 };
 /** The first port of the bare processes, counted from the benchmark's first. */
@@ -40,11 +42,11 @@ type Reading = {
   readonly wakes: number;
 };
 
-async function bench(wish: BenchWish): Promise<BenchResult> {
-  const ms = wish.quick ? quickMs : fullMs;
+async function bench(options: BenchOptions): Promise<BenchResult> {
+  const ms = options.quick ? quickMs : fullMs;
   say(`starting ${nodes} nodes`);
-  const bare = await startBare(wish.basePort + barePortOffset);
-  await using cluster = await BenchCluster.start({ nodes, basePort: wish.basePort });
+  const bare = await startBare(options.basePort + barePortOffset);
+  await using cluster = await BenchCluster.start({ nodes, basePort: options.basePort });
   // A client keeps connections alive.
   await cluster.client.close();
   say(`${ms.rest / 1000} s of rest, then ${ms.look / 1000} s of measuring`);
@@ -87,9 +89,9 @@ function read(pid: number): Reading {
   return { at: performance.now(), us: processorUsOfThreads(pid), mainUs, wakes };
 }
 
-async function measure(node: string, pid: number, lookMs: number): Promise<NodeCost> {
+async function measure(node: string, pid: number, pollMs: number): Promise<NodeCost> {
   const before = read(pid);
-  await delay(lookMs);
+  await delay(pollMs);
   const after = read(pid);
   const ms = after.at - before.at;
   return {

@@ -11,7 +11,7 @@ import { stringify } from "yaml";
 import { LinkProxy } from "../../../jepsen-like/world/live/link-proxy.js";
 import { text } from "../../../src/sdk/index.js";
 import { OwnPostgres } from "../../origin/own-postgres.js";
-import { BenchCluster, patiently } from "../../support/cluster.js";
+import { BenchCluster, withRetries } from "../../support/cluster.js";
 import { mainModuleOf } from "../../support/node-program.js";
 
 export type Region = {
@@ -104,9 +104,9 @@ export class LinkedBench implements AsyncDisposable {
 
   startWorker(region: Region): void {
     const main = mainModuleOf(join(import.meta.dirname, "../../.."));
-    const words = [main, "link", "--config", region.cluster.folderOf("link.yaml")];
+    const args = [main, "link", "--config", region.cluster.folderOf("link.yaml")];
     const stdio = ["ignore", "ignore", "inherit", "ipc"] as const;
-    this.#workers.set(region, spawn(process.execPath, words, { stdio: [...stdio] }));
+    this.#workers.set(region, spawn(process.execPath, args, { stdio: [...stdio] }));
   }
 
   async killWorker(region: Region): Promise<void> {
@@ -140,7 +140,7 @@ export class LinkedBench implements AsyncDisposable {
       await itemsOf(cluster, "rows").invalidateTags(["none"], { wait: "all", timeoutMs: 10_000 });
     };
     const mayTry = () => performance.now() < deadline;
-    await Promise.all(this.regions.map((one) => patiently(mayTry, () => confirm(one))));
+    await Promise.all(this.regions.map((one) => withRetries(mayTry, () => confirm(one))));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -84,12 +84,12 @@ export async function regionLoss(bench: LinkedBench, home: Region, other: Region
       );
       await delay(2000);
       app.resumedAt.clear();
-      const begunAt = performance.now();
+      const startedAt = performance.now();
       await Promise.all([begin(), bench.killWorker(home)]);
       await until("the failover", () => app.resumedAt.size === callers)
         .then(() => app.readAll(cache))
         .finally(end);
-      seconds.push(rounded((Math.max(...app.resumedAt.values()) - begunAt) / 1000));
+      seconds.push(rounded((Math.max(...app.resumedAt.values()) - startedAt) / 1000));
       await home.cluster.untilWhole();
       bench.startWorker(home);
       await until("the failback", () => cache.activeCluster === 0);
@@ -120,9 +120,9 @@ export async function backlogRate(bench: LinkedBench, from: Region, to: Region, 
   await until("the first delivery", async () =>
     (await target.getMany(samples)).includes(undefined),
   );
-  const begunAt = performance.now();
+  const startedAt = performance.now();
   await until("the backlog", async () => !(await pending(true)));
-  const seconds = (performance.now() - begunAt) / 1000;
+  const seconds = (performance.now() - startedAt) / 1000;
   bench.partition(undefined);
   if ((await target.getMany(samples)).includes("old")) throw new Error("the link has lost keys");
   return Math.round(count / seconds);

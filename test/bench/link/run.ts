@@ -30,9 +30,9 @@ async function localRatios(bench: LinkedBench, msEach: number): Promise<Record<s
       if (what === "set") written = turn + 10;
       for (const [at, { name, cluster }] of all.entries()) {
         for (let one = turn; one < turn + 10; one++) {
-          const begunAt = performance.now();
+          const startedAt = performance.now();
           await operate(cluster, `${name} ${what === "get" ? one % written : one}`);
-          if (isWarm) times[at]?.push(performance.now() - begunAt);
+          if (isWarm) times[at]?.push(performance.now() - startedAt);
         }
       }
     }
@@ -53,11 +53,11 @@ async function invalidationExtras({ regions }: LinkedBench, rounds: number): Pro
       for (let round = 0; round < rounds; round++) {
         const key = `${from.name} ${round}`;
         await Promise.all(others.map(({ cluster }) => itemsOf(cluster, "rows").set(key, value)));
-        const begunAt = performance.now();
+        const startedAt = performance.now();
         const seen = others.map(async (to) => {
           await delay(oneWayMs(from, to));
           while ((await itemsOf(to.cluster, "rows").get(key)) !== undefined) await delay(1);
-          return performance.now() - begunAt - oneWayMs(from, to);
+          return performance.now() - startedAt - oneWayMs(from, to);
         });
         await itemsOf(from.cluster, "rows").delete(key);
         extras.push(Math.max(...(await Promise.all(seen))));

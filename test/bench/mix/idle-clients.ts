@@ -1,4 +1,4 @@
-// A program that holds connections to a Redis door which do nothing, in a process of its own.
+// A program that holds connections to a Redis listener which do nothing, in a process of its own.
 
 import { connect, type Socket } from "node:net";
 
@@ -11,12 +11,12 @@ function open(port: number): Promise<Socket> {
     const socket = connect(port, "127.0.0.1", () => {
       socket.write("CLIENT SETNAME idle\r\nPING\r\n");
     });
-    let said = "";
+    let output = "";
     socket.on("error", reject);
     socket.on("close", () => reject(new Error("the node ended a connection")));
     socket.on("data", (data) => {
-      said += data.toString();
-      if (said === "+OK\r\n+PONG\r\n") resolve(socket);
+      output += data.toString();
+      if (output === "+OK\r\n+PONG\r\n") resolve(socket);
     });
   });
 }

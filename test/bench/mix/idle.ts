@@ -22,7 +22,7 @@ export const idleBytesMax = 20 * 1024;
 /** Files that either end needs besides. */
 const otherFiles = 3000;
 /** Milliseconds in which a node gives back memory that it needed for a moment. */
-const restMs = 3000;
+const pauseMs = 3000;
 
 /**
  * @param pid the node's process
@@ -64,7 +64,7 @@ export async function measureIdle(
 
 /** The least that the process had over some time: garbage comes and goes. */
 async function restingBytes(pid: number): Promise<number> {
-  const until = performance.now() + restMs;
+  const until = performance.now() + pauseMs;
   let least = Number.POSITIVE_INFINITY;
   while (performance.now() < until) {
     least = Math.min(least, residentBytes(pid));

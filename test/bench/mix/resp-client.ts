@@ -13,7 +13,7 @@ export function batchOf(commands: readonly Command[]): Batch {
   let text = "";
   for (const command of commands) {
     text += `*${command.length}\r\n`;
-    for (const word of command) text += `$${`${word}`.length}\r\n${word}\r\n`;
+    for (const arg of command) text += `$${`${arg}`.length}\r\n${arg}\r\n`;
   }
   return { bytes: Buffer.from(text, "latin1"), replies: commands.length };
 }

@@ -4,7 +4,7 @@
 
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
 import { redisPrograms } from "../../support/redis-server.js";
 import type { Summary } from "../../support/samples.js";
@@ -83,14 +83,14 @@ function holdfastOf(cluster: BenchCluster, basePort: number): Subject {
 class Mix {
   readonly cpu: CpuRow[] = [];
   readonly latency: LatencyRow[] = [];
-  readonly #wish: BenchWish;
+  readonly #options: BenchOptions;
   readonly #effort: Effort;
   readonly #wanted: ReadonlySet<string>;
 
-  constructor(wish: BenchWish) {
-    const { only } = wish;
-    this.#wish = wish;
-    this.#effort = wish.quick ? quick : full;
+  constructor(options: BenchOptions) {
+    const { only } = options;
+    this.#options = options;
+    this.#effort = options.quick ? quick : full;
     this.#wanted = new Set(
       Object.entries(parts).flatMap(([part, names]) =>
         names.filter((name) => only === undefined || only.has(part) || only.has(name)),
@@ -126,7 +126,7 @@ class Mix {
     measure: (subjects: readonly Subject[], cluster: BenchCluster) => Promise<void>,
   ): Promise<void> {
     if (!names.some((name) => this.#wanted.has(name))) return;
-    const { basePort } = this.#wish;
+    const { basePort } = this.#options;
     await using cluster = await BenchCluster.start({ ...size, basePort, leaseMs, memory: "1gb" });
     const subjects = [holdfastOf(cluster, basePort)];
     const peers: Peer[] = [];
@@ -222,12 +222,12 @@ function notesOn({ cpu, latency }: Mix, peers: number): string[] {
 const percentiles = ({ p50Ms, p99Ms }: Summary): string => `${p50Ms} / ${p99Ms}`;
 const right = (head: string) => ({ head: head.toUpperCase(), align: "right" }) as const;
 
-async function bench(wish: BenchWish): Promise<BenchResult> {
-  if (wish.idle > 0) return benchIdle(wish);
+async function bench(options: BenchOptions): Promise<BenchResult> {
+  if (options.idle > 0) return benchIdle(options);
   const peers = peerPrograms().map(({ name }) => name);
   // Each server has a listener that kills it when this process exits.
   process.setMaxListeners(64);
-  const mix = new Mix(wish);
+  const mix = new Mix(options);
   await mix.run();
   const cpu = table(
     [
@@ -257,7 +257,7 @@ async function bench(wish: BenchWish): Promise<BenchResult> {
   };
 }
 
-async function benchIdle({ idle, basePort, quick: isQuick }: BenchWish): Promise<BenchResult> {
+async function benchIdle({ idle, basePort, quick: isQuick }: BenchOptions): Promise<BenchResult> {
   say(`starting one node, and ${idle} idle connections`);
   await using cluster = await BenchCluster.start({ nodes: 1, basePort, leaseMs });
   const subject = holdfastOf(cluster, basePort);

@@ -38,7 +38,7 @@ type Responses = {
     readonly failed: number;
   };
   /** When the last delete began, and how long each took. */
-  readonly remove: { readonly begunAt: number; readonly times: readonly number[] };
+  readonly remove: { readonly startedAt: number; readonly times: readonly number[] };
   /** When a copy in the region no longer had the key. */
   readonly awaitMiss: number;
   /** When a reader in the region saw the value. */
@@ -62,9 +62,9 @@ let region = "";
 const clock = (): number => performance.timeOrigin + performance.now();
 
 async function timed(work: () => Promise<unknown>): Promise<number> {
-  const begunAt = performance.now();
+  const startedAt = performance.now();
   await work();
-  return performance.now() - begunAt;
+  return performance.now() - startedAt;
 }
 
 export type RegionApi = {
@@ -106,12 +106,12 @@ const handlers: RegionApi = {
   },
   async remove({ keys }) {
     const times: number[] = [];
-    let begunAt = 0;
+    let startedAt = 0;
     for (const key of keys) {
-      begunAt = clock();
+      startedAt = clock();
       times.push(await timed(() => items.delete(key)));
     }
-    return { begunAt, times };
+    return { startedAt, times };
   },
   async awaitMiss({ key }) {
     while ((await items.get(key, { readMode: "any" })) !== undefined) await delay(1);
@@ -125,12 +125,12 @@ const handlers: RegionApi = {
     const times: number[] = [];
     let stored = 0;
     for (let write = 0; write < count; write++) {
-      const begunAt = performance.now();
+      const startedAt = performance.now();
       try {
         await items.set(`try-${write}`, "v");
         stored++;
       } catch {
-        times.push(performance.now() - begunAt);
+        times.push(performance.now() - startedAt);
       }
     }
     return { times, stored };

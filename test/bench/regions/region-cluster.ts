@@ -30,7 +30,7 @@ export type RegionClusterOptions = {
 const linksOffset = 120;
 const linksEach = 8;
 const wholeMsMax = 120_000;
-const lookMs = 100;
+const pollMs = 100;
 
 /** A link across a border. */
 type Link = { readonly from: string; readonly to: string; readonly proxy: LinkProxy };
@@ -112,7 +112,7 @@ export class RegionCluster implements AsyncDisposable {
     const deadline = performance.now() + wholeMsMax;
     while (!(await holds().catch(() => false))) {
       if (performance.now() > deadline) throw new Error(`there never was ${what}`);
-      await delay(lookMs);
+      await delay(pollMs);
     }
   }
 

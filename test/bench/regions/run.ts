@@ -4,8 +4,8 @@
 import { table } from "../../../cli/output/table.js";
 import { slotOf } from "../../../src/model/slot.js";
 import {
+  type BenchOptions,
   type BenchResult,
-  type BenchWish,
   runBench,
   say,
   type TimeBudget,
@@ -23,12 +23,12 @@ const home = "eu";
 const secondOffset = 400;
 const keys = Array.from({ length: 400 }, (_, at) => `key-${at}`);
 
-async function bench(wish: BenchWish, _budget: TimeBudget): Promise<BenchResult> {
-  const size = wish.quick ? quick : full;
+async function bench(options: BenchOptions, _budget: TimeBudget): Promise<BenchResult> {
+  const size = options.quick ? quick : full;
   say("starting five nodes in three regions, and two in one");
   const layout = { shards, regions: ["eu", "eu", "us", "us", "ap"] };
-  await using world = await RegionCluster.start({ ...layout, basePort: wish.basePort });
-  const lone = { shards, regions: ["eu", "eu"], basePort: wish.basePort + secondOffset };
+  await using world = await RegionCluster.start({ ...layout, basePort: options.basePort });
+  const lone = { shards, regions: ["eu", "eu"], basePort: options.basePort + secondOffset };
   await using single = await RegionCluster.start(lone);
   await world.settle(home);
   for (const cluster of [world, single]) await cluster.createNamespace();
@@ -117,8 +117,8 @@ async function measureInvalidations(eu: RegionClient, far: readonly RegionClient
     // Every region has it before it goes.
     await Promise.all(far.map((client) => client.call("count", { keys: [key], value: "v" })));
     const gone = far.map((client) => client.call("awaitMiss", { key }));
-    const { begunAt } = await eu.call("remove", { keys: [key] });
-    times.push(Math.max(...(await Promise.all(gone))) - begunAt);
+    const { startedAt } = await eu.call("remove", { keys: [key] });
+    times.push(Math.max(...(await Promise.all(gone))) - startedAt);
   }
   const way = Math.max(...far.map(({ region }) => oneWayMs(home, region)));
   return { p50: rounded(median(times)), p99: rounded(quantile(times, 0.99)), oneWayMs: way };

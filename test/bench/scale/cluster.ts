@@ -74,7 +74,7 @@ export class LargeCluster {
       const answers = this.#lead(heartbeats);
       const { user, system } = process.cpuUsage(from);
       this.#spent += user + system;
-      for (const { to, bytes } of answers) this.#hear(to, bytes);
+      for (const { to, bytes } of answers) this.#receive(to, bytes);
     }
     return (this.#spent - before) / 1000;
   }
@@ -145,7 +145,7 @@ export class LargeCluster {
     return { from: member.node, bytes: encodeLeaseMessage(heartbeat) };
   }
 
-  #hear(to: NodeId, bytes: Uint8Array): void {
+  #receive(to: NodeId, bytes: Uint8Array): void {
     const message = decodeLeaseMessage(bytes);
     if (message.kind !== "confirmation") return;
     this.#nodes.get(to)?.holder.confirm(message, this.#now, this.#now);

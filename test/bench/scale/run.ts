@@ -3,7 +3,7 @@
 // only its own work is counted.
 
 import { table } from "../../../cli/output/table.js";
-import { type BenchResult, type BenchWish, runBench, say } from "../../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench, say } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
 import { median, rounded } from "../../support/samples.js";
 import { LargeCluster } from "./cluster.js";
@@ -42,8 +42,8 @@ function exponentOf(points: readonly (readonly [size: number, cost: number])[]):
   return rounded(top / logs.reduce((sum, one) => sum + (one[0] - x) ** 2, 0));
 }
 
-function measured(size: (typeof sizes)[number], regions: number, wish: BenchWish): Row {
-  const effort = wish.quick ? "quick" : "full";
+function measured(size: (typeof sizes)[number], regions: number, options: BenchOptions): Row {
+  const effort = options.quick ? "quick" : "full";
   const cluster = new LargeCluster({ ...size, regions });
   // Until the code is compiled and the first leases are out.
   cluster.run(2000);
@@ -63,8 +63,8 @@ function measured(size: (typeof sizes)[number], regions: number, wish: BenchWish
 }
 
 /** One table of rows, and how the costs grow. */
-function grown(regions: number, wish: BenchWish) {
-  const rows = sizes.map((size) => measured(size, regions, wish));
+function grown(regions: number, options: BenchOptions) {
+  const rows = sizes.map((size) => measured(size, regions, options));
   const exponents = {
     heartbeat: exponentOf(rows.map((row) => [row.shards, row.heartbeatMs])),
     delta: exponentOf(rows.map((row) => [row.shards, row.deltaUs])),
@@ -91,8 +91,8 @@ function grown(regions: number, wish: BenchWish) {
   return { text, record: { rows, exponents, met } };
 }
 
-async function bench(wish: BenchWish): Promise<BenchResult> {
-  const [single, spread] = spreads.map((regions) => grown(regions, wish));
+async function bench(options: BenchOptions): Promise<BenchResult> {
+  const [single, spread] = spreads.map((regions) => grown(regions, options));
   if (single === undefined || spread === undefined) throw new Error("unreachable: two spreads");
   const head =
     "The leader's processor time for heartbeats, and that of a node with a client for one change";

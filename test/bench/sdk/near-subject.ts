@@ -27,15 +27,15 @@ type Subject = { readonly get: (key: string) => unknown; readonly hits: () => nu
 const keyCount = 10_000;
 const value = Buffer.alloc(64, "v");
 const keys = Array.from({ length: keyCount }, (_, n) => `key:${n}`.padEnd(16, "."));
-/** Reads between two looks at the clock, and milliseconds until others get a turn. */
+/** Reads between checks of the clock, and milliseconds until others get a turn. */
 const readsPerLook = 1000;
 const sliceMs = 20;
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 
 async function near(address: string): Promise<Subject> {
   // As it is published, like the peer.
   const sdk = (await import(join(home, "dist/src/sdk/index.js"))) as { connect: typeof connect };
-  const options = { endpoints: [address], timeoutMs: patienceMs, near: { maxBytes: "64mb" } };
+  const options = { endpoints: [address], timeoutMs, near: { maxBytes: "64mb" } };
   const client = await sdk.connect(options);
   const items = client.namespace("default");
   const hits = (): number => client.near?.hits ?? 0;

@@ -1,7 +1,7 @@
 // The near part of bench:sdk: hits of the near cache beside lru-cache's get.
 
 import { BenchCluster } from "../../support/cluster.js";
-import { type BenchWish, say, type TimeBudget } from "../../support/command-line.js";
+import { type BenchOptions, say, type TimeBudget } from "../../support/command-line.js";
 import { median, rounded } from "../../support/samples.js";
 import { Subprocess } from "../../support/subprocess.js";
 import type { NearApi, NearLoad, NearSubjectKind } from "./near-subject.js";
@@ -16,12 +16,12 @@ export type NearRow = {
 
 /** Measures both in turn; the first round warms up and does not count. */
 export async function measureNear(
-  wish: BenchWish,
+  options: BenchOptions,
   { runs, ms }: { readonly runs: number; readonly ms: number },
   budget: TimeBudget,
 ): Promise<NearRow[]> {
   say("near: hits beside lru-cache");
-  await using cluster = await BenchCluster.start({ nodes: 1, basePort: wish.basePort });
+  await using cluster = await BenchCluster.start({ nodes: 1, basePort: options.basePort });
   // A full run outlasts the usual minute, after which values would be read from the node again.
   const { admin } = cluster.client;
   const { index } = await admin.setNamespace("default", { near_max_ttl_ms: "1h" });

@@ -10,8 +10,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../../cli/output/table.js";
 import { connect } from "../../../src/sdk/index.js";
 import {
+  type BenchOptions,
   type BenchResult,
-  type BenchWish,
   removeOnExit,
   say,
   type TimeBudget,
@@ -41,10 +41,10 @@ class Side implements AsyncDisposable {
     removeOnExit(data);
     const [address, http] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 100}`];
     // Long leases, so that a busy machine ends none.
-    const words = ["--id", "n1", "--data", data, "--listen", address, "--http", http];
+    const args = ["--id", "n1", "--data", data, "--listen", address, "--http", http];
     const more = ["--memory", "512mb", "--lease-ms", "10000", "--processes", `${processes}`];
     const main = join(home, "dist/src/server/main.js");
-    const program = spawn(process.execPath, [main, ...words, ...more, "--log", join(data, "log")], {
+    const program = spawn(process.execPath, [main, ...args, ...more, "--log", join(data, "log")], {
       stdio: ["ignore", "ignore", "inherit"],
     });
     process.once("exit", () => program.kill("SIGKILL"));
@@ -86,11 +86,11 @@ async function untilWhole(address: string, processes: number): Promise<void> {
 }
 
 export async function benchProcesses(
-  wish: BenchWish,
+  options: BenchOptions,
   { runs, ms }: { readonly runs: number; readonly ms: number },
   budget: TimeBudget,
 ): Promise<BenchResult> {
-  const { processes, basePort } = wish;
+  const { processes, basePort } = options;
   say(`gets: ${processes} processes, and one`);
   await using all = new Together();
   const one = all.use(await Side.start(1, processes, basePort));

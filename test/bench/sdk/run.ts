@@ -8,8 +8,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { BenchCluster } from "../../support/cluster.js";
 import {
+  type BenchOptions,
   type BenchResult,
-  type BenchWish,
   runBench,
   say,
   type TimeBudget,
@@ -31,16 +31,19 @@ const quick = { runs: 3, ms: 600, warmUpMs: 1500 };
 const redisOffset = 150;
 const echoOffset = 160;
 
-async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> {
-  if (wish.tls) return await benchTls(wish, wish.quick ? quick : full, budget);
-  if (wish.processes > 1) return await benchProcesses(wish, wish.quick ? quick : full, budget);
-  const wants = (part: string) => wish.only === undefined || wish.only.has(part);
+async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
+  if (options.tls) return await benchTls(options, options.quick ? quick : full, budget);
+  if (options.processes > 1)
+    return await benchProcesses(options, options.quick ? quick : full, budget);
+  const wants = (part: string) => options.only === undefined || options.only.has(part);
   const redis = redisVersion();
   const rows = [
-    ...(wants("gets") ? await measureGets(wish, redis !== undefined, budget) : []),
-    ...(wants("sets") ? await measureSets(wish, redis !== undefined, budget) : []),
+    ...(wants("gets") ? await measureGets(options, redis !== undefined, budget) : []),
+    ...(wants("sets") ? await measureSets(options, redis !== undefined, budget) : []),
   ];
-  const near = wants("near") ? await measureNear(wish, wish.quick ? quick : full, budget) : [];
+  const near = wants("near")
+    ? await measureNear(options, options.quick ? quick : full, budget)
+    : [];
   const ratios = { ...ratiosOf(rows), nearVsLruCache: nearRatio(near, false) };
   const cpuRatios = cpuRatiosOf(rows);
   const ioredis = JSON.parse(
@@ -64,18 +67,22 @@ async function bench(wish: BenchWish, budget: TimeBudget): Promise<BenchResult> 
   };
 }
 
-async function measureGets(wish: BenchWish, hasRedis: boolean, budget: TimeBudget): Promise<Row[]> {
+async function measureGets(
+  options: BenchOptions,
+  hasRedis: boolean,
+  budget: TimeBudget,
+): Promise<Row[]> {
   say("gets: one node, one Redis, one echo");
-  await using cluster = await BenchCluster.start({ nodes: 1, basePort: wish.basePort });
+  await using cluster = await BenchCluster.start({ nodes: 1, basePort: options.basePort });
   await evictNothing(cluster);
   await using subjects = new Together();
-  const echoAddress = `127.0.0.1:${wish.basePort + echoOffset}`;
+  const echoAddress = `127.0.0.1:${options.basePort + echoOffset}`;
   subjects.use(await Subprocess.start("test/bench/sdk/echo.ts", { args: [echoAddress] }));
-  const redisPort = wish.basePort + redisOffset;
+  const redisPort = options.basePort + redisOffset;
   const redisPids: number[] = [];
   if (hasRedis) redisPids.push(subjects.use(await RedisProcess.start({ port: redisPort })).pid);
   const rows: [SubjectProcess, Row][] = [];
-  const ms = wish.quick ? quick.ms : full.ms;
+  const ms = options.quick ? quick.ms : full.ms;
   const row = (kind: SubjectKind, operation: "get" | "load", inFlight: number): Row => {
     const servers = kind === "holdfast" ? pidsOf(cluster, ["n1"]) : redisPids;
     return { kind, load: { operation, inFlight, ms }, runs: [], servers, processorUs: [] };
@@ -92,16 +99,20 @@ async function measureGets(wish: BenchWish, hasRedis: boolean, budget: TimeBudge
     await add("ioredis-auto-pipelining", `127.0.0.1:${redisPort}`, [1, 64, 512]);
   }
   await add("echo", echoAddress, [1]);
-  return await alternate(rows, wish, budget);
+  return await alternate(rows, options, budget);
 }
 
-async function measureSets(wish: BenchWish, hasRedis: boolean, budget: TimeBudget): Promise<Row[]> {
+async function measureSets(
+  options: BenchOptions,
+  hasRedis: boolean,
+  budget: TimeBudget,
+): Promise<Row[]> {
   say("sets: one primary and one backup each");
-  await using cluster = await BenchCluster.start({ nodes: 2, basePort: wish.basePort });
+  await using cluster = await BenchCluster.start({ nodes: 2, basePort: options.basePort });
   await cluster.letLead("n1", (await cluster.client.admin.shards()).length);
   await evictNothing(cluster);
   await using subjects = new Together();
-  const redisPort = wish.basePort + redisOffset;
+  const redisPort = options.basePort + redisOffset;
   const redisPids: number[] = [];
   if (hasRedis) {
     const primary = subjects.use(await RedisProcess.start({ port: redisPort }));
@@ -111,7 +122,7 @@ async function measureSets(wish: BenchWish, hasRedis: boolean, budget: TimeBudge
   const rows: [SubjectProcess, Row][] = [];
   const add = async (kind: SubjectKind, address: string) => {
     const subject = subjects.use(await startSubject(kind, address));
-    const ms = wish.quick ? quick.ms : full.ms;
+    const ms = options.quick ? quick.ms : full.ms;
     const servers = kind === "holdfast" ? nodes : redisPids;
     for (const [operation, inFlight] of writes) {
       const load: Load = { operation, inFlight, ms };
@@ -123,7 +134,7 @@ async function measureSets(wish: BenchWish, hasRedis: boolean, budget: TimeBudge
     await add("ioredis", `127.0.0.1:${redisPort}`);
     await add("ioredis-auto-pipelining", `127.0.0.1:${redisPort}`);
   }
-  return await alternate(rows, wish, budget);
+  return await alternate(rows, options, budget);
 }
 
 const pidsOf = (cluster: BenchCluster, ids: readonly string[]): number[] =>
@@ -148,10 +159,10 @@ const writes = [
 /** Everybody in turn, again and again; the first round warms up and does not count. */
 async function alternate(
   rows: readonly [SubjectProcess, Row][],
-  wish: BenchWish,
+  options: BenchOptions,
   budget: TimeBudget,
 ): Promise<Row[]> {
-  const { runs, ms, warmUpMs } = wish.quick ? quick : full;
+  const { runs, ms, warmUpMs } = options.quick ? quick : full;
   for (let round = 0; round <= runs; round++) {
     if (!budget.fits(ms * rows.length)) break;
     for (const [subject, row] of rows) {

@@ -22,7 +22,7 @@ export type Operation = "get" | "set" | "insync" | "mixed" | "load";
 /** The order to it. */
 export type Load = {
   readonly operation: Operation;
-  /** Operations under way at once: so many workers, each waiting for its own. */
+  /** Operations in progress at once: so many workers, each waiting for its own. */
   readonly inFlight: number;
   readonly ms: number;
 };
@@ -43,7 +43,7 @@ type Subject = {
 };
 
 /** A busy machine may make an operation wait; the load is late then, but goes on. */
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 const keyCount = 10_000;
 const keyLength = 16;
 const value = Buffer.alloc(64, "v");
@@ -52,7 +52,7 @@ const keys = Array.from({ length: keyCount }, (_, n) => `key:${n}`.padEnd(keyLen
 async function holdfast(address: string): Promise<Subject> {
   // As it is published, like the peer.
   const sdk = (await import(join(home, "dist/src/sdk/index.js"))) as { connect: typeof connect };
-  const client = await sdk.connect({ endpoints: [address], timeoutMs: patienceMs });
+  const client = await sdk.connect({ endpoints: [address], timeoutMs });
   const items = client.namespace("default");
   return {
     get: async (key) => (await items.get(key))?.length ?? 0,
@@ -73,7 +73,7 @@ function ioredis(address: string, enableAutoPipelining: boolean): Subject {
     get: async (key) => (await redis.getBuffer(key))?.length ?? 0,
     set: (key) => redis.set(key, value),
     // Both are sent at once; the second is answered when a replica has the first.
-    insync: (key) => Promise.all([redis.set(key, value), redis.wait(1, patienceMs)]),
+    insync: (key) => Promise.all([redis.set(key, value), redis.wait(1, timeoutMs)]),
   };
 }
 

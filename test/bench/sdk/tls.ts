@@ -4,8 +4,8 @@
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";
 import {
+  type BenchOptions,
   type BenchResult,
-  type BenchWish,
   say,
   type TimeBudget,
 } from "../../support/command-line.js";
@@ -37,14 +37,14 @@ async function measured({ client, pids }: Side, load: Load): Promise<Measurement
 }
 
 export async function benchTls(
-  wish: BenchWish,
+  options: BenchOptions,
   { runs, ms }: { readonly runs: number; readonly ms: number },
   budget: TimeBudget,
 ): Promise<BenchResult> {
   say("gets: one node with TLS, one without");
   await using all = new Together();
   const start = async (secure: boolean): Promise<Side> => {
-    const basePort = wish.basePort + (secure ? secureOffset : 0);
+    const basePort = options.basePort + (secure ? secureOffset : 0);
     const cluster = all.use(await BenchCluster.start({ nodes: 1, basePort, secure, leaseMs }));
     const env = secure ? await cluster.environment() : {};
     const [address = ""] = cluster.addresses;

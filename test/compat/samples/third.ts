@@ -111,7 +111,7 @@ const pagedGroup = {
 const frame = { from: 5, to: 2 ** 33, allowance: 0.25 };
 const head = { shard: 300, epoch, round: 2 };
 const { heartbeat } = controlSamples.lease;
-const words = [utf8("SET"), utf8("key"), utf8("value")];
+const args = [utf8("SET"), utf8("key"), utf8("value")];
 
 /** By format and name; see formats.ts. */
 export const thirdSamples = {
@@ -189,7 +189,7 @@ export const thirdSamples = {
       kind: "commands",
       version: 3,
       key: utf8("key"),
-      commands: [words],
+      commands: [args],
       isRead: false,
       watched: [{ key: utf8("key"), mark: "1" }],
       written: [utf8("key")],

@@ -7,7 +7,7 @@ import { ClusterLauncher } from "../../support/cluster-launcher.js";
 import { PortBlock } from "../../support/port-block.js";
 
 /** For nodes whose items matter. */
-const restMsMax = 60_000;
+const pauseMsMax = 60_000;
 const nodes = 3;
 /** Long: nodes of a busy machine would lose a shorter one, and the verdict hang on its speed. */
 const leaseMs = 3000;
@@ -130,7 +130,7 @@ export class MixedCluster implements AsyncDisposable {
 
   /** Stops all nodes, which write down what they hold, and copies their data directories. */
   async rest(folder: string): Promise<void> {
-    await this.#launcher.stop(restMsMax);
+    await this.#launcher.stop(pauseMsMax);
     cpSync(this.#launcher.data, folder, { recursive: true });
   }
 

@@ -17,7 +17,7 @@ const parts = ["package.json", "package-lock.json", "proto", "src", "cli"];
 export function buildOf(commit: string): string {
   const folder = join(cache, commit);
   if (existsSync(folder)) return folder;
-  demandHistory(commit);
+  requireHistory(commit);
   const begun = `${folder}.${process.pid}`;
   rmSync(begun, { recursive: true, force: true });
   mkdirSync(begun, { recursive: true });
@@ -35,7 +35,7 @@ export function buildOf(commit: string): string {
   return folder;
 }
 
-function demandHistory(commit: string): void {
+function requireHistory(commit: string): void {
   const probe = spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: home });
   if (probe.status === 0) return;
   const where = existsSync(join(home, ".git"))
@@ -66,13 +66,13 @@ function compile(folder: string): void {
   }
 }
 
-function run(command: string, words: readonly string[], cwd: string, input?: Buffer): Buffer {
-  const { status, stdout, stderr, error } = spawnSync(command, words, {
+function run(command: string, args: readonly string[], cwd: string, input?: Buffer): Buffer {
+  const { status, stdout, stderr, error } = spawnSync(command, args, {
     cwd,
     input,
     maxBuffer: 1 << 28,
   });
   if (status === 0) return stdout;
   const reason = error?.message ?? stderr.toString().trim();
-  throw new Error(`${command} ${words.slice(0, 2).join(" ")} failed: ${reason}`);
+  throw new Error(`${command} ${args.slice(0, 2).join(" ")} failed: ${reason}`);
 }

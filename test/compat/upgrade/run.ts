@@ -27,7 +27,7 @@ class Report {
 
   /** Takes a step; it went well when nothing was thrown and no client noticed it. */
   async step(name: string, loads: readonly WatchfulLoad[], work: () => Promise<unknown>) {
-    const began = performance.now();
+    const startedAt = performance.now();
     const before = findingsOf(loads);
     let failure: unknown;
     try {
@@ -37,7 +37,7 @@ class Report {
       this.errors.push(`${name}: ${error instanceof Error ? error.message : String(error)}`);
     }
     const ok = failure === undefined && findingsOf(loads) === before;
-    const seconds = Math.round((performance.now() - began) / 100) / 10;
+    const seconds = Math.round((performance.now() - startedAt) / 100) / 10;
     this.steps.push({ name, ok, seconds });
     process.stderr.write(`${ok ? "✓" : "✗"} ${seconds.toFixed(1).padStart(5)} s  ${name}\n`);
     if (failure !== undefined) throw failure;

@@ -45,8 +45,8 @@ const basePort = flags["base-port"];
 const oldPort = basePort + 190;
 const children: ChildProcess[] = [];
 
-function start(program: string, words: readonly string[]): ChildProcess {
-  const child = spawn(program, words, { stdio: ["ignore", "ignore", "inherit"] });
+function start(program: string, args: readonly string[]): ChildProcess {
+  const child = spawn(program, args, { stdio: ["ignore", "ignore", "inherit"] });
   children.push(child);
   return child;
 }
@@ -64,13 +64,13 @@ class Move {
   /** Does something under load, and measures until enough was read. */
   async stage(stage: string, work: () => Promise<unknown>): Promise<void> {
     const { tally } = this.shop;
-    const [before, begunAt] = [{ ...tally }, performance.now()];
+    const [before, startedAt] = [{ ...tally }, performance.now()];
     this.shop.slowestMs = 0;
     await work();
     while (tally.reads - before.reads < readsMin) await delay(100);
     const [reads, loads] = [tally.reads - before.reads, tally.loads - before.loads];
     const hitRatio = Math.round((10_000 * (tally.hits - before.hits)) / reads) / 100;
-    const seconds = rounded((performance.now() - begunAt) / 1000);
+    const seconds = rounded((performance.now() - startedAt) / 1000);
     const slowestMs = Math.round(this.shop.slowestMs);
     this.stages.push({ stage, seconds, reads, hitRatio, loads, slowestMs });
     say(`${stage}: ${hitRatio} % of ${reads} reads hit; slowest request ${slowestMs} ms`);
@@ -88,7 +88,7 @@ class Move {
   }
 
   follow(): ChildProcess {
-    return start(process.execPath, this.#words(`redis://127.0.0.1:${oldPort}`, "--follow"));
+    return start(process.execPath, this.#args(`redis://127.0.0.1:${oldPort}`, "--follow"));
   }
 
   async untilCopied(importer: ChildProcess): Promise<void> {
@@ -106,11 +106,11 @@ class Move {
 
   /** Repeats a verb while it is refused, as an operator would. Returns its milliseconds. */
   async turn(verb: "switch" | "back"): Promise<number> {
-    const begunAt = performance.now();
+    const startedAt = performance.now();
     for (let tries = 1; ; tries++) {
       try {
-        await promisify(execFile)(process.execPath, this.#words(verb));
-        return Math.round(performance.now() - begunAt);
+        await promisify(execFile)(process.execPath, this.#args(verb));
+        return Math.round(performance.now() - startedAt);
       } catch (error) {
         if (tries === 10) throw error;
         say((error as { stderr: string }).stderr.trim());
@@ -118,9 +118,9 @@ class Move {
     }
   }
 
-  #words(...words: string[]): string[] {
+  #args(...args: string[]): string[] {
     const endpoints = this.#cluster.addresses.join(",");
-    return ["dist/cli/cachectl.js", "import", ...words, "--endpoints", endpoints];
+    return ["dist/cli/cachectl.js", "import", ...args, "--endpoints", endpoints];
   }
 }
 

@@ -64,7 +64,7 @@ export class Shop {
   async serve(caller: Caller): Promise<void> {
     const choice = Math.random();
     const row = Math.floor(this.#rows.length * Math.random() ** 3);
-    const begunAt = performance.now();
+    const startedAt = performance.now();
     try {
       if (choice < readShare) await this.#read(caller, row);
       else if (choice < readShare + changeShare) await this.#change(caller, row);
@@ -73,7 +73,7 @@ export class Shop {
     } catch (error) {
       if (this.tally.errors++ < 5) this.findings.push(`error: ${error}`);
     }
-    this.slowestMs = Math.max(this.slowestMs, performance.now() - begunAt);
+    this.slowestMs = Math.max(this.slowestMs, performance.now() - startedAt);
   }
 
   /** Checks that a server has every acknowledged change. */

@@ -44,7 +44,7 @@ async function sumOf(scene: Scene): Promise<number> {
 export async function lateCounters(scene: Scene): Promise<LateCounters> {
   const { clients, cluster, postgres } = scene;
   const before = await writtenSo(scene);
-  let [acknowledged, doubtful] = [0, 0];
+  let [acknowledged, suspect] = [0, 0];
   const increment = async (at: number): Promise<void> => {
     const client = clients[at % clients.length] ?? cluster.client;
     for (;;) {
@@ -55,7 +55,7 @@ export async function lateCounters(scene: Scene): Promise<LateCounters> {
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
         if (error.outcome === "indeterminate") {
-          doubtful++;
+          suspect++;
           return;
         }
         // While a node is replaced, there may be one copy only.
@@ -63,23 +63,23 @@ export async function lateCounters(scene: Scene): Promise<LateCounters> {
       }
     }
   };
-  const begunAt = performance.now();
+  const startedAt = performance.now();
   const node = cluster.program("n2");
   await each(increments, async (at) => {
     if (at === increments / 4) scene.workers[0]?.kill();
     if (at === increments / 2) node.kill();
     await increment(at);
   });
-  const seconds = (performance.now() - begunAt) / 1000;
+  const seconds = (performance.now() - startedAt) / 1000;
   const late = performance.now() + caughtUpMsMax;
   while ((await sumOf(scene)) < acknowledged && performance.now() < late) await delay(100);
   // What was sent twice would arrive soon.
   await delay(1000);
   const sum = await sumOf(scene);
   const transactions = (await writtenSo(scene)) - before;
-  const tooMany = sum - acknowledged - doubtful;
+  const tooMany = sum - acknowledged - suspect;
   const lost = Math.max(0, acknowledged - sum, tooMany);
-  say(`${acknowledged} increments in ${seconds.toFixed(1)} s, ${doubtful} with an unknown end`);
+  say(`${acknowledged} increments in ${seconds.toFixed(1)} s, ${suspect} with an unknown end`);
   await node.ended();
   node.start();
   await cluster.untilWhole();

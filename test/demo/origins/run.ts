@@ -15,7 +15,7 @@ import { busyRows, storm } from "./storm.js";
 import { memoryMbMostOf } from "./worker-program.js";
 
 const updates = 300;
-/** Reads that each client has under way while the cache is filled. */
+/** Reads that each client has in progress while the cache is filled. */
 const readsAtOnce = 16;
 /** The longest time from an UPDATE until no reader gets the old row, at the 99th percentile. */
 const targetMs = 50;
@@ -34,9 +34,9 @@ async function updateToReaders(scene: Scene): Promise<{ p50: number; p99: number
     const doneAt = performance.now();
     const each = scene.clients.map(async (client) => {
       for (;;) {
-        // A reader that has to load the row anew does not get the old one.
-        const begunAt = performance.now();
-        if ((await scene.read(client, id))?.name === name) return begunAt - doneAt;
+        // A reader that has to load the row again does not get the old one.
+        const startedAt = performance.now();
+        if ((await scene.read(client, id))?.name === name) return startedAt - doneAt;
         await delay(0);
       }
     });
@@ -59,8 +59,8 @@ async function bulk(scene: Scene, rows: number) {
   const before = (await scene.cluster.client.admin.history()).length;
   await scene.postgres.sql("UPDATE users SET name = 'bulk'");
   say(`${rows} rows are changed; the worker reads them`);
-  const begunAt = performance.now();
-  const seconds = () => Math.round((performance.now() - begunAt) / 1000);
+  const startedAt = performance.now();
+  const seconds = () => Math.round((performance.now() - startedAt) / 1000);
   while ((await scene.outdated(ids)) > 0) await delay(100);
   say(`no client gets an old row after ${seconds()} s`);
   await scene.untilCaughtUp();

@@ -93,8 +93,8 @@ export class Scene implements AsyncDisposable {
   /** A worker follows the log, and has finished all of it. */
   async untilCaughtUp(): Promise<void> {
     const [end] = await this.postgres.sql<{ at: string }>("SELECT pg_current_wal_lsn() AS at");
-    for (const begunAt = performance.now(); ; ) {
-      if (performance.now() - begunAt > caughtUpMsMax) throw new Error("no worker catches up");
+    for (const startedAt = performance.now(); ; ) {
+      if (performance.now() - startedAt > caughtUpMsMax) throw new Error("no worker catches up");
       const [slot] = await this.postgres.sql<{ done: boolean }>(
         `SELECT confirmed_flush_lsn >= $1::pg_lsn AS done FROM pg_replication_slots
          WHERE NOT temporary AND active`,
@@ -108,7 +108,7 @@ export class Scene implements AsyncDisposable {
   /** All workers do what nodes ask them. */
   async untilAllWork(): Promise<void> {
     const { admin } = this.cluster.client;
-    for (const begunAt = performance.now(); performance.now() - begunAt < caughtUpMsMax; ) {
+    for (const startedAt = performance.now(); performance.now() - startedAt < caughtUpMsMax; ) {
       const workers = await admin.originWorkers().catch(() => []);
       const able = workers.filter(({ writesFor }) => writesFor.length > 0);
       if (able.length === this.workers.length) return;

@@ -34,7 +34,7 @@ export class ThroughWriters {
   #isOver = false;
   /** Acknowledged writes, those with an unknown end, and reads. */
   readonly counts = { written: 0, doubtful: 0, refused: 0, read: 0 };
-  /** How often writers heard which error. */
+  /** How often writers received each error. */
   readonly errors = new Map<string, number>();
   /** Values that readers got and must not get. */
   readonly wrong: string[] = [];

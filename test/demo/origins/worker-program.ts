@@ -25,15 +25,15 @@ export class WorkerProgram {
     this.#child.kill("SIGKILL");
   }
 
-  /** The most memory that the present process has used, in MB; 0 where the system does not tell. */
+  /** The most memory that the current process has used, in MB; 0 where the system does not tell. */
   get memoryMbMost(): number {
     return memoryMbMostOf(this.#child.pid);
   }
 
   #start(): ChildProcess {
-    const words = ["dist/src/server/main.js", "origin", "--config", this.#config];
+    const args = ["dist/src/server/main.js", "origin", "--config", this.#config];
     const log = openSync(this.#log, "a");
-    const child = spawn(process.execPath, words, { stdio: ["ignore", log, log] });
+    const child = spawn(process.execPath, args, { stdio: ["ignore", log, log] });
     closeSync(log);
     return child;
   }

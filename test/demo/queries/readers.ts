@@ -168,9 +168,9 @@ export async function databaseShare(shop: Shop, seconds: number): Promise<number
 export async function p50Ratio(shop: Shop, times: number): Promise<number> {
   const [cached, direct]: [number[], number[]] = [[], []];
   const timed = async (into: number[], run: () => Promise<unknown>): Promise<void> => {
-    const begunAt = performance.now();
+    const startedAt = performance.now();
     await run();
-    into.push(performance.now() - begunAt);
+    into.push(performance.now() - startedAt);
   };
   for (let turn = 0; turn < times; turn++) {
     const table = allTables[turn % allTables.length] ?? "";

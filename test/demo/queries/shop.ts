@@ -32,7 +32,7 @@ export const plainTables = "users posts comments tags votes products stores note
 export const allTables = [...plainTables, "orders", "lines"];
 export const pages = 20;
 const rows = 2000;
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 const columns = "id int PRIMARY KEY, turn int, page int";
 const setup = `
@@ -145,12 +145,12 @@ export class Shop implements AsyncDisposable {
   }
 
   /** Waits until the worker has invalidated everything up to a position of the log. */
-  async invalidated(end: string, lookMs: number): Promise<void> {
+  async invalidated(end: string, pollMs: number): Promise<void> {
     const position = async () => (await this.position().catch(() => undefined)) ?? "0/0";
-    const deadline = performance.now() + patienceMs;
+    const deadline = performance.now() + timeoutMs;
     while (numberOf(await position()) < numberOf(end)) {
       if (performance.now() > deadline) throw new Error(`the worker does not reach ${end}`);
-      await delay(lookMs);
+      await delay(pollMs);
     }
   }
 
@@ -164,7 +164,7 @@ export class Shop implements AsyncDisposable {
   }
 }
 
-/** A person in `psql`: a process of its own that runs a statement now and then. */
+/** A person in `psql`: a process of its own that runs a statement occasionally. */
 export class Psql {
   readonly #child: ChildProcess;
 
@@ -189,10 +189,10 @@ function counted(connectionString: string, max: number, onQuery?: () => void): p
   const pool = new pg.Pool({ connectionString, max });
   pool.on("error", () => undefined);
   pool.on("connect", (client) => {
-    const query = client.query.bind(client) as (...words: unknown[]) => unknown;
-    client.query = ((...words: unknown[]) => {
+    const query = client.query.bind(client) as (...args: unknown[]) => unknown;
+    client.query = ((...args: unknown[]) => {
       onQuery?.();
-      return query(...words);
+      return query(...args);
     }) as typeof client.query;
   });
   return pool;

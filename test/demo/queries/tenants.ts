@@ -59,9 +59,9 @@ async function writeFigures(
   const mediansOf = async (write: () => RawBuilder<unknown>): Promise<[number, number]> => {
     const times: [number[], number[]] = [[], []];
     await atRate(2 * writesPerSecond, seconds, async (turn) => {
-      const begunAt = performance.now();
+      const startedAt = performance.now();
       await write().execute(turn % 2 === 0 ? cached : uncached);
-      times[turn % 2]?.push(performance.now() - begunAt);
+      times[turn % 2]?.push(performance.now() - startedAt);
     });
     return [quantile(times[0], 0.5), quantile(times[1], 0.5)];
   };
@@ -120,11 +120,11 @@ async function readWhileChanging(
 }
 
 async function timedRead(db: Kysely<Tables>): Promise<number> {
-  const begunAt = performance.now();
+  const startedAt = performance.now();
   const own = db.selectFrom("issues").where("org_id", "=", below(tenants));
   if (below(2) === 0) await own.selectAll().orderBy("id", "desc").limit(20).execute();
   else await own.select((eb) => eb.fn.countAll().as("count")).execute();
-  return performance.now() - begunAt;
+  return performance.now() - startedAt;
 }
 
 /** The CPU of all nodes for 200 inserts a second that nobody reads, in % of a core above idle. */
@@ -133,9 +133,9 @@ async function unreadTableCpu(shop: Shop, seconds: number): Promise<number> {
   const usedUs = () => pids.reduce((sum, pid) => sum + processorUsOfThreads(pid), 0);
   const cpuPct = async (work: () => Promise<void>): Promise<number> => {
     await work();
-    const [before, begunAt] = [usedUs(), performance.now()];
+    const [before, startedAt] = [usedUs(), performance.now()];
     await work();
-    return (usedUs() - before) / 10 / (performance.now() - begunAt);
+    return (usedUs() - before) / 10 / (performance.now() - startedAt);
   };
   const insert = () => sql`INSERT INTO events DEFAULT VALUES`.execute(shop.direct);
   const idle = await cpuPct(() => delay(1000 * seconds));
@@ -152,11 +152,11 @@ async function atRate(
   seconds: number,
   operation: (turn: number) => Promise<unknown>,
 ): Promise<void> {
-  const begunAt = performance.now();
+  const startedAt = performance.now();
   const started: Promise<unknown>[] = [];
   for (let turn = 0; turn < perSecond * seconds; turn++) {
     // The jitter keeps reads and changes out of phase.
-    const waitMs = begunAt + (1000 * (turn + Math.random())) / perSecond - performance.now();
+    const waitMs = startedAt + (1000 * (turn + Math.random())) / perSecond - performance.now();
     if (waitMs > 0) await delay(waitMs);
     started.push(operation(turn));
   }

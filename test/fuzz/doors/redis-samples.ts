@@ -14,7 +14,7 @@ const scripts = [
   "local s = 'x' while true do s = s .. s end",
   "return cjson.decode(ARGV[1])",
 ];
-const words = [
+const argv = [
   ..."{t}a {t}b {t}hash other user:1 * ? [a-z] 0 1 -1 2 10 100 65536 9223372036854775807".split(
     " ",
   ),
@@ -44,12 +44,12 @@ function request(random: Random): Buffer {
   const { name, arity, part } = random.pick(names);
   const least = Math.abs(arity) - 1;
   const count = random.chance(0.8) ? least + (arity < 0 ? random.between(0, 4) : 0) : 12;
-  const args = Array.from({ length: count }, () => random.pick(words));
+  const args = Array.from({ length: count }, () => random.pick(argv));
   if (part !== "") args[0] = part;
   if (name.startsWith("eval") && random.chance(0.7))
     args.splice(0, 3, random.pick(scripts), "1", "{t}a");
   if (random.chance(0.05)) return Buffer.from(`${name} ${args.join(" ")}\r\n`, "latin1");
-  const bulks = [name, ...args].map((word) => `$${word.length}\r\n${word}\r\n`);
+  const bulks = [name, ...args].map((arg) => `$${arg.length}\r\n${arg}\r\n`);
   return Buffer.from(`*${bulks.length}\r\n${bulks.join("")}`, "latin1");
 }
 

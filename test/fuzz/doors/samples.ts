@@ -2,7 +2,12 @@
 import type { Random } from "../../../src/base/random.js";
 import { cache } from "../../../src/gen/messages.js";
 import * as ours from "../../../src/gen/services.js";
-import { encodeEnding, encodeOpening, packetType, preface } from "../../../src/stream/packets.js";
+import {
+  encodeCloseStatus,
+  encodeOpening,
+  packetType,
+  preface,
+} from "../../../src/stream/packets.js";
 
 /** The paths of all methods. */
 const paths: readonly string[] = Object.values(ours).flatMap((definition) =>
@@ -89,7 +94,9 @@ export function frameStream(random: Random): Buffer {
     packet(packetType.frame, random.pick(messages)),
     packet(random.between(0, 4), Buffer.alloc(0)),
     packet(packetType.frame, random.pick(messages)),
-    ...(random.chance(0.3) ? [packet(packetType.end, encodeEnding({ code: 1, details: "" }))] : []),
+    ...(random.chance(0.3)
+      ? [packet(packetType.end, encodeCloseStatus({ code: 1, details: "" }))]
+      : []),
   ]);
 }
 

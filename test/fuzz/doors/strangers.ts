@@ -8,7 +8,7 @@ import { redisPipeline } from "./redis-samples.js";
 import { frameStream, grpcCall, httpRequest, mistaken } from "./samples.js";
 
 /** Milliseconds that a node has for an answer; most mistakes get none. */
-const patienceMs = 15;
+const timeoutMs = 15;
 /** Callers at the same time. */
 const atOnce = 16;
 
@@ -31,7 +31,7 @@ export type Target = {
   readonly redis?: { readonly ports: readonly number[]; readonly token: string };
 };
 
-/** Sends many strangers to a node, the same ones for the same seed. */
+/** Sends many malformed requests to a node, the same ones for the same seed. */
 export class Strangers {
   readonly #random: Random;
   readonly #ports: { readonly grpc: number; readonly http: number };
@@ -86,7 +86,7 @@ function pay({ port, tls, bytes, isDeaf = false }: Visit): Promise<void> {
       tls === undefined
         ? connectPlainly(port, host)
         : connect({ ...tls, port, host, rejectUnauthorized: false });
-    const stayMs = isDeaf ? 20 * patienceMs : patienceMs;
+    const stayMs = isDeaf ? 20 * timeoutMs : timeoutMs;
     const leave = (): void => void setTimeout(() => socket.destroy(), stayMs);
     socket.on("error", () => undefined);
     socket.on("close", () => resolve());

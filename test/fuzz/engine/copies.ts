@@ -1,5 +1,6 @@
-// The copies of one shard on three nodes: a primary, a backup that applies its records, and now and
-// then a third copy that joins by a walk while writes go on, to be dropped again or take a place.
+// The replicas of one shard on three nodes: a primary, a backup that applies its records, and
+// occasionally a third replica that joins by a walk while writes go on, to be dropped again or take
+// a place.
 
 import { Reader, Writer } from "../../../src/base/binary.js";
 import type { Random } from "../../../src/base/random.js";
@@ -28,7 +29,7 @@ export class Copies {
   readonly isPrompt: boolean;
   #primary: Copy;
   #backup: Copy;
-  /** The node without a whole copy. */
+  /** The node without a whole replica. */
   #spare: FuzzNode;
   #joining: Joining | undefined;
   #epoch = 0;
@@ -67,18 +68,18 @@ export class Copies {
     return this.#primary.node.isStarved;
   }
 
-  /** All copies, the third as far as it has come. */
+  /** All replicas, the third as far as it has come. */
   stores(): ShardStore[] {
     const whole = [this.primary, this.backup];
     return this.#joining === undefined ? whole : [...whole, this.#joining.store];
   }
 
-  /** Gives a record its sequence and applies it to every copy; returns the sequence. */
+  /** Gives a record its sequence and applies it to every replica; returns the sequence. */
   log(record: DataRecord): number {
     if (this.isPrompt) this.backup.sweep(this.last as Sequence, 0);
     const sequence = ++this.last as Sequence;
     const now = this.now as ShardTime;
-    // Each copy takes the short cut for other records.
+    // Each replica takes the fast path for other records.
     const plain = asReceived(sequence, now, record);
     this.primary.apply(sequence, sequence % 2 === 0 ? plain : record, now);
     const other = sequence % 3 === 0 ? asReceived(sequence, now, record) : record;
@@ -89,7 +90,7 @@ export class Copies {
     return sequence;
   }
 
-  /** Begins a third copy, takes it a chunk further, or decides what becomes of a whole one. */
+  /** Begins a third replica, takes it a chunk further, or decides what becomes of a whole one. */
   join(): void {
     const joining = this.#joining;
     if (joining === undefined) {
@@ -139,7 +140,7 @@ export class Copies {
     return items;
   }
 
-  /** Every whole copy is equal to the primary. */
+  /** Every whole replica is equal to the primary. */
   compare(): void {
     const now = this.now as ShardTime;
     const digest = this.primary.digest(now);
@@ -150,7 +151,7 @@ export class Copies {
     }
   }
 
-  /** Drops every copy. */
+  /** Drops every replica. */
   dropAll(): void {
     for (const { node } of [this.#primary, this.#backup, this.#joining ?? []].flat()) {
       node.engine.drop(this.#shard);

@@ -1,5 +1,5 @@
 // A run of random steps from one seed: three nodes, up to three shards that share their memory,
-// each with its copies on different nodes. Equal seeds do the same steps.
+// each with its replicas on different nodes. Equal seeds do the same steps.
 
 import { Random } from "../../../src/base/random.js";
 import { spokenVersions } from "../../../src/model/cluster-version.js";
@@ -93,7 +93,7 @@ export class Episode {
 
 /**
  * The least number of steps after which the failure is there to be seen, found by halving: what
- * broke an invariant is often long past when the next look finds it.
+ * broke an invariant is often long past when the next check finds it.
  */
 export function shrink(seed: number, failure: Failure, every: number): Failure {
   let least = failure;

@@ -19,7 +19,7 @@ export class FuzzNode {
     this.engine.speak(clusterVersion);
   }
 
-  /** Does what a copy has to do to follow: when memory runs out, once more with memory. */
+  /** Does what a replica has to do to follow: when memory runs out, once more with memory. */
   follow(change: () => void): void {
     try {
       change();

@@ -1,4 +1,5 @@
-// One shard under random steps: its copies and the model get the same, and every answer is judged.
+// One shard under random steps: its replicas and the model get the same, and every answer is
+// judged.
 
 import { recordHash } from "../../../jepsen-like/world/sim/record-tap.js";
 import type { Random } from "../../../src/base/random.js";

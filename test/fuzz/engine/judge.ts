@@ -15,7 +15,7 @@ type Put = Omit<NaiveItem, "version">;
 export class Judge {
   readonly #model: FuzzModel;
   readonly #copies: Copies;
-  /** Each copy's part of the namespace before the last set. */
+  /** Each replica's part of the namespace before the last set. */
   readonly #before = new Map<ShardStore, NamespaceStats>();
 
   constructor(model: FuzzModel, copies: Copies) {
@@ -105,7 +105,7 @@ export function judgeEvaluation(
 ): void {
   const isIdentified = "identity" in request && request.identity !== undefined;
   if (expected.kind === "answer" && expected.status !== "REPEATED" && isIdentified) {
-    // Remembered for whoever may send it again, by a record of its own.
+    // Remembered for retries, by a record of its own.
     same("what is done", evaluation.kind, "apply");
     if (evaluation.kind !== "apply") return;
     same("the record's kind", evaluation.records.map((record) => record.kind).join(), "outcome");

@@ -1,5 +1,5 @@
 // Random requests for one shard. Keys and values lie in buffers that the next request overwrites,
-// so that a store which keeps a reference instead of a copy is found out.
+// so that a store which keeps a reference instead of a replica is found out.
 
 import type { Random } from "../../../src/base/random.js";
 import type { RequestIdentity, SetCondition } from "../../../src/model/data-request.js";

@@ -29,7 +29,7 @@ function malformed(command: Command, random: Random): Command {
     head,
     [...command, "BOGUS"],
     [...head, "BOGUS", ...tail.slice(1)],
-    command.map((word) => (/^[A-Z_]+$/.test(word) ? word.toLowerCase() : word)),
+    command.map((arg) => (/^[A-Z_]+$/.test(arg) ? arg.toLowerCase() : arg)),
   ]);
 }
 

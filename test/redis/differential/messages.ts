@@ -25,7 +25,7 @@ export const mapScalars = (reply: Reply, change: (scalar: string) => string): Re
     : withItems(reply, (items) => items.map((item) => mapScalars(item, change)));
 
 export const has = (command: Command, option: string): boolean =>
-  command.some((word) => word.toUpperCase() === option);
+  command.some((arg) => arg.toUpperCase() === option);
 
 /** Whether the command has one of the names, which have spaces between them. */
 export const isOneOf = (command: Command, names: string): boolean =>

@@ -7,10 +7,10 @@ import type { Failure } from "./shrink.js";
 /** Only the cases at the limits have longer commands. */
 const lineMax = 500_000;
 
-function quoted(word: string): string {
-  if (/^[\w{}.:*+#$>=([-]+$/.test(word)) return word;
+function quoted(arg: string): string {
+  if (/^[\w{}.:*+#$>=([-]+$/.test(arg)) return arg;
   const hex = (byte: string) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
-  return `"${word.replace(/[^ -~]|["\\]/g, hex)}"`;
+  return `"${arg.replace(/[^ -~]|["\\]/g, hex)}"`;
 }
 
 const lineOf = (command: Command): string => command.map(quoted).join(" ");

@@ -6,20 +6,20 @@ export const hourMs = 3_600_000;
 /** An integer from 0 to `limit - 1`. */
 export const below = (random: Random, limit: number): number => Math.floor(random.float() * limit);
 
-const words = (text: string): string[] => text.split(" ");
+const args = (text: string): string[] => text.split(" ");
 
 const edgeIntegers = [
   "",
-  ...words("0 -1 2147483647 2147483648 -2147483649 4294967296 9007199254740993"),
-  ...words("9223372036854775807 -9223372036854775807 -9223372036854775808"),
-  ...words("9223372036854775808 -0 +1 01 1.0 x"),
+  ...args("0 -1 2147483647 2147483648 -2147483649 4294967296 9007199254740993"),
+  ...args("9223372036854775807 -9223372036854775807 -9223372036854775808"),
+  ...args("9223372036854775808 -0 +1 01 1.0 x"),
 ];
 const edgeScores = [
   "",
-  ...words("inf -inf +inf nan -0 0.1 1e3 1e-7 1e17 1e21 1.7976931348623157e308 5e-324 1e400"),
-  ...words("9007199254740993 .5 5. +2 x"),
+  ...args("inf -inf +inf nan -0 0.1 1e3 1e-7 1e17 1e21 1.7976931348623157e308 5e-324 1e400"),
+  ...args("9007199254740993 .5 5. +2 x"),
 ];
-const edgeIds = words("0 0-0 0-1 1- -1 x 1-x 18446744073709551616-0");
+const edgeIds = args("0 0-0 0-1 1- -1 x 1-x 18446744073709551616-0");
 const edgeStrings = ["", " ", "\0", "\r\n", "\xff", "a\0b", "\xc3\xa9", "*", "0", "-0", "007"];
 
 /** The n-th element of a collection. Most styles cross the paging threshold within 100 elements. */
@@ -32,7 +32,7 @@ const styles: readonly ((n: number) => string)[] = [
   (n) => "a".repeat(n % 90) + "\0\xff".slice(0, n % 3) + "b".repeat(n / 90),
 ];
 
-/** Every episode starts with these keys, which commands get now and then instead of their own. */
+/** Every episode starts with these keys, which commands get occasionally instead of their own. */
 export const otherTypes = [
   ["SET", "{k}other1", "text"],
   ["HSET", "{k}other2", "field", "1"],
@@ -42,7 +42,7 @@ export const otherTypes = [
 ] as const;
 const otherKeys = otherTypes.map(([, key]) => key);
 
-const kinds = words("string counter float hll hash set list zset lexset geo stream");
+const kinds = args("string counter float hll hash set list zset lexset geo stream");
 
 /**
  * The placeholders for one episode, which has its own element style and number of elements.
@@ -90,7 +90,7 @@ export function placeholders(
     element,
     plain: () => style(below(random, range)),
     value: () => (random.chance(0.3) ? String(signed(100)) : element()),
-    text: () => Array.from({ length: below(random, 40) }, one(words("a b c \0"))).join(""),
+    text: () => Array.from({ length: below(random, 40) }, one(args("a b c \0"))).join(""),
     glob: one(["*", "*1*", "m?", "*[0-4]", "*[^1]", "\\*", "", "a*b", "\xff*"]),
     integer: mostly(() => signed(100), edgeIntegers),
     index: mostly(() => signed(random.pick([3, range])), edgeIntegers),
@@ -99,15 +99,15 @@ export function placeholders(
     sample: mostly(() => signed(random.pick([3, range])), ["", "x", "2147483648"]),
     offset: mostly(() => below(random, random.pick([20, 5000])), ["-1", "", "x", "4294967296"]),
     bit: mostly(() => below(random, 2), ["2", "-1", ""]),
-    bittype: mostly(one(words("u1 u8 i8 i5 u16 i32 u63 i64")), words("u64 i65 i0 x")),
+    bittype: mostly(one(args("u1 u8 i8 i5 u16 i32 u63 i64")), args("u64 i65 i0 x")),
     bitoffset: mostly(() => random.pick(["", "#"]) + below(random, 40), ["-1", "#", "x"]),
     // Binary fractions, which Redis adds without rounding.
     fraction: mostly(() => signed(400) / 8, ["", "x", "inf", "nan", "1e3", "-0", ".5", " 1"]),
     score,
-    weight: mostly(() => signed(3), words("inf -inf 0 0.5 x")),
+    weight: mostly(() => signed(3), args("inf -inf 0 0.5 x")),
     bound: () =>
       random.pick(["", "", "("]) + (random.chance(0.2) ? one(["-inf", "+inf"]) : score)(),
-    lex: mostly(() => random.pick(["[", "("]) + element(), words("- + - + x")),
+    lex: mostly(() => random.pick(["[", "("]) + element(), args("- + - + x")),
     seconds: mostly(() => lifetimeMs() / 1000, badTimes),
     millis: mostly(lifetimeMs, badTimes),
     date: mostly(() => Math.floor((epoch + lifetimeMs()) / 1000), ["1", ...badTimes.slice(0, 5)]),
@@ -118,7 +118,7 @@ export function placeholders(
     east: () => (10 + random.float() * 4).toFixed(6),
     north: () => (40 + random.float() * 4).toFixed(6),
     distance: mostly(() => random.pick([50, 200, 90_000, 400_000]), ["0", "-1", "x"]),
-    unit: mostly(one(words("m km KM mi ft")), ["yd"]),
+    unit: mostly(one(args("m km KM mi ft")), ["yd"]),
     id,
     oldid: oldId,
     nextid: nextId,

@@ -9,7 +9,7 @@ import type { Trace } from "./trace.js";
 
 export type Setting = {
   readonly policy: EvictionPolicy;
-  /** The items that fit at the present size. */
+  /** The items that fit at the current size. */
   readonly items: number;
   readonly shards: number;
   /** Requests a second. The more there are, the smaller the sample becomes. */

@@ -109,7 +109,7 @@ export function inTurn(length: number, ...draws: Draw[]): Draw {
   return () => (draws[Math.floor(count++ / length) % draws.length] as Draw)();
 }
 
-/** Each key again one to `times` requests later, now and then: requests come in bursts. */
+/** Each key again one to `times` requests later, occasionally: requests come in bursts. */
 export function bursts(random: Random, draw: Draw, again: number): Draw {
   let last = 0;
   return () => {

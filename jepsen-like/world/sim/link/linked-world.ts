@@ -43,11 +43,11 @@ export class LinkedWorld {
   }
 
   /** Sends a question to any running node of a region, from within it. */
-  ask(at: LinkedRegion, question: Question, timeoutMs: number, done: (end: Attempt) => void): void {
+  ask(at: LinkedRegion, request: Question, timeoutMs: number, done: (end: Attempt) => void): void {
     const nodes = [...at.cluster.nodes.values()];
     const running = nodes.filter((node) => node.running !== undefined);
     const { id } = this.random.pick(running.length > 0 ? running : nodes);
-    at.cluster.door.ask(id, question, timeoutMs, done);
+    at.cluster.door.ask(id, request, timeoutMs, done);
   }
 
   invalidate(

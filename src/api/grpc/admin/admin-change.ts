@@ -24,11 +24,11 @@ export function changeHandler<Request extends ChangeFields>(
   );
 }
 
-/** Answers a question. A refusal may be thrown. */
-export function answerWith<Response>(reply: Reply<Response>, answer: () => Response): void {
+/** Answers a request. A refusal may be thrown. */
+export function respondWith<Response>(reply: Reply<Response>, respond: () => Response): void {
   let response: Response;
   try {
-    response = answer();
+    response = respond();
   } catch (error) {
     reply.fail(error);
     return;

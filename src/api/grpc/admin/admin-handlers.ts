@@ -10,7 +10,7 @@ import { isNodeId, type NodeId } from "../../../model/ids.js";
 import type { ReloadReport } from "../../../platform/reload.js";
 import type { RaftStatus } from "../../../raft/status.js";
 import type { AdminService } from "../../../service/admin/admin-service.js";
-import type { ChangesEverywhere } from "../../../service/admin/changes-everywhere.js";
+import type { ChangePropagation } from "../../../service/admin/change-propagation.js";
 import type { ClusterAdmin } from "../../../service/admin/cluster-admin.js";
 import { refusalAsOf } from "../../../service/admin/control-reader.js";
 import type { HotKeyReports } from "../../../service/admin/hot-key-reports.js";
@@ -24,7 +24,7 @@ import type { ItemInspector } from "../../resp/item-inspector.js";
 import { notYet, refusal } from "../request-fields.js";
 import { nodeStateOf } from "../topology-messages.js";
 import { type CallContext, unary } from "../unary.js";
-import { answerWith, type ChangeFields, changeHandler } from "./admin-change.js";
+import { type ChangeFields, changeHandler, respondWith } from "./admin-change.js";
 import {
   asOfMessage,
   historyMessage,
@@ -64,7 +64,7 @@ export type AdminBackend = {
   readonly memory: MemoryReports;
   readonly cluster: ClusterAdmin;
   readonly policies: Policies;
-  readonly users: ChangesEverywhere;
+  readonly users: ChangePropagation;
   readonly self: string;
   readonly raftStatus: () => RaftStatus;
   readonly state: () => ControlState;
@@ -96,7 +96,7 @@ export function adminHandlers(
     ...policyHandlers(context, backend),
     ...userHandlers(context, backend),
     reloadNode: unary<unknown, cache.v1.ReloadNodeResponse.$Properties>(context, (_1, _2, reply) =>
-      answerWith(reply, () => {
+      respondWith(reply, () => {
         const { inEffect, needRestart } = backend.reload();
         return { inEffect: [...inEffect], needRestart: [...needRestart] };
       }),
@@ -106,15 +106,15 @@ export function adminHandlers(
 
 function readHandlers(context: CallContext, backend: NodeBackend): UntypedServiceImplementation {
   const { admin, cluster, self } = backend;
-  /** Reads the present control state; without a leader, the last one that this node knows. */
+  /** Reads the current control state; without a leader, the last one that this node knows. */
   function read<Request, Response>(
-    answer: (state: ControlState, request: Request) => Response,
+    respond: (state: ControlState, request: Request) => Response,
   ): UntypedServiceImplementation[string] {
     return unary<Request, Response>(context, (request, deadline, reply) => {
       admin.read(deadline, (state, asOf) => {
-        answerWith(reply, () => {
+        respondWith(reply, () => {
           try {
-            return { ...answer(state, request), asOf: asOfMessage(asOf, self) };
+            return { ...respond(state, request), asOf: asOfMessage(asOf, self) };
           } catch (error) {
             throw error instanceof CacheError ? refusalAsOf(error, asOf) : error;
           }
@@ -243,9 +243,9 @@ function voterHandlers(
     changeVoters: unary<cache.v1.ChangeVotersRequest, cache.v1.ChangeVotersResponse.$Properties>(
       context,
       ({ add, remove, force, lead }, deadline, reply) => {
-        const wish = { add: add.map(nodeName), remove: remove.map(nodeName), force };
+        const request = { add: add.map(nodeName), remove: remove.map(nodeName), force };
         const leader = lead === "" ? undefined : nodeName(lead);
-        admin.changeVoters({ ...wish, lead: leader }, deadline, (error) => {
+        admin.changeVoters({ ...request, lead: leader }, deadline, (error) => {
           if (error === undefined) reply.ok({});
           else reply.fail(error);
         });

@@ -85,14 +85,14 @@ export function statusMessage(
 
 export function regionSettingsMessage(settings: Settings): cache.v1.RegionSettings.$Properties {
   const { home, survive, followers, regionPatienceMs, onHomeLost, nextRegion, givenUp } = settings;
-  const patience = {
+  const timeouts = {
     regionPatience: regionPatienceMs,
     onHomeLost,
     nextRegion,
     lostRegion: givenUp,
     leftOut: leftOutOf(settings),
   };
-  return { home, survive, followers, ...patience };
+  return { home, survive, followers, ...timeouts };
 }
 
 export function asOfMessage(asOf: StateAge, self: string): cache.v1.AsOf.$Properties {

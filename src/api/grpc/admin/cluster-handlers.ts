@@ -3,14 +3,14 @@
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { ControlState } from "../../../control/state/control-state.js";
 import type { cache } from "../../../gen/messages.js";
-import { countProblem, demand } from "../../../model/argument-check.js";
+import { assertValid, countProblem } from "../../../model/argument-check.js";
 import { linksMax } from "../../../model/links.js";
 import { configuredLease, linksOf } from "../../../model/settings.js";
 import type { AdminService } from "../../../service/admin/admin-service.js";
 import type { ClusterAdmin, VersionStatus } from "../../../service/admin/cluster-admin.js";
 import { linkName } from "../link-handlers.js";
 import { type CallContext, unary } from "../unary.js";
-import { answerWith, changeHandler } from "./admin-change.js";
+import { changeHandler, respondWith } from "./admin-change.js";
 import { asOfMessage, regionSettingsMessage } from "./admin-messages.js";
 
 type Backend = {
@@ -23,11 +23,11 @@ export function clusterHandlers(
   context: CallContext,
   { admin, cluster, self }: Backend,
 ): UntypedServiceImplementation {
-  /** A question about the present control state. */
-  const read = <Response>(answer: (state: ControlState) => Response) =>
+  /** A request about the current control state. */
+  const read = <Response>(respond: (state: ControlState) => Response) =>
     unary<unknown, Response>(context, (_request, deadline, reply) => {
       admin.read(deadline, (state, asOf) => {
-        answerWith(reply, () => ({ ...answer(state), asOf: asOfMessage(asOf, self) }));
+        respondWith(reply, () => ({ ...respond(state), asOf: asOfMessage(asOf, self) }));
       });
     });
   return {
@@ -37,7 +37,7 @@ export function clusterHandlers(
       cluster.set(request.settings, { ...options, dryRun: request.dryRun }, respond);
     }),
     addLinks: changeHandler<cache.v1.AddLinksRequest>(context, ({ names }, options, respond) => {
-      demand(countProblem("names", names.length, linksMax));
+      assertValid(countProblem("names", names.length, linksMax));
       admin.change({ kind: "add-links", names: names.map(linkName) }, options, respond);
     }),
     removeLink: changeHandler<cache.v1.RemoveLinkRequest>(context, ({ name }, options, respond) => {

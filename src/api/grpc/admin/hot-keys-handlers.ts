@@ -15,10 +15,10 @@ export function hotKeysHandlers(
     listHotKeys: unary<cache.v1.ListHotKeysRequest, cache.v1.ListHotKeysResponse.$Properties>(
       context,
       (_request, deadline, reply) => {
-        hotKeys.ask(deadline, (answer) => {
-          if (answer instanceof CacheError) reply.fail(answer);
+        hotKeys.ask(deadline, (response) => {
+          if (response instanceof CacheError) reply.fail(response);
           else {
-            const { keys, silent, asOf } = answer;
+            const { keys, silent, asOf } = response;
             reply.ok({ keys: [...keys], silentNodes: [...silent], asOf: asOfMessage(asOf, self) });
           }
         });

@@ -30,7 +30,7 @@ export function itemHandlers(
     describeItem: unary<cache.v1.DescribeItemRequest, object>(
       context,
       (request, deadline, reply, caller) => {
-        context.bounds?.caller(reply.peer, caller.name)?.take(1);
+        context.limiters?.caller(reply.peer, caller.name)?.take(1);
         const item = { namespace: namespaceName(request.namespace), key: keyField(request.key) };
         inspector
           .describe({ ...item, elementsMax }, deadline)

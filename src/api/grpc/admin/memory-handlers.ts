@@ -23,10 +23,11 @@ export function memoryHandlers(
 ): UntypedServiceImplementation {
   return {
     getMemory: unary<cache.v1.GetMemoryRequest, Response>(context, (request, deadline, reply) => {
-      memory.ask({ namespace: request.name, prefix: request.prefix }, deadline, (answer) => {
-        if (answer instanceof CacheError) reply.fail(answer);
+      memory.ask({ namespace: request.name, prefix: request.prefix }, deadline, (response) => {
+        if (response instanceof CacheError) reply.fail(response);
         // The message has the fields of the report, only not read-only.
-        else reply.ok({ ...answer, asOf: asOfMessage(answer.asOf, self) } as unknown as Response);
+        else
+          reply.ok({ ...response, asOf: asOfMessage(response.asOf, self) } as unknown as Response);
       });
     }),
     moveMemory: changeHandler<cache.v1.MoveMemoryRequest>(context, (request, terms, respond) => {

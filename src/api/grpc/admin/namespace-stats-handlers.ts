@@ -24,18 +24,18 @@ export function namespaceStatsHandlers(
     getNamespaceStats: unary<cache.v1.GetNamespaceStatsRequest, Response>(
       context,
       ({ name, byShard }, deadline, reply) => {
-        statistics.ask({ namespace: name, byShard }, deadline, (answer) => {
-          if (answer instanceof CacheError) reply.fail(answer);
+        statistics.ask({ namespace: name, byShard }, deadline, (response) => {
+          if (response instanceof CacheError) reply.fail(response);
           else {
-            const { rows, silent, asOf } = answer;
+            const { rows, silent, asOf } = response;
             const stats = rows.map(statsMessage);
             regions.ask(deadline, (byRegion) => {
-              const answer = {
+              const response = {
                 stats,
                 silentNodes: [...silent],
                 regions: byRegion.map(regionMessage),
               };
-              reply.ok({ ...answer, asOf: asOfMessage(asOf, self) });
+              reply.ok({ ...response, asOf: asOfMessage(asOf, self) });
             });
           }
         });

@@ -4,7 +4,7 @@
 import { loadsOf } from "../../../control/leader/placement/rebalance.js";
 import type { ControlState } from "../../../control/state/control-state.js";
 import {
-  isUnderWay,
+  isInProgress,
   type MoveRecord,
   type OperationRecord,
 } from "../../../control/state/operation.js";
@@ -18,28 +18,28 @@ import { refusal } from "../request-fields.js";
 type Reports = ReadonlyMap<ShardId, ShardReport>;
 type Progress = cache.v1.OperationProgress.$Properties;
 
-type Wish = Pick<cache.v1.ListOperationsRequest, "ids" | "ended">;
+type OperationFilter = Pick<cache.v1.ListOperationsRequest, "ids" | "ended">;
 
 /**
  * The requested operations by id.
  * @throws {CacheError} NOT_FOUND naming the missing id; NO_LEADER if the state may be behind
  */
 export function operationMessages(
-  wish: Wish,
+  filter: OperationFilter,
   state: ControlState,
   reports: Reports,
   asOf: StateAge = { confirmed: true, leaderlessMs: 0 },
 ): cache.v1.Operation.$Properties[] {
-  for (const id of wish.ids) {
+  for (const id of filter.ids) {
     if (state.operations.has(id)) continue;
     throw refusalAsOf(refusal(`operation ${id} not found`, "NOT_FOUND"), asOf);
   }
-  return wantedIn(state, wish).map((one) => operationMessage(one, state, reports));
+  return wantedIn(state, filter).map((one) => operationMessage(one, state, reports));
 }
 
 /** The shards whose reports {@link operationMessages} reads. */
-export function shardsReadFor(wish: Wish, state: ControlState): ReadonlySet<ShardId> {
-  const ids = new Set(wantedIn(state, wish).map(({ id }) => id));
+export function shardsReadFor(filter: OperationFilter, state: ControlState): ReadonlySet<ShardId> {
+  const ids = new Set(wantedIn(state, filter).map(({ id }) => id));
   const shards = new Set<ShardId>();
   for (const one of state.operations.values()) {
     if (one.kind === "move" && (ids.has(one.id) || ids.has(one.parent))) shards.add(one.shard);
@@ -47,9 +47,12 @@ export function shardsReadFor(wish: Wish, state: ControlState): ReadonlySet<Shar
   return shards;
 }
 
-function wantedIn(state: ControlState, { ids, ended }: Wish): readonly OperationRecord[] {
+function wantedIn(
+  state: ControlState,
+  { ids, ended }: OperationFilter,
+): readonly OperationRecord[] {
   const isWanted = (one: OperationRecord): boolean => {
-    if (ids.length === 0) return ended || isUnderWay(one);
+    if (ids.length === 0) return ended || isInProgress(one);
     return ids.includes(one.id) || (one.kind === "move" && ids.includes(one.parent));
   };
   return [...state.operations.values()].filter(isWanted);
@@ -108,7 +111,7 @@ function progressOf(parts: readonly MoveRecord[], reports: Reports): Progress {
     if (report === undefined || what === "role") continue;
     sum.itemsTotal += report.items;
     sum.bytesTotal += report.bytes;
-    // A copy that is not being sent is either queued or complete.
+    // A replica that is not being sent is either queued or complete.
     const sent = report.transfers.find((one) => one.to === to.node);
     if (phase === "queued") continue;
     sum.items += Math.min(report.items, sent?.items ?? report.items);

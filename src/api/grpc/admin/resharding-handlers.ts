@@ -6,7 +6,7 @@ import type { cache } from "../../../gen/messages.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { RebalancePlan, Resharding } from "../../../service/admin/resharding.js";
 import { type CallContext, type Reply, unary } from "../unary.js";
-import { answerWith, changeHandler } from "./admin-change.js";
+import { changeHandler, respondWith } from "./admin-change.js";
 import { asOfMessage } from "./admin-messages.js";
 import { operationMessages, planMessage, shardsReadFor } from "./operation-messages.js";
 
@@ -23,8 +23,8 @@ export function reshardingHandlers(
     }),
     splitShard: changeHandler<cache.v1.SplitShardRequest>(context, (request, options, respond) => {
       const { shard, at } = request;
-      const asked = { shard, at: at ?? undefined, reason: reasonOf(request) };
-      resharding.splitShard(asked, options, respond);
+      const requested = { shard, at: at ?? undefined, reason: reasonOf(request) };
+      resharding.splitShard(requested, options, respond);
     }),
     mergeShards: changeHandler<cache.v1.MergeShardsRequest>(
       context,
@@ -59,7 +59,7 @@ export function reshardingHandlers(
       resharding.reports(
         deadline,
         (state, reports, asOf) => {
-          answerWith(reply, () => ({
+          respondWith(reply, () => ({
             operations: operationMessages(request, state, reports, asOf),
             asOf: asOfMessage(asOf, self),
           }));
@@ -72,7 +72,7 @@ export function reshardingHandlers(
 
 function respondPlan(reply: Reply<Plan>, plan: RebalancePlan | CacheError, self: string): void {
   if (plan instanceof CacheError) reply.fail(plan);
-  else answerWith(reply, () => ({ ...planMessage(plan), asOf: asOfMessage(plan.asOf, self) }));
+  else respondWith(reply, () => ({ ...planMessage(plan), asOf: asOfMessage(plan.asOf, self) }));
 }
 
 function reasonOf({ reason }: { readonly reason: string }): string {

@@ -4,15 +4,15 @@ import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";
 import { type Grant, isRole, roles, type User } from "../../../model/user.js";
 import type { AdminService } from "../../../service/admin/admin-service.js";
-import type { ChangesEverywhere } from "../../../service/admin/changes-everywhere.js";
+import type { ChangePropagation } from "../../../service/admin/change-propagation.js";
 import { refusal } from "../request-fields.js";
 import { type CallContext, unary } from "../unary.js";
-import { answerWith, changeHandler } from "./admin-change.js";
+import { changeHandler, respondWith } from "./admin-change.js";
 import { asOfMessage } from "./admin-messages.js";
 
 type Backend = {
   readonly admin: Pick<AdminService, "read">;
-  readonly users: Pick<ChangesEverywhere, "change">;
+  readonly users: Pick<ChangePropagation, "change">;
   readonly self: string;
 };
 
@@ -25,7 +25,7 @@ export function userHandlers(
       context,
       (_request, deadline, reply) => {
         admin.read(deadline, (state, asOf) => {
-          answerWith(reply, () => ({
+          respondWith(reply, () => ({
             users: [...state.users.values()].map(userMessage),
             asOf: asOfMessage(asOf, self),
           }));

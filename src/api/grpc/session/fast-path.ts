@@ -18,13 +18,13 @@ import type { OutgoingFrames } from "./outgoing-frames.js";
 export type SessionFastPathParts = {
   readonly plain: FastPath;
   readonly reader: FrameReader;
-  /** The fields of the present operation. */
+  /** The fields of the current operation. */
   readonly fields: ItemFrame;
   readonly out: OutgoingFrames;
   readonly connection: ClientConnection;
   readonly refuse: (tag: number, error: CacheError) => void;
-  /** Answers the set that was just logged, once the shard's copies have it. */
-  readonly awaitCopies: (tag: number, row: ShardFastPath, route: FastPathRoute) => void;
+  /** Answers the set that was just logged, once the shard's replicas have it. */
+  readonly awaitReplicas: (tag: number, shard: ShardFastPath, route: FastPathRoute) => void;
 };
 
 export class SessionFastPath {
@@ -33,7 +33,7 @@ export class SessionFastPath {
   readonly #parts: SessionFastPathParts;
   readonly #plain: FastPath;
   readonly #clientIds = new RepeatedText();
-  /** Where the answers of the batch begin; −1 = there is no batch. */
+  /** Where the responses of the batch begin; −1 = there is no batch. */
   #from = -1;
   /** The tags that it has answered; those of sets as their complements. */
   readonly #tags: number[] = [];
@@ -44,31 +44,31 @@ export class SessionFastPath {
     this.#plain = parts.plain;
   }
 
-  /** Answers the present get with what is here. False = it needs the general path. */
+  /** Answers the current get with what is here. False = it needs the general path. */
   get(tag: number, namespace: string, mayLoad: boolean): boolean {
     const { fields, reader, out, connection } = this.#parts;
     const { item, result } = this.#plain;
     const route = this.#routeOf(namespace);
     item.point(reader.view, fields.keyAt, fields.keyEnd);
-    // The primary's answer suits every mode.
-    const row = route && this.#plain.read(route, fields.epoch, mayLoad);
-    if (row === undefined) return false;
+    // The primary's response suits every mode.
+    const shard = route && this.#plain.read(route, fields.epoch, mayLoad);
+    if (shard === undefined) return false;
     this.#tags[this.#answered++] = tag;
     if (!result.isHit) {
-      writeMiss(out.results, tag, row.loadStamp(this.#plain.now));
+      writeMiss(out.results, tag, shard.loadStamp(this.#plain.now));
       return true;
     }
     const { expiresAt } = result;
     const ttlMs = expiresAt === 0 ? -1 : Math.max(1, Math.ceil(expiresAt - item.time));
-    const ageMs = Math.max(0, item.time - row.store.writtenAt(item, result.version));
+    const ageMs = Math.max(0, item.time - shard.store.writtenAt(item, result.version));
     const near = fields.near === 0 ? undefined : connection.nearTerms(namespace, item.key);
-    const hot = this.takesHints ? row.uses.hint(item) : undefined;
+    const hot = this.takesHints ? shard.uses.hint(item) : undefined;
     writeHit(out.results, tag, result, ttlMs, ageMs, near, hot);
     return true;
   }
 
   /**
-   * Carries out the present set. False = it needs the general path, which also finds its faults.
+   * Carries out the current set. False = it needs the general path, which also finds its faults.
    * @param mayWait whether another operation may stay unanswered
    */
   set(tag: number, namespace: string, mayWait: boolean): boolean {
@@ -94,9 +94,9 @@ export class SessionFastPath {
     item.clientEnd = clientIdEnd;
     item.requestSeq = requestSeq;
     item.ackedUpTo = ackedUpTo;
-    const row = this.#plain.write(route, fields.epoch, mayWait);
-    if (row === undefined) return false;
-    if (item.insync) this.#parts.awaitCopies(tag, row, route);
+    const shard = this.#plain.write(route, fields.epoch, mayWait);
+    if (shard === undefined) return false;
+    if (item.insync) this.#parts.awaitReplicas(tag, shard, route);
     else {
       this.#tags[this.#answered++] = -1 - tag;
       writeStored(out.results, tag, resultStatus.stored, item.sequence, 1);

@@ -7,10 +7,10 @@ import { writeAllAtOnce } from "../../../stream/descriptor.js";
 import type { FrameStream } from "../../../stream/frame-stream.js";
 import { decodeOpening, encodeAcceptance } from "../../../stream/packets.js";
 import { takeOver } from "../../../stream/read-buffer.js";
-import { type Patience, SocketStream } from "../../../stream/socket-stream.js";
+import { SocketStream, type Timeouts } from "../../../stream/socket-stream.js";
 import type { AccessGuard, Caller } from "../../admission/guard.js";
-import { certificateOf, shownBy } from "../../admission/shown-credentials.js";
-import { asCacheError, errorEnding } from "../error-status.js";
+import { certificateOf, shownBy } from "../../admission/presented-credentials.js";
+import { asCacheError, errorCloseStatus } from "../error-status.js";
 import { admit } from "../guarded.js";
 
 /** Serves a stream whose caller the guard has let through. */
@@ -31,7 +31,7 @@ const openingBytesMax = 8 * 1024;
 const openingMsMax = 10_000;
 
 /** An application may block its event loop for seconds, and pings first when it is idle. */
-const patience: Patience = { pingTicks: 5, silentTicksMax: 8 };
+const timeouts: Timeouts = { pingTicks: 5, silentTicksMax: 8 };
 
 export class FrameListener {
   readonly #options: FrameListenerOptions;
@@ -49,7 +49,7 @@ export class FrameListener {
   }
 
   #serve(socket: Socket): void {
-    const stream = new SocketStream(socket, patience, openingBytesMax, writeAllAtOnce);
+    const stream = new SocketStream(socket, timeouts, openingBytesMax, writeAllAtOnce);
     const late = setTimeout(() => stream.destroy(), openingMsMax);
     this.#streams.set(stream, false);
     socket.once("close", () => {
@@ -102,7 +102,7 @@ export class FrameListener {
         return shownBy(address, opening.authorization, () => certificateOf(socket));
       });
     } catch (error) {
-      stream.end(errorEnding(asCacheError(error)));
+      stream.end(errorCloseStatus(asCacheError(error)));
       return;
     }
     this.#streams.set(stream, true);

@@ -35,19 +35,19 @@ export class HeldLeases {
   }
 
   /** Returns the lease of a reply that could not be delivered. */
-  unheard(request: DataRequest, executed: Executed): void {
+  onUndelivered(request: DataRequest, executed: Executed): void {
     const lease = leaseOf(executed);
-    if (request.kind === "load" && lease !== undefined) this.#giveBack(request, lease);
+    if (request.kind === "load" && lease !== undefined) this.#releaseLease(request, lease);
   }
 
   /** The client has disconnected: returns all its leases. */
   giveBack(): void {
     const held = [...this.#held.values()];
     this.#held.clear();
-    for (const { request, lease } of held) this.#giveBack(request, lease);
+    for (const { request, lease } of held) this.#releaseLease(request, lease);
   }
 
-  #giveBack({ namespace, key }: LoadRequest, lease: number): void {
+  #releaseLease({ namespace, key }: LoadRequest, lease: number): void {
     this.#connection.giveBack({ namespace, key, lease });
   }
 }

@@ -12,12 +12,12 @@ import type { MeteredRequests } from "../../../service/traffic/request-meter.js"
 export type HeldSetsParts = {
   readonly soon: (work: () => void) => void;
   readonly now: () => Instant;
-  /** @param achieved the copies that have it */
+  /** @param achieved the replicas that have it */
   readonly stored: (tag: number, version: Sequence, achieved: number) => void;
   readonly failed: (tag: number, error: CacheError, shard: ShardId) => void;
 };
 
-/** In place of a tag: nobody waits for this row. */
+/** In place of a tag: this row has no waiter. */
 const nobody = -1;
 
 export class HeldSets implements Waiter {
@@ -89,7 +89,7 @@ export class HeldSets implements Waiter {
   #remove(ticket: number): number {
     const tag = this.#tags[ticket] ?? nobody;
     this.#tags[ticket] = nobody;
-    // A stream may outlive the copy of a shard.
+    // A stream may outlive the replica of a shard.
     this.#shards[ticket] = undefined;
     this.#freeTickets.push(ticket);
     if (tag !== nobody) this.open--;
@@ -97,14 +97,14 @@ export class HeldSets implements Waiter {
   }
 
   #count(meter: MeteredRequests | undefined, since: Instant): void {
-    if (this.#uncounted === 0) this.#parts.soon(this.#tellMeter);
-    else if (since !== this.#uncountedSince || meter !== this.#uncountedIn) this.#tellMeter();
+    if (this.#uncounted === 0) this.#parts.soon(this.#updateMeter);
+    else if (since !== this.#uncountedSince || meter !== this.#uncountedIn) this.#updateMeter();
     this.#uncountedSince = since;
     this.#uncountedIn = meter;
     this.#uncounted++;
   }
 
-  readonly #tellMeter = (): void => {
+  readonly #updateMeter = (): void => {
     this.#uncountedIn?.latencies.add(this.#parts.now() - this.#uncountedSince, this.#uncounted);
     this.#uncounted = 0;
   };

@@ -5,7 +5,7 @@ import { limits } from "../../../model/limits.js";
 import type { FrameStream } from "../../../stream/frame-stream.js";
 import { FrameWriter } from "../../../wire/frame-writer.js";
 
-/** The fields of a frame besides its answers. */
+/** The fields of a frame besides its responses. */
 export type FrameParts = { readonly node: string; readonly mapVersion: () => number };
 
 export class OutgoingFrames {
@@ -13,7 +13,7 @@ export class OutgoingFrames {
   readonly #envelope: FrameParts;
   readonly #soon: (work: () => void) => void;
   readonly #onSent: () => void;
-  /** The frame that answers are written to. */
+  /** The frame that responses are written to. */
   results = new FrameWriter();
   #sending = new FrameWriter();
   #busy = false;
@@ -33,7 +33,7 @@ export class OutgoingFrames {
     this.#onSent = onSent;
   }
 
-  /** Whether so many answers wait that the stream should read no more requests. */
+  /** Whether so many responses are queued that the stream should read no more requests. */
   get full(): boolean {
     return this.results.length >= limits.sessionReplyBytesMax;
   }

@@ -33,12 +33,12 @@ import { dataRefusal, lateRefusal } from "../../admission/data-access.js";
 import type { Caller } from "../../admission/guard.js";
 import type { RateLimiter } from "../../admission/rate-limiter.js";
 import type { TurnShare } from "../../admission/turn-share.js";
-import { errorEnding, errorMessage } from "../error-status.js";
+import { errorCloseStatus, errorMessage } from "../error-status.js";
 import { type Invalidations, runInvalidation, writeReceipt } from "../invalidate-call.js";
 import { batchResult } from "../reply-translation.js";
 import { keyField, namespaceName } from "../request-fields.js";
 import { batchItem } from "../request-translation.js";
-import { answerBy, type CallContext, reported } from "../unary.js";
+import { type CallContext, reported, respondBy } from "../unary.js";
 import { SessionFastPath } from "./fast-path.js";
 import { isLoadInRange, plainDelete, plainFill, plainLoad, RepeatedText } from "./frame-fields.js";
 import { HeldLeases } from "./held-leases.js";
@@ -74,7 +74,7 @@ type Open = {
 };
 
 /** The clock is read once for this many operations of a frame. */
-const operationsPerLook = 16;
+const operationsPerCheck = 16;
 
 /** Smaller writes never pause a stream, so that a stalled shard does not delay the others. */
 const largeWriteBytes = 512 * 1024;
@@ -109,14 +109,14 @@ export class RequestStream {
   /** The bytes of unanswered large writes, by tag. */
   readonly #large = new Map<number, number>();
   readonly #leases: HeldLeases;
-  readonly #bound: RateLimiter | undefined;
-  /** Whether a frame is being read. Its answers are sent together at its end. */
+  readonly #rateLimiter: RateLimiter | undefined;
+  /** Whether a frame is being read. Its responses are sent together at its end. */
   #reading = false;
   readonly #shedder = new LoadShedder();
   /** When the current frame first had to wait, and how long ago that was when reading went on. */
   #queuedAt: Instant = longAgo;
   #queuedMs = 0;
-  #resting = false;
+  #yielding = false;
   #ending = false;
   #ended = false;
 
@@ -126,12 +126,12 @@ export class RequestStream {
     this.#stream = stream;
     this.#context = context;
     this.#caller = caller;
-    this.#bound = context.bounds?.open(this.#caller.name);
+    this.#rateLimiter = context.limiters?.open(this.#caller.name);
     this.#backend = backend;
     this.#connection = backend.connect();
     this.#leases = new HeldLeases(this.#connection);
     const envelope = { node: backend.self, mapVersion: () => backend.map().mapVersion };
-    this.#out = new OutgoingFrames(stream, envelope, soon, () => this.#goOn());
+    this.#out = new OutgoingFrames(stream, envelope, soon, () => this.#resume());
     this.#held = new HeldSets({
       soon,
       now: () => context.clock.now(),
@@ -148,7 +148,7 @@ export class RequestStream {
       out: this.#out,
       connection: this.#connection,
       refuse: (tag, error) => this.#refuse(tag, error),
-      awaitCopies: (tag, row, route) => this.#awaitCopies(tag, row, route),
+      awaitReplicas: (tag, shard, route) => this.#awaitReplicas(tag, shard, route),
     });
     stream.listen({
       frame: (frame) => this.#take(frame),
@@ -173,15 +173,15 @@ export class RequestStream {
     this.#queuedMs = 0;
     if (this.#share.isSpent) {
       this.#stream.pause();
-      this.#rest();
+      this.#yield();
     } else this.#read();
     if (this.#reader.at < frame.length) this.#queuedAt = this.#context.clock.now();
     this.#reader.keepRest();
   }
 
   /**
-   * Reads on in the current frame, while there is room for answers and the turn's time share lasts.
-   * The first writes of a process take a hundred times as long as later ones.
+   * Reads on in the current frame, while there is room for responses and the turn's time share
+   * lasts. The first writes of a process take a hundred times as long as later ones.
    */
   #read(): void {
     const reader = this.#reader;
@@ -198,13 +198,13 @@ export class RequestStream {
         } else if (key === 0x10) this.#plain.takesHints = reader.varint() !== 0;
         else if (key === 0x1a) {
           const end = reader.end(limit);
-          this.#hear(reader.copy(reader.at, end));
+          this.#receiveNearReads(reader.copy(reader.at, end));
           reader.at = end;
         } else if (key === 0x20) this.#connection.delays.queued(reader.varint());
         else if (key === 0x28) {
           if (reader.varint() !== 0) this.#connection.delays.shed();
         } else reader.skip(key, limit);
-        isSpent = taken % operationsPerLook === 0 && this.#share.isSpent;
+        isSpent = taken % operationsPerCheck === 0 && this.#share.isSpent;
         if (isSpent) break;
       }
       this.#plain.end();
@@ -215,7 +215,7 @@ export class RequestStream {
     this.#reading = false;
     if (reader.at < limit || isSpent || this.#isCongested()) this.#stream.pause();
     this.#out.send();
-    if (isSpent) this.#rest();
+    if (isSpent) this.#yield();
   }
 
   /** Until its response, a value is also in the log, a peer's queue and the backup's buffers. */
@@ -226,40 +226,40 @@ export class RequestStream {
     return bytes > limits.sessionLargeBytesMax;
   }
 
-  #noteUnanswered(tag: number): void {
+  #recordUnanswered(tag: number): void {
     const { at, end } = this.#operation;
     if (end - at > largeWriteBytes) this.#large.set(tag, end - at);
   }
 
   /** Yields to timers and other streams. */
-  #rest(): void {
-    this.#resting = true;
+  #yield(): void {
+    this.#yielding = true;
     this.#share.await(() => {
-      this.#resting = false;
-      this.#goOn();
+      this.#yielding = false;
+      this.#resume();
     });
   }
 
   /** Continues after a pause: answers were sent, or a new turn has begun. */
-  #goOn(): void {
-    if (this.#ended || this.#resting) return;
+  #resume(): void {
+    if (this.#ended || this.#yielding) return;
     if (this.#reader.at < this.#reader.buffer.length) {
       this.#queuedMs = this.#context.clock.now() - this.#queuedAt;
       this.#connection.delays.queued(this.#queuedMs);
       this.#read();
     }
     const isRead = this.#reader.at >= this.#reader.buffer.length;
-    if (isRead && !this.#resting && !this.#ending && !this.#isCongested()) this.#stream.resume();
+    if (isRead && !this.#yielding && !this.#ending && !this.#isCongested()) this.#stream.resume();
     this.#endIfDone();
   }
 
   /** The client's near cache has answered reads of a hot key. A malformed report is dropped. */
-  #hear(bytes: Uint8Array): void {
+  #receiveNearReads(bytes: Uint8Array): void {
     try {
       const { namespace, key, reads } = cache.v1.NearReads.decode(bytes);
       const refusal = this.#context.guard.mayDo(this.#caller, "read", namespace);
       if (refusal !== undefined) return;
-      this.#connection.noteNearReads(namespaceName(namespace), keyField(key), reads);
+      this.#connection.recordNearReads(namespaceName(namespace), keyField(key), reads);
     } catch (error) {
       this.#context.logger.warn("ignored a client's malformed near cache statistics", {
         reason: String(error),
@@ -275,7 +275,7 @@ export class RequestStream {
     const { tag, field } = operation;
     if (this.#queuedMs > 0 && this.#sheds()) return;
     try {
-      if (field !== operationField.cancel) this.#bound?.take();
+      if (field !== operationField.cancel) this.#rateLimiter?.take();
       if (field === operationField.get && this.#get(tag)) return;
       if (field === operationField.set && this.#set(tag)) return;
       this.#plain.end();
@@ -339,7 +339,7 @@ export class RequestStream {
     if (!isLoad || isLoadInRange(item)) {
       const refusal = this.#context.guard.mayDo(this.#caller, isLoad ? "write" : "read", namespace);
       if (refusal !== undefined) throw refusal;
-      // The log tells of a traced read, which takes the general path.
+      // A traced read is logged, so it takes the general path.
       const isPlain = this.#operation.traceEnd === 0 && !(isLoad && this.#isRateDue(namespace));
       if (isPlain && this.#plain.get(tag, namespace, isLoad)) return true;
     }
@@ -362,12 +362,12 @@ export class RequestStream {
     return this.#plain.set(tag, namespace, this.#unanswered() < limits.sessionOperationsMax);
   }
 
-  #awaitCopies(tag: number, row: ShardFastPath, route: FastPathRoute): void {
+  #awaitReplicas(tag: number, shard: ShardFastPath, route: FastPathRoute): void {
     const sets = this.#backend.plain.meterOf(route, "set");
     const { item, now } = this.#backend.plain;
-    const deadline = answerBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now);
-    this.#noteUnanswered(tag);
-    row.awaitCopies(item, deadline, this.#held, this.#held.add(tag, row, sets, now));
+    const deadline = respondBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now);
+    this.#recordUnanswered(tag);
+    shard.awaitReplicas(item, deadline, this.#held, this.#held.add(tag, shard, sets, now));
   }
 
   /** Operations that the client waits for. */
@@ -418,7 +418,7 @@ export class RequestStream {
       throw new CacheError("OVERLOADED", text);
     }
     const { deadlineMs } = this.#operation;
-    return answerBy(deadlineMs || limits.defaultDeadlineMs, this.#context.clock.now());
+    return respondBy(deadlineMs || limits.defaultDeadlineMs, this.#context.clock.now());
   }
 
   /** undefined = the operation needs the generated code. */
@@ -446,25 +446,25 @@ export class RequestStream {
     const options = { deadline, mayForward: true, epoch, isWanted, trace };
     this.#backend.cache.execute(request, options, (executed) => {
       if (open.answered) {
-        this.#leases.unheard(request, executed);
+        this.#leases.onUndelivered(request, executed);
         return;
       }
       this.#close(open);
       const revoked = lateRefusal(this.#context.guard, this.#caller, request);
       if (revoked !== undefined) {
-        this.#leases.unheard(request, executed);
-        this.#answer(tag, { ok: false, error: revoked }, epoch, undefined);
+        this.#leases.onUndelivered(request, executed);
+        this.#respond(tag, { ok: false, error: revoked }, epoch, undefined);
         return;
       }
       this.#leases.note(request, executed);
       const mayLoad =
         request.kind === "load" || (request.kind === "get" && request.loader !== undefined);
-      this.#answer(tag, executed, epoch, mayLoad ? request.namespace : undefined);
+      this.#respond(tag, executed, epoch, mayLoad ? request.namespace : undefined);
     });
     if (open.answered) return;
     open.at = this.#open.push(open) - 1;
     // A step may block until a later request of this stream wakes it.
-    if (request.kind !== "step") this.#noteUnanswered(tag);
+    if (request.kind !== "step") this.#recordUnanswered(tag);
   }
 
   /** The trace of the operation's caller. One that cannot be read does no harm. */
@@ -473,7 +473,7 @@ export class RequestStream {
     return new Uint8Array(this.#reader.buffer.subarray(traceAt, traceEnd));
   }
 
-  /** Nobody waits for it any more: the last one takes its place. */
+  /** It is no longer awaited: the last one takes its place. */
   #close(open: Open): void {
     open.answered = true;
     if (open.at < 0) return;
@@ -484,7 +484,7 @@ export class RequestStream {
   }
 
   /** @param loads the namespace from whose origin the caller may load */
-  #answer(tag: number, executed: Executed, epoch: number, loads?: string): void {
+  #respond(tag: number, executed: Executed, epoch: number, loads?: string): void {
     if (this.#ended) return;
     if (!executed.ok) {
       this.#refuse(tag, executed.error);
@@ -569,7 +569,7 @@ export class RequestStream {
         ? new CacheError("INVALID_ARGUMENT", `malformed request: ${error.message}`)
         : reported(this.#context, path, error);
     this.#abandon();
-    this.#stream.end(errorEnding(failure));
+    this.#stream.end(errorCloseStatus(failure));
   }
 
   #abandon(): void {

@@ -24,10 +24,10 @@ export function runBatchedScript(client: Client, items: Items, request: Args): R
   const script = scriptCallOf(client, request) ?? decline();
   items.work.charge(request.length / 2);
   const isRead = script.isRead || headOf(script.source).isRead;
-  const call = (words: Args): Reply => {
-    const command = itemCommand(words[0]) ?? decline();
-    if (malformed(command, words) !== undefined || (isRead && command.writes)) decline();
-    const reply = invoke(items, command, words);
+  const call = (args: Args): Reply => {
+    const command = itemCommand(args[0]) ?? decline();
+    if (malformed(command, args) !== undefined || (isRead && command.writes)) decline();
+    const reply = invoke(items, command, args);
     return isError(reply) ? decline() : reply;
   };
   const budget = new ScriptBudget(clock, "batch");

@@ -8,7 +8,7 @@ import type { Slot } from "../../../model/ids.js";
 import { keysOf } from "../../../redis/commands/command.js";
 import type { Args } from "../../../redis/types/args.js";
 import type { Client } from "../client.js";
-import { commandsOf, type DataClient, type StepAnswer } from "../data.js";
+import { commandsOf, type DataClient, type StepResponse } from "../data.js";
 import type { MaybeAsync } from "../maybe-async.js";
 import type { SlotCommand } from "../slot-queues.js";
 
@@ -20,7 +20,7 @@ const laneCount = 16;
 
 /** The step of a group, as one of its members sees it. */
 export type JoinedStep = {
-  readonly answer: MaybeAsync<StepAnswer>;
+  readonly answer: MaybeAsync<StepResponse>;
   /** The position of the member's first reply. */
   readonly from: number;
   /** Whether it has taken effect, and waits at most for replicas. */
@@ -50,7 +50,7 @@ export class JoinedWrites {
   readonly #lanes = Array.from({ length: laneCount }, () => new Lane());
   #isScheduled = false;
 
-  /** Notes a write. Returns whether the key's previous one came from another connection. */
+  /** Records a write. Returns whether the key's previous one came from another connection. */
   isContended(slot: Slot, key: Uint8Array, { id }: Client): boolean {
     const lane = this.#laneOf(slot);
     const hash = hash32(key, 0);
@@ -125,7 +125,7 @@ function start(lane: Lane): void {
   const key = keysOf(command.command, command.args)[0] ?? emptyBytes;
   const operations = all.map(() => command.command.operation);
   const before = writesInWait();
-  let answer: MaybeAsync<StepAnswer>;
+  let answer: MaybeAsync<StepResponse>;
   try {
     answer = data.step(clientOf(first, members), key, {
       work: commandsOf(all),

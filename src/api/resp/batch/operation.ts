@@ -130,12 +130,12 @@ export class Operation {
   }
 
   #command(candidate: Candidate): boolean {
-    const args = this.#input.words();
+    const args = this.#input.args();
     return args !== undefined && this.assign(candidate, args);
   }
 
   #transaction(multi: Candidate): boolean {
-    if (this.#input.words()?.length !== 1) return false;
+    if (this.#input.args()?.length !== 1) return false;
     const calls: Call[] = [];
     let key: Uint8Array | undefined;
     let isRead = true;
@@ -153,11 +153,11 @@ export class Operation {
     this.calls = calls;
     this.isRead = isRead;
     this.cost = calls.length + 1;
-    return key !== undefined && this.#input.words()?.length === 1;
+    return key !== undefined && this.#input.args()?.length === 1;
   }
 
   #nextCandidate(): Candidate | undefined {
     const input = this.#input;
-    return input.name() ? this.#index.find(input.bytes, input.wordAt, input.wordEnd) : undefined;
+    return input.name() ? this.#index.find(input.bytes, input.argAt, input.argEnd) : undefined;
   }
 }

@@ -192,10 +192,10 @@ export class PendingRun implements Run {
       output.complete(due, error ?? take());
     };
     if (left === 0) finish();
-    else if (!first.isKey) output.repeat(first, call.words, due);
+    else if (!first.isKey) output.repeat(first, call.args, due);
     else {
       for (const command of missing) {
-        const args = [0, command.keyIndex + 1].map((at) => call.words[at] ?? emptyBytes);
+        const args = [0, command.keyIndex + 1].map((at) => call.args[at] ?? emptyBytes);
         output.repeat(command, args, due, (reply) => {
           const list = encodedBytes(reply);
           if (isError(reply) || list[0] !== 0x2a) error ??= reply;
@@ -212,15 +212,15 @@ export class PendingRun implements Run {
     const parser = new RequestParser();
     parser.push(bytesIn(this.input, at - this.#inputAt, end - this.#inputAt));
     parser.next();
-    const [client, begunAt] = [this.#client, performance.now() - ms];
+    const [client, startedAt] = [this.#client, performance.now() - ms];
     const { namespace, database } = client;
     return {
       command: candidate.command,
-      words: parser.words(),
+      args: parser.args(),
       client,
       namespace,
       database,
-      begunAt,
+      startedAt,
     };
   }
 }

@@ -17,30 +17,30 @@ import { OwnChanges } from "../push/own-changes.js";
 import { invalidation, type Tracker, type TrackingMode } from "../push/tracking.js";
 
 const none = emptyBytes;
-/** Clients of the second version of the protocol are told what to forget on this channel. */
+/** RESP2 clients receive invalidations on this channel. */
 const forgetChannel = "__redis__:invalidate";
 
-type Wish = Pick<Tracker, "mode" | "prefixes" | "redirect" | "isNoLoop">;
+type TrackingOptions = Pick<Tracker, "mode" | "prefixes" | "redirect" | "isNoLoop">;
 
 /** @throws {CommandError} when the options are malformed or exclude each other */
-function wishOf(client: Client, words: Args): Wish {
+function optionsOf(client: Client, args: Args): TrackingOptions {
   const chosen = new Set<string>();
   const prefixes: string[] = [];
   let redirect = 0;
-  for (let at = 3; at < words.length; at++) {
-    const option = upper(words[at]);
+  for (let at = 3; at < args.length; at++) {
+    const option = upper(args[at]);
     if (["BCAST", "OPTIN", "OPTOUT", "NOLOOP"].includes(option)) chosen.add(option);
-    else if (option === "PREFIX" && at + 1 < words.length) {
-      prefixes.push(textOf(words[++at] ?? none));
-    } else if (option === "REDIRECT" && at + 1 < words.length) {
-      redirect = integerOf(words[++at]);
+    else if (option === "PREFIX" && at + 1 < args.length) {
+      prefixes.push(textOf(args[++at] ?? none));
+    } else if (option === "REDIRECT" && at + 1 < args.length) {
+      redirect = integerOf(args[++at]);
       const recipient = client.services.clients.get(redirect);
       if (recipient === undefined || !mayControl(client, recipient)) {
         throw new CommandError("ERR The client ID you want redirect to does not exist");
       }
     } else throw new CommandError(syntaxError);
   }
-  if (upper(words[2]) === "ON") {
+  if (upper(args[2]) === "ON") {
     const [isBroad, optsIn] = [chosen.has("BCAST"), chosen.has("OPTIN")];
     if (prefixes.length > 0 && !isBroad) {
       throw new CommandError("ERR PREFIX option requires BCAST mode to be enabled");
@@ -58,7 +58,7 @@ function wishOf(client: Client, words: Args): Wish {
 }
 
 /** @throws {CommandError} when a client that tracks already cannot change to this mode */
-function demandSwitch(from: TrackingMode, to: TrackingMode): void {
+function requireSwitch(from: TrackingMode, to: TrackingMode): void {
   const isBroad = (from === "bcast") !== (to === "bcast");
   const isOpposite = from !== to && from.startsWith("opt") && to.startsWith("opt");
   if (!isBroad && !isOpposite) return;
@@ -67,8 +67,8 @@ function demandSwitch(from: TrackingMode, to: TrackingMode): void {
   throw new CommandError(`ERR You can't switch ${what} ${how} with a different mode.`);
 }
 
-/** @throws {CommandError} when one begins with another, so that the client would hear twice */
-function demandApart(present: readonly string[], added: readonly string[]): void {
+/** @throws {CommandError} when prefixes overlap, which would notify the client twice */
+function requireDisjoint(present: readonly string[], added: readonly string[]): void {
   const overlap = (a: string, b: string) => a.startsWith(b) || b.startsWith(a);
   const fail = (one: string, kind: string, other: string): never => {
     const rule = "Prefixes for a single client must not overlap.";
@@ -82,10 +82,10 @@ function demandApart(present: readonly string[], added: readonly string[]): void
   }
 }
 
-export function track(client: Client, words: Args): Reply | Promise<Reply> {
+export function track(client: Client, args: Args): Reply | Promise<Reply> {
   const { tracking } = client.services;
-  const state = upper(words[2]);
-  const wish = wishOf(client, words);
+  const state = upper(args[2]);
+  const options = optionsOf(client, args);
   if (state !== "ON" && state !== "OFF") return errorReply(syntaxError);
   const { tracker } = client;
   if (state === "OFF") {
@@ -94,39 +94,39 @@ export function track(client: Client, words: Args): Reply | Promise<Reply> {
     return ok;
   }
   if (tracker === undefined) {
-    demandApart([], wish.prefixes);
-    return begin(client, { ...wish, prefixes: wish.prefixes.toSorted() });
+    requireDisjoint([], options.prefixes);
+    return begin(client, { ...options, prefixes: options.prefixes.toSorted() });
   }
-  demandSwitch(tracker.mode, wish.mode);
-  demandApart(tracker.prefixes, wish.prefixes);
-  // It follows every key if it has named no beginnings.
-  const isAll = tracker.mode === "bcast" && tracker.prefixes.length * wish.prefixes.length === 0;
-  const prefixes = isAll ? [] : [...tracker.prefixes, ...wish.prefixes].sort();
-  Object.assign(tracker, { ...wish, prefixes });
+  requireSwitch(tracker.mode, options.mode);
+  requireDisjoint(tracker.prefixes, options.prefixes);
+  // It tracks every key if it has named no prefixes.
+  const isAll = tracker.mode === "bcast" && tracker.prefixes.length * options.prefixes.length === 0;
+  const prefixes = isAll ? [] : [...tracker.prefixes, ...options.prefixes].sort();
+  Object.assign(tracker, { ...options, prefixes });
   return ok;
 }
 
-async function begin(client: Client, wish: Wish): Promise<Reply> {
+async function begin(client: Client, options: TrackingOptions): Promise<Reply> {
   const { tracking, clients } = client.services;
   // A transaction continues after its client has disconnected, and nothing would end the tracker.
   if (!clients.has(client.id)) return ok;
   let isBroken = false;
   const tracker: Tracker = {
-    ...wish,
+    ...options,
     // As in Redis, a client is notified of keys in all databases, as far as it may read them.
     follows: (namespace) =>
       client.may("read", namespace) && (!client.isImporter || namespace === client.namespace),
     own: new OwnChanges(),
     changed: [],
     caching: undefined,
-    cachesReads: wish.mode !== "optin",
+    cachesReads: options.mode !== "optin",
     forget: (changed) => {
       const { redirect } = tracker;
       const recipient = redirect === 0 ? client : clients.get(redirect);
       // If the two have different users by now, the recipient must drop everything, but see no key.
       const keys = recipient !== undefined && mayControl(client, recipient) ? changed : null;
       if (recipient === undefined) {
-        // The second version has no word for it.
+        // The second version has no message for it.
         if (!isBroken && client.version === 3) {
           client.push({ kind: "push", items: ["tracking-redir-broken", redirect] });
           isBroken = true;
@@ -142,28 +142,28 @@ async function begin(client: Client, wish: Wish): Promise<Reply> {
   return ok;
 }
 
-export function caching({ tracker }: Client, answer: string): Reply {
+export function caching({ tracker }: Client, response: string): Reply {
   const mode = tracker?.mode;
   if (tracker === undefined || (mode !== "optin" && mode !== "optout")) {
     const needed = "in tracking mode with OPTIN or OPTOUT mode enabled";
     return errorReply(`ERR CLIENT CACHING can be called only when the client is ${needed}`);
   }
-  if (answer !== "YES" && answer !== "NO") return errorReply(syntaxError);
-  const needed = answer === "YES" ? "optin" : "optout";
+  if (response !== "YES" && response !== "NO") return errorReply(syntaxError);
+  const needed = response === "YES" ? "optin" : "optout";
   if (mode !== needed) {
     const rule = `is only valid when tracking is enabled in ${needed.toUpperCase()} mode.`;
-    return errorReply(`ERR CLIENT CACHING ${answer} ${rule}`);
+    return errorReply(`ERR CLIENT CACHING ${response} ${rule}`);
   }
-  tracker.caching = answer === "YES";
+  tracker.caching = response === "YES";
   return ok;
 }
 
 export function trackingInfo({ tracker, services }: Client): Reply {
   const flags = [tracker === undefined ? "off" : "on"];
   if (tracker !== undefined) {
-    const { mode, caching: answer, isNoLoop, redirect } = tracker;
+    const { mode, caching: response, isNoLoop, redirect } = tracker;
     if (mode !== "default") flags.push(mode);
-    if (answer !== undefined) flags.push(answer ? "caching-yes" : "caching-no");
+    if (response !== undefined) flags.push(response ? "caching-yes" : "caching-no");
     if (isNoLoop) flags.push("noloop");
     if (redirect !== 0 && !services.clients.has(redirect)) flags.push("broken_redirect");
   }

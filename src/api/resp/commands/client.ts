@@ -20,8 +20,8 @@ const notOwn = errorReply(
 );
 
 /** @throws {CommandError} when it has characters that would break a list of clients */
-export function nameOf(word: Uint8Array | undefined): string {
-  const name = textOf(word ?? none);
+export function nameOf(arg: Uint8Array | undefined): string {
+  const name = textOf(arg ?? none);
   if (/^[!-~]*$/.test(name)) return name;
   throw new CommandError("ERR Client names cannot contain spaces, newlines or special characters.");
 }
@@ -40,13 +40,14 @@ function flagsOf({ followed, transaction, tracker, waits }: Client): string {
 
 /** Fields in the order of Redis. Tools read them; those about its buffers are 0 here. */
 export function lineOf(client: Client): string {
-  const { id, address, door, name, since, database, followed, lastCommand, version } = client;
+  const { id, address, localAddress, name, since, database, followed, lastCommand, version } =
+    client;
   const seconds = Math.floor((Date.now() - since) / 1000);
   const { channel, pattern, shard } = followed;
   const fields = {
     id,
     addr: address,
-    laddr: door,
+    laddr: localAddress,
     fd: id,
     name,
     age: seconds,
@@ -81,13 +82,13 @@ export function lineOf(client: Client): string {
     .join(" ");
 }
 
-function setInfo({ library }: Client, words: Args): Reply {
-  const value = textOf(words[3] ?? none);
-  const option = upper(words[2]);
+function setInfo({ library }: Client, args: Args): Reply {
+  const value = textOf(args[3] ?? none);
+  const option = upper(args[2]);
   if (/[\s]/.test(value)) return errorReply(`ERR ${option} cannot contain spaces or newlines`);
   if (option === "LIB-NAME") library.name = value;
   else if (option === "LIB-VER") library.version = value;
-  else return errorReply(`ERR Unrecognized option '${textOf(words[2] ?? none)}'`);
+  else return errorReply(`ERR Unrecognized option '${textOf(args[2] ?? none)}'`);
   return ok;
 }
 
@@ -104,7 +105,7 @@ function filterFor(self: Client, option: string, value: string): Filter {
     case "ADDR":
       return ({ address }) => address === value;
     case "LADDR":
-      return ({ door }) => door === value;
+      return ({ localAddress }) => localAddress === value;
     case "USER":
       return ({ caller }) => (caller?.name ?? "default") === value;
     case "TYPE": {
@@ -122,10 +123,10 @@ function filterFor(self: Client, option: string, value: string): Filter {
   }
 }
 
-function kill(self: Client, words: Args): Reply {
+function kill(self: Client, args: Args): Reply {
   const clients = [...self.services.clients.values()];
-  if (words.length === 3) {
-    const address = textOf(words[2] ?? none);
+  if (args.length === 3) {
+    const address = textOf(args[2] ?? none);
     const match = clients.find((one) => one.address === address);
     if (match === undefined) return errorReply("ERR No such client");
     if (!mayControl(self, match)) return notOwn;
@@ -134,8 +135,8 @@ function kill(self: Client, words: Args): Reply {
   }
   const filters: Filter[] = [];
   let skipsSelf = true;
-  for (let at = 2; at < words.length; at += 2) {
-    const [option, value] = [upper(words[at]), words[at + 1]];
+  for (let at = 2; at < args.length; at += 2) {
+    const [option, value] = [upper(args[at]), args[at + 1]];
     if (value === undefined) return errorReply(syntaxError);
     if (option === "SKIPME") skipsSelf = false;
     filters.push(filterFor(self, option, textOf(value)));
@@ -151,10 +152,10 @@ function kill(self: Client, words: Args): Reply {
 }
 
 /** Lists the clients of all nodes; over the cluster port, and by their ids, those of this node. */
-async function list(self: Client, words: Args): Promise<Reply> {
-  const option = upper(words[2]);
-  const values = words.slice(3).map(textOf);
-  if (words.length > 2 && (values.length === 0 || !["ID", "TYPE"].includes(option))) {
+async function list(self: Client, args: Args): Promise<Reply> {
+  const option = upper(args[2]);
+  const values = args.slice(3).map(textOf);
+  if (args.length > 2 && (values.length === 0 || !["ID", "TYPE"].includes(option))) {
     return errorReply(syntaxError);
   }
   if (option === "ID" && values.some((value) => !/^[1-9]\d{0,15}$/.test(value))) {
@@ -178,54 +179,54 @@ async function list(self: Client, words: Args): Promise<Reply> {
   return { kind: "text", text: matches.map((one) => `${lineOf(one)}\n`).join("") };
 }
 
-const wishes = { ON: "yes", OFF: "no", SKIP: "not the next" } as const;
+const modes = { ON: "yes", OFF: "no", SKIP: "not the next" } as const;
 
 /** CLIENT REPLY: from now on, or once, the client does without replies. */
-function reply(self: Client, words: Args): Reply | undefined {
-  const wish = upper(words[2]);
-  if (wish !== "ON" && wish !== "OFF" && wish !== "SKIP") return errorReply(syntaxError);
-  if (wish !== "SKIP" || self.wantsReplies === "yes") self.wantsReplies = wishes[wish];
-  return wish === "ON" ? ok : undefined;
+function reply(self: Client, args: Args): Reply | undefined {
+  const mode = upper(args[2]);
+  if (mode !== "ON" && mode !== "OFF" && mode !== "SKIP") return errorReply(syntaxError);
+  if (mode !== "SKIP" || self.wantsReplies === "yes") self.wantsReplies = modes[mode];
+  return mode === "ON" ? ok : undefined;
 }
 
 /** Accepted, since no client is evicted, and reads by clients of Redis count as all others. */
-function onOrOff(words: Args): Reply {
-  return ["ON", "OFF"].includes(upper(words[2])) ? ok : errorReply(syntaxError);
+function onOrOff(args: Args): Reply {
+  return ["ON", "OFF"].includes(upper(args[2])) ? ok : errorReply(syntaxError);
 }
 
-function client(self: Client, words: Args): Reply | undefined | Promise<Reply> {
-  switch (upper(words[1])) {
+function client(self: Client, args: Args): Reply | undefined | Promise<Reply> {
+  switch (upper(args[1])) {
     case "ID":
       return self.id;
     case "GETNAME":
       return self.name === "" ? null : self.name;
     case "SETNAME":
-      self.name = nameOf(words[2]);
+      self.name = nameOf(args[2]);
       return ok;
     case "SETINFO":
-      return setInfo(self, words);
+      return setInfo(self, args);
     case "INFO":
       return { kind: "text", text: `${lineOf(self)}\n` };
     case "LIST":
-      return list(self, words);
+      return list(self, args);
     case "KILL":
-      return kill(self, words);
+      return kill(self, args);
     case "REPLY":
-      return reply(self, words);
+      return reply(self, args);
     case "TRACKING":
-      return track(self, words);
+      return track(self, args);
     case "CACHING":
-      return caching(self, upper(words[2]));
+      return caching(self, upper(args[2]));
     case "GETREDIR":
       return self.tracker === undefined ? -1 : self.tracker.redirect;
     case "TRACKINGINFO":
       return trackingInfo(self);
     case "NO-EVICT":
     case "NO-TOUCH":
-      return onOrOff(words);
+      return onOrOff(args);
     // UNBLOCK
     default:
-      return unblock(self, words);
+      return unblock(self, args);
   }
 }
 

@@ -6,10 +6,10 @@ import { type Args, textOf, upper } from "../../../redis/types/args.js";
 import { errorReply, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 
-function cluster(client: Client, words: Args): Reply | Promise<Reply> {
+function cluster(client: Client, args: Args): Reply | Promise<Reply> {
   const { cluster: view } = client.services;
-  const name = upper(words[1]);
-  if (name === "KEYSLOT" && words.length === 3) return slotOf(words[2] ?? emptyBytes);
+  const name = upper(args[1]);
+  if (name === "KEYSLOT" && args.length === 3) return slotOf(args[2] ?? emptyBytes);
   if (client.kind === "proxy") {
     return errorReply(
       "ERR This instance has cluster support disabled; cluster clients use the Redis Cluster port",
@@ -32,7 +32,7 @@ function cluster(client: Client, words: Args): Reply | Promise<Reply> {
       return 0;
     default:
       return errorReply(
-        `ERR unknown subcommand '${textOf(words[1] ?? emptyBytes)}'. Try CLUSTER HELP.`,
+        `ERR unknown subcommand '${textOf(args[1] ?? emptyBytes)}'. Try CLUSTER HELP.`,
       );
   }
 }

@@ -20,11 +20,11 @@ const none = emptyBytes;
 const keysInOptions = new Set(["sort", "sort_ro", "georadius", "georadiusbymember"]);
 
 /** COMMAND LIST: commands and their subcommands. A category is a group here. */
-function listed(commands: readonly Command[], words: Args): Reply {
-  const [, , option, by, wanted = none] = words;
+function listed(commands: readonly Command[], args: Args): Reply {
+  const [, , option, by, wanted = none] = args;
   const filter = upper(by);
   const isValid = upper(option) === "FILTERBY" && ["MODULE", "ACLCAT", "PATTERN"].includes(filter);
-  if (words.length > 2 && (words.length !== 5 || !isValid)) throw new CommandError(syntaxError);
+  if (args.length > 2 && (args.length !== 5 || !isValid)) throw new CommandError(syntaxError);
   const value = textOf(wanted).toLowerCase();
   return commands
     .filter(({ group }) => filter !== "MODULE" && (filter !== "ACLCAT" || group === value))
@@ -84,17 +84,17 @@ function documented({ name, summary, group }: Command): readonly [Reply, Reply] 
   return [name, { kind: "map", entries }];
 }
 
-export function command(client: Client, words: Args): Reply {
+export function command(client: Client, args: Args): Reply {
   const { commands } = client.services;
-  const names = words.slice(2).map((word) => textOf(word).toLowerCase());
+  const names = args.slice(2).map((arg) => textOf(arg).toLowerCase());
   const named = (name: string) => commands.find((one) => one.name === name);
-  switch (upper(words[1])) {
+  switch (upper(args[1])) {
     case "":
       return commands.map(described);
     case "COUNT":
       return commands.length;
     case "LIST":
-      return listed(commands, words);
+      return listed(commands, args);
     case "INFO": {
       if (names.length === 0) return commands.map(described);
       return names.map((name): Reply => {
@@ -110,7 +110,7 @@ export function command(client: Client, words: Args): Reply {
     default: {
       const command = named(names[0] ?? "");
       if (command === undefined) return errorReply("ERR Invalid command specified");
-      const rest = words.slice(2);
+      const rest = args.slice(2);
       const keys = keyIndexesOf(command, rest).map((at) => rest[at] ?? none);
       const mayHaveNone =
         keys.length === 0 && command.group === "scripting" && command.keys !== undefined;

@@ -10,18 +10,18 @@ import { clientCommand, nameOf } from "./client.js";
 const none = emptyBytes;
 const pong: Reply = { kind: "status", text: "PONG" };
 
-function ping(client: Client, words: Args): Reply | Promise<Reply> {
-  if (words.length > 2) throw new CommandError("ERR wrong number of arguments for 'ping' command");
+function ping(client: Client, args: Args): Reply | Promise<Reply> {
+  if (args.length > 2) throw new CommandError("ERR wrong number of arguments for 'ping' command");
   const { followed, version, isImporter, services } = client;
-  // As with Redis, an importer has heard of all earlier changes when it gets the reply.
+  // As with Redis, an importer has received all earlier changes when it gets the reply.
   if (isImporter && client.tracker !== undefined) {
     return services.tracking.caughtUp().then(() => pong);
   }
-  const error = services.readiness.error(client.kind, client.readsCopies);
+  const error = services.readiness.error(client.kind, client.readsReplicas);
   if (error !== undefined) return error;
   const isSubscribed = Object.values(followed).some(({ size }) => size > 0);
-  if (isSubscribed && version === 2) return ["pong", words[1] ?? ""];
-  return words[1] ?? pong;
+  if (isSubscribed && version === 2) return ["pong", args[1] ?? ""];
+  return args[1] ?? pong;
 }
 
 function select(client: Client, [, number]: Args): Reply {
@@ -31,21 +31,21 @@ function select(client: Client, [, number]: Args): Reply {
   return ok;
 }
 
-function hello(client: Client, words: Args): Reply {
-  const asked = words.length > 1 ? Number(textOf(words[1] ?? none)) : client.version;
-  if (!Number.isSafeInteger(asked)) {
+function hello(client: Client, args: Args): Reply {
+  const requested = args.length > 1 ? Number(textOf(args[1] ?? none)) : client.version;
+  if (!Number.isSafeInteger(requested)) {
     return errorReply("ERR Protocol version is not an integer or out of range");
   }
-  if (asked !== 2 && asked !== 3) return errorReply("NOPROTO unsupported protocol version");
+  if (requested !== 2 && requested !== 3) return errorReply("NOPROTO unsupported protocol version");
   let name: string | undefined;
   let credentials: Parameters<Client["signIn"]> | undefined;
-  for (let at = 2; at < words.length; at++) {
-    const option = upper(words[at]);
-    if (option === "AUTH" && at + 2 < words.length) {
-      const [user, password] = [words[++at] ?? none, words[++at] ?? none].map(textOf);
+  for (let at = 2; at < args.length; at++) {
+    const option = upper(args[at]);
+    if (option === "AUTH" && at + 2 < args.length) {
+      const [user, password] = [args[++at] ?? none, args[++at] ?? none].map(textOf);
       credentials = [user, password ?? ""];
-    } else if (option === "SETNAME" && at + 1 < words.length) name = nameOf(words[++at]);
-    else return errorReply(`ERR Syntax error in HELLO option '${textOf(words[at] ?? none)}'`);
+    } else if (option === "SETNAME" && at + 1 < args.length) name = nameOf(args[++at]);
+    else return errorReply(`ERR Syntax error in HELLO option '${textOf(args[at] ?? none)}'`);
   }
   // Only now, so that a malformed request leaves the connection with its user.
   const failure = credentials && client.signIn(...credentials);
@@ -54,12 +54,12 @@ function hello(client: Client, words: Args): Reply {
     const how = "HELLO must be called with the client already authenticated";
     return errorReply(`NOAUTH ${how}, otherwise the HELLO <proto> AUTH <user> <pass> option`);
   }
-  client.version = asked;
+  client.version = requested;
   if (name !== undefined) client.name = name;
   const entries: [Reply, Reply][] = [
     ["server", "redis"],
     ["version", redisVersion],
-    ["proto", asked],
+    ["proto", requested],
     ["id", client.id],
     ["mode", client.kind === "cluster" ? "cluster" : "standalone"],
     ["role", "master"],
@@ -79,7 +79,7 @@ function reset(self: Client): Reply {
   self.watched = [];
   self.version = 2;
   self.name = "";
-  self.readsCopies = false;
+  self.readsReplicas = false;
   self.signOut();
   self.database = 0;
   self.namespace = databases.namespaceOf(0) ?? self.namespace;
@@ -90,15 +90,15 @@ const always = { isForSubscribers: true } as const;
 
 const ownCommands = clientCommands("connection", {
   ping: [-1, "Returns PONG, or the given message.", { isForSubscribers: true, serve: ping }],
-  echo: [2, "Returns the given message.", { serve: (_client, words) => words[1] ?? null }],
+  echo: [2, "Returns the given message.", { serve: (_client, args) => args[1] ?? null }],
   auth: [
     -2,
     "Authenticates with a token and an optional user name.",
     {
-      serve: (self, words) => {
-        if (words.length > 3) return errorReply(syntaxError);
-        const token = textOf(words.at(-1) ?? none);
-        return self.signIn(words.length === 3 ? textOf(words[1] ?? none) : undefined, token) ?? ok;
+      serve: (self, args) => {
+        if (args.length > 3) return errorReply(syntaxError);
+        const token = textOf(args.at(-1) ?? none);
+        return self.signIn(args.length === 3 ? textOf(args[1] ?? none) : undefined, token) ?? ok;
       },
     },
   ],
@@ -109,7 +109,7 @@ const ownCommands = clientCommands("connection", {
     "Allows reads from replicas on this node.",
     {
       serve: (self) => {
-        self.readsCopies = true;
+        self.readsReplicas = true;
         return ok;
       },
     },
@@ -119,7 +119,7 @@ const ownCommands = clientCommands("connection", {
     "Sends reads to primaries again.",
     {
       serve: (self) => {
-        self.readsCopies = false;
+        self.readsReplicas = false;
         return ok;
       },
     },

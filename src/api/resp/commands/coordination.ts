@@ -2,11 +2,11 @@
 
 import { CacheError } from "../../../model/cache-error.js";
 import {
-  type CoordinationQuestion,
+  type CoordinationRequest,
   coordinationStep,
-  decodeAnswer,
-  limitQuestion,
-  lockQuestion,
+  decodeResponse,
+  limitQuery,
+  lockQuery,
 } from "../../../model/coordination/coordinate.js";
 import { parseDuration } from "../../../model/quantity.js";
 import { type Args, CommandError, integerOf, textOf, upper } from "../../../redis/types/args.js";
@@ -18,8 +18,8 @@ import { errorOf } from "../data.js";
 const placeMs = 5000;
 const wants = ["TAKE", "RENEW", "LEAVE"];
 
-function durationOf(word: Uint8Array | undefined): number {
-  const ms = parseDuration(textOf(word ?? new Uint8Array(0)));
+function durationOf(arg: Uint8Array | undefined): number {
+  const ms = parseDuration(textOf(arg ?? new Uint8Array(0)));
   if (ms !== undefined) return ms;
   throw new CommandError("ERR invalid duration; use milliseconds or a value such as 10s or 1m");
 }
@@ -27,19 +27,19 @@ function durationOf(word: Uint8Array | undefined): number {
 async function ask(
   client: Client,
   key: Uint8Array | undefined,
-  question: () => CoordinationQuestion,
+  query: () => CoordinationRequest,
 ): Promise<Reply> {
-  const { namespace, services, past } = client;
+  const { namespace, services, readYourWrites } = client;
   try {
-    const request = coordinationStep({ namespace, key: key ?? new Uint8Array(0) }, question());
+    const request = coordinationStep({ namespace, key: key ?? new Uint8Array(0) }, query());
     const moved = services.data.redirection(client, request.key);
     if (moved !== undefined) return moved;
-    const reply = await services.data.ask(request, past);
+    const reply = await services.data.ask(request, readYourWrites);
     if (reply instanceof CacheError) return errorOf(reply);
     if (reply.kind !== "step") throw new CommandError("ERR unexpected response from the shard");
-    const answer = decodeAnswer(reply.result);
-    if (answer.kind === "lock") return [answer.fenceToken, answer.ahead, answer.heldMs];
-    const { allowed, remaining, retryAfterMs, resetMs } = answer;
+    const response = decodeResponse(reply.result);
+    if (response.kind === "lock") return [response.fenceToken, response.ahead, response.heldMs];
+    const { allowed, remaining, retryAfterMs, resetMs } = response;
     return [allowed ? 1 : 0, remaining, retryAfterMs, resetMs];
   } catch (error) {
     if (error instanceof CacheError) return errorOf(error);
@@ -49,7 +49,7 @@ async function ask(
 
 function limit(client: Client, [, key, max, period, cost]: Args): Promise<Reply> {
   return ask(client, key, () =>
-    limitQuestion({
+    limitQuery({
       max: integerOf(max),
       periodMs: durationOf(period),
       cost: cost === undefined ? undefined : integerOf(cost),
@@ -59,7 +59,7 @@ function limit(client: Client, [, key, max, period, cost]: Args): Promise<Reply>
 
 function lock(client: Client, [, want, key, owner, ttl]: Args): Promise<Reply> {
   return ask(client, key, () =>
-    lockQuestion({
+    lockQuery({
       owner: textOf(owner ?? new Uint8Array(0)),
       want: wants.indexOf(upper(want)),
       ttlMs: ttl === undefined ? 0 : durationOf(ttl),

@@ -17,40 +17,40 @@ function countOf({ followed }: Client, kind: ChannelKind): number {
   return kind === "shard" ? followed.shard.size : followed.channel.size + followed.pattern.size;
 }
 
-function news(client: Client, verb: string, name: Reply, kind: ChannelKind): Reply {
+function notification(client: Client, verb: string, name: Reply, kind: ChannelKind): Reply {
   return { kind: "push", items: [verb, name, countOf(client, kind)] };
 }
 
-type Tells = NonNullable<ClientCommand["tells"]>;
+type Pushes = NonNullable<ClientCommand["pushes"]>;
 
 const follow =
-  (kind: ChannelKind): Tells =>
-  (client, words) =>
-    words.slice(1).map((name) => {
+  (kind: ChannelKind): Pushes =>
+  (client, args) =>
+    args.slice(1).map((name) => {
       client.services.pubsub.follow(client, kind, textOf(name));
-      return news(client, `${verbs[kind]}subscribe`, name, kind);
+      return notification(client, `${verbs[kind]}subscribe`, name, kind);
     });
 
 const leave =
-  (kind: ChannelKind): Tells =>
-  (client, words) => {
-    const named = words.slice(1).map(textOf);
+  (kind: ChannelKind): Pushes =>
+  (client, args) => {
+    const named = args.slice(1).map(textOf);
     const names = named.length > 0 ? named : [...client.followed[kind]];
     const verb = `${verbs[kind]}unsubscribe`;
-    if (names.length === 0) return [news(client, verb, null, kind)];
+    if (names.length === 0) return [notification(client, verb, null, kind)];
     return names.map((name) => {
       client.services.pubsub.leave(client, kind, name);
-      return news(client, verb, bytesOf(name), kind);
+      return notification(client, verb, bytesOf(name), kind);
     });
   };
 
-/** Clients are told what they follow even if they want no replies. */
-function telling(tells: Tells): Pick<ClientCommand, "serve" | "tells" | "isForSubscribers"> {
+/** Subscriptions are confirmed even if replies are turned off. */
+function pushing(pushes: Pushes): Pick<ClientCommand, "serve" | "pushes" | "isForSubscribers"> {
   return {
     isForSubscribers: true,
-    tells,
-    serve: (client, words) => {
-      for (const one of tells(client, words)) client.push(one);
+    pushes,
+    serve: (client, args) => {
+      for (const one of pushes(client, args)) client.push(one);
       return undefined;
     },
   };
@@ -59,8 +59,8 @@ function telling(tells: Tells): Pick<ClientCommand, "serve" | "tells" | "isForSu
 /**
  * Nodes generate keyspace events only for known subscribers, so the confirmation waits for that.
  */
-function subscribing(kind: ChannelKind): ReturnType<typeof telling> {
-  const row = telling(follow(kind));
+function subscribing(kind: ChannelKind): ReturnType<typeof pushing> {
+  const row = pushing(follow(kind));
   const serveLater = async (client: Client, args: Args): Promise<Reply> => {
     // The empty reply first takes its place in the output, and holds back what is pushed after it.
     await Promise.resolve();
@@ -80,19 +80,20 @@ const publish =
   ({ services, namespace }: Client, [, channel = none, message = none]: Args) =>
     services.pubsub.publish([{ namespace, channel, message, isSharded }]);
 
-/** Clients of a cluster ask each node; all others expect the answer for everybody. */
-async function pubsub(client: Client, words: Args): Promise<Reply> {
-  const name = upper(words[1]);
+/** Clients of a cluster ask each node; all others expect a cluster-wide result. */
+async function pubsub(client: Client, args: Args): Promise<Reply> {
+  const name = upper(args[1]);
   const kind = name === "NUMPAT" ? "pattern" : name.startsWith("SHARD") ? "shard" : "channel";
   const isCount = name.endsWith("NUMSUB");
-  const names = isCount ? words.slice(2) : [];
+  const names = isCount ? args.slice(2) : [];
   if (isCount && names.length === 0) return [];
   const { pubsub: hub } = client.services;
-  const asked = [kind, names, viewerOf(client)] as const;
-  const rows = client.kind === "cluster" ? hub.rows(...asked) : await hub.rowsEverywhere(...asked);
+  const requested = [kind, names, viewerOf(client)] as const;
+  const rows =
+    client.kind === "cluster" ? hub.rows(...requested) : await hub.rowsEverywhere(...requested);
   if (name === "NUMPAT") return rows.length;
   if (isCount) return rows.flatMap((row): Reply[] => [row.name, row.count]);
-  const [, , pattern] = words;
+  const [, , pattern] = args;
   return rows
     .map((row) => row.name)
     .filter((one) => pattern === undefined || matchesGlob(pattern, one));
@@ -104,11 +105,11 @@ const parts = { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, nu
 
 export const pubsubCommands = clientCommands("pubsub", {
   subscribe: [-2, "Subscribes to channels.", subscribing("channel")],
-  unsubscribe: [-1, "Unsubscribes from channels.", telling(leave("channel"))],
+  unsubscribe: [-1, "Unsubscribes from channels.", pushing(leave("channel"))],
   psubscribe: [-2, "Subscribes to channel patterns.", subscribing("pattern")],
-  punsubscribe: [-1, "Unsubscribes from channel patterns.", telling(leave("pattern"))],
-  ssubscribe: [-2, "Subscribes to shard channels.", telling(follow("shard"))],
-  sunsubscribe: [-1, "Unsubscribes from shard channels.", telling(leave("shard"))],
+  punsubscribe: [-1, "Unsubscribes from channel patterns.", pushing(leave("pattern"))],
+  ssubscribe: [-2, "Subscribes to shard channels.", pushing(follow("shard"))],
+  sunsubscribe: [-1, "Unsubscribes from shard channels.", pushing(leave("shard"))],
   publish: [
     3,
     "Publishes a message to subscribers on all nodes.",

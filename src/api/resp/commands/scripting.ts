@@ -36,8 +36,8 @@ export type ScriptCall = {
 };
 
 /** A script that a client sends. @throws {CacheError} when it is too long */
-function sourceIn(word: Uint8Array = none): Uint8Array {
-  if (word.length <= limits.respScriptBytesMax) return word;
+function sourceIn(arg: Uint8Array = none): Uint8Array {
+  if (arg.length <= limits.respScriptBytesMax) return arg;
   throw unsupported(`ERR the script exceeds the limit of ${limits.respScriptBytesMax} bytes`);
 }
 
@@ -45,20 +45,20 @@ function sourceIn(word: Uint8Array = none): Uint8Array {
  * Reads EVAL or one of its variants; undefined = this node does not know the script.
  * @throws {CommandError} when the number of keys is wrong
  */
-export function scriptCallOf(client: Client, words: Args): ScriptCall | undefined {
+export function scriptCallOf(client: Client, argv: Args): ScriptCall | undefined {
   const { scripts } = client.services;
-  const [first, word = none] = words;
+  const [first, arg = none] = argv;
   const name = upper(first);
   const isHash = name.startsWith("EVALSHA");
-  const sha = isHash ? textOf(word).toLowerCase() : scripts.keep(sourceIn(word));
-  const source = isHash ? scripts.get(sha) : word;
+  const sha = isHash ? textOf(arg).toLowerCase() : scripts.keep(sourceIn(arg));
+  const source = isHash ? scripts.get(sha) : arg;
   if (source === undefined) return undefined;
-  const count = integerOf(words[2]);
+  const count = integerOf(argv[2]);
   if (count < 0) throw new CommandError("ERR Number of keys can't be negative");
-  if (count > words.length - 3) {
+  if (count > argv.length - 3) {
     throw new CommandError("ERR Number of keys can't be greater than number of args");
   }
-  const [keys, args] = [words.slice(3, 3 + count), words.slice(3 + count)];
+  const [keys, args] = [argv.slice(3, 3 + count), argv.slice(3 + count)];
   return { source, sha, keys, args, isRead: name.endsWith("_RO") };
 }
 
@@ -72,17 +72,17 @@ function mayBorrow({ kind }: Client, source: Uint8Array, keys: Args): boolean {
 }
 
 /** Whether a request to run a script is not rejected for the slots of its keys. */
-export function mayUseSeveralSlots(client: Client, words: Args, slotOf: SlotOf): boolean {
-  const [name, word = none, count] = words;
+export function mayUseSeveralSlots(client: Client, args: Args, slotOf: SlotOf): boolean {
+  const [name, arg = none, count] = args;
   const isHash = upper(name).startsWith("EVALSHA");
-  const source = isHash ? client.services.scripts.get(textOf(word).toLowerCase()) : word;
+  const source = isHash ? client.services.scripts.get(textOf(arg).toLowerCase()) : arg;
   if (source === undefined) return false;
-  const keys = words.slice(3, 3 + Number(textOf(count ?? none)));
+  const keys = args.slice(3, 3 + Number(textOf(count ?? none)));
   return mayBorrow(client, source, keysElsewhere(keys, slotOf));
 }
 
-function run(client: Client, words: Args): MaybeAsync<Reply> {
-  const call = scriptCallOf(client, words);
+function run(client: Client, argv: Args): MaybeAsync<Reply> {
+  const call = scriptCallOf(client, argv);
   if (call === undefined) return errorReply(noScript);
   const { data } = client.services;
   const [key = none] = call.keys;
@@ -99,7 +99,7 @@ function run(client: Client, words: Args): MaybeAsync<Reply> {
 
 /**
  * Reads the keys of other slots for a script of Upstash: its sliding window counts under one key
- * and looks at that of the window before, which nobody changes any more. undefined = it may not.
+ * and examines that of the window before, which nobody changes any more. undefined = it may not.
  */
 async function borrow(
   client: Client,
@@ -111,9 +111,9 @@ async function borrow(
   const borrowed: { key: Uint8Array; value: Uint8Array | undefined }[] = [];
   for (const key of keys) {
     const work = { kind: "commands", commands: [[get, key]] } as const;
-    const answer = await data.step(client, key, { work, isRead: true });
-    if ("kind" in answer) return answer;
-    const { bytes } = answer.replies[0] as { readonly bytes: Uint8Array };
+    const response = await data.step(client, key, { work, isRead: true });
+    if ("kind" in response) return response;
+    const { bytes } = response.replies[0] as { readonly bytes: Uint8Array };
     if (bytes[0] === minus) return undefined;
     // "$5\r\nhello\r\n"; a missing value has only the first line.
     const start = bytes.indexOf(newline) + 1;
@@ -127,10 +127,10 @@ export function isScript({ group, keys }: Described): boolean {
   return group === "scripting" && keys !== undefined;
 }
 
-async function script(client: Client, words: Args): Promise<Reply> {
+async function script(client: Client, args: Args): Promise<Reply> {
   const { scripts } = client.services;
-  const [, , ...rest] = words;
-  switch (upper(words[1])) {
+  const [, , ...rest] = args;
+  switch (upper(args[1])) {
     case "LOAD":
       return scripts.load(sourceIn(rest[0]));
     case "EXISTS":

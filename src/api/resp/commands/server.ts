@@ -16,8 +16,8 @@ import { command } from "./command-info.js";
 
 const none = emptyBytes;
 
-async function scan(client: Client, words: Args): Promise<Reply> {
-  const { cursor, count, ...options } = scanOptions(words);
+async function scan(client: Client, args: Args): Promise<Reply> {
+  const { cursor, count, ...options } = scanOptions(args);
   const filter = { ...options, prefix: literalPrefix(options.pattern) };
   const { keyspace, cluster } = client.services;
   const page = await keyspace.scan(client, cursor, count, filter);
@@ -38,14 +38,14 @@ function outdated(client: Client): Reply {
   );
 }
 
-async function flush(client: Client, words: Args, all: readonly string[]): Promise<Reply> {
-  const how = upper(words[1]);
-  if (words.length > 2 || !["", "SYNC", "ASYNC"].includes(how)) return errorReply(syntaxError);
+async function flush(client: Client, args: Args, all: readonly string[]): Promise<Reply> {
+  const how = upper(args[1]);
+  if (args.length > 2 || !["", "SYNC", "ASYNC"].includes(how)) return errorReply(syntaxError);
   for (const namespace of all) {
     if (client.services.databases.isUnused(namespace)) continue;
     const done = await client.services.keyspace.invalidate(namespace, "everything");
     if (done instanceof CacheError) return errorOf(done);
-    client.past.noteAll(done.parts);
+    client.readYourWrites.recordAll(done.parts);
     const failed = done.parts.find(({ error }) => error !== undefined)?.error;
     if (failed !== undefined) return errorOf(failed);
   }
@@ -55,10 +55,10 @@ async function flush(client: Client, words: Args, all: readonly string[]): Promi
   return ok;
 }
 
-async function config(client: Client, words: Args): Promise<Reply> {
+async function config(client: Client, args: Args): Promise<Reply> {
   const { settings, info } = client.services;
-  const rest = words.slice(2).map(textOf);
-  switch (upper(words[1])) {
+  const rest = args.slice(2).map(textOf);
+  switch (upper(args[1])) {
     case "GET":
       return { kind: "map", entries: settings.matching(rest, client) };
     case "RESETSTAT":
@@ -125,18 +125,18 @@ export const serverCommands = clientCommands("server", {
   flushdb: [
     -1,
     "Removes all keys of the database.",
-    { writes: true, serve: (client, words) => flush(client, words, [client.namespace]) },
+    { writes: true, serve: (client, args) => flush(client, args, [client.namespace]) },
   ],
   flushall: [
     -1,
     "Removes all keys of all databases.",
     {
       writes: true,
-      serve: (client, words) => {
+      serve: (client, args) => {
         const databases = client.services.databases.all();
         return flush(
           client,
-          words,
+          args,
           databases.map(([, namespace]) => namespace),
         );
       },
@@ -146,9 +146,9 @@ export const serverCommands = clientCommands("server", {
     -1,
     "Returns node information and statistics.",
     {
-      serve: async (client, words) => {
+      serve: async (client, args) => {
         const { info, keyspace, databases } = client.services;
-        const sections = words.slice(1).map((word) => textOf(word).toLowerCase());
+        const sections = args.slice(1).map((arg) => textOf(arg).toLowerCase());
         // Every client asks for all sections when it connects, which must not count keys.
         const sizes = () =>
           sections.includes("keyspace") ? keyspace.exactSizes() : keyspace.sizes();
@@ -203,9 +203,9 @@ export const serverCommands = clientCommands("server", {
     "Returns an empty list: functions are not supported.",
     {
       parts: { flush: -2, list: -2 },
-      serve: (_client, words) => {
-        if (upper(words[1]) === "LIST") return [];
-        if (words.length < 4 && ["", "SYNC", "ASYNC"].includes(upper(words[2]))) return ok;
+      serve: (_client, args) => {
+        if (upper(args[1]) === "LIST") return [];
+        if (args.length < 4 && ["", "SYNC", "ASYNC"].includes(upper(args[2]))) return ok;
         return errorReply("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
       },
     },

@@ -6,12 +6,12 @@ import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 
 /** Entries that GET returns if the client does not say how many. */
-const usualCount = 10;
+const defaultCount = 10;
 const noCount = "ERR count should be greater than or equal to -1";
 
-function slowlog(client: Client, words: Args): Reply {
+function slowlog(client: Client, args: Args): Reply {
   const { stats } = client.services;
-  const action = upper(words[1]);
+  const action = upper(args[1]);
   if (action === "RESET") {
     stats.slow = stats.slow.filter(
       ({ namespace }) => !client.may("write", namespace) && !client.may("operate", namespace),
@@ -21,15 +21,15 @@ function slowlog(client: Client, words: Args): Reply {
   // Entries show keys and values.
   const entries = stats.slow.filter(({ namespace }) => client.may("read", namespace));
   if (action === "LEN") return entries.length;
-  const count = words[2] === undefined ? usualCount : Number(bigintOf(words[2], noCount));
+  const count = args[2] === undefined ? defaultCount : Number(bigintOf(args[2], noCount));
   if (count < -1) return errorReply(noCount);
   return entries
     .slice(0, count < 0 ? undefined : count)
-    .map(({ id, time, us, words: kept, address, name }) => [
+    .map(({ id, time, us, args: retained, address, name }) => [
       id,
       time,
       us,
-      kept.map(bytesOf),
+      retained.map(bytesOf),
       address,
       name,
     ]);

@@ -9,15 +9,15 @@ import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
 
-function tagsIn(words: Args): string[] {
-  return words.slice(2).map((word) => Buffer.from(word).toString("utf8"));
+function tagsIn(args: Args): string[] {
+  return args.slice(2).map((arg) => Buffer.from(arg).toString("utf8"));
 }
 
-async function invalidate(client: Client, words: Args): Promise<Reply> {
-  if (upper(words[1]) !== "TAG" || words.length < 3) return errorReply(syntaxError);
-  const done = await client.services.keyspace.invalidate(client.namespace, tagsIn(words));
+async function invalidate(client: Client, args: Args): Promise<Reply> {
+  if (upper(args[1]) !== "TAG" || args.length < 3) return errorReply(syntaxError);
+  const done = await client.services.keyspace.invalidate(client.namespace, tagsIn(args));
   if (done instanceof CacheError) return errorOf(done);
-  client.past.noteAll(done.parts);
+  client.readYourWrites.recordAll(done.parts);
   const failed = done.parts.find(({ error }) => error !== undefined)?.error;
   return failed === undefined ? ok : errorOf(failed);
 }
@@ -29,7 +29,7 @@ export const tagCommands = clientCommands("tags", {
     {
       writes: true,
       serve: invalidate,
-      precheck: (words) => demand(tagsProblem(tagsIn(words), limits.invalidateTargetsMax)),
+      precheck: (args) => demand(tagsProblem(tagsIn(args), limits.invalidateTargetsMax)),
     },
   ],
 });

@@ -8,7 +8,7 @@ import { type Client, clientCommands, type WatchedKey } from "../client.js";
 import { encodedText } from "../data.js";
 import { withCleanup } from "../maybe-async.js";
 import { runTransaction } from "../transaction-run.js";
-import { namesIn, noteFailedWatch } from "../transaction-watch.js";
+import { namesIn, recordFailedWatch } from "../transaction-watch.js";
 
 const execAborted = "EXECABORT Transaction discarded because of previous errors.";
 
@@ -53,13 +53,16 @@ async function watch(client: Client, [, ...keys]: Args): Promise<Reply> {
   for (const together of added.values()) {
     const fresh = [...together.values()];
     const work = { kind: "marks", keys: fresh } as const;
-    const answer = await services.data.step(client, fresh[0] ?? emptyBytes, { work, isRead: true });
-    if ("kind" in answer) {
-      noteFailedWatch(client, keys, answer.text);
-      return answer;
+    const response = await services.data.step(client, fresh[0] ?? emptyBytes, {
+      work,
+      isRead: true,
+    });
+    if ("kind" in response) {
+      recordFailedWatch(client, keys, response.text);
+      return response;
     }
     for (const [at, key] of fresh.entries()) {
-      marked.push({ key, namespace, mark: encodedText(answer.replies[at] ?? null) });
+      marked.push({ key, namespace, mark: encodedText(response.replies[at] ?? null) });
     }
   }
   const retried = namesIn(marked, namespace);

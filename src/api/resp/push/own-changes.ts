@@ -7,15 +7,18 @@ import type { Sequence, ShardId } from "../../../model/ids.js";
 /** A record in the log of a shard. */
 export type ShardRecord = { readonly shard: ShardId; readonly sequence: Sequence };
 
-/** The client's last records, and changes that wait. Beyond that, it hears of its own, too. */
+/**
+ * The client's last records, and changes that wait. Beyond that, it is notified of its own changes
+ * too.
+ */
 const recordsMax = 4096;
 
 export class OwnChanges {
   readonly #records = new Set<string>();
-  /** Writes on their way, by number, oldest first. */
+  /** Writes in flight, by number, oldest first. */
   readonly #writes = new Set<number>();
   #last = 0;
-  #waiting: { readonly name: string; readonly write: number; readonly tell: () => void }[] = [];
+  #waiting: { readonly name: string; readonly write: number; readonly notify: () => void }[] = [];
 
   /** Whether the client has never written. */
   get isEmpty(): boolean {
@@ -39,9 +42,9 @@ export class OwnChanges {
     };
   }
 
-  /** Calls `tell`, now or soon, unless the client has written the record. */
-  hear(record: ShardRecord, tell: () => void): void {
-    this.#waiting.push({ name: nameOf(record), write: this.#last, tell });
+  /** Calls `notify`, now or soon, unless the client has written the record. */
+  onRecord(record: ShardRecord, notify: () => void): void {
+    this.#waiting.push({ name: nameOf(record), write: this.#last, notify });
     this.#release();
   }
 
@@ -49,9 +52,9 @@ export class OwnChanges {
     const [oldest = Number.POSITIVE_INFINITY] = this.#writes;
     const isFull = this.#waiting.length > recordsMax;
     let handled = 0;
-    for (const { name, write, tell } of this.#waiting) {
+    for (const { name, write, notify } of this.#waiting) {
       if (oldest <= write && !isFull) break;
-      if (!this.#records.has(name)) tell();
+      if (!this.#records.has(name)) notify();
       handled++;
     }
     if (handled > 0) this.#waiting.splice(0, handled);

@@ -2,10 +2,10 @@
 
 import { epoch, type NodeId, type ShardId, sequence, shardId } from "../../../model/ids.js";
 import type { NearConnect, NearConnection } from "../../../near/invalidation-follower.js";
-import type { StreamNews } from "../../../near/near-stream.js";
+import type { StreamUpdate } from "../../../near/near-stream.js";
 import type { Clock } from "../../../ports/clock.js";
 import type { Timer, Timers } from "../../../ports/timers.js";
-import type { PeerPolls, SentNews } from "../../../service/invalidation/peer-polls.js";
+import type { PeerPolls, SentUpdate } from "../../../service/invalidation/peer-polls.js";
 import type { ReadPosition } from "../../../service/invalidation/subscription.js";
 
 export type PollPorts = {
@@ -74,23 +74,23 @@ export class PollConnection implements NearConnection {
     const sentAt = clock.now();
     this.#probe = 0;
     this.#current = poll;
-    polls.send(this.#node, poll, (news) => {
+    polls.send(this.#node, poll, (update) => {
       if (this.#current !== poll) return;
       this.close();
-      if (news === undefined) {
+      if (update === undefined) {
         this.#listener.ended();
         return;
       }
       this.#schedule(this.#probe === 0 ? sentAt + intervalMs - clock.now() : 0);
-      this.#listener.message({ ...echoed, shards: this.#advance(news) });
+      this.#listener.message({ ...echoed, shards: this.#advance(update) });
     });
   }
 
-  #advance(news: readonly SentNews[]): StreamNews[] {
-    const shards: StreamNews[] = [];
+  #advance(updates: readonly SentUpdate[]): StreamUpdate[] {
+    const shards: StreamUpdate[] = [];
     const ended = new Set(this.#served);
     this.#served = new Set();
-    for (const one of news) {
+    for (const one of updates) {
       const { shard } = one;
       if (one.ended) {
         ended.add(shard);
@@ -112,7 +112,7 @@ export class PollConnection implements NearConnection {
   }
 }
 
-function eventOf(event: SentNews["events"][number]): StreamNews["events"][number] {
+function eventOf(event: SentUpdate["events"][number]): StreamUpdate["events"][number] {
   if (event.kind !== "lost") return { soft: false, ...event };
   return { soft: false, namespace: "", sequence: event.sequence, lostAfter: event.after };
 }

@@ -108,16 +108,16 @@ export class PubSub {
   /** Passes messages on to the subscribers here. Resolves with their number. */
   deliver(messages: readonly Published[]): Promise<number> {
     const { channel: channels, pattern, shard } = this.#followers;
-    const mayBeHeard = ({ channel, isSharded }: Published): boolean =>
+    const mayHaveSubscribers = ({ channel, isSharded }: Published): boolean =>
       isSharded ? shard.has(textOf(channel)) : pattern.size > 0 || channels.has(textOf(channel));
     let bytes = 0;
     // The bytes may be borrowed, and the delivery may have to wait.
-    const kept = messages.filter(mayBeHeard).map((one) => {
+    const retained = messages.filter(mayHaveSubscribers).map((one) => {
       bytes += nameBytes + one.channel.length + one.message.length;
       return { ...one, channel: pooledCopy(one.channel), message: pooledCopy(one.message) };
     });
-    if (kept.length === 0) return Promise.resolve(0);
-    return this.#deliveries.add(this.#delivery(kept), bytes);
+    if (retained.length === 0) return Promise.resolve(0);
+    return this.#deliveries.add(this.#delivery(retained), bytes);
   }
 
   *#delivery(messages: readonly Published[]): Delivery {
@@ -132,7 +132,7 @@ export class PubSub {
         const items = glob ? ["pmessage", glob, channel, message] : [kind, channel, message];
         // A client that subscribes again during the delivery must not get the message twice.
         for (const one of [...followers]) {
-          if (!followers.has(one) || one.kind === excluded || !mayHear(one, namespace)) continue;
+          if (!followers.has(one) || one.kind === excluded || !mayReceive(one, namespace)) continue;
           one.push({ kind: "push", items });
           receivers++;
           yield pushMicros(message.length);
@@ -158,7 +158,7 @@ export class PubSub {
     let count = this.remote.count(channel, isSharded, (user) => this.#mayRead(user, namespace));
     for (const { glob, value: followers } of this.#candidates(channel, isSharded)) {
       if (glob !== undefined && !matchesGlob(glob, channel)) continue;
-      for (const one of followers) if (mayHear(one, namespace)) count++;
+      for (const one of followers) if (mayReceive(one, namespace)) count++;
     }
     return count;
   }
@@ -200,7 +200,7 @@ export class PubSub {
   }
 }
 
-function mayHear(subscriber: Subscriber, namespace: string | undefined): boolean {
+function mayReceive(subscriber: Subscriber, namespace: string | undefined): boolean {
   return namespace === undefined || subscriber.may("read", namespace);
 }
 

@@ -1,6 +1,7 @@
 // Replicates each node's subscriber counts to the other nodes (cluster version 4). A script runs on
-// the primary of its keys and cannot wait for the network, yet its PUBLISH must say who listens.
-// Each peer has one update in flight. If that is lost, or either process is new, all is sent again.
+// the primary of its keys and cannot wait for the network, yet its PUBLISH must count the
+// subscribers. Each peer has one update in flight. If that is lost, or either process is new, all
+// is sent again.
 
 import {
   bytes,
@@ -101,7 +102,7 @@ export class RemoteSubscribers {
 
   /** The subscribers of a name on this node have changed. */
   changed(kind: ChannelKind, name: string): void {
-    this.#noteEventName(this.#eventNames, kind, name, () => this.#options.counts(kind, name));
+    this.#recordEventName(this.#eventNames, kind, name, () => this.#options.counts(kind, name));
     for (const { changed } of this.#outgoing.values()) changed[kind].add(name);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -135,7 +136,12 @@ export class RemoteSubscribers {
     }
   }
 
-  #noteEventName(names: Set<string>, kind: ChannelKind, name: string, counts: () => Counts): void {
+  #recordEventName(
+    names: Set<string>,
+    kind: ChannelKind,
+    name: string,
+    counts: () => Counts,
+  ): void {
     if (!mayMatchEvents(kind, name)) return;
     this.#events = undefined;
     if (counts().length === 0) names.delete(`${kind} ${name}`);
@@ -211,7 +217,7 @@ export class RemoteSubscribers {
     }
     for (const row of rows) {
       const name = textOf(row.name);
-      this.#noteEventName(table.eventNames, row.of, name, () => row.counts);
+      this.#recordEventName(table.eventNames, row.of, name, () => row.counts);
       if (table[row.of].delete(name)) table.bytes -= nameBytes + name.length;
       if (row.counts.length === 0 || table.bytes > tableBytesMax) continue;
       table[row.of].set(name, row.counts);

@@ -7,12 +7,12 @@ import type { Shard, ShardMap } from "../../../model/shard-map.js";
 import { slotCount } from "../../../model/slot.js";
 import { InvalidationFollower } from "../../../near/invalidation-follower.js";
 import type { StreamResponse } from "../../../near/near-stream.js";
-import type { NearNews } from "../../../near/near-table.js";
+import type { NearUpdate } from "../../../near/near-table.js";
 import { ShardPositions } from "../../../near/shard-positions.js";
 import type { Timer } from "../../../ports/timers.js";
 import { PollConnection, type PollPorts } from "./poll-connection.js";
 
-export type ShardChanges = Pick<NearNews, "events"> & {
+export type ShardChanges = Pick<NearUpdate, "events"> & {
   readonly shard: ShardId;
   /** The shard's slots on its primary, whose shard map may differ from this node's. */
   readonly hasSlot: (slot: Slot) => boolean;
@@ -57,15 +57,15 @@ export class TrackingFeed {
     this.#follower = new InvalidationFollower<Shard>({
       consumer: {
         shard: (id, slots) => positions.shard(id, slots),
-        apply: (shard, news) => {
+        apply: (shard, update) => {
           // A shard without a position starts at the end of its log.
           // ⚑ tracking-reports-gap
-          const isGap = news.gap || shard.epoch === 0;
-          positions.advance(shard, news);
+          const isGap = update.gap || shard.epoch === 0;
+          positions.advance(shard, update);
           const { lo = 0, hi = slotCount } = shard.slots ?? {};
           const hasSlot = (slot: Slot): boolean => slot >= lo && slot <= hi;
           if (isGap) this.#consumer.missed(hasSlot);
-          const { events } = news;
+          const { events } = update;
           if (events.length > 0) this.#consumer.changed({ shard: shard.id, hasSlot, events });
         },
         forgetAll: () => positions.forgetAll(),
@@ -149,10 +149,10 @@ export class TrackingFeed {
         if ((bySlot[slot] ?? unproven) < freshUntil) bySlot[slot] = freshUntil;
       }
     }
-    let least = Number.POSITIVE_INFINITY;
-    for (let slot = 0; slot < slotCount; slot++) least = Math.min(least, bySlot[slot] ?? unproven);
-    this.#allFreshUntil = least;
-    if (this.#release(least) && this.#waiting.length > 0) this.#follower.tick();
+    let min = Number.POSITIVE_INFINITY;
+    for (let slot = 0; slot < slotCount; slot++) min = Math.min(min, bySlot[slot] ?? unproven);
+    this.#allFreshUntil = min;
+    if (this.#release(min) && this.#waiting.length > 0) this.#follower.tick();
   }
 
   /** Resolves the waits that end by this time. Returns whether there were any. */

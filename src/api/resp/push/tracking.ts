@@ -12,40 +12,40 @@ import type { ShardChanges, TrackingConsumer, TrackingFeed } from "./tracking-fe
 
 export type TrackingMode = "default" | "optin" | "optout" | "bcast";
 
-/** A client that keeps values. */
+/** A client that uses client-side caching. */
 export type Tracker = {
   mode: TrackingMode;
-  /** Only with `bcast`: beginnings of keys; empty = all. Names as in {@link textOf}. */
+  /** Only with `bcast`: key prefixes; empty = all. Names as in {@link textOf}. */
   prefixes: readonly string[];
   /** Whether it is notified of changes in a namespace. */
   follows(namespace: string): boolean;
-  /** The number of the client that is told instead; 0 = this one. */
+  /** The ID of the client that is notified instead; 0 = this one. */
   redirect: number;
-  /** Whether it does not want to hear of its own changes. */
+  /** Whether notifications of its own changes are suppressed. */
   isNoLoop: boolean;
   readonly own: OwnChanges;
-  /** What its last command has changed, until it is told so: {@link Tracking.tellOwn}. */
+  /** What its last command has changed, until it is notified: {@link Tracking.notifyOwnChanges}. */
   changed: { readonly namespace: string; readonly keys: readonly Uint8Array[] }[];
-  /** The answer to the next command: CLIENT CACHING. */
+  /** The response to the next command: CLIENT CACHING. */
   caching: boolean | undefined;
   /** Whether it caches what its current command reads. */
   cachesReads: boolean;
-  /** Tells it to forget keys; null = everything. */
+  /** Sends it an invalidation of keys; null = all keys. */
   forget(keys: readonly Uint8Array[] | null): void;
 };
 
 /** The client's knowledge of a key. */
 type Reading = {
-  /** The item's version; undefined = the answer is on its way. */
+  /** The item's version; undefined = the response is in flight. */
   version: Sequence | undefined;
-  /** The last change that was heard of meanwhile. */
+  /** The last change received meanwhile. */
   changedAt: number;
   /** The step of time in which the item expires; undefined = it does not. */
   due: number | undefined;
 };
 
-/** The answer to a step of a client that keeps values. */
-export type StepNews = {
+/** The response to a step of a tracking client. */
+export type StepUpdate = {
   /** The record of the step, or the last one that it reveals. */
   readonly record: ShardRecord;
   readonly isChanged: boolean;
@@ -54,13 +54,13 @@ export type StepNews = {
 
 type ItemName = { readonly namespace: string; readonly key: string };
 
-const keysMost = 1_000_000;
+const keysMax = 1_000_000;
 /** Expiries are noticed in steps of this many milliseconds. */
 const stepMs = 100;
 
 export class Tracking {
-  /** Keys that are remembered for clients. Beyond that, the oldest are forgotten, and told so. */
-  #keysMax = keysMost;
+  /** Keys that are remembered for clients. Beyond that, the oldest are dropped and invalidated. */
+  #keysMax = keysMax;
   readonly #slots: OneSlots;
   readonly #feed: TrackingFeed;
   readonly #trackers = new Set<Tracker>();
@@ -72,7 +72,7 @@ export class Tracking {
   /** How often the feed has reported changes. */
   #changes = 0;
   #timer: NodeJS.Timeout | undefined;
-  /** Those that are told to forget everything at the end of this turn, once. */
+  /** Clients that get one full invalidation at the end of this turn. */
   readonly #clearing = new Set<Tracker>();
 
   constructor(slots: OneSlots, feed: (consumer: TrackingConsumer) => TrackingFeed) {
@@ -89,7 +89,7 @@ export class Tracking {
     });
   }
 
-  /** The counts that INFO tells. */
+  /** The counts that INFO reports. */
   counts(): { clients: number; keys: number; items: number; prefixes: number } {
     let items = 0;
     for (const readers of this.#readers.values()) items += readers.size;
@@ -104,17 +104,17 @@ export class Tracking {
   }
 
   /** 0 = as many as possible. */
-  set keysMax(most: number) {
-    this.#keysMax = most > 0 ? Math.min(most, keysMost) : keysMost;
-    this.#bound();
+  set keysMax(max: number) {
+    this.#keysMax = max > 0 ? Math.min(max, keysMax) : keysMax;
+    this.#enforceLimit();
   }
 
-  /** Resolves when all clients have been told of the changes until now. */
+  /** Resolves when all clients have been notified of the changes until now. */
   async caughtUp(): Promise<void> {
     if (this.#trackers.size > 0) await this.#feed.caughtUp();
   }
 
-  /** Resolves when the client is told of all changes from now on, and of none before. */
+  /** Resolves when the client is notified of all changes from now on, and of none before. */
   async begin(tracker: Tracker): Promise<void> {
     this.#feed.start();
     this.#beginning.add(tracker);
@@ -139,37 +139,37 @@ export class Tracking {
 
   /**
    * Call it before a client's step is sent, and the result when the reply has its place in the
-   * client's queue; without an answer if it failed.
+   * client's queue; without a response if it failed.
    * @param read the keys that the step names; undefined = the client caches nothing of it
    */
   sends(
     tracker: Tracker,
     namespace: string,
     read: readonly Uint8Array[] | undefined,
-  ): (answer?: StepNews) => void {
+  ): (response?: StepUpdate) => void {
     const changesBefore = this.#changes;
     const names = (read ?? []).map((key) => trackedName(namespace, textOf(key)));
-    if (tracker.mode !== "bcast") for (const name of names) this.#note(tracker, name);
+    if (tracker.mode !== "bcast") for (const name of names) this.#record(tracker, name);
     const ended = knowsOwnChanges(tracker) ? tracker.own.begin() : undefined;
-    return (answer) => {
+    return (response) => {
       const keeps = new Set(names);
-      for (const one of answer?.seen ?? []) {
+      for (const one of response?.seen ?? []) {
         const name = trackedName(namespace, textOf(one.key));
         // ⚑ tracking-follows-execution
         const isRead = one.isRead && read !== undefined;
         if (isRead) {
           // Nothing has watched a key whose name a script computed.
           const mayBeMissed = !keeps.delete(name) && tracker.mode !== "bcast";
-          if (mayBeMissed) this.#note(tracker, name);
-          // `tellOwn` would notify the client before it has cached the reply.
-          const isOverwritten = answer?.isChanged && one.version === 0 && !tracker.isNoLoop;
+          if (mayBeMissed) this.#record(tracker, name);
+          // `notifyOwnChanges` would notify the client before it has cached the reply.
+          const isOverwritten = response?.isChanged && one.version === 0 && !tracker.isNoLoop;
           const isStale = isOverwritten || (mayBeMissed && this.#changes !== changesBefore);
-          this.#keep(tracker, name, one, isStale ? undefined : answer?.record);
+          this.#keep(tracker, name, one, isStale ? undefined : response?.record);
         }
-        // Followers of beginnings hear of changes, but not of expiry. A client that is not told of
-        // its own writes may keep the values that it has written.
+        // Clients that track prefixes are notified of changes, but not of expiry. A client that is
+        // not notified of its own writes may cache the values that it has written.
         const isHeld = tracker.mode === "bcast" && (isRead || tracker.isNoLoop);
-        if (isHeld && one.ttlMs >= 0) this.#note(tracker, name, 0 as Sequence);
+        if (isHeld && one.ttlMs >= 0) this.#record(tracker, name, 0 as Sequence);
         this.#expireLater(tracker, name, one.ttlMs);
       }
       // Keys that it has not read after all need no notice, unless it has them from before.
@@ -177,18 +177,18 @@ export class Tracking {
         const reading = this.#readers.get(name)?.get(tracker);
         if (reading?.version === undefined) this.#leave(tracker, name);
       }
-      ended?.(answer?.isChanged === true ? answer.record : undefined);
+      ended?.(response?.isChanged === true ? response.record : undefined);
     };
   }
 
   /**
-   * Tells a client to forget what it has just changed itself, before it gets the reply. The news
-   * that all others wait for would come later, and it would read the old value meanwhile.
+   * Invalidates a client's own changes before it gets the reply. The regular invalidation would
+   * arrive later, and it would read the old value meanwhile.
    */
-  tellOwn(tracker: Tracker): void {
+  notifyOwnChanges(tracker: Tracker): void {
     for (const { namespace, keys } of tracker.changed.splice(0)) {
       if (tracker.mode === "bcast") {
-        tellOfBeginnings(
+        notifyPrefixes(
           tracker,
           keys.map((key) => ({ name: textOf(key), key })),
         );
@@ -208,7 +208,7 @@ export class Tracking {
     const version = (seen.isNew ? (record?.sequence ?? 0) : seen.version) as Sequence;
     const isKnown =
       tracker.mode === "bcast" || (reading?.changedAt ?? Number.POSITIVE_INFINITY) <= version;
-    // Later changes of this key would not be heard, or one was heard already.
+    // Later changes of this key would be missed, or one has already arrived.
     const slot = this.#slots.slotsOf(itemNameOf(name).namespace)(seen.key);
     if (record === undefined || !isKnown || !this.#feed.covers(slot)) {
       this.#leave(tracker, name);
@@ -218,7 +218,7 @@ export class Tracking {
     else if (reading !== undefined) reading.version ??= version;
   }
 
-  /** A client that keeps the key is told when it expires. */
+  /** A client that caches the key is notified when it expires. */
   #expireLater(tracker: Tracker, name: string, ttlMs: number): void {
     const reading = this.#readers.get(name)?.get(tracker);
     if (reading === undefined) return;
@@ -234,16 +234,16 @@ export class Tracking {
     if (readers?.size === 0) this.#readers.delete(name);
   }
 
-  #note(tracker: Tracker, name: string, version?: Sequence): void {
+  #record(tracker: Tracker, name: string, version?: Sequence): void {
     // Commands still run after their client has disconnected.
     if (!this.#trackers.has(tracker)) return;
     const readers = this.#readers.get(name) ?? new Map<Tracker, Reading>();
     this.#readers.set(name, readers);
     if (!readers.has(tracker)) readers.set(tracker, { version, changedAt: 0, due: undefined });
-    this.#bound();
+    this.#enforceLimit();
   }
 
-  #bound(): void {
+  #enforceLimit(): void {
     for (const oldest of this.#readers.keys()) {
       if (this.#readers.size <= this.#keysMax) return;
       this.#forget(oldest);
@@ -262,27 +262,31 @@ export class Tracking {
         this.#forget(trackedName(event.namespace, name), changed.at(-1)?.record);
       } else if (event.kind === "namespace") this.#forgetAll(event.namespace);
       else if (event.kind === "lost") this.#forgetSlots(hasSlot);
-      // Nobody here knows which keys have the tag.
+      // This node does not know which keys have the tag.
       else this.#forgetSlots(hasSlot, event.namespace);
     }
     if (changed.length === 0) return;
     for (const tracker of this.#trackers)
-      if (tracker.mode === "bcast") tellFollower(tracker, changed);
+      if (tracker.mode === "bcast") notifyFollower(tracker, changed);
   }
 
   /**
-   * Tells its readers to forget a key, if they have it as it was before a change.
+   * Invalidates a key for the readers that cached it before a change.
    * @param change the record of the change; absent = the key must be forgotten in any case
    */
   #forget(name: string, change?: ShardRecord): void {
     for (const tracker of [...(this.#readers.get(name)?.keys() ?? [])]) {
-      const tell = (): void => this.#tellReader(tracker, name, change?.sequence);
-      if (change !== undefined && tracker.isNoLoop) tracker.own.hear(change, tell);
-      else tell();
+      const notify = (): void => this.#notifyReader(tracker, name, change?.sequence);
+      if (change !== undefined && tracker.isNoLoop) tracker.own.onRecord(change, notify);
+      else notify();
     }
   }
 
-  #tellReader(tracker: Tracker, name: string, changedAt: number = Number.POSITIVE_INFINITY): void {
+  #notifyReader(
+    tracker: Tracker,
+    name: string,
+    changedAt: number = Number.POSITIVE_INFINITY,
+  ): void {
     const reading = this.#readers.get(name)?.get(tracker);
     if (reading === undefined) return;
     if (reading.version === undefined) {
@@ -291,13 +295,13 @@ export class Tracking {
     }
     if (reading.version >= changedAt) return;
     this.#leave(tracker, name);
-    // Those that follow beginnings of keys hear of changes in another way.
+    // Clients that track prefixes are notified separately.
     if (tracker.mode === "bcast" && changedAt !== Number.POSITIVE_INFINITY) return;
     const { namespace, key } = itemNameOf(name);
     if (tracker.follows(namespace)) tracker.forget([bytesOf(key)]);
   }
 
-  /** Tells everybody to forget everything, as Redis does after FLUSHDB. */
+  /** Invalidates all keys for all clients, as Redis does after FLUSHDB. */
   #forgetAll(namespace: string): void {
     const notified = new Set([...this.#trackers].filter((tracker) => tracker.follows(namespace)));
     for (const [name, readers] of this.#readers) {
@@ -325,7 +329,7 @@ export class Tracking {
     }
   }
 
-  /** One message is enough for all shards that are heard of in this turn. */
+  /** One message covers all shards reported in this turn. */
   #clear(tracker: Tracker): void {
     if (this.#clearing.size === 0) {
       queueMicrotask(() => {
@@ -344,7 +348,7 @@ export class Tracking {
       this.#expiring.delete(step);
       for (const name of due) {
         for (const [tracker, reading] of [...(this.#readers.get(name) ?? [])]) {
-          if (reading.due === step) this.#tellReader(tracker, name);
+          if (reading.due === step) this.#notifyReader(tracker, name);
         }
       }
     }
@@ -358,7 +362,7 @@ export function applyCaching(tracker: Tracker): void {
     mode === "optin" ? caching === true : mode !== "optout" || caching !== false;
 }
 
-/** The message that tells a client what to forget. */
+/** The invalidation message for a client. */
 export function invalidation(keys: readonly Uint8Array[] | null): Reply {
   return { kind: "push", items: ["invalidate", keys] };
 }
@@ -371,8 +375,8 @@ type ChangedKey = {
   readonly record: ShardRecord;
 };
 
-/** Tells a client of changed keys: one message for each beginning that it follows. */
-function tellOfBeginnings(
+/** Notifies a client of changed keys: one message for each prefix that it tracks. */
+function notifyPrefixes(
   { prefixes, forget }: Tracker,
   keys: readonly Pick<ChangedKey, "name" | "key">[],
 ): void {
@@ -383,11 +387,11 @@ function tellOfBeginnings(
   }
 }
 
-function tellFollower(tracker: Tracker, all: readonly ChangedKey[]): void {
+function notifyFollower(tracker: Tracker, all: readonly ChangedKey[]): void {
   const changed = all.filter(({ namespace }) => tracker.follows(namespace));
-  // Without writes of its own, one message for each beginning is enough.
+  // Without writes of its own, one message for each prefix is enough.
   if (tracker.own.isEmpty) {
-    tellOfBeginnings(tracker, changed);
+    notifyPrefixes(tracker, changed);
     return;
   }
   const byRecord = new Map<number, ChangedKey[]>();
@@ -398,13 +402,13 @@ function tellFollower(tracker: Tracker, all: readonly ChangedKey[]): void {
   }
   for (const together of byRecord.values()) {
     const record = together[0]?.record;
-    if (record !== undefined) tracker.own.hear(record, () => tellOfBeginnings(tracker, together));
+    if (record !== undefined) tracker.own.onRecord(record, () => notifyPrefixes(tracker, together));
   }
 }
 
 /**
- * Whether the news of its own writes must not reach a client: it does not want them, or it follows
- * beginnings and is told with the reply, and would hear them twice.
+ * Whether to suppress invalidations for a client's own writes: it opted out, or it tracks prefixes
+ * and already receives them with the reply.
  */
 export function knowsOwnChanges({ isNoLoop, mode }: Tracker): boolean {
   return isNoLoop || mode === "bcast";

@@ -3,7 +3,7 @@
 import { limits } from "../../../model/limits.js";
 
 /**
- * How many of the shards or copies that are left go at once. Each waits for the work of its whole
+ * How many of the shards or replicas that are left go at once. Each waits for the work of its whole
  * group, so groups are small; but they grow with what is left, since the node has little time.
  */
 export function groupOf(left: number): number {

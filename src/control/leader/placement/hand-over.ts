@@ -26,13 +26,13 @@ import {
   splitsByShard,
 } from "../../state/operation.js";
 import { primaryCounts } from "../candidates.js";
-import type { ProposalBook } from "../proposals.js";
+import type { ProposalTracker } from "../proposals.js";
 import { Failback } from "../regions/failback.js";
 import type { LeaderView, RosterEntry } from "../roster.js";
 import { groupOf } from "./departures.js";
 
 /** A hand-over without a release after this time is given up. */
-const handOverPatienceMs: Duration = 3000;
+const handOverTimeoutMs: Duration = 3000;
 /** How long a shard is left alone after its hand-over was given up. */
 const handOverPauseMs: Duration = 1000;
 
@@ -64,9 +64,9 @@ type Beginning = {
 
 /** The hand-overs of one leadership. */
 export class HandOvers {
-  readonly #homecoming = new Failback();
+  readonly #failback = new Failback();
   readonly #firstSeen = new Map<number, Instant>();
-  readonly #askedAt = new Map<number, Instant>();
+  readonly #requestedAt = new Map<number, Instant>();
   readonly #pausedUntil = new Map<ShardId, Instant>();
   /** Nodes that are still handing shards over, by the last plan. */
   #giving: ReadonlySet<NodeId> = new Set();
@@ -82,7 +82,7 @@ export class HandOvers {
   /** Proposes what is due and returns the requests to send. */
   plan(
     cluster: LeaderView,
-    book: ProposalBook,
+    proposals: ProposalTracker,
   ): readonly { readonly to: NodeId; readonly message: ReleaseRequest }[] {
     const findings: Findings = {
       begin: new Map(),
@@ -92,13 +92,13 @@ export class HandOvers {
       requests: new Map(),
     };
     const load = primariesByNode(cluster);
-    const releasing = releasesByNode(cluster, book);
+    const releasing = releasesByNode(cluster, proposals);
     const led = primaryCounts(cluster.state.shards);
     const moves = movesByShard(cluster.state.underWay);
     const splits = splitsByShard(cluster.state.underWay);
-    const home = this.#homecoming.region(cluster);
+    const home = this.#failback.region(cluster);
     for (const shard of cluster.state.shards) {
-      if (book.isShardBusy(shard.id)) continue;
+      if (proposals.isShardBusy(shard.id)) continue;
       const primary = cluster.roster.current(shard.primary);
       if (primary?.live !== true) continue;
       const operation = handOverOf(cluster.state.operations, shard);
@@ -119,7 +119,7 @@ export class HandOvers {
         .filter(({ record }) => (releasing.get(record.id) ?? 0) > 0 || isAsked(record, led))
         .map(({ record }) => record.id),
     );
-    propose(findings, book);
+    propose(findings, proposals);
     return [...findings.requests].map(([to, items]) => ({
       to,
       message: { kind: "release-request", items },
@@ -142,10 +142,10 @@ export class HandOvers {
     const released = releaseOf(shard, id, primary);
     const inSync = hasMember(shard.inSync, to);
     const ready = inSync && roster.isLive(to);
-    const patience = ready ? handOverPatienceMs : state.settings.leaseMs;
+    const timeouts = ready ? handOverTimeoutMs : state.settings.leaseMs;
     // ⚑ hand-over-ends
-    const isHopeless = !inSync || time.hasCome(after(since, patience));
-    // Shards that pause for a merge go on together; see merging.ts.
+    const cannotSucceed = !inSync || time.hasCome(after(since, timeouts));
+    // Shards that pause for a merge continue together; see merging.ts.
     const isMerged = sameMember(to, shard.primary) && mergeOf(state.underWay) !== undefined;
     if (ready && released !== undefined && !isMerged) {
       const { lastSequence } = released;
@@ -154,13 +154,13 @@ export class HandOvers {
       else findings.transfer.push({ expect, to, lastSequence });
       return true;
     }
-    if (isHopeless) {
+    if (cannotSucceed) {
       findings.abort.push({ expect });
       this.#pausedUntil.set(shard.id, after(time.now, handOverPauseMs));
       return true;
     }
-    if (time.hasCome(after(this.#askedAt.get(id) ?? longAgo, state.settings.heartbeatMs))) {
-      this.#askedAt.set(id, time.now);
+    if (time.hasCome(after(this.#requestedAt.get(id) ?? longAgo, state.settings.heartbeatMs))) {
+      this.#requestedAt.set(id, time.now);
       const requests = findings.requests.get(primary.record.id) ?? [];
       requests.push({ shard: shard.id, epoch: shard.epoch, operation: id, to });
       findings.requests.set(primary.record.id, requests);
@@ -213,7 +213,7 @@ export class HandOvers {
     for (const id of this.#firstSeen.keys()) {
       if (state.operations.get(id)?.phase === "releasing") continue;
       this.#firstSeen.delete(id);
-      this.#askedAt.delete(id);
+      this.#requestedAt.delete(id);
     }
     for (const [shard, until] of this.#pausedUntil) {
       if (time.now >= until) this.#pausedUntil.delete(shard);
@@ -221,7 +221,7 @@ export class HandOvers {
   }
 }
 
-/** Only while no copy is being filled: it would have to begin again. */
+/** Only while no replica is being filled: it would have to begin again. */
 function mayBeSplit(
   shard: Shard,
   split: SplitOperation | undefined,
@@ -230,19 +230,20 @@ function mayBeSplit(
   return split !== undefined && move?.phase !== "moving" && shard.joining.length === 0;
 }
 
-function propose({ begin, transfer, split, abort }: Findings, book: ProposalBook): void {
+function propose({ begin, transfer, split, abort }: Findings, proposals: ProposalTracker): void {
   const scope = (items: readonly { readonly expect: ShardExpectation }[]) => ({
     shards: items.map(({ expect }) => expect.shard),
     nodes: [],
   });
-  if (transfer.length > 0) book.propose({ kind: "transfer", items: transfer }, scope(transfer));
-  for (const one of split) book.propose({ kind: "split", ...one }, scope([one]));
+  if (transfer.length > 0)
+    proposals.propose({ kind: "transfer", items: transfer }, scope(transfer));
+  for (const one of split) proposals.propose({ kind: "split", ...one }, scope([one]));
   for (const [reason, items] of begin) {
-    book.propose({ kind: "begin-hand-over", items, reason }, scope(items));
+    proposals.propose({ kind: "begin-hand-over", items, reason }, scope(items));
   }
   if (abort.length > 0) {
     const reason = "the target is down or out of sync, or the release timed out";
-    book.propose({ kind: "abort-hand-over", items: abort, reason }, scope(abort));
+    proposals.propose({ kind: "abort-hand-over", items: abort, reason }, scope(abort));
   }
 }
 
@@ -259,13 +260,13 @@ function successorOfMove(
   return isSuccessor ? move.to : undefined;
 }
 
-function releasesByNode({ state }: LeaderView, book: ProposalBook): Map<NodeId, number> {
+function releasesByNode({ state }: LeaderView, proposals: ProposalTracker): Map<NodeId, number> {
   const counts = new Map<NodeId, number>();
   for (const shard of state.shards) {
     const node = shard.primary?.node;
     const isBegun = handOverOf(state.operations, shard) !== undefined;
     // What is proposed for the shard now begins its hand-over, or ends it.
-    if (node === undefined || isBegun === book.isShardBusy(shard.id)) continue;
+    if (node === undefined || isBegun === proposals.isShardBusy(shard.id)) continue;
     counts.set(node, (counts.get(node) ?? 0) + 1);
   }
   return counts;

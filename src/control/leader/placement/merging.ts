@@ -10,7 +10,7 @@ import {
   sameMember,
 } from "../../../model/shard-map.js";
 import type { Command, MergeShards, MoveItem } from "../../commands/command.js";
-import { mergeObstacle } from "../../commands/merges.js";
+import { mergeBlocker } from "../../commands/merges.js";
 import {
   type MergeOperation,
   mergeOf,
@@ -18,16 +18,16 @@ import {
   pausedBy,
   pauseOf,
 } from "../../state/operation.js";
-import type { ProposalBook } from "../proposals.js";
+import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 import { releaseOf } from "./hand-over.js";
 
 /** A merge is given up when so much time has passed in which none of its shards was moved. */
-const mergePatienceMs: Duration = 10_000;
+const mergeTimeoutMs: Duration = 10_000;
 /** How long the shards serve before they pause once more. */
-const restMs: Duration = 1000;
-/** It is also given up after so many moves for each copy: something undoes them. */
-const movesPerCopyMax = 4;
+const cooldownMs: Duration = 1000;
+/** It is also given up after this many moves for each replica: something undoes them. */
+const movesPerReplicaMax = 4;
 
 type Attempt = { readonly id: number; moves: number; movedAt: Instant; pausedAt?: Instant };
 
@@ -35,15 +35,15 @@ type Attempt = { readonly id: number; moves: number; movedAt: Instant; pausedAt?
 export class Merging {
   #attempt: Attempt | undefined;
 
-  /** Proposes the next step of the merge that is under way. */
-  plan(cluster: LeaderView, book: ProposalBook): void {
+  /** Proposes the next step of the merge that is in progress. */
+  plan(cluster: LeaderView, proposals: ProposalTracker): void {
     const { shards, underWay } = cluster.state;
     const merge = mergeOf(underWay);
     if (merge === undefined) return;
     const paused = pausedBy(merge, shards);
-    if (paused.some(({ id }) => book.isShardBusy(id))) return;
+    if (paused.some(({ id }) => proposals.isShardBusy(id))) return;
     const command = this.#next(merge, paused, cluster);
-    if (command !== undefined) book.propose(command, { shards: paused.map(idOf), nodes: [] });
+    if (command !== undefined) proposals.propose(command, { shards: paused.map(idOf), nodes: [] });
   }
 
   #next(merge: MergeOperation, shards: readonly Shard[], cluster: LeaderView): Command | undefined {
@@ -54,31 +54,31 @@ export class Merging {
     const pausing = shards.filter((shard) => pauseOf(state.underWay, shard) !== undefined);
     const isFit = (member: Member) => roster.active.some((one) => sameMember(one.member, member));
     const isAble = shards.every(({ inSync }) => inSync.every(isFit));
-    const obstacle = mergeObstacle(state, merge) ?? (isAble ? undefined : "a node is not ready");
+    const blocker = mergeBlocker(state, merge) ?? (isAble ? undefined : "a node is not ready");
     if (pausing.length > 0) {
       attempt.pausedAt = time.now;
-      const isWhole = obstacle === undefined && pausing.length === shards.length;
-      return isWhole ? mergeOfReleased(shards, cluster) : abortOf(pausing, obstacle, cluster);
+      const isWhole = blocker === undefined && pausing.length === shards.length;
+      return isWhole ? mergeOfReleased(shards, cluster) : abortOf(pausing, blocker, cluster);
     }
     const moves = movesByShard(state.underWay);
     if (shards.some((shard) => moves.has(shard.id))) {
       attempt.movedAt = time.now;
       return undefined;
     }
-    const isFutile = attempt.moves > movesPerCopyMax * state.settings.copies;
-    if (isFutile || time.hasCome(after(attempt.movedAt, mergePatienceMs))) {
-      return { kind: "cancel-operation", id, reason: obstacle ?? "the shards were not released" };
+    const isFutile = attempt.moves > movesPerReplicaMax * state.settings.copies;
+    if (isFutile || time.hasCome(after(attempt.movedAt, mergeTimeoutMs))) {
+      return { kind: "cancel-operation", id, reason: blocker ?? "the shards were not released" };
     }
     if (!isAble || shards.some(({ pendingOp }) => pendingOp !== undefined)) return undefined;
     const reason = `operation ${id} merges it`;
-    if (obstacle !== undefined) {
+    if (blocker !== undefined) {
       const items = nextMove(shards, cluster);
       if (items.length === 0) return undefined;
       attempt.moves++;
       return { kind: "begin-moves", items, together: false, parent: id, reason };
     }
     const { pausedAt } = attempt;
-    if (pausedAt !== undefined && !time.hasCome(after(pausedAt, restMs))) return undefined;
+    if (pausedAt !== undefined && !time.hasCome(after(pausedAt, cooldownMs))) return undefined;
     const items = shards.flatMap((shard) => {
       return shard.primary === undefined
         ? []
@@ -108,16 +108,16 @@ function mergeOfReleased(shards: readonly Shard[], { roster }: LeaderView): Comm
 /** No shard pauses for others that will not follow. One without a primary is left to a failover. */
 function abortOf(
   pausing: readonly Shard[],
-  obstacle: string | undefined,
+  blocker: string | undefined,
   { roster }: LeaderView,
 ): Command | undefined {
   const served = pausing.filter((shard) => roster.isServed(shard));
   if (served.length === 0) return undefined;
   const items = served.map((shard) => ({ expect: expectationOf(shard) }));
-  return { kind: "abort-hand-over", items, reason: obstacle ?? "another shard did not pause" };
+  return { kind: "abort-hand-over", items, reason: blocker ?? "another shard did not pause" };
 }
 
-/** The next move of the second shard towards the first: its copies, then the primary's role. */
+/** The next move of the second shard towards the first: its replicas, then the primary's role. */
 function nextMove([shard, other]: readonly Shard[], { state }: LeaderView): readonly MoveItem[] {
   if (shard?.primary === undefined || other?.primary === undefined) return [];
   const regionOf = ({ node }: Member) => state.nodes.get(node)?.region;

@@ -8,7 +8,7 @@ import type { LeaderView } from "../roster.js";
 /** One move at a time for this many nodes: the others serve the clients. */
 const nodesPerMove = 4;
 /** A move is followed by a pause as long as the move itself, but at most this long. */
-const restMsMax: Duration = 250;
+const pauseMsMax: Duration = 250;
 
 /** The pace of the moves during one leadership. */
 export class MovePace {
@@ -28,7 +28,7 @@ export class MovePace {
         what === "copy" &&
         parent !== 0 &&
         !slow.has(shard) &&
-        // A target that is away or resting takes over nothing for an unknown time.
+        // A target that is down or temporarily drained takes over nothing for an unknown time.
         hasMember(active, to),
     );
     return this.#pace.room(
@@ -38,26 +38,26 @@ export class MovePace {
   }
 }
 
-/** The pace of any transfers that are told apart by a number. */
+/** Paces transfers that are identified by a number. */
 export class Pace {
-  /** Since when a transfer has been under way. */
+  /** Since when a transfer has been in progress. */
   #began: ReadonlyMap<number, Instant> = new Map();
-  #restsUntil: readonly Instant[] = [];
+  #pausedUntil: readonly Instant[] = [];
 
-  /** How many more may begin now, beside those that are under way. */
+  /** How many more may begin now, beside those that are in progress. */
   room(underWay: readonly number[], { roster, time }: LeaderView): number {
     const began = new Map(underWay.map((id) => [id, this.#began.get(id) ?? time.now]));
-    const rests = [...this.#began]
+    const pauses = [...this.#began]
       .filter(([id]) => !began.has(id))
-      .map(([, since]) => after(time.now, Math.min(time.now - since, restMsMax)));
-    this.#restsUntil = [...this.#restsUntil, ...rests].filter((until) => !time.hasCome(until));
+      .map(([, since]) => after(time.now, Math.min(time.now - since, pauseMsMax)));
+    this.#pausedUntil = [...this.#pausedUntil, ...pauses].filter((until) => !time.hasCome(until));
     this.#began = began;
     const atOnce = Math.max(1, Math.floor(roster.active.length / nodesPerMove));
-    return atOnce - underWay.length - this.#restsUntil.length;
+    return atOnce - underWay.length - this.#pausedUntil.length;
   }
 }
 
-/** Whether the move only has to drop the old copy, which costs nothing. */
+/** Whether the move only has to drop the old replica, which costs nothing. */
 export function hasArrived(shard: Shard | undefined, from: Member, to: Member): boolean {
   return shard !== undefined && hasMember(shard.inSync, to) && !sameMember(shard.primary, from);
 }

@@ -6,19 +6,19 @@ import { after, type Instant } from "../../../base/time.js";
 import type { NodeId, ShardId } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import {
-  copiesOf,
   expectationOf,
   hasMember,
   type Member,
+  replicasOf,
   type Shard,
 } from "../../../model/shard-map.js";
 import type { ChangeCopies, MoveItem } from "../../commands/command.js";
 import { type DrainRecord, type MoveRecord, movesByShard } from "../../state/operation.js";
 import { isActive } from "../../state/registry.js";
-import type { ProposalBook } from "../proposals.js";
+import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
-import { planCopies } from "./copy-plans.js";
 import { hasArrived, MovePace } from "./move-pace.js";
+import { planReplicas } from "./replica-plans.js";
 
 /** Only one entry with joins at a time. */
 const topic = "joins of moves";
@@ -29,26 +29,26 @@ export class MoveSchedule {
   readonly #awaySince = new Map<number, Instant>();
   readonly #pace = new MovePace();
 
-  plan(cluster: LeaderView, book: ProposalBook): void {
+  plan(cluster: LeaderView, proposals: ProposalTracker): void {
     const { underWay } = cluster.state;
     const moves = movesByShard(underWay);
     for (const id of this.#awaySince.keys()) if (!underWay.has(id)) this.#awaySince.delete(id);
     const all = [...moves.values()];
     const room = this.#pace.room(all, cluster);
     if (all.length > 0) {
-      joinTargets(all, room, cluster, book);
-      this.#giveUp(all, cluster, book);
+      joinTargets(all, room, cluster, proposals);
+      this.#giveUp(all, cluster, proposals);
     }
     for (const operation of underWay.values()) {
-      if (operation.kind === "drain") empty(operation, moves, cluster, book);
+      if (operation.kind === "drain") empty(operation, moves, cluster, proposals);
     }
   }
 
-  /** Gives up moves whose target has been away as long as lost copies are awaited. */
+  /** Gives up moves whose target has been away as long as lost replicas are awaited. */
   #giveUp(
     moves: readonly MoveRecord[],
     { state, roster, time }: LeaderView,
-    book: ProposalBook,
+    proposals: ProposalTracker,
   ): void {
     for (const { id, shard, to } of moves) {
       if (roster.isLive(to)) {
@@ -57,11 +57,11 @@ export class MoveSchedule {
       }
       const since = this.#awaySince.get(id) ?? time.now;
       this.#awaySince.set(id, since);
-      const patience = state.settings.leaseMs + state.settings.restoreAfterMs;
+      const timeout = state.settings.leaseMs + state.settings.restoreAfterMs;
       // ⚑ dead-target-given-up
-      if (!time.hasCome(after(since, patience)) || book.isShardBusy(shard)) continue;
+      if (!time.hasCome(after(since, timeout)) || proposals.isShardBusy(shard)) continue;
       const reason = `${to.node} is unreachable`;
-      book.propose({ kind: "cancel-operation", id, reason }, { shards: [shard], nodes: [] });
+      proposals.propose({ kind: "cancel-operation", id, reason }, { shards: [shard], nodes: [] });
     }
   }
 }
@@ -74,11 +74,11 @@ function joinTargets(
   moves: readonly MoveRecord[],
   room: number,
   cluster: LeaderView,
-  book: ProposalBook,
+  proposals: ProposalTracker,
 ): void {
   const { state, roster, slow } = cluster;
   // The joins proposed a moment ago are not yet counted among the transfers.
-  if (book.isTopicBusy(topic)) return;
+  if (proposals.isTopicBusy(topic)) return;
   const queued = inTurn(
     moves.filter(
       ({ phase, what, parent }) =>
@@ -93,7 +93,8 @@ function joinTargets(
   for (const { shard: id, to, parent } of queued) {
     const shard = state.shards[id];
     if (shard?.primary === undefined || shard.pendingOp !== undefined) continue;
-    if (book.isShardBusy(id) || !roster.isServed(shard) || !isActive(state.nodes, to)) continue;
+    if (proposals.isShardBusy(id) || !roster.isServed(shard) || !isActive(state.nodes, to))
+      continue;
     if (!roster.isLive(to)) continue;
     const ends = [to.node, shard.primary.node];
     if (!ends.every((node) => busy.hasRoom(node, parent === 0))) continue;
@@ -103,13 +104,13 @@ function joinTargets(
   }
   if (items.length === 0) return;
   const shards = items.map(({ expect }) => expect.shard);
-  book.propose({ kind: "change-copies", items }, { shards, nodes: [], topic });
+  proposals.propose({ kind: "change-copies", items }, { shards, nodes: [], topic });
 }
 
 /**
  * The order of moves. Moves of a rebalance come after those that a drain needs: its own, and any
- * other move of a shard with a copy on the drained node. Last come moves to a node where another
- * copy has long failed to arrive: it may have no room.
+ * other move of a shard with a replica on the drained node. Last come moves to a node where another
+ * replica has long failed to arrive: it may have no room.
  */
 function inTurn(moves: readonly MoveRecord[], { state, slow }: LeaderView): readonly MoveRecord[] {
   const full = new Set(
@@ -120,7 +121,7 @@ function inTurn(moves: readonly MoveRecord[], { state, slow }: LeaderView): read
     const shard = state.shards[id];
     return (
       state.underWay.get(parent)?.kind !== "rebalance" ||
-      (shard !== undefined && copiesOf(shard).some(isDrained))
+      (shard !== undefined && replicasOf(shard).some(isDrained))
     );
   };
   const rank = (move: MoveRecord): number =>
@@ -129,8 +130,8 @@ function inTurn(moves: readonly MoveRecord[], { state, slow }: LeaderView): read
 }
 
 /**
- * How many copies each node sends or receives in full, or still has to hand over for a move: for a
- * small shard, a hand-over takes as long as the transfer.
+ * How many replicas each node sends or receives in full, or still has to hand over for a move: for
+ * a small shard, a hand-over takes as long as the transfer.
  */
 class Transfers {
   readonly #all = new Map<NodeId, number>();
@@ -141,7 +142,7 @@ class Transfers {
     if (isFill) this.#fills.set(node, (this.#fills.get(node) ?? 0) + 1);
   }
 
-  /** @param isAsked whether somebody waits for the very move that is to begin */
+  /** @param isAsked whether an operator waits for the move that is to begin */
   hasRoom(node: NodeId, isAsked: boolean): boolean {
     const all = this.#all.get(node) ?? 0;
     if (!isAsked) return all < limits.transfersPerNodeMax;
@@ -172,36 +173,36 @@ function transfersOf(
   return transfers;
 }
 
-/** Requests moves of the copies that a draining node still holds. */
+/** Requests moves of the replicas that a draining node still holds. */
 function empty(
   { id: parent, node }: DrainRecord,
   moves: ReadonlyMap<ShardId, MoveRecord>,
   { state, roster }: LeaderView,
-  book: ProposalBook,
+  proposals: ProposalTracker,
 ): void {
   const held = state.shards.filter(
     (shard) =>
       !moves.has(shard.id) &&
-      !book.isShardBusy(shard.id) &&
+      !proposals.isShardBusy(shard.id) &&
       roster.isServed(shard) &&
-      copiesOf(shard).some(
+      replicasOf(shard).some(
         (member) =>
           member.node === node && (roster.isLive(member) || hasMember(shard.inSync, member)),
       ),
   );
   if (held.length === 0) return;
   const leaving = [...state.nodes.values()].filter((one) => one.state !== "ACTIVE");
-  const plans = planCopies(state, held, new Set(leaving.map((one) => one.id)));
+  const plans = planReplicas(state, held, new Set(leaving.map((one) => one.id)));
   const items: MoveItem[] = [];
   for (const { shard, join } of plans) {
-    const from = copiesOf(shard).find((member) => member.node === node);
+    const from = replicasOf(shard).find((member) => member.node === node);
     const to = join.find((member) => roster.isLive(member));
     if (from !== undefined && to !== undefined) items.push({ shard: shard.id, from, to });
   }
   if (items.length === 0) return;
   const shards = items.map(({ shard }) => shard);
   const reason = `${node} is draining`;
-  book.propose(
+  proposals.propose(
     { kind: "begin-moves", items, together: false, parent, reason },
     { shards, nodes: [] },
   );

@@ -9,16 +9,16 @@ import type { Shard } from "../../../model/shard-map.js";
 import { slotCount } from "../../../model/slot.js";
 import { holdsItems } from "../../state/registry.js";
 import { slotRanges } from "../../state/shard-map-view.js";
-import type { ProposalBook } from "../proposals.js";
+import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView, RosterEntry } from "../roster.js";
 import { planShares } from "./rebalance.js";
 import { isQuiet } from "./returned-nodes.js";
 
 /**
- * How long a process must have been there without a break, and the cluster at rest, before shards
- * move. A node that crashes at once gets nothing, and nodes that start together share one plan.
+ * How long a process must have been up continuously, and the cluster idle, before shards move. A
+ * node that crashes at once gets nothing, and nodes that start together share one plan.
  */
-const restMs: Duration = 5000;
+const cooldownMs: Duration = 5000;
 
 const topic = "newcomers";
 
@@ -26,7 +26,7 @@ const topic = "newcomers";
 export class Newcomers {
   #liveSince: ReadonlyMap<Incarnation, Instant> = new Map();
 
-  plan(cluster: LeaderView, book: ProposalBook): void {
+  plan(cluster: LeaderView, proposals: ProposalTracker): void {
     const { state, roster, time } = cluster;
     // ⚑ balance-only-if-wanted
     if (!state.settings.autoBalance) return;
@@ -36,12 +36,12 @@ export class Newcomers {
     this.#liveSince = new Map(
       isBusy ? [] : waiting.map((one) => [one.member.incarnation, since(one)]),
     );
-    if (isBusy || book.isTopicBusy(topic)) return;
-    const isDue = waiting.every((one) => time.hasCome(after(since(one), restMs)));
-    if (!isDue || !isQuiet(cluster, book)) return;
+    if (isBusy || proposals.isTopicBusy(topic)) return;
+    const isDue = waiting.every((one) => time.hasCome(after(since(one), cooldownMs)));
+    if (!isDue || !isQuiet(cluster, proposals)) return;
     // ⚑ few-shards-are-split-first
-    if (!wasSplitGivenUp(waiting, cluster) && splitFew(cluster, book)) return;
-    give(waiting, cluster, book);
+    if (!wasSplitGivenUp(waiting, cluster) && splitFew(cluster, proposals)) return;
+    give(waiting, cluster, proposals);
   }
 }
 
@@ -55,23 +55,23 @@ function wasSplitGivenUp(newcomers: readonly RosterEntry[], { state }: LeaderVie
 
 /**
  * Halves the shards of a cluster that began small, until it has as many as it would begin with now.
- * False = it has enough, or somebody chose their number.
+ * False = it has enough, or their number was set explicitly.
  */
-function splitFew({ state, roster }: LeaderView, book: ProposalBook): boolean {
+function splitFew({ state, roster }: LeaderView, proposals: ProposalTracker): boolean {
   const { shards, settings } = state;
   const nodes = roster.active.filter(({ record }) => holdsItems(record)).length;
   const wanted = firstShardsFor(nodes);
   if (!settings.autoSplit || shards.length >= wanted) return false;
   // ⚑ chosen-shards-stay
   if (!mayHaveBegunSmall(shards)) return false;
-  // A split would wait for a joining copy, which may in turn wait for the newcomers' memory.
+  // A split would wait for a joining replica, which may in turn wait for the newcomers' memory.
   const wide = shards.filter(({ slots, joining }) => {
     return joining.length === 0 && slots.hi - slots.lo + 1 >= (2 * slotCount) / wanted;
   });
   const reason = `${shards.length} shards cannot fill ${nodes} nodes evenly`;
   for (const { id, slots } of wide) {
     const at = slot(Math.ceil((slots.lo + slots.hi + 1) / 2));
-    book.propose({ kind: "begin-split", shard: id, at, reason }, { shards: [id], nodes: [] });
+    proposals.propose({ kind: "begin-split", shard: id, at, reason }, { shards: [id], nodes: [] });
   }
   return wide.length > 0;
 }
@@ -85,19 +85,25 @@ function mayHaveBegunSmall(shards: readonly Shard[]): boolean {
   return slotRanges(firstShardsFor(1)).every(({ lo }) => boundaries.has(lo));
 }
 
-/** One round: a shard moves one copy in each, so a cluster that more than doubles needs several. */
-function give(newcomers: readonly RosterEntry[], { state }: LeaderView, book: ProposalBook): void {
+/**
+ * One round: a shard moves one replica in each, so a cluster that more than doubles needs several.
+ */
+function give(
+  newcomers: readonly RosterEntry[],
+  { state }: LeaderView,
+  proposals: ProposalTracker,
+): void {
   const names = newcomers.map(({ record }) => record.id);
   const items = planShares(state, names);
   if (items.length === 0) {
     const nodes = newcomers.map(({ member }) => member);
     // ⚑ share-is-given-once
-    book.propose({ kind: "settle-newcomers", nodes }, { shards: [], nodes: [], topic });
+    proposals.propose({ kind: "settle-newcomers", nodes }, { shards: [], nodes: [], topic });
     return;
   }
   const reason = `${names.join(", ")} joined`;
   const shards = items.map(({ shard }) => shard);
-  book.propose(
+  proposals.propose(
     { kind: "begin-moves", items, together: true, parent: 0, reason },
     { shards, nodes: [], topic },
   );

@@ -12,61 +12,62 @@ export type PlacementNode = Location & {
 
 /**
  * How far a node's load may differ from its fair share by weight, as a fraction, rounded outwards;
- * for primaries and for copies of any role. Spreading copies over regions and zones has priority.
+ * for primaries and for replicas of any role. Spreading replicas over regions and zones has
+ * priority.
  */
 export const tolerance = 0.1;
 
 export type PlacementInput = {
   readonly nodes: readonly PlacementNode[];
   readonly shardCount: number;
-  /** Copies of each shard, the primary included; fewer where there are fewer nodes. */
+  /** Replicas of each shard, the primary included; fewer where there are fewer nodes. */
   readonly copies: number;
 };
 
 /**
- * The owners of each shard, the primary first, planned without regard to present copies. The same
+ * The owners of each shard, the primary first, planned without regard to present replicas. The same
  * input gives the same plan, whatever the order of the nodes. Without nodes every list is empty.
  */
 export function placeShards(input: PlacementInput): readonly (readonly NodeId[])[] {
-  const ground = new Ground(input.nodes);
+  const topology = new NodeTopology(input.nodes);
   const ids = Array.from({ length: input.shardCount }, (_, id) => id);
   const owners = ids.map((): NodeId[] => []);
-  const copies = Math.min(input.copies, input.nodes.length);
-  const primaries = new Loads(ground, input.shardCount);
-  const loads = new Loads(ground, input.shardCount * copies);
-  for (let copy = 0; copy < copies; copy++) {
+  const replicaCount = Math.min(input.copies, input.nodes.length);
+  const primaries = new Loads(topology, input.shardCount);
+  const loads = new Loads(topology, input.shardCount * replicaCount);
+  for (let replica = 0; replica < replicaCount; replica++) {
     for (const id of ids) {
       const taken = owners[id] ?? [];
-      const node = ground.next(ground.from(id), taken, copy === 0 ? primaries : loads);
+      const node = topology.next(topology.from(id), taken, replica === 0 ? primaries : loads);
       if (node === undefined) continue;
       taken.push(node);
       loads.add(node);
-      if (copy === 0) primaries.add(node);
+      if (replica === 0) primaries.add(node);
     }
   }
-  for (const id of ids) reconsider(id, owners[id] ?? [], ground, loads);
+  for (const id of ids) reconsider(id, owners[id] ?? [], topology, loads);
   return owners;
 }
 
 /**
  * Moves backups of a shard from overloaded nodes to nodes with room. The last shards of a plan may
- * find room only on nodes that have a copy already; earlier shards can use that room.
+ * find room only on nodes that have a replica already; earlier shards can use that room.
  */
-function reconsider(shard: number, owners: NodeId[], ground: Ground, loads: Loads): void {
-  for (let copy = 1; copy < owners.length; copy++) {
-    const node = owners[copy];
+function reconsider(shard: number, owners: NodeId[], topology: NodeTopology, loads: Loads): void {
+  for (let replica = 1; replica < owners.length; replica++) {
+    const node = owners[replica];
     if (node === undefined || !loads.canSpare(node)) continue;
     loads.remove(node);
     const others = owners.filter((one) => one !== node);
-    const other = ground.next(ground.from(shard), others, loads);
+    const other = topology.next(topology.from(shard), others, loads);
     const chosen = other !== undefined && loads.isBelowBound(other) ? other : node;
-    owners[copy] = chosen;
+    owners[replica] = chosen;
     loads.add(chosen);
   }
 }
 
 /** The nodes that may own shards, on their ring, and the places of all nodes. */
-export class Ground {
+export class NodeTopology {
   readonly nodes: readonly PlacementNode[];
   readonly #ring: Ring;
   readonly #byId: ReadonlyMap<NodeId, PlacementNode>;
@@ -74,7 +75,7 @@ export class Ground {
   readonly #zones: number;
   readonly #machines: number;
 
-  /** @param holders all nodes that may hold copies, including those that may not own new ones */
+  /** @param holders all nodes that may hold replicas, including those that may not own new ones */
   constructor(nodes: readonly PlacementNode[], holders: readonly PlacementNode[] = nodes) {
     this.nodes = nodes;
     this.#ring = ringOf(this.nodes.map((node) => ({ id: node.id, weight: weightOf(node) })));
@@ -138,39 +139,39 @@ export class Loads {
   #rest: number;
   #owed = 0;
 
-  constructor(ground: Ground, total: number) {
-    this.#weights = new Map(ground.nodes.map((node) => [node.id, weightOf(node)]));
+  constructor(topology: NodeTopology, total: number) {
+    this.#weights = new Map(topology.nodes.map((node) => [node.id, weightOf(node)]));
     let sum = 0;
     for (const weight of this.#weights.values()) sum += weight;
     this.#perWeight = total / sum;
     this.#rest = total;
-    for (const node of this.#weights.keys()) this.#owed += this.#leastOf(node);
+    for (const node of this.#weights.keys()) this.#owed += this.#minOf(node);
   }
 
   add(node: NodeId): void {
     const count = this.#of(node);
     this.#rest -= 1;
-    if (count < this.#leastOf(node)) this.#owed -= 1;
+    if (count < this.#minOf(node)) this.#owed -= 1;
     this.#counts.set(node, count + 1);
   }
 
   remove(node: NodeId): void {
     const count = this.#of(node) - 1;
     this.#rest += 1;
-    if (count < this.#leastOf(node)) this.#owed += 1;
+    if (count < this.#minOf(node)) this.#owed += 1;
     this.#counts.set(node, count);
   }
 
   /** Whether the node may have one more without taking it from an underloaded node. */
   isBelowBound(node: NodeId): boolean {
-    if (this.#owed > 0 && this.#rest <= this.#owed) return this.#of(node) < this.#leastOf(node);
-    return this.#of(node) < this.#mostOf(node);
+    if (this.#owed > 0 && this.#rest <= this.#owed) return this.#of(node) < this.#minOf(node);
+    return this.#of(node) < this.#maxOf(node);
   }
 
   /** Whether the node is above its bound, or above its share while others are underloaded. */
   canSpare(node: NodeId): boolean {
     const count = this.#of(node);
-    return count > this.#mostOf(node) || (this.#owed > 0 && count > this.#shareOf(node));
+    return count > this.#maxOf(node) || (this.#owed > 0 && count > this.#shareOf(node));
   }
 
   /** The load by weight if the node had one more. */
@@ -186,11 +187,11 @@ export class Loads {
     return this.#weight(node) * this.#perWeight;
   }
 
-  #mostOf(node: NodeId): number {
+  #maxOf(node: NodeId): number {
     return Math.ceil(this.#shareOf(node) * (1 + tolerance));
   }
 
-  #leastOf(node: NodeId): number {
+  #minOf(node: NodeId): number {
     return Math.floor(this.#shareOf(node) * (1 - tolerance));
   }
 

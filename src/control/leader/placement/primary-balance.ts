@@ -5,7 +5,7 @@ import { after, type Duration, type Instant, later } from "../../../base/time.js
 import type { NodeId } from "../../../model/ids.js";
 import { expectationOf } from "../../../model/shard-map.js";
 import type { ControlState } from "../../state/control-state.js";
-import type { ProposalBook } from "../proposals.js";
+import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 import { Pace } from "./move-pace.js";
 import { type PlannedMove, planRoles } from "./rebalance.js";
@@ -13,10 +13,10 @@ import { type PlannedMove, planRoles } from "./rebalance.js";
 /** The first version in which a shard says that its primary was asked for. */
 const versionNeeded = 3;
 /**
- * How long a node must have been there before it leads more. Doubled for each time that it was away
- * within the window: whoever comes and goes would interrupt its clients each time.
+ * How long a node must have been there before it leads more. Doubled for each outage within the
+ * window, since a flapping node would interrupt its clients each time.
  */
-const restMs: { readonly first: Duration; readonly most: Duration } = {
+const backoffMs: { readonly first: Duration; readonly most: Duration } = {
   first: 5000,
   most: 80_000,
 };
@@ -30,16 +30,16 @@ export class PrimaryBalance {
   readonly #pace = new Pace();
   /** No node leads more before this. */
   readonly #quietUntil: Instant;
-  /** What was looked at when nothing had to be done. */
+  /** The inputs of the last pass that found nothing to do. */
   #level: readonly unknown[] = [];
-  /** Whether hand-overs have begun, which then go on until all nodes have their exact share. */
+  /** Whether hand-overs have begun, which then continue until all nodes have their exact share. */
   #isAtWork = false;
 
   constructor(electedAt: Instant) {
-    this.#quietUntil = after(electedAt, restMs.first);
+    this.#quietUntil = after(electedAt, backoffMs.first);
   }
 
-  /** Notes the nodes that were replaced, fenced or unfenced. */
+  /** Records the nodes that were replaced, fenced or unfenced. */
   applied(before: ControlState, state: ControlState, now: Instant): void {
     for (const { id, incarnation, state: standing } of state.nodes.values()) {
       const was = before.nodes.get(id);
@@ -52,7 +52,7 @@ export class PrimaryBalance {
   }
 
   /** @param isAwaited whether a node will be back soon: it changes everything once more */
-  plan(cluster: LeaderView, book: ProposalBook, isAwaited: boolean): void {
+  plan(cluster: LeaderView, proposals: ProposalTracker, isAwaited: boolean): void {
     const { state, roster } = cluster;
     if (state.clusterVersion < versionNeeded) return;
     const handOvers = [...state.underWay.values()].filter(({ kind }) => kind === "hand-over");
@@ -65,23 +65,26 @@ export class PrimaryBalance {
       handOvers.map(({ id }) => id),
       cluster,
     );
-    if (isBusy || room <= 0 || book.isTopicBusy(topic)) return;
+    if (isBusy || room <= 0 || proposals.isTopicBusy(topic)) return;
     const items = this.#wanted(cluster).flatMap(({ shard: id, to }) => {
       const shard = state.shards[id];
-      const isFree = shard?.pendingOp === undefined && !book.isShardBusy(id);
+      const isFree = shard?.pendingOp === undefined && !proposals.isShardBusy(id);
       return isFree && shard !== undefined ? [{ expect: expectationOf(shard), to }] : [];
     });
     if (items.length === 0) return;
     const begun = items.slice(0, room);
     const shards = begun.map(({ expect }) => expect.shard);
     const reason = "balancing primaries";
-    book.propose({ kind: "begin-hand-over", items: begun, reason }, { shards, nodes: [], topic });
+    proposals.propose(
+      { kind: "begin-hand-over", items: begun, reason },
+      { shards, nodes: [], topic },
+    );
   }
 
   #wanted({ state, roster, time }: LeaderView): readonly PlannedMove[] {
     const able = roster.active
       .map(({ record }) => record.id)
-      .filter((node) => time.hasCome(this.#restsUntil(node)));
+      .filter((node) => time.hasCome(this.#backoffUntil(node)));
     const seen = [state.shards, state.nodes, able.join()];
     if (seen.every((one, at) => one === this.#level[at])) return [];
     const mayLead = (node: NodeId): boolean => able.includes(node);
@@ -91,11 +94,11 @@ export class PrimaryBalance {
     return moves;
   }
 
-  #restsUntil(node: NodeId): Instant {
+  #backoffUntil(node: NodeId): Instant {
     const returns = this.#returns.get(node) ?? [];
     const last = returns.at(-1);
     if (last === undefined) return this.#quietUntil;
-    const rest = Math.min(restMs.first * 2 ** (returns.length - 1), restMs.most);
+    const rest = Math.min(backoffMs.first * 2 ** (returns.length - 1), backoffMs.most);
     return later(this.#quietUntil, after(last, rest));
   }
 }

@@ -4,9 +4,9 @@ import { machineOf, zoneOf } from "../../../model/failure-domains.js";
 import type { NodeId, ShardId } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import {
-  copiesOf,
   hasMember,
   type Member,
+  replicasOf,
   type Shard,
   sameMember,
 } from "../../../model/shard-map.js";
@@ -17,7 +17,7 @@ import { isAt, type Site, sitesOf } from "../../state/sites.js";
 import { tolerance } from "./placement.js";
 import { type Ring, ringOf } from "./ring.js";
 
-/** Moves one copy, or only the primary's role if `to` has a copy already. */
+/** Moves one replica, or only the primary's role if `to` has a replica already. */
 export type PlannedMove = {
   readonly shard: ShardId;
   readonly from: Member;
@@ -28,8 +28,8 @@ export type PlannedMove = {
 export type NodeLoad = { readonly copies: number; readonly primaries: number };
 
 /**
- * The moves that give every ACTIVE node its share of copies and of primaries by weight. Shards that
- * are being moved count as moved and stay as they are, and so does a node whose load is within
+ * The moves that give every ACTIVE node its share of replicas and of primaries by weight. Shards
+ * that are being moved count as moved and stay as they are, and so does a node whose load is within
  * `tolerance` of its share. `only`: give shards to this node and to no other.
  */
 export function planRebalance(state: ControlState, only?: NodeId): readonly PlannedMove[] {
@@ -43,21 +43,21 @@ export function planRebalance(state: ControlState, only?: NodeId): readonly Plan
 }
 
 /**
- * The moves of copies that give these nodes their share, when nobody has asked for that: what
+ * The moves of replicas that give these nodes their share, in an automatic rebalance: what
  * operators placed by hand stays.
  */
 export function planShares(state: ControlState, nodes: readonly NodeId[]): readonly PlannedMove[] {
   const moves = sitesOf(state).flatMap((site) => {
     const board = new Board(state, site);
     // ⚑ placed-copy-stays
-    board.keepPlacedCopies();
+    board.keepPlacedReplicas();
     return board.steps("copy", (node) => nodes.includes(node));
   });
   return merged(moves).slice(0, limits.movesPerRebalanceMax);
 }
 
-/** How to even out who leads; see {@link planRoles}. */
-export type RolesWish = {
+/** How to balance primaries; see {@link planRoles}. */
+export type RolesGoal = {
   /** Whether the node may be given shards to lead now. */
   readonly mayLead: (node: NodeId) => boolean;
   /** Whether loads within `tolerance` are evened out, too. */
@@ -65,14 +65,17 @@ export type RolesWish = {
 };
 
 /**
- * The hand-overs that give every ACTIVE node its share of primaries without moving any copy. A
- * shard that somebody wants elsewhere stays there, and counts for the node that it was taken from.
+ * The hand-overs that give every ACTIVE node its share of primaries without moving any replica. A
+ * shard that an operator placed elsewhere stays there, and counts for the node that it was taken
+ * from.
  */
-export function planRoles(state: ControlState, wish: RolesWish): readonly PlannedMove[] {
-  return sitesOf(state).flatMap((site) => new Board(state, site, wish).steps("role", wish.mayLead));
+export function planRoles(state: ControlState, request: RolesGoal): readonly PlannedMove[] {
+  return sitesOf(state).flatMap((site) =>
+    new Board(state, site, request).steps("role", request.mayLead),
+  );
 }
 
-/** The ACTIVE nodes with less than half their share of copies. */
+/** The ACTIVE nodes with less than half their share of replicas. */
 export function poorNodes(state: ControlState): ReadonlySet<NodeId> {
   return new Set(sitesOf(state).flatMap((site) => new Board(state, site).poor()));
 }
@@ -108,7 +111,7 @@ function placementAfter(
   shard: Shard,
   move: Pick<PlannedMove, "from" | "to" | "what"> | undefined,
 ): Placement {
-  const holders = copiesOf(shard).map(({ node }) => node);
+  const holders = replicasOf(shard).map(({ node }) => node);
   const primary = shard.primary?.node;
   if (move === undefined) return { holders, primary };
   const leads = sameMember(shard.primary, move.from);
@@ -126,13 +129,13 @@ function merged(moves: readonly PlannedMove[]): readonly PlannedMove[] {
 /** Shards that a node could give to another, by whether it leads them. */
 type Candidates = { readonly led: Shard[]; readonly others: Shard[] };
 
-/** The places of all copies while a plan is made. */
+/** The places of all replicas while a plan is made. */
 class Board {
   readonly #nodes: readonly NodeRecord[];
   readonly #ring: Ring;
   readonly #spots: ReadonlyMap<NodeId, Spot>;
   readonly #placements: Placement[];
-  /** The shards that may still be moved, by the nodes that have copies of them. */
+  /** The shards that may still be moved, by the nodes that have replicas of them. */
   readonly #movable = new Map<NodeId, Set<Shard>>();
   /** By node and shard: how many other nodes come before this one on the ring. */
   readonly #ranks = new Map<NodeId, Map<ShardId, number>>();
@@ -145,12 +148,12 @@ class Board {
   readonly #isFair: boolean;
 
   /**
-   * @param site copies elsewhere stay where they are
-   * @param wish only roles are to be evened out, and nobody asked for that
+   * @param site replicas elsewhere stay where they are
+   * @param request only roles are to be balanced, automatically
    */
-  constructor(state: ControlState, site: Site, wish?: RolesWish) {
-    this.#isFair = wish !== undefined;
-    this.#tolerance = wish?.isExact === true ? 0 : tolerance;
+  constructor(state: ControlState, site: Site, request?: RolesGoal) {
+    this.#isFair = request !== undefined;
+    this.#tolerance = request?.isExact === true ? 0 : tolerance;
     this.#nodes = [...state.nodes.values()].filter(
       (node) => node.state === "ACTIVE" && isAt(site, node) && holdsItems(node),
     );
@@ -167,7 +170,7 @@ class Board {
     this.#placements = state.shards.map((shard) => placementAfter(shard, moving.get(shard.id)));
     for (const shard of state.shards) {
       const { holders = [], primary } = this.#placements[shard.id] ?? {};
-      const chosen = wish === undefined ? undefined : chosenOver(shard, state);
+      const chosen = request === undefined ? undefined : chosenOver(shard, state);
       const isFixed = moving.has(shard.id) || chosen !== undefined;
       for (const node of holders.filter(isHere)) {
         this.#count("copy", node, 1);
@@ -178,8 +181,8 @@ class Board {
     }
   }
 
-  /** Leaves the copies alone that an operator moved, or made the primary. */
-  keepPlacedCopies(): void {
+  /** Leaves the replicas alone that an operator moved, or made the primary. */
+  keepPlacedReplicas(): void {
     for (const [node, shards] of this.#movable) {
       for (const shard of shards) {
         const isChosen = shard.chosen?.why === "asked" && shard.primary?.node === node;
@@ -213,7 +216,7 @@ class Board {
     return undefined;
   }
 
-  /** The nodes that would have to receive more copies than they have. */
+  /** The nodes that would have to receive more replicas than they have. */
   poor(): readonly NodeId[] {
     return this.#nodes
       .filter((node) => Math.ceil(this.#share("copy", node)) > 2 * this.#of("copy", node.id))
@@ -223,12 +226,12 @@ class Board {
   /** Whether one of the two is out of bounds, and the step brings both nearer to their shares. */
   #isWorthwhile(kind: "copy" | "role", from: NodeRecord, to: NodeRecord): boolean {
     const [has, gets] = [this.#of(kind, from.id), this.#of(kind, to.id)];
-    const [most, least] = [this.#share(kind, from), this.#share(kind, to)];
+    const [max, min] = [this.#share(kind, from), this.#share(kind, to)];
     const isNeeded =
-      has > Math.ceil(most * (1 + this.#tolerance)) ||
-      gets < Math.floor(least * (1 - this.#tolerance)) ||
-      (this.#isFair && gets === 0 && least >= 1);
-    return isNeeded && has - 1 >= Math.floor(most) && gets + 1 <= Math.ceil(least);
+      has > Math.ceil(max * (1 + this.#tolerance)) ||
+      gets < Math.floor(min * (1 - this.#tolerance)) ||
+      (this.#isFair && gets === 0 && min >= 1);
+    return isNeeded && has - 1 >= Math.floor(max) && gets + 1 <= Math.ceil(min);
   }
 
   /** Of the shards that suit best, the one for which `to` comes first on the ring. */
@@ -274,7 +277,7 @@ class Board {
     return undefined;
   }
 
-  /** The rank of a shard's copy on that node: lower is better, undefined = impossible. */
+  /** The rank of a shard's replica on that node: lower is better, undefined = impossible. */
   #rank(shard: Shard, from: NodeRecord, to: NodeRecord): number | undefined {
     const placement = this.#placements[shard.id];
     if (placement === undefined || placement.holders.includes(to.id)) return undefined;
@@ -320,7 +323,7 @@ class Board {
     to: NodeRecord,
   ): PlannedMove | undefined {
     const placement = this.#placements[shard.id];
-    const member = copiesOf(shard).find(({ node }) => node === from.id);
+    const member = replicasOf(shard).find(({ node }) => node === from.id);
     if (placement === undefined || member === undefined) return undefined;
     for (const node of placement.holders) this.#movableOf(node).delete(shard);
     if (what === "copy") {

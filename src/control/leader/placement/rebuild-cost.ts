@@ -6,7 +6,7 @@ import type { NodeId, ShardId } from "../../../model/ids.js";
 import type { Shard } from "../../../model/shard-map.js";
 import type { MemoryReport } from "../../lease/message.js";
 import type { LeaderView } from "../roster.js";
-import type { CopyPlan } from "./copy-plans.js";
+import type { ReplicaPlan } from "./replica-plans.js";
 
 /** Memory reports change with every heartbeat, so they start no planning pass themselves. */
 const recheckMs: Duration = 1000;
@@ -17,11 +17,11 @@ const recheckMs: Duration = 1000;
  * @param areMoreDue whether these are only some of the missing replicas
  */
 export function affordablePlans(
-  plans: readonly CopyPlan[],
+  plans: readonly ReplicaPlan[],
   canWait: (shard: Shard) => boolean,
   areMoreDue: boolean,
   { roster, time, state }: LeaderView,
-): readonly CopyPlan[] {
+): readonly ReplicaPlan[] {
   if (plans.length === 0) return plans;
   const free = new Map<NodeId, number>();
   const sizes = new Map<ShardId, MemoryReport["shards"][number]>();

@@ -4,7 +4,7 @@
 import { isNodeId, type NodeId } from "../../../model/ids.js";
 import type { Shard } from "../../../model/shard-map.js";
 import type { ControlState } from "../../state/control-state.js";
-import type { ProposalBook } from "../proposals.js";
+import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 import { loadsOf, planShares, poorNodes } from "./rebalance.js";
 
@@ -21,17 +21,17 @@ export class ReturnedNodes {
     this.#expectedNodes = expectedNodes;
   }
 
-  plan(cluster: LeaderView, book: ProposalBook): void {
+  plan(cluster: LeaderView, proposals: ProposalTracker): void {
     const { state, roster } = cluster;
     const isBeginning = state.nodes.size <= this.#expectedNodes;
     for (const id of comeSince(state, this.#readThrough, isBeginning)) this.#open.add(id);
     this.#readThrough = state.appliedIndex;
-    if (this.#open.size === 0 || !isQuiet(cluster, book)) return;
+    if (this.#open.size === 0 || !isQuiet(cluster, proposals)) return;
     const poor = poorNodes(state);
     for (const { record } of roster.active) {
       const isPoor = this.#open.delete(record.id) && poor.has(record.id);
       // The next one has its turn when these moves are over.
-      if (isPoor && fill(record.id, state, book)) return;
+      if (isPoor && fill(record.id, state, proposals)) return;
     }
   }
 }
@@ -55,15 +55,15 @@ function* comeSince(
 }
 
 /**
- * Moves copies to the node until it has its share, if it has less than half of that. The other
+ * Moves replicas to the node until it has its share, if it has less than half of that. The other
  * nodes' primaries stay where they are. Returns whether anything has to be moved.
  */
-function fill(node: NodeId, state: ControlState, book: ProposalBook): boolean {
+function fill(node: NodeId, state: ControlState, proposals: ProposalTracker): boolean {
   const items = planShares(state, [node]);
   if (items.length <= (loadsOf(state).get(node)?.copies ?? 0)) return false;
   const reason = `${node} has started empty`;
   const shards = items.map(({ shard }) => shard);
-  book.propose(
+  proposals.propose(
     { kind: "begin-moves", items, together: true, parent: 0, reason },
     { shards, nodes: [] },
   );
@@ -71,15 +71,15 @@ function fill(node: NodeId, state: ControlState, book: ProposalBook): boolean {
 }
 
 /**
- * Whether every shard has all its copies: missing copies are restored first. Shards that cannot get
- * theirs for lack of room do not count.
+ * Whether every shard has all its replicas: missing replicas are restored first. Shards that cannot
+ * get theirs for lack of room do not count.
  */
-export function isQuiet({ state, roster, slow }: LeaderView, book: ProposalBook): boolean {
-  const copies = Math.min(state.settings.copies, roster.active.length);
+export function isQuiet({ state, roster, slow }: LeaderView, proposals: ProposalTracker): boolean {
+  const replicaCount = Math.min(state.settings.copies, roster.active.length);
   const isWhole = (shard: Shard): boolean =>
     roster.isServed(shard) &&
     shard.pendingOp === undefined &&
-    (slow.has(shard.id) || (shard.joining.length === 0 && shard.inSync.length >= copies)) &&
-    !book.isShardBusy(shard.id);
+    (slow.has(shard.id) || (shard.joining.length === 0 && shard.inSync.length >= replicaCount)) &&
+    !proposals.isShardBusy(shard.id);
   return state.underWay.size === 0 && state.shards.every(isWhole);
 }

@@ -56,21 +56,21 @@ export class Ring {
   }
 }
 
-type KeptRing = { readonly nodes: readonly WeightedNode[]; readonly ring: Ring };
+type CachedRing = { readonly nodes: readonly WeightedNode[]; readonly ring: Ring };
 
 /** One for all nodes, and one for each region with followers. */
-const ringsKept = 16;
-let kept: readonly KeptRing[] = [];
+const ringsCached = 16;
+let kept: readonly CachedRing[] = [];
 
 /** Keeps the latest rings: a leader asks for them repeatedly, and large ones are slow to build. */
 export function ringOf(nodes: readonly WeightedNode[]): Ring {
-  const isSame = (one: KeptRing): boolean =>
+  const isSame = (one: CachedRing): boolean =>
     one.nodes.length === nodes.length &&
     one.nodes.every(({ id, weight }, at) => id === nodes[at]?.id && weight === nodes[at].weight);
   const cached = kept.find(isSame);
   if (cached !== undefined && cached === kept[0]) return cached.ring;
   const latest = cached ?? { nodes, ring: new Ring(nodes) };
-  kept = [latest, ...kept.filter((one) => one !== cached)].slice(0, ringsKept);
+  kept = [latest, ...kept.filter((one) => one !== cached)].slice(0, ringsCached);
   return latest.ring;
 }
 

@@ -6,14 +6,14 @@ import type { ShardId } from "../../../model/ids.js";
 import { memberText, type Shard } from "../../../model/shard-map.js";
 import type { PlanTime } from "../plan-time.js";
 
-/** Longer than most copies take; while a larger one continues, others may begin. */
+/** Longer than most replicas take; while a larger one continues, others may begin. */
 const slowMs: Duration = 30_000;
 
-/** How long the shards' joining copies have been joining, during one leadership. */
+/** How long the shards' joining replicas have been joining, during one leadership. */
 export class SlowJoins {
   readonly #since = new Map<ShardId, { readonly who: string; readonly at: Instant }>();
 
-  /** The shards whose joining copies nobody should wait for. */
+  /** The shards whose joining replicas should not be awaited. */
   among(shards: readonly Shard[], time: PlanTime): ReadonlySet<ShardId> {
     const slow = new Set<ShardId>();
     for (const { id, joining } of shards) {

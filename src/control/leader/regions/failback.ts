@@ -4,9 +4,9 @@
 import { after, type Duration, type Instant } from "../../../base/time.js";
 import type { LeaderView } from "../roster.js";
 
-const restMs: Duration = 5000;
+const cooldownMs: Duration = 5000;
 /** The same while a node there is missing: it may never come back. */
-const incompleteRestMs: Duration = 60_000;
+const incompleteCooldownMs: Duration = 60_000;
 
 /** The home region as one leadership sees it. */
 export class Failback {
@@ -26,7 +26,7 @@ export class Failback {
     }
     const names = live.map(({ record }) => record.id).join();
     if (this.#present?.names !== names) this.#present = { names, since: time.now };
-    const waitMs = live.length === nodes.length ? restMs : incompleteRestMs;
+    const waitMs = live.length === nodes.length ? cooldownMs : incompleteCooldownMs;
     // ⚑ home-rests-first
     return time.hasCome(after(this.#present.since, waitMs)) ? home : undefined;
   }

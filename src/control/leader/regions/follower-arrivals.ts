@@ -4,53 +4,53 @@
 import { after, type Duration, type Instant, longAgo } from "../../../base/time.js";
 import type { NodeId, ShardId, Term } from "../../../model/ids.js";
 import { hasMember, type Member, type Shard } from "../../../model/shard-map.js";
-import type { PositionAnswer, PositionQuery } from "../../lease/message.js";
+import type { PositionQuery, PositionResponse } from "../../lease/message.js";
 import type { PlanTime } from "../plan-time.js";
-import { type CandidatePosition, type PositionQuestion, PositionRounds } from "../positions.js";
+import { type CandidatePosition, type PositionRequest, PositionRounds } from "../positions.js";
 
 /** Apart from the numbers of failovers' and promotions' rounds. */
 const numbersAfter = 2 ** 33;
 /** The pause between two rounds. */
 const pauseMs: Duration = 250;
 
-/** The questions of one leadership. */
+/** The requests of one leadership. */
 export class FollowerArrivals {
   readonly #positions: PositionRounds;
-  #answers: ReadonlyMap<ShardId, readonly CandidatePosition[]> = new Map();
-  #askedAt: Instant = longAgo;
+  #responses: ReadonlyMap<ShardId, readonly CandidatePosition[]> = new Map();
+  #requestedAt: Instant = longAgo;
 
   constructor(term: Term) {
     this.#positions = new PositionRounds(term, numbersAfter);
   }
 
-  /** Returns false for an answer from another round. */
-  answered(from: NodeId, answer: PositionAnswer): boolean {
-    return this.#positions.answered(from, answer);
+  /** Returns false for a response from another round. */
+  answered(from: NodeId, response: PositionResponse): boolean {
+    return this.#positions.answered(from, response);
   }
 
-  /** Ends the round if it is over: its answers count until the next call. */
-  look(time: PlanTime): void {
+  /** Ends the round if it is over: its responses count until the next call. */
+  check(time: PlanTime): void {
     const isOver = this.#positions.isOver(time, true);
-    this.#answers = isOver ? this.#positions.finish() : new Map();
+    this.#responses = isOver ? this.#positions.finish() : new Map();
   }
 
-  /** Whether these copies have all items, according to the round that has just ended. */
+  /** Whether these replicas have all items, according to the round that has just ended. */
   haveArrived({ id, coldEpoch }: Shard, members: readonly Member[]): boolean {
-    // A copy's items from before the last cold start are void.
-    const complete = (this.#answers.get(id) ?? [])
+    // A replica's items from before the last cold start are void.
+    const complete = (this.#responses.get(id) ?? [])
       .filter(({ tailEpoch }) => tailEpoch >= coldEpoch)
       .map(({ member }) => member);
     return members.every((member) => hasMember(complete, member));
   }
 
-  /** Begins the next round, unless one is under way. */
+  /** Begins the next round, unless one is in progress. */
   ask(
-    questions: readonly PositionQuestion[],
+    requests: readonly PositionRequest[],
     time: PlanTime,
   ): readonly { readonly to: NodeId; readonly message: PositionQuery }[] {
-    if (questions.length === 0 || this.#positions.shards !== undefined) return [];
-    if (!time.hasCome(after(this.#askedAt, pauseMs))) return [];
-    this.#askedAt = time.now;
-    return this.#positions.begin(questions, time.now);
+    if (requests.length === 0 || this.#positions.shards !== undefined) return [];
+    if (!time.hasCome(after(this.#requestedAt, pauseMs))) return [];
+    this.#requestedAt = time.now;
+    return this.#positions.begin(requests, time.now);
   }
 }

@@ -5,11 +5,11 @@ import { after, type Duration, type Instant } from "../../../base/time.js";
 import type { NodeId, ShardId, Term } from "../../../model/ids.js";
 import { expectationOf, followersOf, type Member, type Shard } from "../../../model/shard-map.js";
 import type { ChangeFollowers } from "../../commands/command.js";
-import type { PositionAnswer, PositionQuery } from "../../lease/message.js";
+import type { PositionQuery, PositionResponse } from "../../lease/message.js";
 import type { NodeRecord } from "../../state/control-state.js";
 import { Pace } from "../placement/move-pace.js";
-import type { PositionQuestion } from "../positions.js";
-import type { ProposalBook } from "../proposals.js";
+import type { PositionRequest } from "../positions.js";
+import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 import { FollowerArrivals } from "./follower-arrivals.js";
 import { type AddedFollower, spreadFollowers } from "./follower-spread.js";
@@ -17,7 +17,7 @@ import { FollowingRegion } from "./following-region.js";
 
 type Change = ChangeFollowers["items"][number];
 
-/** How long a follower stays beside a copy, which may fall out of sync again. */
+/** How long a follower stays beside a replica, which may fall out of sync again. */
 const overlapMs: Duration = 10_000;
 /** A follower that takes longer to arrive may have no room: no others are moved meanwhile. */
 const slowMs: Duration = 30_000;
@@ -35,40 +35,40 @@ export class FollowerPlan {
     this.#arrivals = new FollowerArrivals(term);
   }
 
-  /** Returns false for an answer from another round. */
-  answered(from: NodeId, answer: PositionAnswer): boolean {
-    return this.#arrivals.answered(from, answer);
+  /** Returns false for a response from another round. */
+  answered(from: NodeId, response: PositionResponse): boolean {
+    return this.#arrivals.answered(from, response);
   }
 
   /**
-   * Proposes what is due and returns the questions to send.
-   * @param lost nodes whose copies do not count any more
+   * Proposes what is due and returns the requests to send.
+   * @param lost nodes whose replicas do not count any more
    */
   plan(
     cluster: LeaderView,
-    book: ProposalBook,
+    proposals: ProposalTracker,
     lost: ReadonlySet<NodeId>,
   ): readonly { readonly to: NodeId; readonly message: PositionQuery }[] {
     const { state, roster, time } = cluster;
     const isWanted = state.settings.home !== "";
     if (!isWanted && state.shards.every(({ followers }) => followers === undefined)) return [];
     const regions = isWanted ? regionsOf(cluster, lost) : [];
-    this.#arrivals.look(time);
+    this.#arrivals.check(time);
     const items: Change[] = [];
-    const questions: PositionQuestion[] = [];
+    const requests: PositionRequest[] = [];
     for (const shard of state.shards) {
-      if (!isFree(shard, cluster, book)) continue;
+      if (!isFree(shard, cluster, proposals)) continue;
       const join = regions.flatMap((region) => region.joins(shard));
       const { drop, awaited } = isWanted
         ? this.#drops(shard, regions, cluster)
         : { drop: followersOf(shard), awaited: [] };
       if (join.length + drop.length > 0) items.push({ expect: expectationOf(shard), join, drop });
       const candidates = awaited.filter((member) => roster.isLive(member));
-      if (candidates.length > 0) questions.push({ shard, candidates });
+      if (candidates.length > 0) requests.push({ shard, candidates });
     }
-    if (items.length > 0) propose(items, book);
-    else this.#spread(regions, cluster, book);
-    return this.#arrivals.ask(questions, time);
+    if (items.length > 0) propose(items, proposals);
+    else this.#spread(regions, cluster, proposals);
+    return this.#arrivals.ask(requests, time);
   }
 
   /**
@@ -91,47 +91,57 @@ export class FollowerPlan {
     }
     const since = this.#spareSince.get(shard.id) ?? time.now;
     this.#spareSince.set(shard.id, since);
-    for (const { spare, heirs } of replaced) {
-      const isBesideCopy = heirs.length === 0;
+    for (const { spare, successors } of replaced) {
+      const isBesideReplica = successors.length === 0;
       // ⚑ follower-arrives-first
-      const isCovered = isBesideCopy
+      const isCovered = isBesideReplica
         ? time.hasCome(after(since, overlapMs))
-        : this.#arrivals.haveArrived(shard, heirs);
+        : this.#arrivals.haveArrived(shard, successors);
       drop.push(...spare.filter((member) => isCovered || !roster.isLive(member)));
-      if (!isCovered) awaited.push(...heirs);
+      if (!isCovered) awaited.push(...successors);
     }
     return { drop, awaited };
   }
 
   /** Lets other nodes follow, a few shards at a time, where some have far more than their share. */
-  #spread(regions: readonly FollowingRegion[], cluster: LeaderView, book: ProposalBook): void {
+  #spread(
+    regions: readonly FollowingRegion[],
+    cluster: LeaderView,
+    proposals: ProposalTracker,
+  ): void {
     const { state, time } = cluster;
     const slow = [...this.#spareSince].filter(([, at]) => time.hasCome(after(at, slowMs)));
     const room = this.#pace.room([...this.#spareSince.keys()], cluster);
-    // Moves of copies come first.
-    if (state.underWay.size > 0 || slow.length > 0 || book.isTopicBusy(topic)) return;
+    // Moves of replicas come first.
+    if (state.underWay.size > 0 || slow.length > 0 || proposals.isTopicBusy(topic)) return;
     const added: AddedFollower[] = [];
     for (const region of regions) {
       if (added.length >= room) break;
       const shards = state.shards.map((shard) => {
-        const { spare, heirs } = region.replaced(shard);
-        return { shard, by: heirs, isFree: spare.length === 0 && isFree(shard, cluster, book) };
+        const { spare, successors } = region.replaced(shard);
+        return {
+          shard,
+          by: successors,
+          isFree: spare.length === 0 && isFree(shard, cluster, proposals),
+        };
       });
       added.push(...spreadFollowers(region.nodes, shards, room - added.length));
     }
     const items = added.map(({ shard, to }) => {
       return { expect: expectationOf(shard), join: [to], drop: [] };
     });
-    if (items.length > 0) propose(items, book, topic);
+    if (items.length > 0) propose(items, proposals, topic);
   }
 }
 
 /** Whether the shard's followers may change now. */
-function isFree(shard: Shard, { roster }: LeaderView, book: ProposalBook): boolean {
-  return !book.isShardBusy(shard.id) && shard.pendingOp === undefined && roster.isServed(shard);
+function isFree(shard: Shard, { roster }: LeaderView, proposals: ProposalTracker): boolean {
+  return (
+    !proposals.isShardBusy(shard.id) && shard.pendingOp === undefined && roster.isServed(shard)
+  );
 }
 
-/** A region that is cut off is left out: it continues with the followers that it had. */
+/** A region that is partitioned is left out: it continues with the followers that it had. */
 function regionsOf(
   { state, roster }: LeaderView,
   lost: ReadonlySet<NodeId>,
@@ -147,10 +157,10 @@ function regionsOf(
   );
 }
 
-function propose(items: readonly Change[], book: ProposalBook, about?: string): void {
+function propose(items: readonly Change[], proposals: ProposalTracker, about?: string): void {
   const shards = items.map(({ expect }) => expect.shard);
   const scope = { shards, nodes: [] };
-  book.propose(
+  proposals.propose(
     { kind: "change-followers", items },
     about === undefined ? scope : { ...scope, topic: about },
   );

@@ -36,11 +36,11 @@ export function spreadFollowers(
   const weight = nodes.reduce((sum, node) => sum + weightOf(node), 0);
   const shareOf = (node: NodeRecord): number => (total * weightOf(node)) / weight;
   const isWorthwhile = (from: Load, to: Load): boolean => {
-    const [most, least] = [shareOf(from.node), shareOf(to.node)];
+    const [maximum, min] = [shareOf(from.node), shareOf(to.node)];
     const isNeeded =
-      from.count > Math.ceil(most * (1 + tolerance)) ||
-      to.count < Math.floor(least * (1 - tolerance));
-    return isNeeded && from.count - 1 >= Math.floor(most) && to.count + 1 <= Math.ceil(least);
+      from.count > Math.ceil(maximum * (1 + tolerance)) ||
+      to.count < Math.floor(min * (1 - tolerance));
+    return isNeeded && from.count - 1 >= Math.floor(maximum) && to.count + 1 <= Math.ceil(min);
   };
   const added = new Map<Shard, AddedFollower>();
   const next = (): boolean => {

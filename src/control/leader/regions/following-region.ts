@@ -2,28 +2,31 @@
 
 import type { NodeId } from "../../../model/ids.js";
 import {
-  copiesOf,
   followersOf,
   hasMember,
   holdersOf,
   type Member,
+  replicasOf,
   type Shard,
 } from "../../../model/shard-map.js";
 import type { ControlState, NodeRecord } from "../../state/control-state.js";
 import { memberOf } from "../../state/registry.js";
-import { Ground, Loads } from "../placement/placement.js";
+import { Loads, NodeTopology } from "../placement/placement.js";
 
 export type FollowingRegionOptions = {
   readonly region: string;
   /** Those that may follow. */
   readonly nodes: readonly NodeRecord[];
   readonly state: ControlState;
-  /** Nodes whose copies do not count any more. */
+  /** Nodes whose replicas do not count any more. */
   readonly lost: ReadonlySet<NodeId>;
 };
 
 /** Followers that may go, and those that must have all items before. */
-export type Replaced = { readonly spare: readonly Member[]; readonly heirs: readonly Member[] };
+export type Replaced = {
+  readonly spare: readonly Member[];
+  readonly successors: readonly Member[];
+};
 
 /** A region whose nodes can follow shards, during one plan. */
 export class FollowingRegion {
@@ -31,7 +34,7 @@ export class FollowingRegion {
   readonly #options: FollowingRegionOptions;
   readonly #wanted: number;
   /** Counted when the first shard has too few followers or too many. */
-  #room: { readonly ground: Ground; readonly loads: Loads } | undefined;
+  #room: { readonly topology: NodeTopology; readonly loads: Loads } | undefined;
 
   constructor(options: FollowingRegionOptions) {
     this.#options = options;
@@ -42,13 +45,13 @@ export class FollowingRegion {
   /** The followers that the shard lacks here. */
   joins(shard: Shard): readonly Member[] {
     const join: Member[] = [];
-    if (copiesOf(shard).some(this.#isHere)) return join;
+    if (replicasOf(shard).some(this.#isHere)) return join;
     const staying = this.#staying(shard).length;
     if (staying >= this.#wanted) return join;
-    const { ground, loads } = this.#counted();
+    const { topology, loads } = this.#counted();
     const taken = holdersOf(shard).map(({ node }) => node);
     while (staying + join.length < this.#wanted) {
-      const node = ground.next(ground.from(shard.id), taken, loads);
+      const node = topology.next(topology.from(shard.id), taken, loads);
       const record = node === undefined ? undefined : this.#options.state.nodes.get(node);
       if (record === undefined) break;
       join.push(memberOf(record));
@@ -61,12 +64,12 @@ export class FollowingRegion {
   /** The followers that the shard can do without. Of too many, those on the fullest nodes go. */
   replaced(shard: Shard): Replaced {
     const here = followersOf(shard).filter(this.#isHere);
-    if (shard.inSync.some(this.#isHere)) return { spare: here, heirs: [] };
+    if (shard.inSync.some(this.#isHere)) return { spare: here, successors: [] };
     const staying = this.#staying(shard);
     const surplus = staying.length - this.#wanted;
-    if (surplus < 0) return { spare: [], heirs: staying };
-    const heirs = surplus === 0 ? staying : this.#fullestFirst(staying).slice(surplus);
-    return { spare: here.filter((member) => !hasMember(heirs, member)), heirs };
+    if (surplus < 0) return { spare: [], successors: staying };
+    const successors = surplus === 0 ? staying : this.#fullestFirst(staying).slice(surplus);
+    return { spare: here.filter((member) => !hasMember(successors, member)), successors };
   }
 
   /** Among equals, the one that came first. */
@@ -75,13 +78,13 @@ export class FollowingRegion {
     return members.toSorted((a, b) => loads.relative(b.node) - loads.relative(a.node));
   }
 
-  #counted(): { readonly ground: Ground; readonly loads: Loads } {
+  #counted(): { readonly topology: NodeTopology; readonly loads: Loads } {
     if (this.#room !== undefined) return this.#room;
     const { shards } = this.#options.state;
-    const ground = new Ground(this.nodes);
-    const loads = new Loads(ground, shards.length * this.#wanted);
+    const topology = new NodeTopology(this.nodes);
+    const loads = new Loads(topology, shards.length * this.#wanted);
     for (const { node } of shards.flatMap(followersOf).filter(this.#isHere)) loads.add(node);
-    this.#room = { ground, loads };
+    this.#room = { topology, loads };
     return this.#room;
   }
 

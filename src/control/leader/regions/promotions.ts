@@ -4,10 +4,10 @@
 import type { NodeId, ShardId, Term } from "../../../model/ids.js";
 import { expectationOf, followersOf, type Shard } from "../../../model/shard-map.js";
 import type { PromoteFollowers } from "../../commands/command.js";
-import type { PositionAnswer, PositionQuery } from "../../lease/message.js";
+import type { PositionQuery, PositionResponse } from "../../lease/message.js";
 import { primaryCounts } from "../candidates.js";
 import { type CandidatePosition, PositionRounds } from "../positions.js";
-import type { ProposalBook } from "../proposals.js";
+import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 
 /** Apart from the numbers of a failover's rounds. */
@@ -21,36 +21,36 @@ export class Promotions {
     this.#positions = new PositionRounds(term, numbersAfter);
   }
 
-  /** Returns false for an answer from another round. */
-  answered(from: NodeId, answer: PositionAnswer): boolean {
-    return this.#positions.answered(from, answer);
+  /** Returns false for a response from another round. */
+  answered(from: NodeId, response: PositionResponse): boolean {
+    return this.#positions.answered(from, response);
   }
 
   /** Proposes what the last round decided and begins the next one if needed. */
   plan(
     shards: readonly Shard[],
     cluster: LeaderView,
-    book: ProposalBook,
+    proposals: ProposalTracker,
   ): readonly { readonly to: NodeId; readonly message: PositionQuery }[] {
     const { time, roster } = cluster;
     if (this.#positions.shards !== undefined) {
       if (!this.#positions.isOver(time, true)) return [];
-      this.#promote(this.#positions.finish(), shards, cluster, book);
+      this.#promote(this.#positions.finish(), shards, cluster, proposals);
     }
-    const questions = shards
-      .filter(({ id }) => !book.isShardBusy(id))
+    const requests = shards
+      .filter(({ id }) => !proposals.isShardBusy(id))
       .map((shard) => {
         return { shard, candidates: followersOf(shard).filter((member) => roster.isLive(member)) };
       })
       .filter(({ candidates }) => candidates.length > 0);
-    return questions.length === 0 ? [] : this.#positions.begin(questions, time.now);
+    return requests.length === 0 ? [] : this.#positions.begin(requests, time.now);
   }
 
   #promote(
     reports: ReadonlyMap<ShardId, readonly CandidatePosition[]>,
     shards: readonly Shard[],
     { state }: LeaderView,
-    book: ProposalBook,
+    proposals: ProposalTracker,
   ): void {
     const primaries = primaryCounts(state.shards);
     const load = (node: NodeId): number => primaries.get(node) ?? 0;
@@ -60,7 +60,7 @@ export class Promotions {
       const [best] = (reports.get(shard.id) ?? [])
         .filter(({ tailEpoch }) => tailEpoch >= shard.coldEpoch)
         .sort((a, b) => b.position - a.position || load(a.member.node) - load(b.member.node));
-      if (best === undefined || book.isShardBusy(shard.id)) continue;
+      if (best === undefined || proposals.isShardBusy(shard.id)) continue;
       const { member: to, position: keptThrough } = best;
       primaries.set(to.node, load(to.node) + 1);
       items.push({ expect: expectationOf(shard), to, keptThrough });
@@ -68,6 +68,6 @@ export class Promotions {
     if (items.length === 0) return;
     const reason = "the region with its replicas is lost";
     const ids = items.map(({ expect }) => expect.shard);
-    book.propose({ kind: "promote-followers", items, reason }, { shards: ids, nodes: [] });
+    proposals.propose({ kind: "promote-followers", items, reason }, { shards: ids, nodes: [] });
   }
 }

@@ -5,7 +5,7 @@ import type { Shard } from "../../../model/shard-map.js";
 import type { ControlState } from "../../state/control-state.js";
 import type { LeaderView } from "../roster.js";
 
-/** The regions without any node that is heard. */
+/** The regions without a reachable node. */
 export function silentRegions({ roster }: LeaderView): ReadonlySet<string> {
   const silent = new Set(roster.all.map(({ record }) => record.region));
   for (const { record, live, returned } of roster.all) {
@@ -14,7 +14,7 @@ export function silentRegions({ roster }: LeaderView): ReadonlySet<string> {
   return silent;
 }
 
-/** Whether every in-sync copy that may still come back is in one of these regions. */
+/** Whether every in-sync replica that may still come back is in one of these regions. */
 export function isBehind(
   regions: ReadonlySet<string>,
   shard: Shard,
@@ -26,8 +26,8 @@ export function isBehind(
 }
 
 /**
- * The same by the log, for a leader that was not there: all copies are fenced, and each other node
- * of their regions is fenced, too, or has come back since.
+ * The same by the log, for a leader that was not there: all replicas are fenced, and each other
+ * node of their regions is fenced, too, or has come back since.
  */
 export function wasBehind({ inSync }: Shard, { nodes, history }: ControlState): boolean {
   if (inSync.length === 0) return false;

@@ -45,7 +45,7 @@ export interface EntryTree<S extends Spot = Spot> {
   insert(spot: S, key: Uint8Array, value: Uint8Array): void;
   /** Gives the entry that was found another value. */
   replace(spot: S, value: Uint8Array): void;
-  /** Removes so many entries from an index on. */
+  /** Removes this many entries from an index on. */
   remove(index: number, count: number): void;
   /** Up to `count` entries from an index on, in this order, or backwards from it. */
   entries(index: number, count: number, isReverse?: boolean): Iterable<Entry>;

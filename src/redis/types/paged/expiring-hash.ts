@@ -11,7 +11,7 @@ import { bytesOfScore, scoreIn, scoreOrder, scoreOrderBytes } from "./score-byte
 import type { Trees } from "./trees.js";
 
 export type Deadline = {
-  /** Whole milliseconds of shard time, which decides: it never goes back, whoever leads. */
+  /** Whole milliseconds of shard time, which decides: it never goes back, even across failovers. */
   readonly at: number;
   /** The same in milliseconds since 1970, as the client gave it and wants it back. */
   readonly wall: number;
@@ -60,7 +60,7 @@ export class ExpiringHash extends PagedHash {
     return { at: scoreIn(value), wall: scoreIn(value, false, scoreOrderBytes) };
   }
 
-  /** Changes the deadline of a field that is there; undefined = it has none from now on. */
+  /** Changes the deadline of an existing field; undefined = it has none from now on. */
   setDeadline(field: string, deadline: Deadline | undefined): void {
     const key = bytesOf(field);
     const spot = this.#byField.seek(key);

@@ -47,7 +47,7 @@ export type TreeState = {
 export type TreeHost = {
   /** A number that no page of the item has had. */
   newPage(): number;
-  /** Hears the bytes of each entry before it is handed out. */
+  /** Called with the size of each entry before it is returned. */
   onRead(bytes: number): void;
 };
 
@@ -342,7 +342,7 @@ export class PageTree implements EntryTree<PathSpot> {
     }
   }
 
-  /** A page was cut in two, after one entry was added: tells the pages above. */
+  /** Updates the parent pages after an insertion has split a page. */
   #addRow(parent: Parent | undefined, left: Omit<Row, "key">, right: Row): void {
     if (parent === undefined) {
       const { state } = this;

@@ -29,12 +29,12 @@ export type Pending = {
   consumer: string;
   /** Milliseconds since 1970. */
   givenAt: number;
-  /** How often it was given to somebody. */
+  /** The delivery count. */
   times: number;
 };
 
 /**
- * A key that begins with names, each behind its length, so that none is the beginning of another.
+ * A key that starts with length-prefixed names, so that none is a prefix of another.
  */
 function keyOf(kind: string, ...names: readonly string[]): Uint8Array {
   const writer = new Writer(64).raw(bytesOf(kind));
@@ -162,7 +162,7 @@ export class Groups {
     return spot.isFound ? pendingIn(id, this.#pending.at(spot).value) : undefined;
   }
 
-  /** Notes that an entry was given to a consumer. Its own counts are up to the caller. */
+  /** Records that an entry was given to a consumer. Its own counts are up to the caller. */
   putPending(group: string, { id, consumer, givenAt, times }: Pending): void {
     const writer = new Writer(64).f64(givenAt).varint(times).raw(bytesOf(consumer));
     put(this.#pending, pendingKey(group, id), writer.finishPooled());

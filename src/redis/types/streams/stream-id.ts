@@ -46,7 +46,7 @@ export function idIn(bytes: Uint8Array, at = 0): StreamId {
   return idOf(view.getBigUint64(0), view.getBigUint64(8));
 }
 
-/** A part of an id; undefined = it is no number of 64 bits. */
+/** A part of an id; undefined = it is not a 64-bit number. */
 function partIn(text: string): bigint | undefined {
   if (!/^\d{1,20}$/.test(text)) return undefined;
   const value = BigInt(text);
@@ -58,8 +58,8 @@ function partIn(text: string): bigint | undefined {
  * @param number what an id without a second part has there
  * @throws {CommandError} when it is malformed
  */
-export function parsedId(word: Uint8Array | undefined, number = 0n): StreamId {
-  const text = word === undefined ? "" : textOf(word);
+export function parsedId(arg: Uint8Array | undefined, number = 0n): StreamId {
+  const text = arg === undefined ? "" : textOf(arg);
   const dash = text.indexOf("-");
   const ms = partIn(dash < 0 ? text : text.slice(0, dash));
   const second = dash < 0 ? number : partIn(text.slice(dash + 1));
@@ -68,12 +68,12 @@ export function parsedId(word: Uint8Array | undefined, number = 0n): StreamId {
 }
 
 /** An end of a range: `-`, `+`, an id, or behind `(` one that is left out. */
-export function boundOf(word: Uint8Array | undefined, isStart: boolean): StreamId {
-  const text = word === undefined ? "" : textOf(word);
+export function boundOf(arg: Uint8Array | undefined, isStart: boolean): StreamId {
+  const text = arg === undefined ? "" : textOf(arg);
   if (text === "-") return lowestId;
   if (text === "+") return highestId;
-  if (!text.startsWith("(")) return parsedId(word, isStart ? 0n : partMax);
-  const id = parsedId(word?.subarray(1), isStart ? 0n : partMax);
+  if (!text.startsWith("(")) return parsedId(arg, isStart ? 0n : partMax);
+  const id = parsedId(arg?.subarray(1), isStart ? 0n : partMax);
   if (id === (isStart ? highestId : lowestId)) {
     throw new CommandError(`ERR invalid ${isStart ? "start" : "end"} ID for the interval`);
   }
@@ -86,17 +86,17 @@ export type NewId =
   | { readonly kind: "number"; readonly ms: bigint }
   | { readonly kind: "any" };
 
-export function newIdOf(word: Uint8Array | undefined): NewId {
-  const text = word === undefined ? "" : textOf(word);
+export function newIdOf(arg: Uint8Array | undefined): NewId {
+  const text = arg === undefined ? "" : textOf(arg);
   if (text === "*") return { kind: "any" };
   const ms = text.endsWith("-*") ? partIn(text.slice(0, -2)) : undefined;
   if (ms !== undefined) return { kind: "number", ms };
-  return { kind: "given", id: parsedId(word) };
+  return { kind: "given", id: parsedId(arg) };
 }
 
 /** A count that may not be below 0. */
-export function countOf(word: Uint8Array | undefined, name: string): number {
-  const count = integerOf(word);
+export function countOf(arg: Uint8Array | undefined, name: string): number {
+  const count = integerOf(arg);
   if (count < 0) throw new CommandError(`ERR The ${name} argument must be >= 0.`);
   return count;
 }

@@ -94,28 +94,32 @@ export class Stream {
   }
 
   /** Adds an entry at the end. @throws {CommandError} when the id is not above the last one */
-  add(asked: NewId, fields: readonly Uint8Array[], wall: number): StreamId {
-    const id = this.#newId(asked, wall);
+  add(requested: NewId, fields: readonly Uint8Array[], wall: number): StreamId {
+    const id = this.#newId(requested, wall);
     this.#log.insert(this.#log.end(), idBytes(id), stringsBytes(fields));
     this.lastId = id;
     this.entriesAdded++;
     return id;
   }
 
-  #newId(asked: NewId, wall: number): StreamId {
+  #newId(requested: NewId, wall: number): StreamId {
     const { lastId } = this;
     if (lastId === highestId) {
       throw new CommandError(
         "ERR The stream has exhausted the last possible ID, unable to add more items",
       );
     }
-    if (asked.kind === "any") {
+    if (requested.kind === "any") {
       const first = idOf(BigInt(wall), 0n);
       return first > lastId ? first : lastId + 1n;
     }
-    const isSameMs = asked.kind === "number" && asked.ms === msOf(lastId);
-    const next = isSameMs ? lastId + 1n : asked.kind === "number" ? idOf(asked.ms, 0n) : asked.id;
-    if (asked.kind === "given" && next === lowestId) {
+    const isSameMs = requested.kind === "number" && requested.ms === msOf(lastId);
+    const next = isSameMs
+      ? lastId + 1n
+      : requested.kind === "number"
+        ? idOf(requested.ms, 0n)
+        : requested.id;
+    if (requested.kind === "given" && next === lowestId) {
       throw new CommandError("ERR The ID specified in XADD must be greater than 0-0");
     }
     if (next <= lastId || (isSameMs && msOf(next) !== msOf(lastId))) {
@@ -137,13 +141,13 @@ export class Stream {
   rangeOf(from: StreamId, to: StreamId, count: number, isReverse: boolean): Range {
     const start = this.#indexOf(from);
     const end = to === highestId ? this.length : this.#indexOf(to + 1n);
-    const most = Math.max(0, Math.min(count, end - start));
-    return { index: isReverse ? end - most : start, count: most };
+    const max = Math.max(0, Math.min(count, end - start));
+    return { index: isReverse ? end - max : start, count: max };
   }
 
-  *entriesAt({ index, count: most }: Range, isReverse: boolean): Iterable<StreamEntry> {
-    const first = isReverse ? index + most - 1 : index;
-    for (const { key, value } of this.#log.entries(first, most, isReverse)) {
+  *entriesAt({ index, count: max }: Range, isReverse: boolean): Iterable<StreamEntry> {
+    const first = isReverse ? index + max - 1 : index;
+    for (const { key, value } of this.#log.entries(first, max, isReverse)) {
       yield { id: idIn(key), fields: fieldsIn(value) };
     }
   }
@@ -169,8 +173,8 @@ export class Stream {
   /** Removes the oldest entries. Returns how many. */
   trim({ keeps, isRough, limit }: Trim): number {
     const surplus = "length" in keeps ? this.length - keeps.length : this.#indexOf(keeps.from);
-    const most = limit > 0 ? Math.min(surplus, limit) : surplus;
-    const count = isRough && most < this.length ? most - (most % blockEntries) : most;
+    const max = limit > 0 ? Math.min(surplus, limit) : surplus;
+    const count = isRough && max < this.length ? max - (max % blockEntries) : max;
     if (count > 0) this.#log.remove(0, count);
     return Math.max(0, count);
   }

@@ -1,0 +1,285 @@
+// Scenarios for reads from replicas (PROTOCOL §9). Bounded reads must respect their staleness bound
+// (invariant I19), and session reads must be monotonic (I18).
+
+import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import type { GetRequest } from "../../../src/model/data-request.js";
+import type { Sequence } from "../../../src/model/ids.js";
+import { SessionToken } from "../../../src/model/session-token.js";
+import { settingsForLease } from "../../../src/model/settings.js";
+import { slotOf } from "../../../src/model/slot.js";
+import type { Attempt } from "../../world/sim/sim-listener.js";
+import type { SimNode } from "../../world/sim/sim-node.js";
+import type { Directed } from "./directed.js";
+import {
+  aboutShard,
+  answerText,
+  call,
+  castOf,
+  handTo,
+  setRequest,
+  settle,
+  successor,
+} from "./parts.js";
+import type { Stage } from "./stage.js";
+
+/** The maximum age of a bounded read here. */
+const maxStalenessMs = 400;
+
+function boundedGet(key: string): GetRequest {
+  return { kind: "get", namespace: "strict", key: utf8(key), readMode: "bounded", maxStalenessMs };
+}
+
+function sessionGet(key: string, ...seen: readonly Sequence[]): GetRequest {
+  return { kind: "get", namespace: "strict", key: utf8(key), readMode: "session", seen };
+}
+
+/** The value in an attempt's answer; undefined = none. */
+function valueIn(attempt: Attempt): string | undefined {
+  const reply = attempt.kind === "reply" ? attempt.reply : undefined;
+  return reply?.kind === "get" && reply.status === "HIT" ? fromUtf8(reply.value) : undefined;
+}
+
+/** The node that answered an attempt. */
+function roleOf(attempt: Attempt): string | undefined {
+  const reply = attempt.kind === "reply" ? attempt.reply : undefined;
+  return reply?.kind === "get" ? reply.servedBy.role : undefined;
+}
+
+/** Reads at a replica until it answers by itself. */
+function untilItAnswers(stage: Stage, replica: SimNode, key: string): void {
+  for (let tries = 0; tries < 20; tries++) {
+    if (roleOf(call(stage, replica, boundedGet(key))) === "backup") return;
+    stage.runFor(20);
+  }
+  stage.assume(false, `${replica.id} answers a bounded read by itself`);
+}
+
+/** Demands that a bounded read after `maxStalenessMs` does not return the old value. */
+function requireNew(stage: Stage, replica: SimNode, key: string, old: string): void {
+  const value = valueIn(call(stage, replica, boundedGet(key)));
+  stage.demand(value !== old, "I19", `${replica.id} still says ${old}, which is too old`);
+}
+
+const age: Directed = {
+  name: "bounded-read-age",
+  rule: "§9 a bounded read is no older than it says, whoever answers",
+  script(stage) {
+    const { shard, primary, backups } = castOf(stage);
+    const [replica] = backups;
+    const key = stage.keyIn(shard);
+    const old = stage.set(key, { at: [primary] });
+    untilItAnswers(stage, replica, key);
+    stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
+    stage.drop({ from: replica, to: primary, kind: "call" });
+    stage.set(key, { at: [primary] });
+    stage.runFor(maxStalenessMs);
+    requireNew(stage, replica, key, old);
+  },
+};
+
+const asked: Directed = {
+  name: "bounded-read-asked-before",
+  rule: "§9 the age counts from before the copy asked the primary",
+  script(stage) {
+    const { shard, primary, backups } = castOf(stage);
+    const [replica] = backups;
+    const key = stage.keyIn(shard);
+    const old = stage.set(key, { at: [primary] });
+    untilItAnswers(stage, replica, key);
+    const answers = stage.hold({ from: primary, to: replica, kind: "answer" });
+    stage.until("an answer on its way", () => answers.held.length > 0);
+    stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
+    stage.set(key, { at: [primary] });
+    stage.runFor(maxStalenessMs);
+    answers.flush();
+    requireNew(stage, replica, key, old);
+  },
+};
+
+const behind: Directed = {
+  name: "bounded-read-behind",
+  rule: "§13 only a copy that has the primary's position is as new as the answer",
+  script(stage) {
+    const { shard, primary, backups } = castOf(stage);
+    const [replica] = backups;
+    const key = stage.keyIn(shard);
+    const old = stage.set(key, { at: [primary] });
+    untilItAnswers(stage, replica, key);
+    stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
+    stage.set(key, { at: [primary] });
+    stage.runFor(maxStalenessMs);
+    requireNew(stage, replica, key, old);
+  },
+};
+
+const asleep: Directed = {
+  name: "bounded-read-asleep",
+  rule: "§13 the age counts on both clocks of the copy",
+  script(stage) {
+    const { shard, primary, backups } = castOf(stage);
+    const [replica] = backups;
+    const key = stage.keyIn(shard);
+    const old = stage.set(key, { at: [primary] });
+    untilItAnswers(stage, replica, key);
+    stage.cut([replica], stage.others(replica));
+    stage.runFor(5);
+    stage.assume(replica.sleep(), "the machine falls asleep");
+    stage.set(key, { at: stage.others(replica) });
+    stage.runFor(maxStalenessMs);
+    replica.wake();
+    requireNew(stage, replica, key, old);
+  },
+};
+
+const leftBehind: Directed = {
+  name: "bounded-read-left-behind",
+  rule: "§13 a node that no longer leads a shard says so to whoever still believes it",
+  script(stage) {
+    const { shard, leader, primary, backups } = castOf(stage);
+    const [replica] = backups;
+    const key = stage.keyIn(shard);
+    const old = stage.set(key, { at: [primary] });
+    untilItAnswers(stage, replica, key);
+    // The replica reaches only the primary, which hands the shard over.
+    stage.cut([replica], stage.others(replica, primary));
+    handTo(stage, shard, leader);
+    stage.set(key, { at: [leader] });
+    stage.runFor(maxStalenessMs);
+    requireNew(stage, replica, key, old);
+  },
+};
+
+const ownPast: Directed = {
+  name: "copy-read-own-write",
+  rule: "§13 a client never reads its own past from a copy",
+  script(stage) {
+    const { shard, primary, backups } = castOf(stage);
+    const [replica] = backups;
+    const key = stage.keyIn(shard, "bare");
+    writeAlone(stage, primary, key, "first");
+    stage.runFor(50);
+    stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
+    const atLeast = writeAlone(stage, primary, key, "second");
+    const request = { kind: "get", namespace: "strict", key: utf8(key), atLeast } as const;
+    const value = valueIn(call(stage, replica, { ...request, readMode: "any" }));
+    stage.demand(value === "second", "I18", `a client wrote second and reads ${value}`);
+  },
+};
+
+/** Two nodes that do not vote and three that do, with replicas on both sides. */
+const fiveNodes = { nodes: 5, shards: 16, settings: { ...settingsForLease(1000), copies: 3 } };
+
+const deposed: Directed = {
+  name: "bounded-read-deposed",
+  rule: "§9 a primary says how far it is, then checks its lease",
+  knobs: fiveNodes,
+  script(stage) {
+    const outside = ["n4", "n5"];
+    const { id: shard } = stage.shardWhere(({ primary, backups }) => {
+      const names = backups.map(({ node }) => node as string);
+      const isOutside = outside.includes(primary?.node ?? "");
+      return isOutside && outside.some((name) => names.includes(name));
+    });
+    const primary = stage.primary(shard);
+    const replica = stage.node(primary.id === "n4" ? 5 : 4);
+    const key = stage.keyIn(shard);
+    const old = stage.set(key, { at: [primary] });
+    settle(stage);
+    untilItAnswers(stage, replica, key);
+    const inside = stage.others(primary, replica);
+    stage.cut([primary, replica], inside);
+    successor(stage, shard, primary);
+    stage.set(key, { at: inside });
+    stage.runFor(maxStalenessMs);
+    requireNew(stage, replica, key, old);
+  },
+};
+
+/** Writes at the primary alone; returns the sequence that the writer's session has seen. */
+function writeAlone(stage: Stage, primary: SimNode, key: string, value: string): Sequence {
+  const attempt = call(stage, primary, setRequest(key, value, { writeConcern: "async" }));
+  const reply = attempt.kind === "reply" ? attempt.reply : undefined;
+  stage.assume(reply?.kind === "set" && reply.status === "STORED", `${key} is written`);
+  return (reply?.kind === "set" ? reply.version : 0) as Sequence;
+}
+
+const ownWrites: Directed = {
+  name: "session-read-own-write",
+  rule: "§9 a copy behind a session's token does not answer it",
+  script(stage) {
+    const { shard, primary, backups } = castOf(stage);
+    const [replica] = backups;
+    const key = stage.keyIn(shard, "bare");
+    writeAlone(stage, primary, key, "first");
+    stage.runFor(50);
+    stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
+    const seen = writeAlone(stage, primary, key, "second");
+    const value = valueIn(call(stage, replica, sessionGet(key, seen)));
+    stage.demand(value === "second", "I18", `a session wrote second and reads ${value}`);
+  },
+};
+
+const lost: Directed = {
+  name: "session-write-lost",
+  rule: "§9 a session whose write a failover lost is told so",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const key = stage.keyIn(shard, "bare");
+    writeAlone(stage, primary, key, "first");
+    settle(stage);
+    stage.drop({ from: primary, replication: aboutShard(shard) });
+    const seen = writeAlone(stage, primary, key, "second");
+    stage.kill(primary);
+    const next = successor(stage, shard, primary);
+    const answer = answerText(call(stage, next, sessionGet(key, seen)));
+    stage.demand(answer === "WRITE_LOST", "I18", `a lost write is answered with ${answer}`);
+  },
+};
+
+const wroteSince: Directed = {
+  name: "session-write-after-lost",
+  rule: "§9 a session is told of a lost write also when it has written since",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const [key, other] = [stage.keyIn(shard, "bare"), stage.keyIn(shard, "other")];
+    const { slots } = stage.shard(shard);
+    const token = new SessionToken();
+    settle(stage);
+    stage.drop({ from: primary, replication: aboutShard(shard) });
+    token.note(slots, writeAlone(stage, primary, key, "lost"));
+    stage.kill(primary);
+    const next = successor(stage, shard, primary);
+    token.note(slots, writeAlone(stage, next, other, "there"));
+    const answer = answerText(call(stage, next, sessionGet(key, ...token.all(slotOf(utf8(key))))));
+    stage.demand(answer === "WRITE_LOST", "I18", `a lost write is answered with ${answer}`);
+  },
+};
+
+const notYetLost: Directed = {
+  name: "session-lost-by-deposed",
+  rule: "§9 only a primary with a lease may say that a write is lost",
+  script(stage) {
+    const { shard, primary } = castOf(stage);
+    const key = stage.keyIn(shard, "bare");
+    settle(stage);
+    stage.cut([primary], stage.others(primary));
+    const next = successor(stage, shard, primary);
+    const seen = writeAlone(stage, next, key, "there");
+    const answer = answerText(call(stage, primary, sessionGet(key, seen)));
+    stage.demand(answer !== "WRITE_LOST", "I18", "a deposed primary calls a write lost");
+  },
+};
+
+export const replicaReadScenarios: readonly Directed[] = [
+  age,
+  asked,
+  behind,
+  asleep,
+  leftBehind,
+  deposed,
+  ownPast,
+  ownWrites,
+  lost,
+  wroteSince,
+  notYetLost,
+];

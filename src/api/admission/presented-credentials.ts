@@ -1,0 +1,41 @@
+// Extracts a caller's credentials: a bearer token from the `authorization` header, or the
+// connection's client certificate (mTLS).
+
+import { TLSSocket } from "node:tls";
+import { type CertifiedName, certifiedNameOf } from "../../model/certified-name.js";
+import type { Credentials } from "./guard.js";
+
+/** The parts of a certificate that identify its subject. Its signature must have been checked. */
+export type PresentedCertificate = {
+  readonly subjectaltname?: string | undefined;
+  readonly valid_from: string;
+};
+
+const bearer = /^bearer +(\S+) *$/i;
+
+/**
+ * Reads what a request shows.
+ * @param certificate asked for only if there is no token, since reading one takes time
+ */
+export function shownBy(
+  address: string,
+  authorization: string | undefined,
+  certificate: () => CertifiedName | undefined,
+): Credentials {
+  if (authorization === undefined) return { address, certificate: certificate() };
+  // A header of another kind counts as a wrong token, not as none.
+  return { address, token: bearer.exec(authorization)?.[1] ?? "" };
+}
+
+export function nameOnCertificate(
+  shown: PresentedCertificate | undefined,
+): CertifiedName | undefined {
+  if (shown === undefined) return undefined;
+  return certifiedNameOf(shown.subjectaltname ?? "", Date.parse(shown.valid_from) / 1000);
+}
+
+/** The subject of a connection's certificate, if the cluster's authority signed it. */
+export function certificateOf(socket: unknown): CertifiedName | undefined {
+  if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
+  return nameOnCertificate(socket.getPeerCertificate());
+}

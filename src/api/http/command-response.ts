@@ -1,0 +1,217 @@
+// Adapts one HTTP request to a Redis connection. The connection uses it as its socket, and the
+// replies written to it become the response body: JSON, raw RESP or server-sent events.
+
+import { EventEmitter } from "node:events";
+import type { ServerResponse } from "node:http";
+import type { Wire } from "../resp/wire.js";
+import type { ResponseForm } from "./command-request.js";
+import { JsonReplies, type JsonToken } from "./json-replies.js";
+
+export type ResponseOptions = {
+  readonly response: ServerResponse;
+  readonly form: ResponseForm;
+  /** The number of commands. */
+  readonly count: number;
+  readonly isBase64: boolean;
+  /** Whether the replies leave as they are. */
+  readonly isRaw: boolean;
+  /** Headers that are known when the body begins. */
+  readonly headers: () => Record<string, string>;
+};
+
+/** Characters of a body that are buffered, so that the headers can describe all of it. */
+const pieceLength = 256 * 1024;
+/** Milliseconds after which a silent stream sends a keepalive: proxies end it otherwise. */
+const signMs = 15_000;
+const noHeaders = {};
+const cutShort = '{"error":"ERR the node closed the request before responding"}';
+const rawType = { "content-type": "application/octet-stream" };
+
+/** The status for an error of the Redis listener, by its first word. */
+const statusOf: Readonly<Record<string, number>> = {
+  NOAUTH: 401,
+  WRONGPASS: 401,
+  NOPERM: 403,
+  BUSY: 429,
+  CLUSTERDOWN: 503,
+  TRYAGAIN: 503,
+};
+
+export class CommandResponse extends EventEmitter implements Wire {
+  destroyed = false;
+  readonly #options: ResponseOptions;
+  #replies = 0;
+  readonly #tokens: JsonReplies;
+  /** The part of the body that has not been sent. */
+  #text = "";
+  #raw: Uint8Array[] = [];
+  #rawLength = 0;
+  #needsComma = false;
+  /** The elements of the current event. */
+  readonly #fields: string[] = [];
+  /** Of a transaction: the first refusal of a command. */
+  #refusal: string | undefined;
+  #signs: NodeJS.Timeout | undefined;
+
+  constructor(options: ResponseOptions) {
+    super();
+    this.#options = options;
+    const { response, isBase64, isRaw, form } = options;
+    // Upstash's client requests base64 everywhere, but does not decode events.
+    this.#tokens = new JsonReplies(isBase64 && !isRaw && form !== "stream");
+    if (form === "pipeline") this.#text = "[";
+    response.on("close", () => this.destroy());
+    response.on("drain", () => this.emit("drain"));
+  }
+
+  get writableLength(): number {
+    return this.#options.response.writableLength + this.#text.length;
+  }
+
+  write(bytes: Uint8Array): boolean {
+    if (this.destroyed) return true;
+    const { form, response } = this.#options;
+    const isRaw = this.#options.isRaw && (form === "one" || form === "pipeline");
+    if (isRaw) {
+      this.#raw.push(bytes);
+      this.#rawLength += bytes.length;
+    }
+    this.#tokens.push(bytes);
+    for (let token = this.#tokens.next(); token && !this.destroyed; token = this.#tokens.next()) {
+      if (form === "stream") this.#addToEvent(token);
+      else if (form === "multi-exec") this.#addToTransaction(token);
+      else if (isRaw) this.#countRaw(token);
+      else this.#add(token);
+    }
+    if (!this.destroyed && this.#text.length + this.#rawLength > pieceLength) {
+      if (!response.headersSent) this.#writeHead(200, isRaw ? rawType : noHeaders);
+      response.write(isRaw ? Buffer.concat(this.#raw) : this.#text);
+      [this.#text, this.#raw, this.#rawLength] = ["", [], 0];
+    }
+    return !response.writableNeedDrain;
+  }
+
+  /** The connection has ended before all replies came. */
+  end(done: () => void): void {
+    const { form, response, count } = this.#options;
+    if (!this.destroyed && form === "pipeline") {
+      const rest = new Array<string>(count - this.#replies).fill(cutShort).join(",");
+      this.#finish(200, `${this.#text}${this.#needsComma ? "," : ""}${rest}]`);
+    } else if (!this.destroyed && form !== "stream") this.#finish(503, cutShort);
+    response.end();
+    done();
+    this.destroy();
+  }
+
+  destroy(): void {
+    if (this.destroyed) return;
+    clearInterval(this.#signs);
+    if (!this.#options.response.writableEnded) this.#options.response.destroy();
+    this.#close();
+  }
+
+  /** Notifies the connection asynchronously, as a socket would, to avoid reentrancy. */
+  #close(): void {
+    this.destroyed = true;
+    process.nextTick(() => this.emit("close"));
+  }
+
+  /** The whole request has been read, so there is nothing to hold back. */
+  pause(): void {}
+
+  resume(): void {}
+
+  #add(token: JsonToken): void {
+    const { form, count } = this.#options;
+    this.#append(token, 0);
+    if (!endsReply(token)) return;
+    if (form !== "pipeline") this.#finish(statusOfReply(token), this.#text);
+    else if (++this.#replies === count) this.#finish(200, `${this.#text}]`);
+  }
+
+  /** @param resultDepth that of the values that are results of commands */
+  #append({ kind, json, depth }: JsonToken, resultDepth: number): void {
+    if (kind !== "close") {
+      if (this.#needsComma) this.#text += ",";
+      if (depth === resultDepth) this.#text += kind === "error" ? '{"error":' : '{"result":';
+    }
+    this.#needsComma = kind !== "open";
+    this.#text += depth === resultDepth && kind !== "open" ? `${json}}` : json;
+  }
+
+  /** The replies to MULTI and to the queued commands come before that of EXEC. */
+  #addToTransaction(token: JsonToken): void {
+    if (this.#replies <= this.#options.count) {
+      if (token.kind === "error") this.#refusal ??= token.json;
+      if (endsReply(token)) this.#replies++;
+      return;
+    }
+    this.#append(token, 1);
+    if (!endsReply(token)) return;
+    if (token.kind === "close") this.#finish(200, this.#text);
+    else this.#fail(this.#refusal ?? token.json);
+  }
+
+  #countRaw(token: JsonToken): void {
+    const { count } = this.#options;
+    if (!endsReply(token) || ++this.#replies < count) return;
+    this.#finish(count === 1 ? statusOfReply(token) : 200, Buffer.concat(this.#raw), rawType);
+  }
+
+  #fail(error: string): void {
+    this.#finish(statusFor(error), `{"error":${error}}`);
+  }
+
+  #finish(status: number, body: string | Buffer, headers: Record<string, string> = noHeaders) {
+    const { response } = this.#options;
+    if (!response.headersSent) {
+      this.#writeHead(status, { "content-length": `${Buffer.byteLength(body)}`, ...headers });
+    }
+    response.end(body);
+    this.#close();
+  }
+
+  #writeHead(status: number, more: Record<string, string>): void {
+    const type = { "content-type": "application/json" };
+    this.#options.response.writeHead(status, { ...type, ...this.#options.headers(), ...more });
+  }
+
+  #openStream(): void {
+    const { response } = this.#options;
+    this.#writeHead(200, { "content-type": "text/event-stream" });
+    this.#signs = setInterval(() => {
+      if (!response.writableNeedDrain) response.write(": here\n\n");
+    }, signMs);
+  }
+
+  /** Passes on a message, as the words of the reply with commas between them. */
+  #addToEvent({ kind, json, depth }: JsonToken): void {
+    const { response } = this.#options;
+    if (depth > 0) this.#fields.push(json.startsWith('"') ? String(JSON.parse(json)) : json);
+    if (depth > 0 || kind === "open") return;
+    if (kind !== "close") {
+      if (!response.headersSent) this.#fail(json);
+      else this.destroy();
+      return;
+    }
+    if (!response.headersSent) this.#openStream();
+    const lines = this.#fields
+      .splice(0)
+      .join(",")
+      .split(/\r\n|[\r\n]/);
+    response.write(`${lines.map((line) => `data: ${line}`).join("\n")}\n\n`);
+  }
+}
+
+function endsReply({ kind, depth }: JsonToken): boolean {
+  return depth === 0 && kind !== "open";
+}
+
+function statusOfReply({ kind, json }: JsonToken): number {
+  return kind === "error" ? statusFor(json) : 200;
+}
+
+/** @param error in quotes */
+function statusFor(error: string): number {
+  return statusOf[/^"(\w+)/.exec(error)?.[1] ?? ""] ?? 400;
+}

@@ -1,0 +1,37 @@
+// Decides whether a shard can safely wait for a restarting node's replica (PROTOCOL §12), or needs
+// a replacement immediately.
+
+import type { Member, Shard } from "../../model/shard-map.js";
+import type { ControlState } from "../state/control-state.js";
+import { isEligible } from "../state/registry.js";
+import type { Absent } from "./absences.js";
+
+/** What writes need to be accepted. */
+export type WriteNeeds = { readonly copies: number; readonly regions: number };
+
+/** The most that any namespace and the settings ask for. */
+export function needsOf({ namespaces, settings }: ControlState): WriteNeeds {
+  let replicaCount = 1;
+  for (const { config } of namespaces.values()) {
+    const min = config.writePolicy === "write_behind" ? 2 : 1;
+    replicaCount = Math.max(replicaCount, config.minInSync, min);
+  }
+  const spansRegions = settings.home !== "" && settings.survive === "region";
+  return { copies: Math.min(replicaCount, settings.copies), regions: spansRegions ? 2 : 1 };
+}
+
+/** Whether the shard's remaining replicas suffice until the others return. */
+export function mayWait(
+  shard: Shard,
+  { needs, absent }: { readonly needs: WriteNeeds; readonly absent: Absent },
+  { nodes }: ControlState,
+): boolean {
+  const isThere = (member: Member): boolean =>
+    isEligible(nodes, member) && !absent.away.has(member.node) && !absent.lost.has(member.node);
+  const staying = shard.inSync.filter(isThere);
+  // ⚑ second-absence-is-urgent
+  if (absent.away.size > 1 && staying.length < 2) return false;
+  const regions = new Set(staying.map(({ node }) => nodes.get(node)?.region));
+  // ⚑ writes-do-not-wait
+  return staying.length >= needs.copies && regions.size >= needs.regions;
+}

@@ -1,0 +1,136 @@
+// Plans replica placement from the control state, separately for each region that should hold
+// replicas (state/sites.ts). Plans take effect through Raft.
+
+import type { NodeId, ShardId } from "../../../model/ids.js";
+import { followersOf, type Member, replicasOf, type Shard } from "../../../model/shard-map.js";
+import type { ControlState, NodeRecord } from "../../state/control-state.js";
+import { holdsItems, memberOf } from "../../state/registry.js";
+import { isAt, type Site, sitesOf } from "../../state/sites.js";
+import { Loads, NodeTopology, placeShards } from "./placement.js";
+
+export type ReplicaPlan = { readonly shard: Shard; readonly join: readonly Member[] };
+
+/**
+ * Plans new replicas for these shards, until each site has its number: on ACTIVE nodes only, and
+ * where a full placement would put them while there is room. Replicas on `excluding` nodes do not
+ * count and none is put there; replicas on all other nodes count, in sync or not. Complete shards
+ * are left out.
+ * @param leaving the node that a shard's replica is leaving: excluded for that shard alone
+ */
+export function planReplicas(
+  state: ControlState,
+  shards: readonly Shard[],
+  excluding: ReadonlySet<NodeId> = new Set(),
+  leaving: (shard: Shard) => NodeId | undefined = () => undefined,
+): readonly ReplicaPlan[] {
+  const joins = new Map<ShardId, Member[]>();
+  for (const site of sitesOf(state, excluding)) {
+    planAt(site, { state, shards, excluding, leaving, joins });
+  }
+  return shards.flatMap((shard) => {
+    const join = joins.get(shard.id);
+    return join === undefined ? [] : [{ shard, join }];
+  });
+}
+
+type Planning = {
+  readonly state: ControlState;
+  readonly shards: readonly Shard[];
+  readonly excluding: ReadonlySet<NodeId>;
+  readonly leaving: (shard: Shard) => NodeId | undefined;
+  readonly joins: Map<ShardId, Member[]>;
+};
+
+function planAt(site: Site, { state, shards, excluding, leaving, joins }: Planning): void {
+  const nodes = activeNodes(state, excluding).filter((node) => isAt(site, node));
+  const topology = new NodeTopology(nodes, [...state.nodes.values()]);
+  const replicaCount = Math.min(site.copies, nodes.length);
+  const loads = new Loads(topology, state.shards.length * replicaCount);
+  const placement = planPlacement(state, excluding);
+  const counts = (node: NodeId) => !excluding.has(node) && isAt(site, state.nodes.get(node));
+  for (const { node } of state.shards.flatMap(replicasOf)) if (counts(node)) loads.add(node);
+  for (const shard of shards) {
+    // A holder that does not count must not be chosen again.
+    const barred = leaving(shard);
+    const holders = replicasOf(shard).map(({ node }) => node);
+    const counted = holders.filter((node) => counts(node) && node !== barred);
+    // A follower has the data already.
+    const preferred = [...followersOf(shard), ...(placement[shard.id] ?? [])]
+      .map(({ node }) => node)
+      .filter(counts);
+    while (counted.length < site.copies) {
+      const node = topology.next(topology.from(shard.id, preferred), counted, loads, barred);
+      const record = node === undefined ? undefined : state.nodes.get(node);
+      if (record === undefined) break;
+      const join = joins.get(shard.id) ?? [];
+      joins.set(shard.id, join);
+      join.push(memberOf(record));
+      counted.push(record.id);
+      loads.add(record.id);
+    }
+  }
+}
+
+/** {@link planReplicas} for one shard. Plan several together, since they share the load. */
+export function chooseReplicas(
+  state: ControlState,
+  shard: Shard,
+  excluding: ReadonlySet<NodeId> = new Set(),
+): readonly Member[] {
+  return planReplicas(state, [shard], excluding)[0]?.join ?? [];
+}
+
+/** Full placements, by the nodes that they were made for. */
+const placements = new WeakMap<object, Map<string, readonly (readonly Member[])[]>>();
+
+/**
+ * The owners of each shard in a full placement on the ACTIVE nodes, without `excluding`; the
+ * primary first.
+ */
+export function planPlacement(
+  state: ControlState,
+  excluding: ReadonlySet<NodeId> = new Set(),
+): readonly (readonly Member[])[] {
+  const shardCount = state.shards.length;
+  const sites = sitesOf(state, excluding);
+  const cached = placements.get(state.nodes) ?? new Map<string, readonly (readonly Member[])[]>();
+  placements.set(state.nodes, cached);
+  const key = JSON.stringify([shardCount, sites, [...excluding].sort()]);
+  const plan = cached.get(key) ?? placed(activeNodes(state, excluding), sites, shardCount);
+  cached.set(key, plan);
+  return plan;
+}
+
+function placed(
+  nodes: readonly NodeRecord[],
+  sites: readonly Site[],
+  shardCount: number,
+): readonly (readonly Member[])[] {
+  const members = new Map(nodes.map((node) => [node.id, memberOf(node)]));
+  const plans = sites.map((site) => {
+    const there = nodes.filter((node) => isAt(site, node));
+    return placeShards({ nodes: there, shardCount, copies: site.copies });
+  });
+  return Array.from({ length: shardCount }, (_, id) =>
+    plans.flatMap((plan) => plan[id] ?? []).flatMap((node) => members.get(node) ?? []),
+  );
+}
+
+/**
+ * The node that starts a shard empty: its primary in a full placement, so that many shards starting
+ * at once are spread evenly. undefined without an ACTIVE node.
+ */
+export function chooseColdPrimary(
+  state: ControlState,
+  shard: Shard,
+  excluding: ReadonlySet<NodeId> = new Set(),
+): Member | undefined {
+  return planPlacement(state, excluding)[shard.id]?.[0];
+}
+
+function activeNodes(state: ControlState, excluding: ReadonlySet<NodeId>): NodeRecord[] {
+  const nodes = [...state.nodes.values()];
+  return nodes.filter(
+    (node) => node.state === "ACTIVE" && !excluding.has(node.id) && holdsItems(node),
+  );
+}

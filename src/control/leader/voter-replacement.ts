@@ -1,0 +1,47 @@
+// Replaces voters that are permanently gone, or shrinks the voter set (PROTOCOL R11), so that the
+// next failure does not cost the quorum while enough nodes are alive. Pure.
+
+import type { NodeId } from "../../model/ids.js";
+import type { ControlState } from "../state/control-state.js";
+import { bySpread } from "./voters.js";
+
+/** The fewest voters of a group that got smaller: two would bear no loss. */
+const votersMin = 3;
+
+export type VoterInput = {
+  readonly voters: readonly NodeId[];
+  /** Voters that appear to be permanently gone. */
+  readonly gone: readonly NodeId[];
+  /** Voters that are running, but with another store than the one that votes. */
+  readonly wiped: readonly NodeId[];
+  /** Voters that are about to end, if those that stay are no majority. */
+  readonly leaving: readonly NodeId[];
+  /** Nodes without a vote that have the log and answer. */
+  readonly able: readonly NodeId[];
+};
+
+/** A change of voters. */
+export type VoterStep = { readonly add: readonly NodeId[]; readonly remove: readonly NodeId[] };
+
+/** The next change; undefined = nothing would get better. */
+export function nextVoterStep(
+  state: Pick<ControlState, "nodes">,
+  { voters, gone, wiped, leaving, able }: VoterInput,
+): VoterStep | undefined {
+  const lost = [...wiped, ...gone, ...leaving];
+  const [first] = lost;
+  if (first === undefined) return undefined;
+  const staying = voters.filter((id) => !lost.includes(id));
+  const [successor] = bySpread(state, staying, able);
+  // ⚑ gone-vote-passes-on
+  if (successor !== undefined) return { add: [successor], remove: [first] };
+  // It counted for nothing, and gets its vote again once it has the log.
+  if (wiped.length > 0) return { add: [], remove: [first] };
+  // A removal has left an even number, whose majority is as large as that of one more.
+  const isEven = voters.length % 2 === 0 && voters.length > votersMin;
+  if (isEven && gone.length > 0) return { add: [], remove: gone.slice(0, 1) };
+  // Of an odd number, one voter fewer would bear no more losses than before.
+  // ⚑ group-shrinks-by-two
+  const shrinks = gone.length > 1 && voters.length - 2 >= votersMin;
+  return shrinks ? { add: [], remove: gone.slice(0, 2) } : undefined;
+}

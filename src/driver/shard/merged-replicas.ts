@@ -1,0 +1,72 @@
+// Applies a shard merge to local replicas (PROTOCOL §7). Those that have all records up to their
+// primary's pause become replicas of the new shards; the others are dropped.
+
+import { assert } from "../../base/assert.js";
+import type { Instant } from "../../base/time.js";
+import type { ShardTime } from "../../model/ids.js";
+import {
+  hasMember,
+  holdersOf,
+  isWithin,
+  type Member,
+  type Merge,
+  type MergedPart,
+  type Shard,
+} from "../../model/shard-map.js";
+import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
+import type { MergedReplica } from "../../replication/replica.js";
+import type { ShardDriver } from "./shard-driver.js";
+
+/** A shard, and the replicas here of all its parts. */
+export type Joining = {
+  readonly shard: Shard;
+  readonly merge: Merge;
+  readonly parts: readonly (MergedPart & { readonly copy: ShardDriver })[];
+};
+
+/**
+ * The replicas that this process can make, by id. In this order each id is free when it is needed.
+ * @param replaced the replicas of shards that are no more
+ */
+export function joiningsOf(
+  replaced: readonly ShardDriver[],
+  shards: readonly Shard[],
+  self: Member,
+): readonly Joining[] {
+  return shards.flatMap((shard) => {
+    const { merge } = shard;
+    if (merge?.epoch !== shard.coldEpoch || !hasMember(holdersOf(shard), self)) return [];
+    // A process that has missed a split, too, was in no in-sync set.
+    if (!merge.parts.every(({ slots }) => isWithin(slots, shard.slots))) return [];
+    const parts = merge.parts.flatMap((part) => {
+      const replicas = replaced.filter(({ record }) => record?.slots.lo === part.slots.lo);
+      const [copy] = replicas.filter((one) => isReleased(one, part));
+      assert(
+        copy !== undefined || replicas.length === 0 || !hasMember(shard.inSync, self),
+        () => `I10: an in-sync replica of shard ${shard.id} lacks records from before its merge`,
+      );
+      return copy === undefined ? [] : [{ ...part, copy }];
+    });
+    return parts.length === merge.parts.length ? [{ shard, merge, parts }] : [];
+  });
+}
+
+function isReleased({ replica }: ShardDriver, part: MergedPart): boolean {
+  const { epoch, last, staged, complete } = replica.position();
+  // ⚑ merged-at-the-release
+  return complete && !staged && epoch === part.epoch && last === part.last;
+}
+
+/** Makes one store of the parts', and says where its replica begins. */
+export function join(
+  engine: CacheEngine,
+  { shard, merge, parts }: Joining,
+  now: Instant,
+): { readonly store: ShardStore; readonly merged: MergedReplica } {
+  const histories = parts.map(({ copy, slots, behindMs }) => {
+    return { shard: copy.shard, slots, behindMs, lost: copy.replica.lostBefore(merge) };
+  });
+  const times = parts.map(({ copy, behindMs }) => copy.replica.shardTime(now) + behindMs);
+  const time = Math.max(merge.time, ...times) as ShardTime;
+  return { store: engine.merge(shard.id, histories, merge), merged: { merge, time, now } };
+}

@@ -1,0 +1,85 @@
+// The replication requirements of a write: enough in-sync replicas and, with `survive=region`, two
+// regions. Both are checked before the write is applied and again before it is acknowledged.
+
+import { CacheError } from "../../model/cache-error.js";
+import type { Settings } from "../../model/settings.js";
+import type { Member } from "../../model/shard-map.js";
+import type { Evaluation, MutationRequest, ShardStore } from "../../model/shard-store.js";
+import type { Replica } from "../../replication/replica.js";
+
+/** The in-sync replicas that must have a change before its origin does. */
+const dirtyReplicasMin = 2;
+
+export type ReplicaRequirementsOptions = {
+  readonly replica: Pick<Replica, "inSyncCount" | "inSyncSets">;
+  readonly store: Pick<ShardStore, "resolve">;
+  readonly settings: Settings;
+  readonly regionOf: (member: Member) => string | undefined;
+};
+
+export class ReplicaRequirements {
+  readonly #options: ReplicaRequirementsOptions;
+  #settings: Settings;
+
+  constructor(options: ReplicaRequirementsOptions) {
+    this.#options = options;
+    this.#settings = options.settings;
+  }
+
+  changeSettings(settings: Settings): void {
+    this.#settings = settings;
+  }
+
+  /** Whether an in-sync write outlives the loss of a region, if the cluster promises that. */
+  survivesRegion(): boolean {
+    const { home, survive, leftOut } = this.#settings;
+    if (home === "" || survive !== "region") return true;
+    // No node there could take over, and invalidations must be possible.
+    if (leftOut !== "") return true;
+    const { replica, regionOf } = this.#options;
+    // ⚑ two-regions-in-every-set
+    return replica.inSyncSets().every((set) => new Set(set.map(regionOf)).size > 1);
+  }
+
+  /** The in-sync replicas that an in-sync write needs. */
+  replicasFor({ kind, namespace }: MutationRequest): number {
+    const wanted = this.#options.store.resolve(namespace)?.config.minInSync ?? 1;
+    // Until the origin has it, the cache has the only copies.
+    // ⚑ dirty-on-two-copies
+    return kind === "behind" ? Math.max(wanted, dirtyReplicasMin) : wanted;
+  }
+
+  /** Why a write cannot be applied now that needs this many replicas, and perhaps two regions. */
+  blocker(minInSync: number, insync: boolean): CacheError | undefined {
+    // ⚑ two-regions-before
+    if (insync && !this.survivesRegion()) {
+      const message =
+        "survive=region needs in-sync replicas in two regions, but all are in one; writes " +
+        "resume after region_patience";
+      return new CacheError("NOT_ENOUGH_REPLICAS", message);
+    }
+    const inSync = minInSync > 1 ? this.#options.replica.inSyncCount() : minInSync;
+    // ⚑ min-in-sync-before
+    if (minInSync > inSync) {
+      const message = `not enough in-sync replicas: ${inSync} available, ${minInSync} required`;
+      return new CacheError("NOT_ENOUGH_REPLICAS", message);
+    }
+    return undefined;
+  }
+}
+
+/** The greatest sequence that a step has read and reveals by its result. */
+export function readBy(evaluation: Evaluation): number {
+  // ⚑ step-waits-for-what-it-read
+  return evaluation.kind === "apply" ? (evaluation.step?.reveals ?? 0) : 0;
+}
+
+/** A step that only records its result (an empty pop) needs no more replicas than a read. */
+export function isEmptyStep(evaluation: Evaluation): boolean {
+  const record = evaluation.kind === "apply" ? evaluation.records.at(-1) : undefined;
+  return record?.kind === "group" && record.changes.length === 0;
+}
+
+export function waitsForPrimaryOnly(request: MutationRequest): boolean {
+  return request.kind === "invalidate" && request.wait === "PRIMARY";
+}

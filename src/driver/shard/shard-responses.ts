@@ -1,0 +1,126 @@
+// Sends one shard's responses. A response is sent once the data that it reveals is sufficiently
+// replicated, and only while the lease is valid.
+
+import type { Instant } from "../../base/time.js";
+import type { DataReply } from "../../model/data-request.js";
+import type { Replica } from "../../replication/replica.js";
+import { HeldReplies, type HeldReply, type Waiter, type WritePromise } from "./held-replies.js";
+import { indeterminate, overloaded } from "./refusals.js";
+import type { ReplicaRequirements } from "./replica-requirements.js";
+import { refuse, type ShardCall } from "./shard-call.js";
+
+export type ShardResponsesOptions = {
+  readonly replica: Replica;
+  readonly requirements: ReplicaRequirements;
+  /** Whether this replica can answer requests as primary now. */
+  readonly mayServe: () => boolean;
+  /** Whether the lease lets it answer at the current epoch now. */
+  readonly hasLease: () => boolean;
+  /** Reports that there are effects to carry out. */
+  readonly dirty: () => void;
+};
+
+/** If a caller waits this many ticks (25 ms) for an acknowledgement, the shard is slow. */
+const slowTicks = 4;
+
+export class ShardResponses {
+  readonly #options: ShardResponsesOptions;
+  readonly #held = new HeldReplies();
+
+  constructor(options: ShardResponsesOptions) {
+    this.#options = options;
+  }
+
+  /** How many answers wait. */
+  get held(): number {
+    return this.#held.length;
+  }
+
+  /** Whether no more answers may wait. */
+  get full(): boolean {
+    return this.#held.full;
+  }
+
+  /** Whether callers have long waited for acknowledgements. Call it once a tick. */
+  isSlow(): boolean {
+    return this.#held.ticksWaited() >= slowTicks;
+  }
+
+  /** Answers a read once what it reveals is acknowledged; false when this replica may not serve. */
+  read(call: ShardCall, reply: DataReply, need: number): boolean {
+    const { replica, mayServe } = this.#options;
+    if (need > replica.acked()) {
+      if (this.#held.full) return refuse(call, overloaded());
+      this.write(call, () => reply, need, undefined);
+      return true;
+    }
+    // The lease must be checked after the read, before the response leaves.
+    if (!mayServe()) return false;
+    call.respond({ ok: true, reply });
+    return true;
+  }
+
+  /**
+   * Answers a write, or a read that was decided like one, when `need` is acknowledged.
+   * @param promise undefined = nothing was written
+   */
+  write(
+    call: ShardCall,
+    reply: () => DataReply,
+    need: number,
+    promise: WritePromise | undefined,
+  ): void {
+    const waiter: Waiter = {
+      release: () => call.respond({ ok: true, reply: reply() }),
+      fail: (error) => call.respond({ ok: false, error }),
+    };
+    this.hold({ need, deadline: call.deadline, promise, waiter, ticket: 0 });
+  }
+
+  hold(reply: HeldReply): void {
+    this.#held.push(reply);
+    this.#options.dirty();
+  }
+
+  /** Lets answers leave that are acknowledged. Call it after replication has advanced. */
+  settle(): void {
+    if (this.#held.length === 0) return;
+    const { replica, hasLease } = this.#options;
+    if (replica.role() !== "primary") return;
+    const acked = replica.acked();
+    // Most calls find nothing to release, and need not read the clock.
+    if (this.#held.isDue(acked)) {
+      // ⚑ lease-last
+      if (hasLease()) this.#release(acked);
+    }
+    // Answers that could not leave before the release must not leave at this epoch any more (I13).
+    // ⚑ released-answers-no-more
+    if (replica.released() !== undefined) this.#held.demote();
+  }
+
+  /** Ends all responses whose deadline has passed. */
+  expire(now: Instant): void {
+    this.#held.expire(now);
+  }
+
+  /** Ends all of them, because this replica is no longer the primary that created them. */
+  demote(): void {
+    this.#held.demote();
+  }
+
+  #release(acked: number): void {
+    const { replica, requirements } = this.#options;
+    while (this.#held.isDue(acked)) {
+      const { need, promise, waiter, ticket } = this.#held.take();
+      // ⚑ min-in-sync-at-ack
+      if (promise !== undefined && promise.minInSync > replica.inSyncCount()) {
+        waiter.fail(indeterminate("not enough in-sync replicas"), ticket);
+        continue;
+      }
+      // ⚑ two-regions-at-ack
+      if (promise?.insync && !requirements.survivesRegion()) {
+        waiter.fail(indeterminate("all in-sync replicas are in one region"), ticket);
+      } else waiter.release(need, ticket);
+    }
+  }
+}

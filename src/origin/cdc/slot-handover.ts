@@ -1,0 +1,47 @@
+// Hands the WAL position to the next worker when replication slots are temporary. At shutdown, a
+// copy of the slot is held by a statement that PostgreSQL keeps running for two minutes after the
+// client disconnects, so WAL is never retained for longer.
+
+import { once } from "node:events";
+import { setTimeout as delay } from "node:timers/promises";
+import type { Client } from "pg";
+import { connectionTo } from "../../postgres/database.js";
+import type { Pg } from "../../postgres/packages.js";
+
+const heldS = 120;
+/** Milliseconds that this may take: it delays the worker's shutdown. */
+const leaveMsMax = 1000;
+
+/** COMMIT lets the snapshot go, on which VACUUM would wait. */
+const holding = `DO $$ BEGIN
+  RAISE NOTICE 'the slot is held';
+  FOR second IN 1..${heldS} LOOP PERFORM pg_sleep(1); COMMIT; END LOOP;
+END $$`;
+
+/** Copies a slot for the next worker. Does nothing where the database does not let it. */
+export async function leaveSlot(
+  pg: Pg,
+  url: string,
+  slot: { readonly name: string; readonly as: string },
+): Promise<void> {
+  const client = new pg.Client(connectionTo(url));
+  client.on("error", () => undefined);
+  const over = new AbortController();
+  const late = delay(leaveMsMax, undefined, { signal: over.signal });
+  await Promise.race([copy(client, slot), late]).catch(() => undefined);
+  over.abort();
+  client.connection.stream.destroy();
+}
+
+async function copy(
+  client: Client,
+  { name, as }: { readonly name: string; readonly as: string },
+): Promise<void> {
+  await client.connect();
+  await client.query("SET statement_timeout = 0; SET client_min_messages = notice");
+  await client.query("SELECT pg_copy_logical_replication_slot($1, $2, true)", [name, as]);
+  const isHeld = once(client, "notice");
+  // Its response is ignored.
+  client.query(holding).catch(() => undefined);
+  await isHeld;
+}

@@ -1,0 +1,34 @@
+// Computes the default of `--memory`.
+
+import { totalmem } from "node:os";
+
+const mib = 1024 * 1024;
+
+/** What most machines can spare, in MiB. */
+const defaultMiB = 1024;
+
+/** The least that a node is useful with, in MiB. */
+const minMiB = 64;
+
+/**
+ * The overhead of a process besides its items: a fixed number of MiB, plus a fraction of the items.
+ */
+const beside = { mib: 250, part: 0.25 };
+
+/**
+ * 1 GiB for each node, or less where the machine or container is small: the nodes' items take at
+ * most half of it, and leave room for what the processes need besides.
+ * @param nodes how many run here
+ * @param bytes the memory of the machine or container
+ */
+export function defaultMemory(nodes = 1, bytes = memoryHere()): string {
+  const each = bytes / mib / nodes;
+  const max = Math.floor(Math.min(each / 2, (each - beside.mib) / (1 + beside.part)));
+  return max >= defaultMiB ? "1gb" : `${Math.max(minMiB, max)}mb`;
+}
+
+function memoryHere(): number {
+  // Without a limit, it is 0 or more than there is.
+  const limit = process.constrainedMemory();
+  return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
+}

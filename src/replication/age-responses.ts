@@ -1,0 +1,90 @@
+// Reports a primary's replication positions to its replicas, which use them to bound their
+// staleness for reads (PROTOCOL §9). It tracks what it last sent to each node, so that an idle
+// shard costs one comparison and no bytes.
+
+import type { Instant } from "../base/time.js";
+import type { Epoch, Incarnation, NodeId, Sequence, ShardId, ShardTime } from "../model/ids.js";
+import type { AgeRequest, AgeResponse, ShardPosition } from "./age-message.js";
+
+/** A position, the first response that contained it, and the last one that confirmed it. */
+type SentPosition = { epoch: Epoch; last: Sequence; since: number; confirmed: number };
+
+/** The responses of one process. */
+export class AgeResponses {
+  readonly #self: Incarnation;
+  readonly #sent = new Map<NodeId, Map<ShardId, SentPosition>>();
+  #number = 0;
+
+  constructor(self: Incarnation) {
+    this.#self = self;
+  }
+
+  /**
+   * Answers a node's request.
+   * @param positions of all shards that this process serves and the node has replicas of, read
+   * after the request arrived
+   */
+  respond(
+    requester: NodeId,
+    request: AgeRequest,
+    positions: Iterable<ShardPosition>,
+    now: Instant,
+  ): AgeResponse {
+    const heard = request.from === this.#self ? request.heard : 0;
+    const sent = this.#sent.get(requester) ?? new Map<ShardId, SentPosition>();
+    this.#sent.set(requester, sent);
+    const number = ++this.#number;
+    const updates: ShardPosition[] = [];
+    let confirmed = 0;
+    for (const position of positions) {
+      const row = rowOf(sent, position, number);
+      row.confirmed = number;
+      confirmed++;
+      if (row.since > heard) updates.push(position);
+    }
+    if (confirmed < sent.size) updates.push(...endedIn(sent, number, heard));
+    return { from: this.#self, number, at: now, positions: updates };
+  }
+
+  /** Forgets nodes that have left the cluster. */
+  retain(isMember: (node: NodeId) => boolean): void {
+    for (const node of this.#sent.keys()) if (!isMember(node)) this.#sent.delete(node);
+  }
+}
+
+function rowOf(
+  sent: Map<ShardId, SentPosition>,
+  position: ShardPosition,
+  number: number,
+): SentPosition {
+  const { shard, epoch, last } = position;
+  const previous = sent.get(shard);
+  if (previous?.epoch === epoch && previous.last === last) return previous;
+  const row = { epoch, last, since: number, confirmed: number };
+  sent.set(shard, row);
+  return row;
+}
+
+/**
+ * The shards that this answer no longer confirms. The requester must be notified: otherwise it
+ * would count later answers as proofs of a position that another primary has left behind ⚑.
+ */
+function endedIn(sent: Map<ShardId, SentPosition>, number: number, heard: number): ShardPosition[] {
+  const ended: ShardPosition[] = [];
+  for (const [shard, row] of sent) {
+    if (row.confirmed === number) continue;
+    if (row.epoch !== 0) {
+      row.epoch = 0 as Epoch;
+      row.since = number;
+    }
+    // ⚑ end-of-service-is-told
+    if (row.since > heard) ended.push(unserved(shard));
+    else sent.delete(shard);
+  }
+  return ended;
+}
+
+/** The position of a shard that the answering process does not serve. */
+export function unserved(shard: ShardId): ShardPosition {
+  return { shard, epoch: 0 as Epoch, last: 0 as Sequence, time: 0 as ShardTime };
+}

@@ -1,0 +1,230 @@
+// The data of one replica: store, replication log, epoch history and position. Only this file
+// applies records to the store, so nothing else can change an item.
+
+import { assert } from "../base/assert.js";
+import type { Instant } from "../base/time.js";
+import type { DataRecord } from "../model/data-record.js";
+import type { Epoch, Sequence, ShardTime } from "../model/ids.js";
+import { noSequence } from "../model/sequence.js";
+import type { Member, Merge, Shard } from "../model/shard-map.js";
+import { type ShardStore, walkEnd } from "../model/shard-store.js";
+import { type Lineage, lineageAt, lineageWith } from "./lineage.js";
+import type { StreamRecord } from "./message.js";
+import { noJournal, type ReplicaJournal } from "./replica-journal.js";
+import { type LogOptions, ReplicationLog } from "./replication-log.js";
+import { ShardClock } from "./shard-clock.js";
+
+/** The latest records that a new shard keeps for change subscribers. */
+const inheritedRecordsMax = 1024;
+
+/** A replica of a shard. `cursor` = `walkEnd` when it is complete. */
+export class ReplicaData {
+  readonly self: Member;
+  readonly store: ShardStore;
+  readonly log: ReplicationLog;
+  readonly clock = new ShardClock();
+  readonly journal: ReplicaJournal;
+  /** They get each applied record, and keep none of its bytes. */
+  observers: readonly ((entry: StreamRecord) => void)[] = [];
+  lineage: Lineage = [];
+  last: Sequence = noSequence;
+  cursor = 0;
+  /** Below this the log does not name every changed key: no rewind goes further back. */
+  namesFrom: Sequence = noSequence;
+  /** Every replica that may be promoted has everything up to here; never falls. */
+  sweepable: Sequence = noSequence;
+  /**
+   * The last SPLIT record. Earlier records also concern another shard now: no other replica may
+   * continue from before it ⚑.
+   */
+  splitAt: Sequence = noSequence;
+  /** Epochs in its records whose primary was this process, or the one that it continues. */
+  readonly led = new Set<Epoch>();
+  /**
+   * For how long the shard was unserved before this process started; undefined once records show
+   * that a primary has handled the outage, or that there was none.
+   */
+  outageMs: number | undefined;
+  /**
+   * Whether the current epoch began with items that may be older than what was acknowledged: those
+   * of a follower, or of a primary that missed the epoch in which a follower took over.
+   */
+  beganStale = false;
+  /**
+   * Whether it lacks evictable items that other replicas at its sequence may have, because its
+   * checkpoint was cut short or did not fit into memory.
+   */
+  isPartial = false;
+  /** Whether the store has the recovered items with which the shard's cold start begins. */
+  isRecovered = false;
+
+  constructor(self: Member, store: ShardStore, log: LogOptions, journal = noJournal) {
+    this.self = self;
+    this.store = store;
+    this.log = new ReplicationLog(log, noSequence);
+    this.journal = journal;
+    journal.attach(this);
+  }
+
+  /** Whether it holds every item of its sequence. */
+  get complete(): boolean {
+    return this.cursor === walkEnd;
+  }
+
+  /** The epoch of its last records, if this process led it and no later one is known. */
+  get ledLast(): Epoch | undefined {
+    const epoch = this.lineage.at(-1)?.epoch;
+    return epoch !== undefined && this.led.has(epoch) ? epoch : undefined;
+  }
+
+  /** Applies the record that follows the last one. */
+  apply(entry: StreamRecord): void {
+    const { sequence, time, record } = entry;
+    if (sequence <= this.last) this.#refuse(sequence);
+    const { kind } = record;
+    const unnamed = kind !== "set" && this.#removesUnnamed(record);
+    this.store.apply(sequence, record, time);
+    if (kind === "epoch") {
+      const next = { epoch: record.epoch, start: sequence, inherited: this.last };
+      this.lineage = lineageWith(this.lineage, next);
+    }
+    // The first primary after an outage says so at once.
+    else this.outageMs = undefined;
+    if (kind === "split") this.splitAt = sequence;
+    const previous = this.last;
+    this.log.push(entry, { previous, unnamed });
+    this.last = sequence;
+    this.journal.applied(entry, previous);
+    if (this.observers.length > 0) for (const observe of this.observers) observe(entry);
+  }
+
+  /** Drops the records after `sequence`; the caller must correct the store. */
+  truncateAfter(sequence: Sequence): void {
+    // ⚑ rewind-restarts-the-journal
+    this.journal.abandon();
+    this.log.truncateAfter(sequence);
+    this.lineage = lineageAt(this.lineage, sequence);
+    this.last = sequence;
+  }
+
+  /** Forgets everything. Only for a replica that is in no in-sync set, and for a cold start. */
+  clear(): void {
+    this.journal.abandon();
+    this.store.clear();
+    this.#forget();
+  }
+
+  /**
+   * Prepares the data for a new primary: nothing from before the shard's last cold start counts,
+   * even if this process never saw that epoch and first learns of a later one.
+   */
+  beginUnder(shard: Shard): void {
+    const { staleEpoch } = shard;
+    // ⚑ promoted-is-stale
+    this.beganStale =
+      staleEpoch !== undefined && this.lineage.every(({ epoch }) => epoch < staleEpoch);
+    const cold = shard.beginning === "cold";
+    if (!cold && this.lineage.at(0)?.epoch === shard.coldEpoch) return;
+    if (!this.isRecovered) this.clear();
+    this.isRecovered = false;
+    const missed = { epoch: shard.coldEpoch, start: noSequence, inherited: noSequence };
+    this.startAt(cold ? [] : [missed], noSequence, walkEnd);
+  }
+
+  /**
+   * A partial replica has begun an epoch: its items count now, so no other replica may continue.
+   */
+  supersedeOthers(): void {
+    this.isPartial = false;
+    this.splitAt = this.last;
+    this.namesFrom = this.last;
+  }
+
+  /** Begins as a part of a replica whose shard was split, at the same position. */
+  inherit(from: ReplicaData): void {
+    this.clock.follow(from.clock);
+    this.startAt(from.lineage, from.last, from.cursor);
+    this.log.follow(from.log, inheritedRecordsMax);
+    this.splitAt = from.splitAt;
+    this.isPartial = from.isPartial;
+  }
+
+  /**
+   * Begins as the replica that a merge makes. It shares no history with any replica of the parts.
+   */
+  beginMerged({ epoch, last }: Merge, clock: { time: ShardTime; now: Instant }): void {
+    this.clock.beginAt(clock.time, clock.now);
+    this.startAt([{ epoch, start: noSequence, inherited: noSequence }], last, walkEnd);
+  }
+
+  /** Starts from the data installed into the store. */
+  startAt(lineage: Lineage, last: Sequence, cursor: number): void {
+    this.log.reset(last);
+    this.lineage = lineage;
+    this.last = last;
+    this.cursor = cursor;
+    this.namesFrom = last;
+  }
+
+  /**
+   * Like {@link clear}, for a full catch-up: a complete replica keeps its items aside. Returns
+   * whether it did.
+   */
+  restart(): boolean {
+    this.journal.retain();
+    this.journal.abandon();
+    const isRetained = this.complete && this.last > noSequence && this.store.setAside();
+    if (!isRetained) this.store.clear();
+    this.#forget();
+    return isRetained;
+  }
+
+  #forget(): void {
+    this.led.clear();
+    this.isPartial = false;
+    this.startAt([], noSequence, 0);
+    this.sweepable = noSequence;
+  }
+
+  /** Whether its position counts as an acknowledgement: its journal has everything, too. */
+  isJournaled(): boolean {
+    const { journal, last } = this;
+    journal.flush();
+    return journal.isReady && journal.safeThrough(last) === last;
+  }
+
+  /** The walk has reached a cursor; at its end the replica is complete. */
+  walkedTo(cursor: number): void {
+    this.cursor = cursor;
+    if (cursor < walkEnd) return;
+    this.namesFrom = this.last;
+    this.store.complete(this.last);
+  }
+
+  /** Records that every replica that may be promoted has everything up to `acked`. */
+  learnAcked(acked: Sequence): void {
+    const held = Math.min(acked, this.last) as Sequence;
+    if (held > this.sweepable) this.sweepable = held;
+  }
+
+  /**
+   * Frees items that were invalidated or expired at or below the sequence acked everywhere,
+   * checking about `max`; returns how many it freed.
+   */
+  sweep(max: number): number {
+    // ⚑ sweep-below-acked
+    return this.sweepable > noSequence ? this.store.sweep(this.sweepable, max) : 0;
+  }
+
+  #refuse(sequence: Sequence): void {
+    assert(false, () => `I9: record ${sequence} applied after ${this.last}`);
+  }
+
+  /** Whether the record may remove items without naming them. */
+  #removesUnnamed(record: DataRecord): boolean {
+    if (record.kind === "drop") return true;
+    if (record.kind !== "config") return false;
+    const present = this.store.configOf(record.namespace);
+    return present !== undefined && record.generation > present.generation;
+  }
+}

@@ -1,0 +1,45 @@
+// The interface through which replication uses a replica's write-ahead log (PROTOCOL §21). The
+// driver implements it.
+
+import type { Sequence } from "../model/ids.js";
+import type { ShardStore } from "../model/shard-store.js";
+import type { Lineage } from "./lineage.js";
+import type { StreamRecord } from "./message.js";
+import type { ShardClock } from "./shard-clock.js";
+
+/** What a journal reads of its replica. */
+export type JournaledReplica = {
+  readonly store: ShardStore;
+  readonly clock: ShardClock;
+  readonly lineage: Lineage;
+  readonly last: Sequence;
+  readonly complete: boolean;
+};
+
+export type ReplicaJournal = {
+  /** Called once, before anything else. */
+  attach(replica: JournaledReplica): void;
+  /** The store has just applied this record. Keeps none of its bytes. */
+  applied(entry: StreamRecord, previous: Sequence): void;
+  /** The store is about to be refilled, although its data is valid. */
+  retain(): void;
+  /** The store is about to change without records, so the journal must start over. */
+  abandon(): void;
+  /** Writes what was applied since the last call. Call it once per turn. */
+  flush(): void;
+  /** Whether the journal could restore the replica's durable items, or does not have to. */
+  readonly isReady: boolean;
+  /** The sequence, at most `last`, up to which the journal allows acknowledgements. */
+  safeThrough(last: Sequence): Sequence;
+};
+
+/** For a replica that keeps nothing on disk. */
+export const noJournal: ReplicaJournal = {
+  attach: () => undefined,
+  applied: () => undefined,
+  retain: () => undefined,
+  abandon: () => undefined,
+  flush: () => undefined,
+  isReady: true,
+  safeThrough: (last) => last,
+};

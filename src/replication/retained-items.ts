@@ -1,0 +1,39 @@
+// The primary's side of a differential resynchronization (PROTOCOL §12). The replica lists the
+// items that it already has, range by range, and the scan skips them.
+
+import { after, type Duration, type Instant } from "../base/time.js";
+import type { HeldRange, IsHeld } from "../model/shard-store.js";
+import type { Retained } from "./message.js";
+
+/** How long the primary waits for the next names. Later it sends all items. */
+const timeoutMs: Duration = 1000;
+
+/** The items that one replica named and still needs. */
+export class RetainedItems {
+  readonly #ranges: (HeldRange & { readonly from: number })[] = [];
+  #until: Instant;
+
+  constructor(now: Instant) {
+    this.#until = after(now, timeoutMs);
+  }
+
+  /** Names that arrived. */
+  add({ from, to, items }: Retained, now: Instant): void {
+    const byHash = new Map(items.map((item) => [item.hash, item]));
+    const isHeld: IsHeld = (hash, version, expiresAt) => {
+      const item = byHash.get(hash);
+      // ⚑ kept-item-is-the-same
+      return item?.version === version && item.expiresAt === expiresAt;
+    };
+    this.#ranges.push({ from, to, isHeld });
+    this.#until = after(now, timeoutMs);
+  }
+
+  /** The range at a hash; "awaited" while it may still come, undefined if it will not. */
+  at(hash: number, now: Instant): HeldRange | "awaited" | undefined {
+    while (this.#ranges[0] !== undefined && this.#ranges[0].to <= hash) this.#ranges.shift();
+    const [next] = this.#ranges;
+    if (next !== undefined && next.from <= hash) return next;
+    return now < this.#until ? "awaited" : undefined;
+  }
+}

@@ -1,0 +1,48 @@
+// A gRPC name resolver that lets an AbortSignal cancel pending connections. Closing a grpc-js
+// channel does not, so a connect to a vanished address would keep the process alive for up to two
+// minutes after the client is closed.
+
+import { type ChannelOptions, experimental } from "@grpc/grpc-js";
+
+/** The scheme of targets whose connections end with a signal. */
+export const abortableScheme = "holdfast";
+const signalOption = "holdfast.signal";
+
+type Uri = experimental.GrpcUri;
+
+/** Finds the addresses of a host, each with the signal that ends its connections. */
+class AbortableResolver implements experimental.Resolver {
+  readonly #names: experimental.Resolver;
+
+  static getDefaultAuthority({ path }: Uri): string {
+    return path;
+  }
+
+  constructor(target: Uri, listener: experimental.ResolverListener, options: ChannelOptions) {
+    const signal: unknown = options[signalOption];
+    const filter: experimental.ResolverListener = (result, ...more) => {
+      if (!result.ok) return listener(result, ...more);
+      // grpc-js hands the address to `net.connect`, which takes a signal beside host and port.
+      const value = result.value.map(({ addresses }) => ({
+        addresses: addresses.map((address) => ({ ...address, signal })),
+      }));
+      return listener({ ok: true, value }, ...more);
+    };
+    this.#names = experimental.createResolver({ ...target, scheme: "dns" }, filter, options);
+  }
+
+  updateResolution(): void {
+    this.#names.updateResolution();
+  }
+
+  destroy(): void {
+    this.#names.destroy();
+  }
+}
+
+experimental.registerResolver(abortableScheme, AbortableResolver);
+
+/** Options with which the connections to targets of {@link abortableScheme} end with the signal. */
+export function abortableWith(signal: AbortSignal | undefined): ChannelOptions {
+  return { [signalOption]: signal };
+}

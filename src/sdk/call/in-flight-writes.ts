@@ -1,0 +1,40 @@
+// Counts a client's in-flight writes so that `close` can wait for them, since callers often do not
+// await their writes.
+
+/** Milliseconds that closing waits at most. */
+const endMsMax = 3000;
+
+export class InFlightWrites {
+  #count = 0;
+  #whenNone: (() => void) | undefined;
+  #ending: Promise<void> | undefined;
+
+  /** Counts a write until it has ended. Returns it. */
+  add<Result>(write: Promise<Result>): Promise<Result> {
+    this.begun();
+    write.then(this.ended, this.ended);
+    return write;
+  }
+
+  /** Counts a write until {@link ended} is called for it, which saves the promise of `add`. */
+  begun(): void {
+    this.#count++;
+  }
+
+  /** Resolves when all have ended, or have taken too long; undefined if there are none. */
+  end(): Promise<void> | undefined {
+    if (this.#count === 0) return undefined;
+    this.#ending ??= new Promise((resolve) => {
+      const timer = setTimeout(resolve, endMsMax);
+      this.#whenNone = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+    return this.#ending;
+  }
+
+  readonly ended = (): void => {
+    if (--this.#count === 0) this.#whenNone?.();
+  };
+}

@@ -1,0 +1,69 @@
+// A liveness probe for a node that holds long-waiting requests. The probe is an empty operation, to
+// which every node responds immediately.
+
+import type { FrameWriter } from "../../wire/frame-writer.js";
+import type { AttemptFields } from "../../wire/request-frames.js";
+import { Attempt, type AttemptOwner } from "./attempt.js";
+import { type Operation, writeWhole } from "./operation.js";
+
+const nothing: Operation = {
+  kind: "get",
+  slot: 0 as Operation["slot"],
+  requestSeq: 0,
+  anyReplica: false,
+  write: (to: FrameWriter, { tag }: AttemptFields) => writeWhole(to, { tag }),
+  read: () => undefined,
+};
+
+/** The presence check of one node. */
+export class LivenessProbe implements AttemptOwner {
+  readonly #address: string;
+  readonly #timeoutMs: number;
+  #requested = false;
+  #isSuspect = false;
+  readonly deadline = Number.POSITIVE_INFINITY;
+  readonly over = false;
+
+  /** @param timeoutMs milliseconds without a response after which the node is suspect */
+  constructor(address: string, timeoutMs: number) {
+    this.#address = address;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Whether a check is unanswered. */
+  get isAsked(): boolean {
+    return this.#requested;
+  }
+
+  /** Whether the response is overdue. */
+  get isSuspect(): boolean {
+    return this.#isSuspect;
+  }
+
+  /** Creates the check as an attempt to be sent now. */
+  ask(now: number): Attempt {
+    this.#requested = true;
+    const route = { address: this.#address, epoch: 0, settled: true };
+    return new Attempt(this, nothing, route, now, now + this.#timeoutMs);
+  }
+
+  answered(): void {
+    this.#requested = false;
+    this.#isSuspect = false;
+  }
+
+  /** A refusal is a response. If the stream broke, all its attempts have failed as well. */
+  failed(): void {
+    this.answered();
+  }
+
+  overdue(): void {
+    this.#isSuspect = true;
+  }
+
+  isOvertaken(): boolean {
+    return false;
+  }
+
+  expired(): void {}
+}

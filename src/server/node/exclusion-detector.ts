@@ -1,0 +1,64 @@
+// Detects that this node is running but excluded from its cluster, by a firewall or a duplicate
+// node id. Scrapes then fail, so that an alert on Prometheus's `up` catches it.
+
+import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import type { NodeDriver } from "../../driver/node.js";
+import type { NodeId } from "../../model/ids.js";
+
+/**
+ * How long others must do without it. One that has served since its start may be overloaded, and
+ * then its metrics show why.
+ */
+const timeoutMs = { first: 3000 as Duration, again: 15_000 as Duration };
+/** The longest time for which contact with a leader counts. */
+const ledMs: Duration = 3000;
+
+export class ExclusionDetector {
+  readonly #node: NodeDriver;
+  /** When there was last no sign that the cluster does without this node. */
+  #insideAt: Instant;
+  /** When another node was last known to lead. */
+  #ledAt = longAgo;
+  /** Whether it has heard from any other node since its start, and held a lease. */
+  #hasContact = false;
+  #hasServed = false;
+
+  constructor(node: NodeDriver) {
+    this.#node = node;
+    this.#insideAt = this.#now();
+    node.onTick((now) => this.#check(now));
+  }
+
+  get isSure(): boolean {
+    const { first, again } = timeoutMs;
+    return this.#now() >= after(this.#insideAt, this.#hasServed ? again : first);
+  }
+
+  #check(now: Instant): void {
+    const serves = this.#node.holdsLease();
+    if (serves) this.#hasServed = true;
+    if (serves || this.#node.leaving || !this.#isMissed(now)) this.#insideAt = now;
+  }
+
+  /**
+   * Whether others lead the cluster. If no leader is known, this may be the last node that can say
+   * so, and its metrics are needed. Only one without a vote that has reached no peer since its
+   * start definitely knows nothing.
+   */
+  #isMissed(now: Instant): boolean {
+    const { leader, self, waitsFor, voters, options, state } = this.#node;
+    if (leader !== undefined) this.#hasContact = true;
+    if (leader !== undefined && leader !== self) this.#ledAt = now;
+    if (now < after(this.#ledAt, ledMs)) return leader !== self;
+    if (this.#hasContact || waitsFor !== undefined || voters.votes) return false;
+    const { ports, firstAddresses } = options;
+    const isReached = (id: NodeId): boolean =>
+      id !== self && ports.transport.factsOf(id) !== undefined;
+    this.#hasContact = [...firstAddresses.keys(), ...state.nodes.keys()].some(isReached);
+    return !this.#hasContact;
+  }
+
+  #now(): Instant {
+    return this.#node.options.ports.clock.now();
+  }
+}

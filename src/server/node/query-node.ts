@@ -1,0 +1,50 @@
+// Sends one request to another node's public API, for startup code that has no local node yet.
+
+import { type ChannelCredentials, Client, credentials } from "@grpc/grpc-js";
+import { tlsChannelOptions } from "../../platform/peer/peer-credentials.js";
+import { dialFailure, directly, targetOf } from "../../wire/dialing.js";
+
+/** A unary method, as the generated service tables describe it. */
+export type AskedMethod<Request, Reply> = {
+  readonly path: string;
+  readonly requestSerialize: (message: Request) => Buffer;
+  readonly responseDeserialize: (bytes: Buffer) => Reply;
+};
+
+/** A client of the node at "host:port", by default without TLS. The caller must close it. */
+export function clientOf(
+  address: string,
+  secured: ChannelCredentials = credentials.createInsecure(),
+): Client {
+  return new Client(targetOf(address), secured, { ...directly, ...tlsChannelOptions });
+}
+
+/** Why no response came, in a few words. */
+export class Unanswered {
+  readonly why: string;
+
+  constructor(why: string) {
+    this.why = why;
+  }
+}
+
+export function queryNode<Request, Reply>(
+  client: Client,
+  method: AskedMethod<Request, Reply>,
+  request: Request,
+  timeoutMs: number,
+): Promise<Reply | Unanswered> {
+  return new Promise((resolve) => {
+    client.makeUnaryRequest(
+      method.path,
+      method.requestSerialize,
+      method.responseDeserialize,
+      request,
+      { deadline: Date.now() + timeoutMs },
+      (error, response) => {
+        if (error === null && response !== undefined) resolve(response);
+        else resolve(new Unanswered(dialFailure(error?.details || error?.message || "nothing")));
+      },
+    );
+  });
+}

@@ -1,0 +1,32 @@
+// The HTTP endpoints while a node is still looking for its cluster. It reports alive but not ready,
+// so that orchestrators let it wait.
+
+import { HttpServer } from "../../api/http/server.js";
+import { busyAddresses } from "../../platform/free-ports.js";
+import type { TlsListener } from "../../platform/tls-listener.js";
+
+/** Answers until the node itself takes over. */
+export class StartupServer implements AsyncDisposable {
+  reason = "starting";
+  #server: HttpServer | undefined;
+
+  /**
+   * @param address "host:port"; empty = none. If it is in use, the node itself reports that later
+   * @param tls makes connections secure. Default: they stay as they are
+   */
+  static async open(address: string, tls?: Pick<TlsListener, "secured">): Promise<StartupServer> {
+    const room = new StartupServer();
+    if (address === "" || (await busyAddresses([address])).length > 0) return room;
+    room.#server = new HttpServer({
+      notReady: () => room.reason,
+      metricsType: "text/plain",
+      metrics: () => Promise.resolve(""),
+    });
+    await room.#server.listen(address, tls && ((receive) => tls.secured(receive)));
+    return room;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#server?.close();
+  }
+}

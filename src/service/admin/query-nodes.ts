@@ -1,0 +1,40 @@
+// Sends one request to several nodes in parallel and handles each response as it arrives.
+
+import type { Instant } from "../../base/time.js";
+import type { CallMethod, PeerCalls } from "../../driver/peer-calls.js";
+import type { NodeId } from "../../model/ids.js";
+
+/** If `decode` throws a DecodeError, the response counts as missing. */
+export type BroadcastRequest<Reply> = {
+  readonly method: CallMethod;
+  readonly payload: Uint8Array;
+  readonly deadline: Instant;
+  readonly decode: (payload: Uint8Array) => Reply;
+};
+
+/**
+ * Asks every node of `nodes`.
+ * @param take called with each response
+ * @param done called once, at the deadline at the latest, with the nodes that did not answer
+ */
+export function queryNodes<Reply>(
+  calls: PeerCalls,
+  nodes: readonly NodeId[],
+  request: BroadcastRequest<Reply>,
+  handlers: {
+    readonly take: (from: NodeId, response: Reply) => void;
+    readonly done: (silent: readonly NodeId[]) => void;
+  },
+): void {
+  let open = nodes.length;
+  const silent: NodeId[] = [];
+  if (open === 0) handlers.done(silent);
+  for (const to of nodes) {
+    calls.call({ ...request, to }, (outcome) => {
+      if (outcome.kind === "answered") handlers.take(to, outcome.answer);
+      else silent.push(to);
+      open--;
+      if (open === 0) handlers.done(silent);
+    });
+  }
+}

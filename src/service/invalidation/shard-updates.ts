@@ -1,0 +1,205 @@
+// Derives invalidation events for near caches from the primary's replication log, so subscribers
+// need no separate buffer.
+
+import type { ShardDriver } from "../../driver/shard/shard-driver.js";
+import type { NamespaceView } from "../../model/access.js";
+import type { DataRecord } from "../../model/data-record.js";
+import { recordsIn } from "../../model/data-record.js";
+import type { Epoch, NamespaceId, Sequence, ShardId } from "../../model/ids.js";
+import type { SlotRange } from "../../model/shard-map.js";
+import type { StreamEntry } from "../../replication/replication-log.js";
+
+/** One invalidation. It affects values that were read before its sequence. */
+export type Forget =
+  /** The item, if its version is lower than the sequence. */
+  | (Named & { readonly kind: "key"; readonly key: Uint8Array })
+  /** Every item with the tag. */
+  | (Named & { readonly kind: "tag"; readonly tag: string })
+  | (Named & { readonly kind: "namespace" })
+  /** Every item with a version above `after` and below the sequence: a failover lost its write. */
+  | { readonly kind: "lost"; readonly after: Sequence; readonly sequence: Sequence };
+
+type Named = {
+  readonly namespace: string;
+  readonly sequence: Sequence;
+  /** Only for links: whether the items become stale instead of being removed. */
+  readonly soft?: boolean;
+  /** Only for links: whether it replaces unknown invalidations. */
+  readonly gap?: boolean;
+};
+
+/** An update for one shard. Immutable, since subscribers at the same position share it. */
+export type ShardUpdate = {
+  readonly shard: ShardId;
+  readonly epoch: Epoch;
+  /** The subscriber now knows everything up to here. */
+  readonly sequence: Sequence;
+  readonly events: readonly Forget[];
+  /** Everything that the subscriber holds of the shard is stale. */
+  readonly gap: boolean;
+  /** Only in the first update of an epoch. */
+  readonly slots: SlotRange | undefined;
+  /** This node sends no more updates of the shard. */
+  readonly ended: boolean;
+};
+
+/** The namespaces that a subscriber follows; undefined = all. */
+export type NamespaceFilter = NamespaceView | undefined;
+
+/** A part of the log that was read. `next` is where the following part begins. */
+export type Part = {
+  readonly from: number;
+  readonly next: number;
+  readonly filter: NamespaceFilter;
+  readonly sequence: Sequence;
+  /** undefined when nothing was invalidated. */
+  readonly update: ShardUpdate | undefined;
+};
+
+/** The most records read at once, and the most bytes of keys in one message. */
+const recordsPerPartMax = 4096;
+const bytesPerPartMax = 64 * 1024;
+
+type NamespaceFacts = { readonly name: string; readonly isCached: boolean };
+
+/** Reads one shard's records for all its subscribers. */
+export class ShardReader {
+  readonly #shard: ShardId;
+  readonly #reportsAll: boolean;
+  readonly #namespaces = new Map<NamespaceId, NamespaceFacts>();
+  /** When the names of the namespaces were last read. */
+  #begun: { driver: ShardDriver; epoch: Epoch; configsLoggedTo: number } | undefined;
+  /** The last part that was read. Most subscribers are at the same position. */
+  #last: Part | undefined;
+  /** The replica at the last check: its driver, epoch, end of log, and whether it served. */
+  #seen: ShardDriver | undefined;
+  #seenEpoch: Epoch | undefined;
+  #seenEnd: number | undefined;
+  #seenServing = false;
+  /** How much of the link log was acknowledged. */
+  #seenLinks = 0;
+
+  /** @param scope "all" is for Redis clients, which cache values regardless of `near_allowed` */
+  constructor(shard: ShardId, scope: "near-allowed" | "all" = "near-allowed") {
+    this.#reportsAll = scope === "all";
+    this.#shard = shard;
+  }
+
+  /**
+   * Whether there may be updates since the last call.
+   * @param isThorough also checks whether a lease began or expired, which reads the clock
+   */
+  moved(driver: ShardDriver | undefined, isThorough: boolean): boolean {
+    const epoch = driver?.replica.epoch();
+    const end = driver?.replica.records.end;
+    const newestLink = driver?.store.links.newest ?? 0;
+    const links = newestLink === 0 ? 0 : Math.min(newestLink, driver?.replica.acked() ?? 0);
+    const isSame = driver === this.#seen && epoch === this.#seenEpoch && end === this.#seenEnd;
+    const isNew = !isSame || links !== this.#seenLinks;
+    if (!isNew && !isThorough) return false;
+    const serving = driver?.mayServe() === true;
+    if (!isNew && serving === this.#seenServing) return false;
+    this.#seen = driver;
+    this.#seenEpoch = epoch;
+    this.#seenEnd = end;
+    this.#seenLinks = links;
+    this.#seenServing = serving;
+    return true;
+  }
+
+  /**
+   * Reads the names of the namespaces. Call it before a subscriber begins. Thousands may begin at
+   * the same position, so the result is reused.
+   */
+  begin(driver: ShardDriver): void {
+    const { configsLoggedTo } = driver;
+    const epoch = driver.replica.epoch();
+    if (this.#begun?.driver === driver && this.#begun.epoch === epoch) {
+      if (this.#begun.configsLoggedTo === configsLoggedTo) return;
+    } else this.#last = undefined;
+    this.#begun = { driver, epoch, configsLoggedTo };
+    for (const { id, name, config } of driver.store.namespaces()) {
+      this.#namespaces.set(id, { name, isCached: this.#reportsAll || config.nearAllowed });
+    }
+  }
+
+  /** Reads on from an index of the log. Returns undefined when the window no longer has it. */
+  read(driver: ShardDriver, from: number, filter: NamespaceFilter): Part | undefined {
+    const last = this.#last;
+    const { records } = driver.replica;
+    if (last?.from === from && last.filter === filter && last.next === records.end) return last;
+    const end = Math.min(records.end, from + recordsPerPartMax);
+    const events: Forget[] = [];
+    let next = from;
+    let sequence = 0 as Sequence;
+    for (let bytes = 0; next < end && bytes < bytesPerPartMax; next++) {
+      const entry = records.at(next);
+      if (entry === undefined) return undefined;
+      sequence = entry.sequence;
+      const previous = () => records.at(next - 1)?.sequence ?? records.floor;
+      const { record, unnamed } = entry;
+      // All changes of a step are in one message.
+      // ⚑ near-hears-whole-step
+      const changes = recordsIn(evictionAsDelete(record));
+      for (const change of changes) {
+        const event = this.#forgetOf({ record: change, sequence, unnamed }, previous);
+        if (event === undefined) continue;
+        if (event.kind !== "lost" && filter?.has(event.namespace) === false) continue;
+        events.push(event);
+        if (event.kind === "key") bytes += event.key.length;
+      }
+    }
+    const where = { shard: this.#shard, epoch: driver.replica.epoch(), sequence };
+    const nothingElse = { gap: false, slots: undefined, ended: false };
+    const update = events.length === 0 ? undefined : { events, ...where, ...nothingElse };
+    const part = { from, next, filter, sequence, update };
+    this.#last = part;
+    return part;
+  }
+
+  /** The invalidation in a record. Expirations are none: near caches know the TTL. */
+  #forgetOf(
+    { record, sequence, unnamed }: Pick<StreamEntry, "record" | "sequence" | "unnamed">,
+    previous: () => Sequence,
+  ): Forget | undefined {
+    if (record.kind === "epoch") return { kind: "lost", after: previous(), sequence };
+    // Nothing that was read before counts any more.
+    if (record.kind === "distrust") return { kind: "lost", after: 0 as Sequence, sequence };
+    if (!("namespace" in record)) return undefined;
+    if (record.kind === "config") {
+      const { name, config } = record;
+      const isCached = this.#reportsAll || config.nearAllowed;
+      this.#namespaces.set(record.namespace, { name, isCached });
+      const isVoid = unnamed || !isCached;
+      return isVoid ? { kind: "namespace", namespace: name, sequence } : undefined;
+    }
+    const facts = this.#namespaces.get(record.namespace);
+    if (facts === undefined) return undefined;
+    const named = { namespace: facts.name, sequence };
+    switch (record.kind) {
+      case "set":
+      case "delete":
+      case "soften-key":
+      case "touch":
+        return facts.isCached ? { kind: "key", ...named, key: record.key } : undefined;
+      case "invalidate-tag":
+        return facts.isCached ? { kind: "tag", ...named, tag: record.tag } : undefined;
+      case "soften": {
+        const target = record.tag === "" ? { kind: "namespace" } : { kind: "tag", tag: record.tag };
+        return facts.isCached ? ({ ...target, ...named } as Forget) : undefined;
+      }
+      case "invalidate-namespace":
+      case "drop":
+        return { kind: "namespace", ...named };
+      default:
+        return undefined;
+    }
+  }
+}
+
+/** Tag invalidations and commands such as SREM log nothing for an absent key: no event follows. */
+function evictionAsDelete(record: DataRecord): DataRecord {
+  // ⚑ tracking-reports-eviction
+  if (record.kind !== "evict") return record;
+  return { kind: "delete", namespace: record.namespace, key: record.key };
+}

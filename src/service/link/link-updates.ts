@@ -1,0 +1,122 @@
+// Reads a shard's invalidation log for the worker that forwards it to other regions' clusters
+// (PROTOCOL §20). Only replicated records are read, so a worker's position is valid at every later
+// primary unless the shard has lost data.
+
+import type { NamespaceRecord } from "../../control/state/control-state.js";
+import { linkedIn } from "../../driver/shard/link-records.js";
+import type { ShardDriver } from "../../driver/shard/shard-driver.js";
+import type { LinkedNames } from "../../model/data-record.js";
+import type { Epoch, Sequence } from "../../model/ids.js";
+import { gapTag, positionIn, type StoredPosition } from "../../model/links.js";
+import { firstSequence, ordinalOf } from "../../model/sequence.js";
+import { isReplaced } from "../../model/shard-map.js";
+import type { DataNode } from "../data-node.js";
+import type { Forget } from "../invalidation/shard-updates.js";
+
+export type LinkPosition = { readonly epoch: Epoch; readonly sequence: Sequence };
+
+/** One stream of a link worker. */
+export type LinkReader = {
+  readonly name: string;
+  /** The cluster that its positions refer to. Workers of release 0.4 leave it empty. */
+  readonly clusterId: string;
+  /** Whether it knows of no earlier cluster whose invalidations the target may lack. */
+  readonly isFromStart: boolean;
+};
+
+export type LinkUpdate = {
+  /** The subscriber's new position. */
+  readonly sequence: Sequence;
+  readonly events: readonly Forget[];
+  /** Whether invalidations were missed. The events then cover the namespaces concerned. */
+  readonly gap: boolean;
+};
+
+/** One read ends after about this many bytes. */
+const bytesPerReadMax = 64 * 1024;
+const eventOverheadBytes = 32;
+
+/** Whether a position refers to this shard's present history. Epoch 0 refers to none. */
+export function isInHistory(driver: ShardDriver, { epoch, sequence }: LinkPosition): boolean {
+  if (epoch === 0) return false;
+  // A shard that is split off may get an id that a merge freed, but has its parent's history.
+  // ⚑ link-split-keeps-history
+  const isInherited = driver.replica.sharedWith(epoch, sequence) !== undefined;
+  if (isReplaced(epoch, driver.record) && !isInherited) return false;
+  // ⚑ link-lost-history-is-gap
+  return sequence <= driver.replica.last() && !driver.replica.lost(sequence);
+}
+
+/**
+ * The next undelivered invalidations after a position; undefined while a new primary does not know
+ * yet what is acknowledged.
+ */
+export function linkUpdate(
+  driver: ShardDriver,
+  reader: LinkReader,
+  position: LinkPosition,
+  state: DataNode["state"],
+): LinkUpdate | undefined {
+  const { replica } = driver;
+  const { links } = driver.store;
+  // ⚑ link-reads-acknowledged
+  const end = replica.acked();
+  if (ordinalOf(end) < ordinalOf(replica.last())) return undefined;
+  const read = (isInHistory(driver, position) ? position.sequence : 0) as Sequence;
+  // ⚑ link-resumes-stored
+  const stored = links.positions?.find(({ link }) => link === reader.name);
+  const isMissed = ({ name }: { readonly name: string }): boolean => {
+    const lost = read === 0 ? lostThrough(driver, reader, position, state.namespaces.get(name)) : 0;
+    return Math.max(lost, links.floorOf(name)) > Math.max(read, positionIn(stored, name));
+  };
+  const mayHaveMissed = read === 0 || read < links.floor;
+  // ⚑ link-gap-is-whole
+  const missed = mayHaveMissed ? [...linkedIn(state.namespaces).values()].filter(isMissed) : [];
+  const gap = missed.length > 0;
+  const events = missed.map(
+    ({ name }): Forget => ({ kind: "namespace", namespace: name, sequence: end, gap }),
+  );
+  let bytes = 0;
+  for (const { sequence, names } of links.after(Math.max(read, lowest(stored)) as Sequence)) {
+    if (sequence > end) break;
+    if (sequence <= positionIn(stored, names.name)) continue;
+    for (const event of eventsOf(names, sequence)) {
+      events.push(event);
+      bytes += eventOverheadBytes + (event.kind === "key" ? event.key.length : 0);
+    }
+    if (bytes >= bytesPerReadMax) return { sequence, events, gap };
+  }
+  return { sequence: Math.max(end, read, links.floor) as Sequence, events, gap };
+}
+
+function lowest(stored: StoredPosition | undefined): number {
+  return Math.min(stored?.sequence ?? 0, ...(stored?.held ?? []).map(({ sequence }) => sequence));
+}
+
+/**
+ * For a reader without a valid position: the least stored position which proves that another worker
+ * has already made up for what the shard lost; 0 = it lost nothing of the namespace.
+ */
+function lostThrough(
+  { replica, record }: ShardDriver,
+  { isFromStart }: LinkReader,
+  position: LinkPosition,
+  namespace: NamespaceRecord | undefined,
+): number {
+  if (position.epoch !== 0) return position.sequence + 1;
+  const wasLinked = (namespace?.linkedAt ?? 0) <= (record?.coldEpoch ?? 0);
+  // ⚑ link-log-proves-completeness
+  const isComplete = isFromStart && !(wasLinked && replica.lost(firstSequence(1)));
+  return isComplete ? 0 : 1;
+}
+
+function eventsOf({ name, soft, keys, tags }: LinkedNames, sequence: Sequence): Forget[] {
+  const common = { namespace: name, sequence, soft };
+  // ⚑ link-outage-is-gap
+  if (tags[0] === gapTag) return [{ kind: "namespace", gap: true, ...common }];
+  if (keys.length + tags.length === 0) return [{ kind: "namespace", ...common }];
+  return [
+    ...keys.map((key): Forget => ({ kind: "key", key, ...common })),
+    ...tags.map((tag): Forget => ({ kind: "tag", tag, ...common })),
+  ];
+}

@@ -1,0 +1,96 @@
+// Serves reads from a replica (PROTOCOL §9). For a bounded-staleness read the replica must be
+// provably fresh enough, and for a session read it must have everything that the session has seen.
+// Otherwise the read goes to the primary.
+
+import { counter, message, optional } from "../base/shape.js";
+import type { Instant } from "../base/time.js";
+import type { ShardDriver } from "../driver/shard/shard-driver.js";
+import { position, type ReplicaRead, type ReplicaReply } from "../model/data-request.js";
+import type { ShardId } from "../model/ids.js";
+import { noSequence } from "../model/sequence.js";
+import type { Shard } from "../model/shard-map.js";
+import type { DataNode } from "./data-node.js";
+
+/** Newer proofs are asked for when the present one has used up this share of the allowed age. */
+const renewalShare = 0.5;
+
+/** Nodes of the first release ask for the position of one shard when they need it. */
+export const positionRequest = message(counter<ShardId>());
+/** undefined = the node does not serve the shard. */
+export const positionResponse = message(optional(position));
+
+export class ReplicaReads {
+  readonly #node: DataNode;
+
+  constructor(node: DataNode) {
+    this.#node = node;
+    node.calls.serve("position", ({ payload, reply }) => {
+      const request = positionRequest.decode(payload);
+      reply(positionResponse.encode(node.shard(request)?.position(node.clock.now())));
+    });
+  }
+
+  /** Reads from the replica here. Returns undefined when the primary has to answer. */
+  read(request: ReplicaRead, shard: Shard, now: Instant): ReplicaReply | undefined {
+    const replica = this.#node.shard(shard.id);
+    if (replica === undefined) return undefined;
+    // A primary gives the better answer, while it may.
+    if (shard.primary?.node === this.#node.self && replica.mayServe()) return undefined;
+    const { readMode, atLeast = noSequence } = request;
+    // ⚑ own-writes-are-read
+    const hasOwn = atLeast === noSequence || replica.has(shard.epoch, atLeast);
+    switch (readMode) {
+      case "any":
+        return hasOwn ? replica.readAny(request, now) : undefined;
+      case "session": {
+        const seen = (request.kind === "get" && request.seen) || [];
+        const isLost = request.kind === "get" && replica.hasLost(request);
+        const hasAll = replica.has(shard.epoch, seen.at(-1) ?? noSequence);
+        // ⚑ session-reads-own-writes
+        return !isLost && hasOwn && hasAll ? replica.readAny(request, now) : undefined;
+      }
+      case "bounded":
+        return hasOwn ? this.#readBounded(request, replica, shard, now) : undefined;
+      default:
+        return undefined;
+    }
+  }
+
+  /**
+   * A value of any age from the replica here, for a region that is partitioned. undefined when
+   * there is none, or when the namespace does not want such responses.
+   */
+  readStale(request: ReplicaRead, { id }: Shard, now: Instant): ReplicaReply | undefined {
+    if (request.readMode !== "bounded") return undefined;
+    const replica = this.#node.shard(id);
+    const { config } = this.#node.state.namespaces.get(request.namespace) ?? {};
+    if (replica === undefined || config?.staleIfCutOff !== true) return undefined;
+    const reply = replica.readAny(request, now);
+    if (reply?.kind === "get") {
+      if (reply.status === "MISS") return undefined;
+      return reply.status === "HIT" ? { ...reply, status: "STALE" } : reply;
+    }
+    return reply?.kind === "scan" || reply?.isWhole === true ? reply : undefined;
+  }
+
+  #readBounded(
+    request: ReplicaRead,
+    replica: ShardDriver,
+    shard: Shard,
+    now: Instant,
+  ): ReplicaReply | undefined {
+    const { ages } = this.#node;
+    const proof = ages?.proofOf(shard.id);
+    if (ages === undefined || proof === undefined || proof.epoch !== shard.epoch) return undefined;
+    const allowed = replica.allowedAge(request);
+    const reply = replica.readAny(request, now, proof.time + (now - proof.lastContactAt));
+    // The age counts from before the request to after the read ⚑.
+    const age = ages.ageOf(proof);
+    if (age > allowed * renewalShare && shard.primary !== undefined)
+      ages.expedite(shard.primary.node);
+    // ⚑ age-is-bounded
+    if (reply === undefined || age > allowed) return undefined;
+    if (reply.kind !== "get") return reply;
+    return { ...reply, servedBy: { ...reply.servedBy, lagMs: Math.max(0, Math.ceil(age)) } };
+  }
+}

@@ -1,0 +1,44 @@
+// Votes that nobody casts pass to other nodes, or the group gets smaller.
+import { expect, it } from "vitest";
+import { nextVoterStep, type VoterInput } from "../../src/control/leader/voter-replacement.js";
+import type { ControlState } from "../../src/control/state/control-state.js";
+import type { NodeId } from "../../src/model/ids.js";
+
+const ids = ["n1", "n2", "n3", "n4", "n5", "n6"] as NodeId[];
+const [n1, , n3, n4, n5, n6] = ids as [NodeId, NodeId, NodeId, NodeId, NodeId, NodeId];
+const nodes = new Map(ids.map((id) => [id, { id, region: "", zone: "" }]));
+const state = { nodes } as unknown as ControlState;
+const five = ids.slice(0, 5);
+
+function step(request: Partial<VoterInput>) {
+  const nobody = { gone: [], wiped: [], leaving: [], able: [] };
+  return nextVoterStep(state, { voters: five, ...nobody, ...request });
+}
+
+it("leaves the voters alone while none is gone", () => {
+  expect(step({ able: [n6] })).toBeUndefined();
+});
+
+it("passes a vote on to a node that has the log", () => {
+  expect(step({ gone: [n5], able: [n6] })).toEqual({ add: [n6], remove: [n5] });
+  expect(step({ leaving: [n4], able: [n6] })).toEqual({ add: [n6], remove: [n4] });
+});
+
+it("makes five voters three when two are gone, and only then", () => {
+  expect(step({ gone: [n5] })).toBeUndefined();
+  expect(step({ gone: [n4, n5] })).toEqual({ add: [], remove: [n4, n5] });
+  expect(step({ leaving: [n4, n5] })).toBeUndefined();
+});
+
+it("makes four voters three when one is gone", () => {
+  expect(step({ voters: ids.slice(0, 4), gone: [n4] })).toEqual({ add: [], remove: [n4] });
+  expect(step({ voters: ids.slice(0, 2), gone: [n1] })).toBeUndefined();
+});
+
+it("keeps three voters", () => {
+  expect(step({ voters: ids.slice(0, 3), gone: [n1, n3] })).toBeUndefined();
+});
+
+it("takes the vote of a lost disk away, so that its node can get a new one", () => {
+  expect(step({ voters: ids.slice(0, 3), wiped: [n3] })).toEqual({ add: [], remove: [n3] });
+});

@@ -1,0 +1,73 @@
+// Replicas that are written down when a process ends, and read by the next one.
+import { expect, it } from "vitest";
+import { instant } from "../../src/base/time.js";
+import { createCacheEngine } from "../../src/cache/cache-engine.js";
+import { shardId } from "../../src/model/ids.js";
+import type { Member } from "../../src/model/shard-map.js";
+import type { ShardStore } from "../../src/model/shard-store.js";
+import { CheckpointReader } from "../../src/replication/checkpoint-reader.js";
+import { LogMemory } from "../../src/replication/log-memory.js";
+import { ReplicaData } from "../../src/replication/replica-data.js";
+import { restoreInto } from "../../src/replication/sealed-replica.js";
+import { lostSuffix } from "../../src/replication/staging.js";
+import { identityOf, invalidateRequest, setRequest } from "../cache/requests.js";
+import { primary } from "../driver/lone-primary.js";
+
+it("has what an invalidation killed that may still be undone", () => {
+  const { driver, send } = primary();
+  const namespace = "loose";
+  send(setRequest("plain", "v", { namespace, identity: identityOf("c", 1) }));
+  send(setRequest("tagged", "v", { namespace, tags: ["green"], identity: identityOf("c", 2) }));
+  // The backup never has it, so it may be undone.
+  send(invalidateRequest(["green"], namespace));
+  expect(driver.store.walk(0, 10_000).items).toHaveLength(1);
+
+  const restored: ShardStore[] = [];
+  const reader = new CheckpointReader(
+    () => createCacheEngine().open(shardId(0)),
+    (store) => restored.push(store),
+  );
+  for (const part of driver.seal(instant(20))?.whole ?? []) reader.take(part);
+  const [store] = restored;
+  expect(store?.walk(0, 10_000).items).toHaveLength(1);
+  expect(store?.walkAll(0, 10_000).items).toHaveLength(2);
+});
+
+it("is left alone from the part on at which it is skipped", () => {
+  const { driver, send } = primary();
+  send(setRequest("plain", "v", { namespace: "loose", identity: identityOf("c", 1) }));
+  const store = createCacheEngine().open(shardId(0));
+  const restored: ShardStore[] = [];
+  const reader = new CheckpointReader(
+    () => store,
+    (whole) => restored.push(whole),
+    () => false,
+  );
+  for (const part of driver.seal(instant(20))?.whole ?? []) reader.take(part);
+  expect([restored, store.walkAll(0, 10_000).items.length]).toEqual([[], 0]);
+});
+
+it("rewinds to its last invalidation of a tag, and no further", () => {
+  const { driver, send } = primary();
+  const namespace = "loose";
+  send(setRequest("tagged", "v", { namespace, tags: ["green"], identity: identityOf("c", 1) }));
+  const beforeInvalidation = driver.replica.last();
+  send(invalidateRequest(["green"], namespace));
+  const invalidation = driver.replica.last();
+  send(setRequest("plain", "v", { namespace, identity: identityOf("c", 2) }));
+
+  const log = { recordsMax: 100, memory: new LogMemory() };
+  const replicas: ReplicaData[] = [];
+  const reader = new CheckpointReader(
+    () => createCacheEngine().open(shardId(0)),
+    (store, restored) => {
+      const replica = new ReplicaData(driver.record?.primary as Member, store, log);
+      restoreInto(replica, restored, instant(30));
+      replicas.push(replica);
+    },
+  );
+  for (const part of driver.seal(instant(20))?.whole ?? []) reader.take(part);
+  const replica = replicas[0] as ReplicaData;
+  expect(lostSuffix(replica, invalidation)?.names).toHaveLength(1);
+  expect(lostSuffix(replica, beforeInvalidation)).toBeUndefined();
+});

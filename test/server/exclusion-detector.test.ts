@@ -1,0 +1,94 @@
+// Whose metrics Prometheus may read: a node outside of its cluster counts as down.
+import { expect, it } from "vitest";
+import { HttpServer } from "../../src/api/http/server.js";
+import { ExclusionDetector } from "../../src/server/node/exclusion-detector.js";
+import { freePort } from "../support/port-block.js";
+
+/** A node as far as `ExclusionDetector` looks at it, which ticks every second of its own time. */
+function nodeWith(facts: object) {
+  let now = 1000;
+  let tick = (_now: number): void => undefined;
+  const state = {
+    self: "n4",
+    leader: undefined as string | undefined,
+    leaving: false,
+    waitsFor: undefined as string | undefined,
+    voters: { votes: false },
+    reached: [] as string[],
+    lease: false,
+    ...facts,
+  };
+  const { leader: _, ...fixed } = state;
+  const outside = new ExclusionDetector({
+    ...fixed,
+    get leader() {
+      return state.leader;
+    },
+    holdsLease: () => state.lease,
+    state: { nodes: new Map([["n4", {}]]) },
+    options: {
+      firstAddresses: new Map([["n1", "n1:7401"]]),
+      ports: {
+        clock: { now: () => now },
+        transport: { factsOf: (id: string) => (state.reached.includes(id) ? {} : undefined) },
+      },
+    },
+    onTick: (receive: typeof tick) => {
+      tick = receive;
+    },
+  } as never);
+  const pass = (seconds: number): boolean => {
+    for (let i = 0; i < seconds; i++) {
+      now += 1000;
+      tick(now);
+    }
+    return outside.isSure;
+  };
+  return { state, pass };
+}
+
+it("is outside when others lead the cluster and give it no lease", () => {
+  const { state, pass } = nodeWith({ leader: "n1" });
+  expect(pass(2)).toBe(false);
+  expect(pass(2)).toBe(true);
+  state.lease = true;
+  expect(pass(1)).toBe(false);
+  // One that has served may be overloaded.
+  state.lease = false;
+  expect(pass(14)).toBe(false);
+  // A leader may be out of sight for a moment.
+  state.leader = undefined;
+  expect(pass(1)).toBe(true);
+});
+
+it.each([
+  ["leads", { leader: "n4" }],
+  ["serves", { leader: "n1", lease: true }],
+  ["waits for the founding of its cluster", { waitsFor: "n2" }],
+  ["is a voter that may be the last one", { voters: { votes: true } }],
+  ["has reached others, who have no leader, either", { reached: ["n1"] }],
+  ["ends", { leader: "n1", leaving: true }],
+])("is not outside while it %s", (_what, facts) => {
+  expect(nodeWith(facts).pass(60)).toBe(false);
+});
+
+it("is outside when it has reached nobody since its start and has no vote", () => {
+  expect(nodeWith({}).pass(20)).toBe(true);
+});
+
+it("fails the scrape of a node outside, but shows its figures to those who insist", async () => {
+  const server = new HttpServer({
+    notReady: () => "no lease",
+    metrics: () => Promise.resolve("holdfast_lease_held 0\n"),
+    metricsType: "text/plain",
+    isOutside: () => true,
+  });
+  const address = `127.0.0.1:${await freePort()}`;
+  await server.listen(address);
+  const scrape = await fetch(`http://${address}/metrics`);
+  expect([scrape.status, await scrape.text()]).toEqual([503, ""]);
+  expect(scrape.statusText).toContain("/readyz");
+  const asked = await fetch(`http://${address}/metrics?always`);
+  expect([asked.status, await asked.text()]).toEqual([200, "holdfast_lease_held 0\n"]);
+  await server.close();
+});

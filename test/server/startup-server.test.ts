@@ -1,0 +1,29 @@
+// The pages of a node that waits to join must give way to the node, whoever is asking them.
+import { connect } from "node:net";
+import { expect, it } from "vitest";
+import { StartupServer } from "../../src/server/node/startup-server.js";
+import { freePort } from "../support/port-block.js";
+
+it("closes although a prober's handshake ends only afterwards", async () => {
+  const port = await freePort();
+  let begun: (endHandshake: () => void) => void = () => undefined;
+  const handshake = new Promise<() => void>((resolve) => {
+    begun = resolve;
+  });
+  const room = await StartupServer.open(`127.0.0.1:${port}`, {
+    secured: (receive) => (socket) => begun(() => receive(socket)),
+  });
+  const prober = connect(port, "127.0.0.1").on("error", () => undefined);
+  let answer = "";
+  prober.on("data", (part) => {
+    answer += part;
+  });
+  const gone = new Promise((resolve) => prober.once("close", resolve));
+  const endHandshake = await handshake;
+  const closed = room[Symbol.asyncDispose]();
+  await new Promise((resolve) => setImmediate(resolve));
+  endHandshake();
+  prober.write("GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n");
+  await Promise.all([closed, gone]);
+  expect(answer).toBe("");
+});

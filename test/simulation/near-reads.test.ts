@@ -1,0 +1,54 @@
+// The checker of near caches: forged answers that are too old, or dead, are found; others are not.
+import { describe, expect, it } from "vitest";
+import { type Action, History, type Result } from "../../jepsen-like/history.js";
+import { checkNearAnswers } from "../../jepsen-like/invariants/near-reads.js";
+
+/** A history of one key, `n/k`, in shard 0. */
+function historyOf(
+  ...done: readonly (readonly [action: Action, at: number, answer: Partial<Result>])[]
+): History {
+  const history = new History();
+  for (const [action, at, answer] of done) {
+    const key = action.f === "invalidate" ? "" : "k";
+    const common = { client: 1, namespace: "n", insync: true, linearizable: true };
+    const operation = history.begin({ ...common, key, action, invokedAt: at - 1 });
+    operation.ending = "ok";
+    operation.endedAt = at;
+    operation.answer = { version: 0, sequence: 0, shard: 0, epoch: 1, ...answer };
+  }
+  return history;
+}
+
+const put = (value: string, at: number, version: number) =>
+  [{ f: "set", value } as const, at, { version, stored: true }] as const;
+
+function judge(history: History, version: number, at: number): () => void {
+  const answer = { client: 1, namespace: "n", key: "k", value: `red:${version}`, tags: ["red"] };
+  const facts = { stalenessMs: 1000, shardOf: () => 0 };
+  return () => checkNearAnswers([{ ...answer, version, at }], history, facts);
+}
+
+describe("an answer of a near cache", () => {
+  it("may be as old as the bound, and no older", () => {
+    const history = historyOf(put("red:1", 10, 1), put("red:2", 100, 2));
+    expect(judge(history, 1, 1099)).not.toThrow();
+    expect(judge(history, 1, 1101)).toThrow(/I19.*red:1/);
+    expect(judge(history, 2, 5000)).not.toThrow();
+  });
+
+  it("may not be what was deleted longer ago", () => {
+    const history = historyOf(put("red:1", 10, 1), [{ f: "delete" }, 100, { sequence: 5 }]);
+    expect(judge(history, 1, 1101)).toThrow(/I19/);
+  });
+
+  it("may not be what an invalidation killed that waited for it", () => {
+    const killed = { parts: [{ shard: 0, sequence: 5 }] };
+    const some = historyOf(put("red:1", 10, 1), [{ f: "invalidate", tag: "red" }, 100, killed]);
+    expect(judge(some, 1, 1099)).not.toThrow();
+    expect(judge(some, 1, 1101)).toThrow(/I23/);
+    const action = { f: "invalidate", tag: "red", everywhere: true } as const;
+    const all = historyOf(put("red:1", 10, 1), [action, 100, killed]);
+    expect(judge(all, 1, 101)).toThrow(/I23/);
+    expect(judge(all, 9, 101)).not.toThrow();
+  });
+});
