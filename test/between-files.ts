@@ -1,5 +1,5 @@
-// Runs with every test file. Files share their worker's process: fake timers that one of them
-// leaves behind would let a later one wait forever, another one in each run.
+// Runs with every test file. Files share their worker's process, so fake timers left by one file
+// would hang a later one.
 import { afterAll, vi } from "vitest";
 
 afterAll(() => {

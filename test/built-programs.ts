@@ -1,5 +1,5 @@
-// Programs of dist/ as child processes, and what they say: the tests run what `npm start` runs, and
-// no process has to translate TypeScript before it begins.
+// Runs the programs in dist/ as child processes and captures their output. Tests thus run what `npm
+// start` runs, without compiling TypeScript at startup.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";

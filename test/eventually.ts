@@ -1,5 +1,5 @@
-// Waiting for what another process, socket or stream brings about. There is one limit for all, far
-// above what anything takes, so that no verdict depends on how busy the machine is.
+// Waits for a condition that another process, socket or stream makes true. The single timeout is
+// generous, so that no result depends on machine load.
 import { vi } from "vitest";
 
 const limitMs = 300_000;

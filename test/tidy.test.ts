@@ -78,11 +78,11 @@ it("awaits nothing below driver/", () => {
   expect(findings(noPromise, shipped)).toEqual([]);
 });
 
-it("depends on no clock, chance, collector or language on the pure floors", () => {
+it("keeps the pure layers independent of clocks, randomness, GC and locale", () => {
   expect(findings(deterministicOnly, shipped)).toEqual([]);
 });
 
-it("makes an assertion's text only when it fails", () => {
+it("builds an assertion's message only when it fails", () => {
   expect(findings(cheapAssertion, shipped)).toEqual([]);
 });
 

@@ -3,7 +3,7 @@
 import { dropped, replaced } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
-const test = "test/model/coordination.test.ts";
+const test = "test/model/coordination/coordination.test.ts";
 
 /** Mutants of locks and rate limits. */
 export const coordinationMutants: readonly Mutant[] = [
@@ -44,7 +44,7 @@ export const coordinationMutants: readonly Mutant[] = [
     rule: "§11 a recovered cluster repeats no sequence of epochs that its voter did not know",
     at: "recovery-above-old-ordinals",
     change: replaced("laterOrdinal(shard.ordinal)", "shard.ordinal"),
-    test: "test/control/recovery.test.ts",
+    test: "test/control/state/recovery.test.ts",
   },
   {
     name: "lost-lock-renewed",
@@ -107,7 +107,7 @@ export const coordinationMutants: readonly Mutant[] = [
     rule: "I23 a receipt for all copies waits until the caches in front have confirmed",
     at: "pages-never-lapse",
     change: replaced("neverLapses ?", "false ?"),
-    test: "test/origin/purge.test.ts",
+    test: "test/purge/purge.test.ts",
   },
   {
     name: "joined-marks-end-early",

@@ -33,7 +33,7 @@ export const memoryMutants: readonly Mutant[] = [
     rule: "§C2 a lower limit frees room only once it is confirmed",
     at: "lower-limit-is-confirmed",
     change: valued("inForce.slice(-1)"),
-    test: "test/cache/room-plan.test.ts",
+    test: "test/cache/budget/room-plan.test.ts",
   },
   {
     name: "write-waits-for-a-silent-node",
@@ -88,7 +88,7 @@ export const memoryMutants: readonly Mutant[] = [
     rule: "§C2 a replica is filled once its node has room",
     at: "room-before-filling",
     change: valued("true"),
-    test: "test/cache/room-plan.test.ts",
+    test: "test/cache/budget/room-plan.test.ts",
   },
   {
     name: "removed-replica-keeps-memory",
@@ -119,7 +119,7 @@ export const memoryMutants: readonly Mutant[] = [
     rule: "§C2 nothing is evicted for a read replica",
     at: "followers-displace-nothing",
     change: valued("[]"),
-    test: "test/cache/room-plan.test.ts",
+    test: "test/cache/budget/room-plan.test.ts",
   },
   {
     name: "lasting-item-is-evicted",

@@ -121,14 +121,14 @@ export const originMutants: readonly Mutant[] = [
     rule: "PROTOCOL §14 a column that the log lacks may have had any value",
     at: "null-may-be-unknown",
     change: alwaysFalse,
-    test: "test/origin/log-messages.test.ts",
+    test: "test/origin/cdc/log-messages.test.ts",
   },
   {
     name: "counts-as-a-standby",
     rule: "PROTOCOL §14 no commit waits for a worker",
     at: "no-synchronous-standby",
     change: valued("[] as Buffer[]"),
-    test: "test/origin/standby-status.test.ts",
+    test: "test/origin/cdc/standby-status.test.ts",
   },
   {
     name: "keeps-what-overtook-a-write",
@@ -151,7 +151,7 @@ export const originMutants: readonly Mutant[] = [
     rule: "PROTOCOL §14 a row is loaded under the key by which its changes are invalidated",
     at: "row-has-one-key",
     change: alwaysFalse,
-    test: "test/origin/table-source.test.ts",
+    test: "test/origin/sources/table-source.test.ts",
   },
   {
     name: "unknown-column-is-none",

@@ -255,7 +255,7 @@ export const raftMutants: readonly Mutant[] = [
     rule: "§3 R10",
     at: "beginning-is-durable",
     change: replaced("beginningBatch", "firstBatch"),
-    test: "test/driver/bootstrap-driver.test.ts",
+    test: "test/driver/raft/bootstrap-driver.test.ts",
   },
   {
     name: "votes-given-against-operators",
@@ -270,7 +270,7 @@ export const raftMutants: readonly Mutant[] = [
     rule: "§3 R11",
     at: "odd-voters",
     change: valued("reachable"),
-    test: "test/control/voter-care.test.ts",
+    test: "test/control/leader/voters.test.ts",
   },
   {
     name: "learner-counted-in-quorum",

@@ -41,7 +41,7 @@ export const redisMutants: readonly Mutant[] = [
     rule: "§16 a reply that is too large to replay waits for a lapsed lease",
     at: "large-reply-awaits-lease",
     change: valued("false"),
-    test: "test/driver/long-steps.test.ts",
+    test: "test/driver/shard/long-steps.test.ts",
   },
   {
     name: "slow-forward-resent",

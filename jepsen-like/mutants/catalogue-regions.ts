@@ -122,7 +122,7 @@ export const regionMutants: readonly Mutant[] = [
     rule: "§13 a follower is replaced only by one that has all items",
     at: "follower-arrives-first",
     change: alwaysTrue,
-    test: "test/control/coordinator-regions.test.ts",
+    test: "test/control/leader/coordinator-regions.test.ts",
   },
   {
     name: "values-cross-twice",
@@ -153,7 +153,7 @@ export const regionMutants: readonly Mutant[] = [
     rule: "§13 a new leader awaits the copies that an earlier one has fenced with their region",
     at: "patience-outlives-its-leader",
     change: valued("false"),
-    test: "test/control/coordinator-regions.test.ts",
+    test: "test/control/leader/coordinator-regions.test.ts",
   },
   {
     name: "region-not-awaited",
@@ -200,6 +200,6 @@ export const regionMutants: readonly Mutant[] = [
     rule: "§13 primaries return once their home region has been whole for a while",
     at: "home-rests-first",
     change: whenTrueOnly,
-    test: "test/control/coordinator-regions.test.ts",
+    test: "test/control/leader/coordinator-regions.test.ts",
   },
 ];

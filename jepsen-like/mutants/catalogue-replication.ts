@@ -228,7 +228,7 @@ const rewind: readonly Mutant[] = [
     rule: "§6.5 a primary does without a copy only under the record that the leader saw",
     at: "drop-as-meant",
     change: replaced("record?.configVersion === configVersion", "true"),
-    test: "test/driver/leader-requests.test.ts",
+    test: "test/driver/shard/leader-requests.test.ts",
   },
   {
     name: "memory-of-the-last-copy-only",
@@ -403,7 +403,7 @@ const tags: readonly Mutant[] = [
     rule: "§6.5 after a rewind, items are checked anew against what was invalidated",
     at: "survivors-checked-anew",
     change: dropped,
-    test: "test/cache/tags.test.ts",
+    test: "test/cache/tags/tags.test.ts",
   },
   {
     name: "lost-records-taken-for-acked",

@@ -33,7 +33,7 @@ export const requestMutants: readonly Mutant[] = [
     rule: "§16 a read that may be repeated holds its slot",
     at: "repeatable-holds-slot",
     change: alwaysFalse,
-    test: "test/redis/request-paths.test.ts",
+    test: "test/api/resp/request-paths.test.ts",
   },
   {
     name: "commands-dropped-at-close",
@@ -104,14 +104,14 @@ export const requestMutants: readonly Mutant[] = [
     rule: "§16 EXEC fails after a failed WATCH",
     at: "failed-watch-aborts",
     change: valued("undefined"),
-    test: "test/redis/watch.test.ts",
+    test: "test/api/resp/watch.test.ts",
   },
   {
     name: "publish-overtakes-write",
     rule: "§16 PUBLISH waits for the connection's earlier writes",
     at: "publish-follows-writes",
     change: dropped,
-    test: "test/redis/request-paths.test.ts",
+    test: "test/api/resp/request-paths.test.ts",
   },
   {
     name: "rename-loses-write",
@@ -126,6 +126,6 @@ export const requestMutants: readonly Mutant[] = [
     rule: "§16 a rename across slots writes its destination in sync",
     at: "moved-value-is-in-sync",
     change: dropped,
-    test: "test/redis/request-paths.test.ts",
+    test: "test/api/resp/request-paths.test.ts",
   },
 ];

@@ -50,7 +50,7 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§6.4 a successor that comes back does not shorten the wait for those before it",
     at: "sealed-alone",
     change: replaced(" && replica.alone", ""),
-    test: "test/control/apply-nodes.test.ts",
+    test: "test/control/commands/apply-nodes.test.ts",
   },
   {
     name: "tail-is-not-awaited",
@@ -126,7 +126,7 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§12 a copy from before its shard began empty counts for nothing",
     at: "sealed-before-a-cold-start",
     change: replaced('shard.beginning === "cold"', "false"),
-    test: "test/control/apply-nodes.test.ts",
+    test: "test/control/commands/apply-nodes.test.ts",
   },
   {
     name: "return-is-awaited-for-ever",
@@ -149,7 +149,7 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§12 a node that is drained is not awaited",
     at: "drain-ends-the-wait",
     change: without(2, { of: 2 }),
-    test: "test/control/awaited-returns.test.ts",
+    test: "test/control/leader/awaited-replicas.test.ts",
   },
   {
     name: "one-copy-waits",
@@ -164,7 +164,7 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§12 no place is kept where writes would be refused",
     at: "writes-do-not-wait",
     change: alwaysTrue,
-    test: "test/control/awaited-returns.test.ts",
+    test: "test/control/leader/awaited-replicas.test.ts",
   },
   {
     name: "last-copy-leaves",
@@ -178,7 +178,7 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§12 a place is given up only when other copies are complete",
     at: "place-outlasts-the-wait",
     change: valued("true"),
-    test: "test/control/awaited-returns.test.ts",
+    test: "test/control/leader/awaited-replicas.test.ts",
   },
   {
     name: "stopped-copy-is-given-up",

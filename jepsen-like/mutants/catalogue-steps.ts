@@ -10,7 +10,7 @@ export const stepMutants: readonly Mutant[] = [
     rule: "§16 a copy applies a group whole or not at all",
     at: "group-fits-whole",
     change: dropped,
-    test: "test/cache/steps.test.ts",
+    test: "test/cache/write/steps.test.ts",
   },
   {
     name: "step-forgotten",
@@ -72,14 +72,14 @@ export const stepMutants: readonly Mutant[] = [
     rule: "§16 who has waited longest is served first, whichever primary it was at",
     at: "first-come-first-served",
     change: dropped,
-    test: "test/driver/shard-waits.test.ts",
+    test: "test/driver/shard/shard-waits.test.ts",
   },
   {
     name: "gone-caller-takes",
     rule: "§16 a caller that has left takes nothing",
     at: "who-left-takes-nothing",
     change: replaced("hasLeft(one)", "false"),
-    test: "test/driver/shard-waits.test.ts",
+    test: "test/driver/shard/shard-waits.test.ts",
   },
   {
     name: "gone-caller-is-sent-on",
@@ -101,6 +101,6 @@ export const stepMutants: readonly Mutant[] = [
     rule: "§16 near caches hear of all changes of a step at once",
     at: "near-hears-whole-step",
     change: replaced("recordsIn(", "Array.of("),
-    test: "test/service/subscriptions.test.ts",
+    test: "test/service/invalidation/subscriptions.test.ts",
   },
 ];

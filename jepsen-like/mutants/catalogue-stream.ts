@@ -4,7 +4,7 @@
 import { alwaysFalse, alwaysTrue, dropped, replaced, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
-const test = "test/driver/pair-frames.test.ts";
+const test = "test/driver/shard/pair-frames.test.ts";
 
 export const streamMutants: readonly Mutant[] = [
   {

@@ -11,8 +11,8 @@ import {
 } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
-const items = "test/cache/behind.test.ts";
-const driver = "test/driver/shard-flushes.test.ts";
+const items = "test/cache/dirty-items.test.ts";
+const driver = "test/driver/shard/shard-flushes.test.ts";
 
 export const writeBehindMutants: readonly Mutant[] = [
   {
@@ -52,7 +52,7 @@ export const writeBehindMutants: readonly Mutant[] = [
     rule: "PROTOCOL §14 a delayed batch never overwrites a newer one",
     at: "newest-batch-only",
     change: alwaysFalse,
-    test: "test/origin/behind.test.ts",
+    test: "test/origin/write-behind.test.ts",
   },
   {
     name: "dirty-on-one-copy",
@@ -73,7 +73,7 @@ export const writeBehindMutants: readonly Mutant[] = [
     rule: "PROTOCOL §14 what the origin refuses stays dirty",
     at: "refused-stays-dirty",
     change: alwaysTrue,
-    test: "test/control/flush-queue.test.ts",
+    test: "test/control/origin/flush-queue.test.ts",
   },
   {
     name: "hot-item-loses-its-turn",

@@ -22,7 +22,7 @@ type ScenarioProof = {
 
 /** Only a unit test surely notices: the simulated cluster comes to the rule rarely, or never. */
 type TestProof = {
-  /** A file of tests: "test/sdk/near-table.test.ts". */
+  /** A file of tests: "test/near/near-table.test.ts". */
   readonly test: string;
 };
 

@@ -1,4 +1,5 @@
-// No adapter takes missing credentials or roles for an outage: each warns once, or fails the call.
+// No adapter mistakes missing credentials or roles for an outage: each warns once or fails the
+// call.
 import session from "express-session";
 import Keyv from "keyv";
 import { describe, expect, it, onTestFinished, vi } from "vitest";

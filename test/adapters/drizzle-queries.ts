@@ -1,5 +1,4 @@
-// Queries of Drizzle with all that its results may contain, over tables like those of its own suite
-// for relations.
+// Drizzle queries that cover every result type, over tables like those in its own relational tests.
 import { count, eq, inArray, relations, sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
 import {

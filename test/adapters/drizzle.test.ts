@@ -1,4 +1,4 @@
-// Cached queries of Drizzle: the same results as from the database, and never older ones.
+// Cached Drizzle queries return the same results as the database, and never stale ones.
 
 import { and, eq, exists, sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
@@ -18,12 +18,12 @@ import {
   users,
 } from "./drizzle-queries.js";
 import { neonOn } from "./neon-client.js";
-import { QueryScene } from "./query-scene.js";
+import { QueryScene } from "./query/query-fixture.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: cached queries of Drizzle; ${noPostgres}\n`);
 
-describe.skipIf(isMissing)("cached queries of Drizzle", () => {
+describe.skipIf(isMissing)("cached Drizzle queries", () => {
   let scene: QueryScene;
   let pool: pg.Pool;
   let db: Db;
@@ -41,7 +41,7 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
   });
 
   for (const [name, query] of Object.entries(queries)) {
-    it(`answers from the cache as the database does: ${name}`, async () => {
+    it(`returns the same result from cache and database: ${name}`, async () => {
       await scene.sameFromCache(
         async () => await query(db),
         async () => await query(direct),
@@ -49,7 +49,7 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
     });
   }
 
-  it("hears of tables that only a condition names", async () => {
+  it("tracks tables that appear only in a condition", async () => {
     const isOwned = (from: Db) => from.select().from(posts).where(eq(posts.ownerId, users.id));
     const owners = () =>
       db
@@ -63,7 +63,7 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
     await eventually(async () => expect(await ids()).toEqual([1, 2, 3]));
   });
 
-  it("asks the database after its own write, and inside transactions", async () => {
+  it("queries the database after its own write and inside transactions", async () => {
     const own = (from: Pick<Db, "select">) =>
       from.select({ content: posts.content }).from(posts).where(eq(posts.ownerId, 3));
     await own(db);
@@ -120,7 +120,7 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
     }
   });
 
-  it("says why it does not cache", async () => {
+  it("reports why a query is not cached", async () => {
     const why = async (query: () => PromiseLike<unknown>) => {
       await query();
       return (await scene.outcomes(async () => await query())).join();
@@ -131,7 +131,7 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
     expect(await why(off)).toContain("the option fresh is set");
   });
 
-  it("takes options for a query, and forgets nothing that is typed", async () => {
+  it("accepts per-query options and preserves result types", async () => {
     const raw = () => cached(scene.cache, db.select().from(names), { tables: ["users"] });
     await eventually(async () => expect(await scene.outcomes(raw)).toEqual(["hit"]));
     const fresh = () => cached(scene.cache, db.query.users.findFirst(), { fresh: true });
@@ -143,7 +143,7 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
     expect(dan?.coins).toBe(9007199254740993n);
   });
 
-  it("trusts no connection after somebody has changed one", async () => {
+  it("stops caching after a connection's settings have changed", async () => {
     const other = holdfastCache(scene.cache, connected(pool), scene.options);
     await other.select().from(groups);
     await other.execute(sql`SET search_path TO public`);
@@ -151,7 +151,7 @@ describe.skipIf(isMissing)("cached queries of Drizzle", () => {
     expect(outcome).toContain("SET search_path");
   });
 
-  it("refuses a single connection, and what is no database of Drizzle", () => {
+  it("rejects a single connection and a non-Drizzle object", () => {
     const client = new pg.Client();
     expect(() => holdfastCache(scene.cache, drizzle(client))).toThrow("needs a Pool");
     const other = { _: 0, session: {} };

@@ -1,4 +1,4 @@
-// How adapters come to their client.
+// How adapters obtain their client.
 import { expect, it, vi } from "vitest";
 import { ItemSource } from "../../src/adapters/item-source.js";
 import { type Cache, CacheError, text } from "../../src/sdk/index.js";
@@ -14,7 +14,7 @@ it("connects at the first use, once for all callers", async () => {
   expect(connect).toHaveBeenCalledTimes(1);
 });
 
-it("fails at once while the cluster is known to be away, and connects when it is back", async () => {
+it("fails fast while the cluster is down, and connects when it is back", async () => {
   const away = new CacheError("NO_PRIMARY", "nobody is there");
   let cluster: Promise<Cache> = Promise.reject(away);
   const connect = vi.fn(() => cluster);
@@ -27,7 +27,7 @@ it("fails at once while the cluster is known to be away, and connects when it is
   expect(connect).toHaveBeenCalledTimes(2);
 });
 
-it("refuses what is no client, and says what is", () => {
+it("rejects an invalid client and lists the accepted forms", () => {
   const promise = Promise.resolve(new FakeCache()) as unknown as Cache;
   expect(() => new ItemSource(promise, { namespace: "default", codec: text })).toThrow(
     /await connect\(\)/,

@@ -1,5 +1,4 @@
-// Keyv's own suite for storage adapters, at the fake of `holdfast/testing`; and what the suite
-// leaves out.
+// Keyv's storage adapter suite and additional cases, against the fake of `holdfast/testing`.
 import keyvTestSuite, { keyvIteratorTests } from "@keyv/test-suite";
 import { Keyv, type KeyvStoreAdapter } from "keyv";
 import * as vitest from "vitest";
@@ -9,14 +8,14 @@ import { FakeCache } from "../../src/sdk/testing.js";
 
 const { describe, expect, it, vi } = vitest;
 
-describe("the suite of Keyv", () => {
+describe("Keyv's adapter suite", () => {
   const cache = new FakeCache();
   const store = (): KeyvStoreAdapter => new KeyvHoldfast(cache);
   keyvTestSuite(vitest, Keyv, store);
   keyvIteratorTests(vitest, Keyv, store);
 });
 
-it("keeps the types of values when Keyv does not make text of them", async () => {
+it("preserves value types when Keyv serialization is off", async () => {
   const keyv = new Keyv({ store: new KeyvHoldfast(new FakeCache()) });
   keyv.serialize = undefined;
   keyv.deserialize = undefined;
@@ -29,7 +28,7 @@ it("keeps the types of values when Keyv does not make text of them", async () =>
   expect(await keyv.get("b")).toBe("half a pair: \ud800");
 });
 
-it("lets the cache expire items, and leaves the text to other programs", async () => {
+it("uses the cache's TTL and stores text that other clients can read", async () => {
   const cache = new FakeCache();
   const keyv = new Keyv({ store: new KeyvHoldfast(cache, { namespace: "web" }), namespace: "n" });
   await keyv.set("a", 1, 1500.5);
@@ -41,7 +40,7 @@ it("lets the cache expire items, and leaves the text to other programs", async (
   expect(await items.get("n:b")).toBeUndefined();
 });
 
-it("has no old value any more when a new one cannot be stored", async () => {
+it("deletes the old value when the new one cannot be stored", async () => {
   const keyv = new Keyv({ store: new KeyvHoldfast(new FakeCache()) });
   const errors: unknown[] = [];
   keyv.on("error", (error) => errors.push(error));
@@ -51,7 +50,7 @@ it("has no old value any more when a new one cannot be stored", async () => {
   expect(errors.map(String)).toEqual([expect.stringMatching(/the old value was removed$/)]);
 });
 
-it("keeps for as long as possible what is to be kept for ever", async () => {
+it("accepts an infinite TTL", async () => {
   const cache = new FakeCache();
   const keyv = new Keyv({ store: new KeyvHoldfast(cache) });
   expect(await keyv.set("a", 1, Number.POSITIVE_INFINITY)).toBe(true);
@@ -59,7 +58,7 @@ it("keeps for as long as possible what is to be kept for ever", async () => {
   expect(await keyv.get("a")).toBe(1);
 });
 
-it("closes at disconnect the client that it has connected, and no other", async () => {
+it("closes only its own client on disconnect", async () => {
   const own = new FakeCache();
   const keyv = new Keyv({ store: new KeyvHoldfast(async () => own) });
   await keyv.set("a", 1);
@@ -70,7 +69,7 @@ it("closes at disconnect the client that it has connected, and no other", async 
   expect(await shared.namespace("default").get("a")).toBeUndefined();
 });
 
-it("clears and lists only its own part of the namespace, also without Keyv's prefixes", async () => {
+it("clears and lists only its own part of the namespace, even without Keyv's prefixes", async () => {
   const cache = new FakeCache();
   const options = { namespace: "mine", useKeyPrefix: false };
   const mine = new Keyv({ store: new KeyvHoldfast(cache), ...options });
@@ -87,7 +86,7 @@ it("clears and lists only its own part of the namespace, also without Keyv's pre
   expect(await other.get("0")).toBe("other");
 });
 
-it("misses while the cache is away, and tells the listeners of errors", async () => {
+it("returns misses and emits error events while the cache is down", async () => {
   const cache = new FakeCache();
   const keyv = new Keyv({ store: new KeyvHoldfast(cache) });
   await keyv.set("a", 1);
@@ -106,7 +105,7 @@ it("misses while the cache is away, and tells the listeners of errors", async ()
   expect(await keyv.get("a")).toBe(1);
 });
 
-it("rejects failed reads where the application wants it", async () => {
+it("throws on failed reads if configured to", async () => {
   const cache = new FakeCache();
   const store = new KeyvHoldfast(cache, { throwOnErrors: true });
   const keyv = new Keyv({ store, throwOnErrors: true });

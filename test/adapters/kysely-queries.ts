@@ -1,4 +1,4 @@
-// Queries of Kysely with all that its results may contain, over tables like those of its own suite.
+// Kysely queries that cover every result type, over tables like those in its own tests.
 import { type Kysely, sql } from "kysely";
 import { jsonArrayFrom, jsonObjectFrom } from "kysely/helpers/postgres";
 

@@ -1,4 +1,4 @@
-// Cached queries of Kysely: the same results as from the database, and never older ones.
+// Cached Kysely queries return the same results as the database, and never stale ones.
 import { CamelCasePlugin, Kysely, PostgresDialect, sql } from "kysely";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -10,12 +10,12 @@ import {
   kyselyQueries as queries,
   kyselyTables as schema,
 } from "./kysely-queries.js";
-import { QueryScene } from "./query-scene.js";
+import { QueryScene } from "./query/query-fixture.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: cached queries of Kysely; ${noPostgres}\n`);
 
-describe.skipIf(isMissing)("cached queries of Kysely", () => {
+describe.skipIf(isMissing)("cached Kysely queries", () => {
   let scene: QueryScene;
   let db: Kysely<Database>;
   let plain: Kysely<Database>;
@@ -33,7 +33,7 @@ describe.skipIf(isMissing)("cached queries of Kysely", () => {
   });
 
   for (const [name, query] of Object.entries(queries)) {
-    it(`answers from the cache as the database does: ${name}`, async () => {
+    it(`returns the same result from cache and database: ${name}`, async () => {
       await scene.sameFromCache(
         () => query(db).execute(),
         () => query(plain).execute(),
@@ -48,7 +48,7 @@ describe.skipIf(isMissing)("cached queries of Kysely", () => {
     expect(await query()).toMatchObject({ first_name: "Jennifer" });
   });
 
-  it("forgets what psql, a cascade or another process changed, and nothing else", async () => {
+  it("invalidates only results changed by psql, a cascade or another process", async () => {
     const one = (id: number) => db.selectFrom("person").selectAll().where("id", "=", id).execute();
     const pets = () => db.selectFrom("pet").select("name").orderBy("id").execute();
     const all = async () => [await one(1), await one(3), await pets()];
@@ -61,7 +61,7 @@ describe.skipIf(isMissing)("cached queries of Kysely", () => {
     await eventually(async () => expect(await pets()).toEqual([{ name: "Catto" }]));
   });
 
-  it("asks the database after its own write, and inside transactions", async () => {
+  it("queries the database after its own write and inside transactions", async () => {
     const names = (from: Kysely<Database>) =>
       from.selectFrom("pet").select("name").where("owner_id", "=", 1);
     await names(db).execute();
@@ -81,7 +81,7 @@ describe.skipIf(isMissing)("cached queries of Kysely", () => {
     expect(await names(db).execute()).toEqual([{ name: "inside" }]);
   });
 
-  it("says why it does not cache", async () => {
+  it("reports why a query is not cached", async () => {
     const why = async (query: { execute(): Promise<unknown> }) => {
       await query.execute();
       return (await scene.outcomes(() => query.execute())).join();
@@ -94,7 +94,7 @@ describe.skipIf(isMissing)("cached queries of Kysely", () => {
     expect(await why(db.selectFrom("secret").selectAll())).toContain("row-level security");
   });
 
-  it("takes options for a query: tables, tags, a time to live, and fresh results", async () => {
+  it("accepts per-query options: tables, tags, TTL and fresh results", async () => {
     const raw = db.selectFrom("names").selectAll();
     const named = () => cached(scene.cache, raw, { tables: ["person"], tags: ["mine"], ttl: "1h" });
     await named();
@@ -106,7 +106,7 @@ describe.skipIf(isMissing)("cached queries of Kysely", () => {
     expect(await scene.outcomes(named)).toEqual(["miss"]);
   });
 
-  it("keeps the results of each tenant apart, and of each search path", async () => {
+  it("isolates results by tenant and search path", async () => {
     let tenant: string | undefined = "a";
     const scoped = new Kysely<Database>({
       dialect: holdfastCache(scene.cache, dialect(), { ...scene.options, scope: () => tenant }),

@@ -1,4 +1,4 @@
-// The rate limit in front of real servers of Express and Fastify.
+// The rate limit middleware in real Express and Fastify servers.
 import type { Server } from "node:http";
 import express from "express";
 import fastify from "fastify";
@@ -63,7 +63,7 @@ describe.each([
     expect((await fetch(url)).status).toBe(200);
   });
 
-  it("lets requests pass while the cache is out of reach, unless it is strict", async () => {
+  it("fails open while the cache is unreachable, unless strict", async () => {
     const cache = new FakeCache();
     const url = await serve(cache, { max: 1, per: "1m" });
     const strict = await serve(cache, { max: 1, per: "1m", strict: true });
@@ -89,7 +89,7 @@ describe.each([
     }
   });
 
-  it("limits by what the application says", async () => {
+  it("limits by an application-defined key", async () => {
     const key = (request: { readonly headers?: object }) =>
       (request.headers as { "x-user"?: string })["x-user"];
     const url = await serve(new FakeCache(), { max: 1, per: "1m", key });
@@ -114,7 +114,7 @@ describe("rateLimit", () => {
     expect(await passes(rateLimit(limits, { max: 2, per: "1m" }), "10.0.0.1")).toBe(true);
   });
 
-  it("takes a network of IPv6 for one visitor", async () => {
+  it("counts an IPv6 network as one visitor", async () => {
     const limiter = rateLimit(new FakeCache().namespace("limits"), { max: 1, per: "1m" });
     const addresses = ["2001:db8::1", "2001:DB8:0:0:9::2", "2001:db8:0:1::1"];
     addresses.push("::ffff:10.0.0.1", "10.0.0.1", "::ffff:10.0.0.2");
@@ -147,7 +147,7 @@ describe("rateLimit", () => {
     expect(await by(() => Promise.reject())).toBeInstanceOf(Error);
   });
 
-  it("does not let everybody pass because its namespace is missing", async () => {
+  it("does not fail open when its namespace is missing", async () => {
     const cache = new FakeCache();
     cache.refuse("UNKNOWN_NAMESPACE");
     const limiter = rateLimit(cache.namespace("limits"), { max: 1, per: "1m" });

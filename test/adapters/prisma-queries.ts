@@ -1,5 +1,4 @@
-// Queries of Prisma with all that its results may contain: relations, also to the same model and to
-// many on both sides, and every type.
+// Prisma queries that cover every result type, including self-relations and many-to-many relations.
 import type { TestPrisma } from "./prisma-client.js";
 
 const tables = `

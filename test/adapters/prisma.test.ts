@@ -1,16 +1,16 @@
-// Cached queries of Prisma: the same results as from the database, and never older ones.
+// Cached Prisma queries return the same results as the database, and never stale ones.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { cached, holdfastCache } from "../../src/adapters/prisma.js";
 import { eventually } from "../eventually.js";
 import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
 import { newPrisma, type TestPrisma } from "./prisma-client.js";
 import { prismaQueries as queries, prismaTables as setup } from "./prisma-queries.js";
-import { QueryScene } from "./query-scene.js";
+import { QueryScene } from "./query/query-fixture.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: cached queries of Prisma; ${noPostgres}\n`);
 
-describe.skipIf(isMissing)("cached queries of Prisma", () => {
+describe.skipIf(isMissing)("cached Prisma queries", () => {
   let scene: QueryScene;
   let prisma: TestPrisma;
   let direct: TestPrisma;
@@ -28,7 +28,7 @@ describe.skipIf(isMissing)("cached queries of Prisma", () => {
 
   const orderBy = { id: "asc" };
   for (const [name, query] of Object.entries(queries)) {
-    it(`answers from the cache as the database does: ${name}`, async () => {
+    it(`returns the same result from cache and database: ${name}`, async () => {
       await scene.sameFromCache(
         async () => await query(prisma),
         async () => await query(direct),
@@ -36,7 +36,7 @@ describe.skipIf(isMissing)("cached queries of Prisma", () => {
     });
   }
 
-  it("forgets what another process changed, in tables without a model, too", async () => {
+  it("invalidates on external writes, including tables without a model", async () => {
     const tags = async () =>
       await prisma.post["findUnique"]?.({ where: { id: 2 }, include: { tags: true } });
     expect(await tags()).toMatchObject({ tags: [] });
@@ -44,7 +44,7 @@ describe.skipIf(isMissing)("cached queries of Prisma", () => {
     await eventually(async () => expect(await tags()).toMatchObject({ tags: [{ name: "b" }] }));
   });
 
-  it("asks the database after its own write, and inside transactions", async () => {
+  it("queries the database after its own write and inside transactions", async () => {
     const one = (from: TestPrisma) => from.post["findUnique"]?.({ where: { id: 3 } });
     const update = (from: TestPrisma, title: string) =>
       from.post["update"]?.({ where: { id: 3 }, data: { title } });
@@ -89,7 +89,7 @@ describe.skipIf(isMissing)("cached queries of Prisma", () => {
     }
   });
 
-  it("keeps schemas apart, whose clients differ in nothing else", async () => {
+  it("isolates clients that differ only in schema", async () => {
     const other = newPrisma(scene.postgres.url, "other").$extends(
       holdfastCache(scene.cache, scene.options),
     );
@@ -101,7 +101,7 @@ describe.skipIf(isMissing)("cached queries of Prisma", () => {
     await other.$disconnect();
   });
 
-  it("takes options for a query, and says why it does not cache", async () => {
+  it("accepts per-query options and reports why a query is not cached", async () => {
     const sql = "SELECT count(*) AS n FROM users";
     const raw = () => prisma.$queryRawUnsafe(sql);
     await raw();

@@ -71,7 +71,7 @@ it("keeps the sessions of express-session until they are destroyed", async () =>
   expect(await server.visit("/look")).toBe("0");
 });
 
-it("lets a session live as long as its cookie, from the last visit", async () => {
+it("expires a session with its cookie, counted from the last visit", async () => {
   const cache = new FakeCache();
   await using server = await countingServer(sessionStore(session, cache), { maxAge: 600_000 });
   expect(await server.visit()).toBe("1");
@@ -112,7 +112,7 @@ it("keeps a session that the application saves after visits that only renewed it
   }
 });
 
-it("logs nobody in again with a request that began before the logout", async () => {
+it("does not restore a session from a request that started before the logout", async () => {
   const cache = new FakeCache();
   const store = sessionStore(session, cache);
   type Call = (...words: unknown[]) => Promise<unknown>;
@@ -135,7 +135,7 @@ it("logs nobody in again with a request that began before the logout", async () 
   expect(await get?.("a")).toMatchObject({ user: "ada" });
 });
 
-it("keeps a session whose cookie lives longer than any item", async () => {
+it("stores a session whose cookie outlives the maximum TTL", async () => {
   const years = 20 * 365 * 24 * 3_600_000;
   await using server = await countingServer(sessionStore(session, new FakeCache()), {
     maxAge: years,
@@ -143,7 +143,7 @@ it("keeps a session whose cookie lives longer than any item", async () => {
   expect([await server.visit(), await server.visit()]).toEqual(["1", "2"]);
 });
 
-it("closes the client that it has connected, and names the command for its namespace", async () => {
+it("closes its own client, and suggests the command that creates its namespace", async () => {
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
   const cache = new FakeCache({ namespaces: ["default"] });
   const store = sessionStore(session, async () => cache, { namespace: "web" });
@@ -157,7 +157,7 @@ it("closes the client that it has connected, and names the command for its names
   await expect(cache.namespace("default").get("a")).rejects.toThrow();
 });
 
-it("gives a session without an end the life of its options", async () => {
+it("applies the configured TTL to a session without an expiry", async () => {
   const cache = new FakeCache();
   const options = { namespace: "web", prefix: "s/", ttl: "2h" };
   const store = sessionStore(session, cache, options);
@@ -167,7 +167,7 @@ it("gives a session without an end the life of its options", async () => {
   expect(await items.lookup("s/a")).toMatchObject({ value: { visits: 1 }, ttlMs: 7_200_000 });
 });
 
-it("serves requests without sessions while the cache is away, and loses none", async () => {
+it("serves requests without sessions during a cache outage, and loses no session", async () => {
   const cache = new FakeCache();
   await using server = await countingServer(sessionStore(session, cache));
   expect(await server.visit()).toBe("1");

@@ -1,4 +1,4 @@
-// Writer and Reader: every value comes back as it went in, torn or hostile bytes are a DecodeError.
+// Writer and Reader: every value round-trips, and truncated or malformed input throws DecodeError.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
@@ -85,7 +85,7 @@ function written(steps: readonly Step[]): Uint8Array {
 }
 
 describe("binary", () => {
-  it("reads back every sequence of values that was written", () => {
+  it("round-trips any sequence of values", () => {
     fc.assert(
       fc.property(fc.array(anyStep), (steps) => {
         const reader = new Reader(written(steps));
@@ -95,7 +95,7 @@ describe("binary", () => {
     );
   });
 
-  it("throws a DecodeError at every place where the bytes are cut off", () => {
+  it("throws DecodeError for input truncated at any offset", () => {
     fc.assert(
       fc.property(fc.array(anyStep, { minLength: 1, maxLength: 6 }), fc.nat(), (steps, at) => {
         const bytes = written(steps);
@@ -130,19 +130,19 @@ describe("binary", () => {
     expect(new Reader(whole.subarray(1)).u32()).toBe(0xdeadbeef);
   });
 
-  it("refuses to be written once it was finished", () => {
+  it("rejects writes after it is finished", () => {
     const writer = new Writer().u32(1);
     writer.finish();
     expect(() => writer.u32(2)).toThrow("finished");
   });
 
-  it("refuses to write what is no safe integer", () => {
+  it("rejects unsafe integers on write", () => {
     for (const value of [-1, 0.5, 2 ** 53, Number.NaN]) {
       expect(() => new Writer().varint(value)).toThrow(AssertionError);
     }
   });
 
-  it("refuses integers beyond 2^53, overlong varints, odd booleans, long lists and a rest", () => {
+  it("rejects integers above 2^53, overlong varints, bad booleans, long lists and trailing bytes", () => {
     const above = Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x7f);
     expect(() => new Reader(above).varint()).toThrow("2^53");
     expect(() => new Reader(new Uint8Array(9).fill(0x80)).varint()).toThrow(DecodeError);

@@ -1,4 +1,4 @@
-// What works on ranges of a view gives the same as what works on arrays.
+// Functions on byte ranges agree with their counterparts on whole arrays.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { expect, it } from "vitest";

@@ -1,4 +1,4 @@
-// Byte strings: text, equality, order, joining and hexadecimal, and brands' and time's helpers.
+// Byte strings: UTF-8, equality, concatenation and hexadecimal encoding.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
@@ -14,7 +14,7 @@ import {
 const bytes = () => fc.uint8Array({ maxLength: 24 });
 
 describe("byte strings", () => {
-  it("carry every well-formed text through UTF-8 and back", () => {
+  it("round-trip well-formed text through UTF-8", () => {
     fc.assert(
       fc.property(fc.string({ unit: "grapheme" }), (text) => {
         expect(fromUtf8(utf8(text))).toBe(text);
@@ -38,11 +38,11 @@ describe("byte strings", () => {
     expect(bytesEqual(Uint8Array.of(1, 2), Uint8Array.of(1, 2, 0))).toBe(false);
   });
 
-  it("have two digits for each byte as text", () => {
+  it("are hex-encoded with two digits per byte", () => {
     expect(toHex(Uint8Array.of(0, 9, 0xab))).toBe("0009ab");
   });
 
-  it("are joined in order into new memory", () => {
+  it("are concatenated in order into a new buffer", () => {
     const first = Uint8Array.of(1, 2);
     const joined = concatBytes([first, emptyBytes, Uint8Array.of(3)]);
     first[0] = 9;

@@ -15,7 +15,7 @@ describe("RingBuffer", () => {
     { maxLength: 80 },
   );
 
-  it("does what an array does, also after it grew and wrapped around", () => {
+  it("behaves like an array, even after growing and wrapping around", () => {
     fc.assert(
       fc.property(operations, (steps) => {
         const ring = new RingBuffer<number>();
@@ -54,7 +54,7 @@ describe("RingBuffer", () => {
 });
 
 describe("MinHeap", () => {
-  it("hands out the least of what it holds, whatever is pushed in between", () => {
+  it("pops the minimum under interleaved pushes", () => {
     fc.assert(
       fc.property(fc.array(fc.option(fc.integer({ min: -50, max: 50 }))), (steps) => {
         const heap = new MinHeap<number>((a, b) => a < b);

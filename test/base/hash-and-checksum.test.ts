@@ -14,7 +14,7 @@ describe("crc32c", () => {
     expect(crc32c(Uint8Array.from({ length: 32 }, (_, i) => i))).toBe(0x46dd794e);
   });
 
-  it("goes on from the checksum of what came before", () => {
+  it("can be computed incrementally", () => {
     fc.assert(
       fc.property(fc.uint8Array(), fc.uint8Array(), (a, b) => {
         expect(crc32c(b, crc32c(a))).toBe(crc32c(concatBytes([a, b])));

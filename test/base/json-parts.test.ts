@@ -1,9 +1,9 @@
-// JSON taken apart as it is written.
+// Splitting JSON into the source text of its members.
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { jsonParts } from "../../src/base/json-parts.js";
 
-it("gives each part of an object or array as it is written", () => {
+it("returns the source text of each object or array member", () => {
   const text =
     ' {"a": 1.50 ,"b,":[1,{"c":"]"}], "\\u0064\\\\":"\\\\\\"}","":{}, "a":12345678901234567890} ';
   expect([...(jsonParts(text) ?? [])]).toEqual([

@@ -1,10 +1,10 @@
-// A queue of numbers, whatever is put in and taken out in between.
+// NumberQueue under interleaved insertions and removals.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { expect, it } from "vitest";
 import { NumberQueue } from "../../src/base/number-queue.js";
 
-it("gives numbers back in their order, however many come and go", () => {
+it("returns numbers in FIFO order as it grows and shrinks", () => {
   const steps = fc.array(fc.record({ pushed: fc.nat(40), dropped: fc.nat(50) }), {
     maxLength: 200,
   });

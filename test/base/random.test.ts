@@ -24,7 +24,7 @@ describe("Random", () => {
     expect(draw(first, 5)).not.toEqual(draw(new Random(1).fork(), 5));
   });
 
-  it("covers a range with both ends and nothing else, evenly", () => {
+  it("draws uniformly from an inclusive range", () => {
     const random = new Random(42);
     const counts = new Map<number, number>();
     for (let i = 0; i < 6000; i++) {
@@ -35,7 +35,7 @@ describe("Random", () => {
     for (const count of counts.values()) expect(Math.abs(count - 1000)).toBeLessThan(150);
   });
 
-  it("draws floats below one, chances by their probability and elements of a list", () => {
+  it("draws floats below 1, weighted booleans and list elements", () => {
     const random = new Random(5);
     const floats = Array.from({ length: 1000 }, () => random.float());
     expect(floats.every((value) => value >= 0 && value < 1)).toBe(true);
@@ -48,7 +48,7 @@ describe("Random", () => {
 });
 
 describe("assertions", () => {
-  it("stop on a false condition and on a forgotten case, naming it", () => {
+  it("throw on a false condition and name an unhandled case", () => {
     expect(() => assert(false, "the sky is blue")).toThrow("Invariant broken: the sky is blue");
     expect(() => assert(true, "fine")).not.toThrow();
     expect(() => unreachable("lost" as never)).toThrow(AssertionError);

@@ -7,19 +7,19 @@ const marked = `\ufeff${text}`;
 
 it.each([
   ["UTF-8", Buffer.from(text)],
-  ["UTF-8 with a mark", Buffer.from(marked)],
-  ["UTF-16 with a mark", Buffer.from(marked, "utf16le")],
-  ["UTF-16 without one", Buffer.from(text, "utf16le")],
-  ["UTF-16 the other way round", Buffer.from(marked, "utf16le").swap16()],
+  ["UTF-8 with a BOM", Buffer.from(marked)],
+  ["UTF-16 with a BOM", Buffer.from(marked, "utf16le")],
+  ["UTF-16 without a BOM", Buffer.from(text, "utf16le")],
+  ["big-endian UTF-16", Buffer.from(marked, "utf16le").swap16()],
 ])("reads %s", (_, bytes) => {
   expect(savedText(bytes)).toBe(text);
 });
 
-it("takes a single zero for what it is", () => {
+it("does not mistake a single NUL byte for UTF-16", () => {
   expect(savedText(Buffer.from("u\0" + "42"))).toBe("u\x0042");
 });
 
-it("refuses other encodings, and shows nothing of the content", () => {
+it("rejects other encodings without revealing the content", () => {
   const latin = Buffer.from(text, "latin1");
   expect(() => savedText(latin)).toThrow("it is not in UTF-8; save it in that encoding");
 });

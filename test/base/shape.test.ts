@@ -1,4 +1,4 @@
-// One description of a record gives: its bytes, its versions, its range check.
+// A record's shape determines its encoding, versioning and range checks.
 import { describe, expect, it } from "vitest";
 import { DecodeError, Reader, Writer } from "../../src/base/binary.js";
 import {
@@ -53,20 +53,20 @@ function bytesOf(value: Order, version: number): Uint8Array {
   return writer.finish();
 }
 
-describe("a described record", () => {
-  it("writes its fields in the order of the description and reads them back", () => {
+describe("a record shape", () => {
+  it("encodes fields in declaration order and decodes them", () => {
     const bytes = bytesOf(plain, 2);
     expect([...bytes]).toEqual([1, 97, 3, 1, 2, 1, 120, 2, 121, 122, 0, 1]);
     expect(order.read(new Reader(bytes).at(2))).toEqual(plain);
   });
 
-  it("leaves out for older readers what they do not know", () => {
+  it("omits newer fields for older readers", () => {
     const bytes = bytesOf(plain, 1);
     expect(bytes).toHaveLength(bytesOf(plain, 2).length - 1);
     expect(order.read(new Reader(bytes).at(1))).toEqual({ ...plain, urgent: false });
   });
 
-  it("names the field that is out of range, and refuses it in what others sent", () => {
+  it("names an out-of-range field and rejects it when decoding", () => {
     expect(order.wrong?.(plain)).toBeUndefined();
     const tooMany = { ...plain, count: 11 };
     const sentence = "count is 11; expected whole numbers from 1 to 10";
@@ -78,7 +78,7 @@ describe("a described record", () => {
   });
 });
 
-describe("fields that mostly have their usual value", () => {
+describe("fields with default values", () => {
   const rows = {
     size: rarely(counter(), 0),
     notes: rarely(list(text()), []),
@@ -95,13 +95,13 @@ describe("fields that mostly have their usual value", () => {
   const readBack = (value: ValueOf<typeof shape>) =>
     shape.read(new Reader(Uint8Array.from(bytesOf(value))));
 
-  it("take one byte as long as all are usual, and only their own bytes otherwise", () => {
+  it("take one byte if all are defaults, plus the bytes of the others", () => {
     expect(bytesOf(defaultValue)).toEqual([0]);
     expect(bytesOf({ ...defaultValue, urgent: true })).toEqual([4]);
     expect(bytesOf({ ...defaultValue, size: 7, colour: "red" })).toEqual([9, 7, 3, 114, 101, 100]);
   });
 
-  it("come back, also those that their writer left out", () => {
+  it("round-trip, including omitted ones", () => {
     const all = { size: 7, notes: ["x"], urgent: true, colour: "red" };
     expect(readBack(all)).toEqual(all);
     expect(readBack({ size: 1, notes: [], urgent: false })).toEqual({ ...defaultValue, size: 1 });
@@ -109,7 +109,7 @@ describe("fields that mostly have their usual value", () => {
     expect(shape.of({ ...all, other: 1 } as never)).toEqual(all);
   });
 
-  it("say which cluster version their values need", () => {
+  it("report the cluster version that their values need", () => {
     expect(shape.neededVersion({ ...defaultValue, size: 7 })).toBe(1);
     expect(shape.neededVersion({ ...defaultValue, colour: "red" })).toBe(2);
   });
@@ -121,10 +121,10 @@ describe("fields that mostly have their usual value", () => {
   });
 });
 
-describe("a described choice", () => {
+describe("a union shape", () => {
   const shape = union({ circle: struct({ radius: counter() }), point: struct({}) }, 5);
 
-  it("tells its kinds apart by their place", () => {
+  it("identifies variants by position", () => {
     const writer = new Writer();
     shape.write(writer, { kind: "circle", radius: 7 });
     shape.write(writer, { kind: "point" });
@@ -136,41 +136,41 @@ describe("a described choice", () => {
     ]);
   });
 
-  it("refuses a kind that it does not know, and bytes behind the value", () => {
+  it("rejects an unknown variant and trailing bytes", () => {
     expect(() => message(shape).decode(new Uint8Array([4]))).toThrow(DecodeError);
     expect(() => message(shape).decode(new Uint8Array([7]))).toThrow(DecodeError);
     expect(() => message(shape).decode(new Uint8Array([6, 0]))).toThrow(DecodeError);
   });
 });
 
-describe("described parts", () => {
+describe("composed shapes", () => {
   function there<T>(shape: Shape<T>, value: T): { bytes: number[]; back: T } {
     const bytes = message(shape).encode(value);
     return { bytes: [...bytes], back: message(shape).decode(bytes) };
   }
 
-  it("become one object, with several booleans in one byte", () => {
+  it("merge into one object and pack booleans into one byte", () => {
     const shape = joined(struct({ id: counter() }), flags({ old: 1, red: 4 }));
     const value = { id: 7, old: false, red: true };
     expect(there(shape, value)).toEqual({ bytes: [7, 4], back: value });
     expect(() => message(shape).decode(new Uint8Array([7, 2]))).toThrow("invalid flags 2");
   });
 
-  it("stand before and behind the kind of what they belong to", () => {
+  it("can precede and follow a union's tag", () => {
     const kinds = union({ circle: struct({ radius: counter() }), point: struct({}) });
     const value = { id: 7, kind: "circle", radius: 3 } as const;
     const shape = joined(struct({ id: counter() }), kinds);
     expect(there(shape, value)).toEqual({ bytes: [7, 0, 3], back: value });
   });
 
-  it("tell a success from a refusal", () => {
+  it("distinguish success from refusal", () => {
     const shape = outcome(struct({ value: counter() }), struct({ reason: text() }));
     const refused = { ok: false, reason: "x" } as const;
     expect(there(shape, { ok: true, value: 5 }).bytes).toEqual([1, 5]);
     expect(there(shape, refused)).toEqual({ bytes: [0, 1, 120], back: refused });
   });
 
-  it("travel as something else where that is easier to write", () => {
+  it("can be mapped to another wire representation", () => {
     const map = sentAs<ReadonlyMap<string, number>, readonly (readonly [string, number])[]>(
       list(pair(text(), within(0, 9))),
       { to: (entries) => [...entries], from: (entries) => new Map(entries) },
@@ -182,7 +182,7 @@ describe("described parts", () => {
     expect(map.wrong?.(new Map([["x", 10]]))).toMatch("is 10");
   });
 
-  it("are refused when they are of another format", () => {
+  it("reject another format number", () => {
     const numbered = message(counter(), { what: "a note", format: 2 });
     expect([...numbered.encode(5)]).toEqual([2, 5]);
     expect(() => numbered.decode(new Uint8Array([1, 5]))).toThrow(

@@ -1,5 +1,4 @@
-// The immutable map does what a native one does that is sorted by key, and a change leaves nearly
-// all of it as it is.
+// The immutable sorted map behaves like a native Map sorted by key, and versions share structure.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
@@ -12,7 +11,7 @@ function sorted<K, V>(map: ReadonlyMap<K, V>): [K, V][] {
 }
 
 describe("a sorted map", () => {
-  it("has the entries that a native map has after the same changes, in key order", () => {
+  it("matches a native Map after the same changes, in key order", () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 200, maxLength: 900 }), (steps) => {
         const native = new Map<number, number>();
@@ -34,7 +33,7 @@ describe("a sorted map", () => {
     );
   });
 
-  it("tells what another one has not, or otherwise", () => {
+  it("lists entries that are missing or different in another map", () => {
     const old = SortedMap.of<string, number>(
       Array.from({ length: 500 }, (_, at) => [`k${at}`, at] as const),
     );
@@ -50,23 +49,26 @@ describe("a sorted map", () => {
     expect([...now.unlike(now)]).toEqual([]);
   });
 
-  it.each([1000, 10_000])("shares all but one part of %i entries with the one before", (size) => {
-    const map = SortedMap.of(Array.from({ length: size }, (_, at) => [at * 2, at] as const));
-    let seen = 0;
-    const checkAt = ofPart(({ keys }) => {
-      seen += keys.length;
-      return true;
-    });
-    map.parts.map(checkAt);
-    expect(seen).toBe(size);
-    seen = 0;
-    for (const next of [map.with(501, 0), map.without(500), map.with(size * 2, 0)]) {
-      next.parts.map(checkAt);
-    }
-    expect(seen).toBeLessThan(3 * 70);
-  });
+  it.each([1000, 10_000])(
+    "shares all but one chunk of %i entries with its previous version",
+    (size) => {
+      const map = SortedMap.of(Array.from({ length: size }, (_, at) => [at * 2, at] as const));
+      let seen = 0;
+      const checkAt = ofPart(({ keys }) => {
+        seen += keys.length;
+        return true;
+      });
+      map.parts.map(checkAt);
+      expect(seen).toBe(size);
+      seen = 0;
+      for (const next of [map.with(501, 0), map.without(500), map.with(size * 2, 0)]) {
+        next.parts.map(checkAt);
+      }
+      expect(seen).toBeLessThan(3 * 70);
+    },
+  );
 
-  it("stays dense where entries come at its end and go from its beginning", () => {
+  it("stays compact when entries are appended and removed from the front", () => {
     let map = SortedMap.of<number, number>([]);
     for (let at = 0; at < 5000; at++) {
       map = map.with(at, at);

@@ -1,11 +1,11 @@
-// The list of things to be looked at: each once, in order, also when more come meanwhile.
+// WorkList visits each item once, in order, including items added during iteration.
 import { describe, expect, it } from "vitest";
 import { WorkList } from "../../src/base/work-list.js";
 
 const item = (name: string) => ({ name, isListed: false });
 
 describe("WorkList", () => {
-  it("gives each item one turn, in order, however often it was added", () => {
+  it("visits each item once, in order, however often it was added", () => {
     const list = new WorkList<ReturnType<typeof item>>();
     const [a, b] = [item("a"), item("b")];
     for (const one of [a, b, a, b, a]) list.add(one);
@@ -15,7 +15,7 @@ describe("WorkList", () => {
     expect(list.length).toBe(0);
   });
 
-  it("gives a turn to what is added meanwhile, also to the one whose turn it is", () => {
+  it("visits items added during iteration, including the current one", () => {
     const list = new WorkList<ReturnType<typeof item>>();
     const [a, b] = [item("a"), item("b")];
     list.add(a);
@@ -27,7 +27,7 @@ describe("WorkList", () => {
     expect(seen).toEqual(["a", "b", "a"]);
   });
 
-  it("keeps the one at which the work stopped, and all after it", () => {
+  it("retains the item at which iteration stopped and all later ones", () => {
     const list = new WorkList<ReturnType<typeof item>>();
     for (const name of ["a", "b", "c"]) list.add(item(name));
     const seen: string[] = [];
@@ -37,7 +37,7 @@ describe("WorkList", () => {
     expect(seen).toEqual(["a", "b", "b", "c"]);
   });
 
-  it("passes over what was taken off", () => {
+  it("skips removed items", () => {
     const list = new WorkList<ReturnType<typeof item>>();
     const [a, b] = [item("a"), item("b")];
     list.add(a);

@@ -9,7 +9,7 @@ import { curveScales } from "../../src/model/statistics/miss-curve.js";
 import { compare } from "../support/traces/compare-curve.js";
 import { zipf } from "../support/traces/draws.js";
 import { readTrace } from "../support/traces/trace.js";
-import { LedShards, ledNamespace } from "./led-shards.js";
+import { LedShards, ledNamespace } from "./primary-shards.js";
 import { configRecord, deleteRequest, setRequest } from "./requests.js";
 
 const value = new Uint8Array(50);
@@ -32,7 +32,7 @@ function atFourTimes(request: (node: LedShards, key: string, at: number) => void
 
 const countsOf = ({ engine }: LedShards) => engine.curves.counts().get(ledNamespace);
 
-describe("the curve", () => {
+describe("the hit ratio curve", () => {
   it.runIf(existsSync(trace)).each(["adaptive", "lru", "tinylfu"] as const)(
     "of %s is within a point at every size on a public trace with loops",
     async (policy) => {
@@ -71,7 +71,7 @@ describe("the curve", () => {
       "are never written",
       (node, key, at) => (at % 2 ? node.read(`x${key}`) : node.getOrLoad(key, value)),
     ],
-  ])("promises no hits for items that %s", (_, request) => {
+  ])("predicts no hits for items that %s", (_, request) => {
     const { estimated, real } = atFourTimes(request);
     expect(real).toBeLessThan(0.75);
     expect(Math.abs(estimated - real)).toBeLessThan(0.01);
@@ -85,7 +85,7 @@ describe("the curve", () => {
     expect(node.curve()).toHaveLength(curveScales.length);
   });
 
-  it("counts a repeated read once, and anew after a change of the size", () => {
+  it("counts a repeated read once, and again after a resize", () => {
     const node = new LedShards({ config: { maxBytes: 16_000 } });
     node.read("a");
     node.shards[0]?.store.uncount(ledNamespace, false);
@@ -97,7 +97,7 @@ describe("the curve", () => {
     expect(countsOf(node)).toMatchObject({ maxBytes: 32_000, sampledReads: 1, misses: 0 });
   });
 
-  it("takes the items of a new primary for hits at every size, and ends with its lead", () => {
+  it("counts a new primary's items as hits at every size, and stops on demotion", () => {
     const node = new LedShards({ config: { maxBytes: 160_000 }, curves: false });
     for (let at = 0; at < 200; at++) node.getOrLoad(`k${at}`, value);
     expect(countsOf(node)).toBeUndefined();
@@ -109,7 +109,7 @@ describe("the curve", () => {
     expect(node.engine.curves.tableBytes).toBe(0);
   });
 
-  it("simulates fewer keys when requests are many, then pauses, and stays near the truth", () => {
+  it("samples fewer keys under load, then pauses, and stays accurate", () => {
     const run = (scale: number) => {
       const config = { eviction: "lru", maxBytes: scale * 200_000 } as const;
       const node = new LedShards({ config, curves: scale === 1 });

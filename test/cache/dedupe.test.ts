@@ -1,4 +1,4 @@
-// At most once: a retry is answered with what it did, in any order, until its session is over.
+// Retry deduplication: a retry gets the original result, in any order, until its session expires.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
@@ -6,7 +6,6 @@ import { Writer } from "../../src/base/binary.js";
 import { DedupeTable } from "../../src/cache/dedupe.js";
 import { clientId, sequence, shardTime } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
-import { LoneShard } from "./lone-shard.js";
 import {
   deleteRequest,
   identityOf,
@@ -14,6 +13,7 @@ import {
   setRequest,
   touchRequest,
 } from "./requests.js";
+import { LoneShard } from "./single-shard.js";
 
 const sessionMs = 1000;
 
@@ -30,7 +30,7 @@ function increment(lone: LoneShard, client: string, seq: number, acked = 0) {
 }
 
 describe("a retry", () => {
-  it("is answered with the outcome and version of the first attempt", () => {
+  it("returns the outcome and version of the first attempt", () => {
     const lone = shard();
     expect(increment(lone, "c", 1)).toBe("applied 1");
     const version = lone.last;
@@ -41,7 +41,7 @@ describe("a retry", () => {
     expect(lone.read("k")?.value).toBe("2");
   });
 
-  it("is answered although the value, the namespace or the condition is another by now", () => {
+  it("returns the same result after the value, namespace or condition has changed", () => {
     const lone = shard();
     const identity = identityOf("c", 1);
     const ifAbsent = setRequest("k", "v", { condition: { kind: "if-absent" }, identity });
@@ -56,7 +56,7 @@ describe("a retry", () => {
     expect(lone.send(elsewhere)).toMatchObject({ status: "REPEATED" });
   });
 
-  it("of what changed nothing is answered so again, and never takes effect late", () => {
+  it("of a no-op returns the same result and is never applied later", () => {
     const lone = shard();
     const touch = touchRequest("k", { ttl: 100, identity: identityOf("c", 1) });
     expect(lone.send(touch)).toMatchObject({ outcome: { status: "MISS" } });
@@ -72,7 +72,7 @@ describe("a retry", () => {
     expect(lone.read("k")).toBeUndefined();
   });
 
-  it("of a touch is answered with its expiry", () => {
+  it("of a touch returns the original expiry", () => {
     const lone = shard();
     lone.send(setRequest("k", "v"));
     const touch = touchRequest("k", { ttl: 100, identity: identityOf("c", 1) });
@@ -81,7 +81,7 @@ describe("a retry", () => {
     expect(lone.send(touch)).toMatchObject({ status: "REPEATED", outcome: { expiresAt: 1100 } });
   });
 
-  it("waits like the first attempt, whose record was in-sync", () => {
+  it("of an in-sync write waits for replication like the first attempt", () => {
     const lone = shard();
     const request = setRequest("k", "v", { writeConcern: "insync", identity: identityOf("c", 1) });
     lone.send(request);
@@ -102,14 +102,14 @@ describe("a retry", () => {
     expect(increment(lone, "c", 9, 9)).toBe("REQUEST_EXPIRED");
   });
 
-  it("is refused when its outcome was dropped for want of room", () => {
+  it("is refused once its result has been evicted", () => {
     const lone = shard({ rowsPerClientMax: 2 });
     for (let seq = 1; seq <= 4; seq++) increment(lone, "c", seq);
     expect(increment(lone, "c", 2)).toBe("REQUEST_EXPIRED");
     expect(increment(lone, "c", 3)).toBe("REPEATED 3");
   });
 
-  it("is known also when requests came out of order, until it is acknowledged", () => {
+  it("is recognized despite reordered requests until it is acknowledged", () => {
     const lone = shard();
     for (const seq of [5, 2, 9, 3]) increment(lone, "c", seq);
     expect(increment(lone, "c", 2)).toBe("REPEATED 2");
@@ -135,7 +135,7 @@ describe("a retry", () => {
 });
 
 describe("a session", () => {
-  it("ends after its silence in shard time, and its requests are refused from then on", () => {
+  it("expires after an idle period in shard time, and then refuses requests", () => {
     const lone = shard();
     increment(lone, "c", 7);
     expect(lone.store.expiryDue(shardTime(lone.now))).toBe(false);
@@ -156,7 +156,7 @@ describe("a session", () => {
     expect(increment(lone, "c", 8)).toBe("REPEATED 2");
   });
 
-  it("lives on while its client is heard", () => {
+  it("stays alive while its client is active", () => {
     const lone = shard();
     increment(lone, "c", 1);
     for (let i = 0; i < 5; i++) {
@@ -167,7 +167,7 @@ describe("a session", () => {
     expect(increment(lone, "c", 1)).toBe("REPEATED 1");
   });
 
-  it("gives way to newer clients when there are too many: the longest silent first", () => {
+  it("is evicted at the session limit, longest idle first", () => {
     const lone = shard({ clientsMax: 2 });
     increment(lone, "a", 1);
     increment(lone, "b", 1);
@@ -179,7 +179,7 @@ describe("a session", () => {
   });
 });
 
-it("a record that is applied after tables that have it already changes nothing", () => {
+it("is unchanged by a record that imported tables already contain", () => {
   const bytesOf = (table: DedupeTable) => {
     const writer = new Writer();
     table.encode(writer);
@@ -211,7 +211,7 @@ describe("at most once", () => {
     { maxLength: 120, size: "max" },
   );
 
-  it("holds for any order of requests, repetitions, silences and lost rows", () => {
+  it("holds under reordering, retries, idle periods and evicted results", () => {
     fc.assert(
       fc.property(events, (run) => {
         // As many clients are remembered as forgotten: three never outnumber the table.

@@ -3,8 +3,8 @@ import { expect, it } from "vitest";
 import { ReadSamples } from "../../src/cache/eviction/read-samples.js";
 import { namespaceId, sequence, shardId } from "../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
-import { LoneShard } from "./lone-shard.js";
 import { setRequest } from "./requests.js";
+import { LoneShard } from "./single-shard.js";
 
 const evictionNone = { ...defaultNamespaceConfig, eviction: "none" } as const;
 

@@ -6,8 +6,8 @@ import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { namespaceId, sequence, shardTime } from "../../src/model/ids.js";
 import type { EvictionPolicy } from "../../src/model/namespace-config.js";
-import { LoneShard } from "./lone-shard.js";
 import { emptyResult, setRequest } from "./requests.js";
+import { LoneShard } from "./single-shard.js";
 
 const traces = new URL("../../../shared/traces/", import.meta.url);
 const oltp = new URL("arc-OLTP.txt.gz", traces);

@@ -4,8 +4,8 @@ import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { sequence } from "../../src/model/ids.js";
 import { isPageKey } from "../../src/model/page-key.js";
 import type { ItemClass } from "../../src/model/shard-store.js";
-import { LoneShard } from "./lone-shard.js";
 import { setRequest, touchRequest } from "./requests.js";
+import { LoneShard } from "./single-shard.js";
 import { textSteps } from "./text-steps.js";
 
 const policies = ["volatile-lru", "volatile-lfu"] as const;

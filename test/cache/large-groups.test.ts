@@ -7,8 +7,8 @@ import { Arena } from "../../src/cache/memory/arena.js";
 import { type DataRecord, groupSlice } from "../../src/model/data-record.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import type { StepItems } from "../../src/model/step.js";
-import { type LoneOptions, LoneShard } from "./lone-shard.js";
 import { setRequest } from "./requests.js";
+import { type LoneOptions, LoneShard } from "./single-shard.js";
 
 const namespace = namespaceId(7);
 const count = 2 * groupSlice.items;

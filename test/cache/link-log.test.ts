@@ -26,27 +26,30 @@ it.each([
     600,
     (at: number) => ({ keys: [utf8("k".repeat(1 + ((at * 997) % 6000)))] }),
   ],
-])("keeps as many %s as documented, in order, also in a copy", (_what, least, count, namesAt) => {
-  const recordAt = (at: number): LinkRecord => ({ ...base, ...namesAt(at) });
-  const log = new LinkLog();
-  for (let at = 1; at < count / 2; at++) log.add(sequenceOf(at), recordAt(at));
-  const copy = new LinkLog(log.tables());
-  for (const one of [log, copy]) {
-    for (let at = count / 2; at <= count; at++) one.add(sequenceOf(at), recordAt(at));
-    const kept = [...one.after(0 as Sequence)].map(({ sequence }) => sequence);
-    const dropped = count - kept.length;
-    expect(kept.length).toBeGreaterThanOrEqual(least);
-    expect(kept).toEqual(kept.map((_, at) => sequenceOf(dropped + 1 + at)));
-    expect([one.floor, one.newest]).toEqual([sequenceOf(dropped), sequenceOf(count)]);
-    for (let at = dropped; at < count; at += Math.ceil(kept.length / 100)) {
-      const [next] = one.after(sequenceOf(at));
-      expect(next).toMatchObject({ sequence: sequenceOf(at + 1), names: { name: "pages" } });
-      const { keys, tags } = recordAt(at + 1);
-      expect([next?.names.keys.flatMap((key) => [...key]).join(), next?.names.tags]).toEqual([
-        keys.flatMap((key) => [...key]).join(),
-        tags,
-      ]);
+])(
+  "retains the documented number of %s, in order, on replicas too",
+  (_what, least, count, namesAt) => {
+    const recordAt = (at: number): LinkRecord => ({ ...base, ...namesAt(at) });
+    const log = new LinkLog();
+    for (let at = 1; at < count / 2; at++) log.add(sequenceOf(at), recordAt(at));
+    const copy = new LinkLog(log.tables());
+    for (const one of [log, copy]) {
+      for (let at = count / 2; at <= count; at++) one.add(sequenceOf(at), recordAt(at));
+      const kept = [...one.after(0 as Sequence)].map(({ sequence }) => sequence);
+      const dropped = count - kept.length;
+      expect(kept.length).toBeGreaterThanOrEqual(least);
+      expect(kept).toEqual(kept.map((_, at) => sequenceOf(dropped + 1 + at)));
+      expect([one.floor, one.newest]).toEqual([sequenceOf(dropped), sequenceOf(count)]);
+      for (let at = dropped; at < count; at += Math.ceil(kept.length / 100)) {
+        const [next] = one.after(sequenceOf(at));
+        expect(next).toMatchObject({ sequence: sequenceOf(at + 1), names: { name: "pages" } });
+        const { keys, tags } = recordAt(at + 1);
+        expect([next?.names.keys.flatMap((key) => [...key]).join(), next?.names.tags]).toEqual([
+          keys.flatMap((key) => [...key]).join(),
+          tags,
+        ]);
+      }
     }
-  }
-  expect(copy.floor).toBe(log.floor);
-});
+    expect(copy.floor).toBe(log.floor);
+  },
+);

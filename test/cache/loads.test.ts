@@ -1,10 +1,9 @@
-// Load leases and what becomes of loaded values, in one shard's tables.
+// Load leases and loaded values in one shard's store.
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import type { FillRequest } from "../../src/model/data-request.js";
 import { namespaceId, shardId, shardTime } from "../../src/model/ids.js";
-import { LoneShard } from "./lone-shard.js";
 import {
   deleteRequest,
   emptyResult,
@@ -14,6 +13,7 @@ import {
   setRequest,
   touchRequest,
 } from "./requests.js";
+import { LoneShard } from "./single-shard.js";
 
 const namespace = namespaceId(7);
 
@@ -44,7 +44,7 @@ class LoadingShard extends LoneShard {
 }
 
 describe("a load lease", () => {
-  it("is one caller's, and redeemed once", () => {
+  it("is granted to one caller and redeemed once", () => {
     const shard = new LoadingShard();
     const lease = shard.lease("k");
     expect(shard.right("k").kind).toBe("taken");
@@ -71,7 +71,7 @@ describe("a load lease", () => {
     expect(shard.right("k").kind).toBe("free");
   });
 
-  it("goes to the next who asks once it ran out, and can be redeemed until then", () => {
+  it("passes to the next caller after expiry, and can be redeemed until then", () => {
     const shard = new LoadingShard();
     const late = shard.lease("late", 100);
     const first = shard.lease("k", 100);
@@ -90,7 +90,7 @@ describe("a load lease", () => {
     ["an invalidation of the value's tag", (shard) => shard.send(invalidateRequest(["t"]))],
     ["a failover", (shard) => shard.log({ kind: "leases-end" })],
   ];
-  it.each(killers)("is worth nothing after %s, and then the next one gets one", (_, kill) => {
+  it.each(killers)("is revoked by %s, and the next caller gets a new one", (_, kill) => {
     const shard = new LoadingShard();
     const lease = shard.lease("k");
     kill(shard);
@@ -101,7 +101,7 @@ describe("a load lease", () => {
     expect(shard.fill("k", shard.lease("k"), { tags: ["t"] })).toBe("STORED");
   });
 
-  it("outlives a touch, the writes of other keys and the passing of time", () => {
+  it("survives a touch, writes to other keys and elapsed time", () => {
     const shard = new LoadingShard();
     const lease = shard.lease("k");
     shard.tick();
@@ -110,7 +110,7 @@ describe("a load lease", () => {
     expect(shard.fill("k", lease)).toBe("STORED");
   });
 
-  it("is in the tables that another copy takes", () => {
+  it("is included in exported tables", () => {
     const shard = new LoadingShard();
     const lease = shard.lease("k");
     const copy = createCacheEngine().open(shardId(0));
@@ -121,7 +121,7 @@ describe("a load lease", () => {
     expect(copy.evaluate(fillRequest("k", lease), context).kind).toBe("apply");
   });
 
-  it("is refused where too many load, but not for those who died", () => {
+  it("is refused at the concurrency limit, not counting abandoned leases", () => {
     const shard = new LoadingShard({ limits: { loadLeasesMax: 2 } });
     shard.lease("a", 100);
     shard.lease("b");
@@ -132,8 +132,8 @@ describe("a load lease", () => {
   });
 });
 
-describe("what was loaded", () => {
-  it("is served as stale within its grace, and then gone on every copy", () => {
+describe("a loaded value", () => {
+  it("is served stale during its grace period, then expires on every replica", () => {
     const shard = new LoadingShard();
     shard.fill("k", shard.lease("k"), { ttl: 100, ttlJitterPct: 0, graceMs: 500 });
     shard.now += 100;
@@ -147,7 +147,7 @@ describe("what was loaded", () => {
     expect(shard.present(["k"])).toEqual([]);
   });
 
-  it("is no stale value without a grace, or after a delete", () => {
+  it("is not served stale without a grace period or after a delete", () => {
     const shard = new LoadingShard();
     shard.fill("short", shard.lease("short"), { ttl: 100, ttlJitterPct: 0 });
     shard.fill("k", shard.lease("k"), { ttl: 100, ttlJitterPct: 0, graceMs: 500 });
@@ -156,7 +156,7 @@ describe("what was loaded", () => {
     expect([shard.stale("short"), shard.stale("k")]).toEqual(["miss", "miss"]);
   });
 
-  it("may be that there is no such thing, for a while and until it is written", () => {
+  it("can be a negative entry, which lasts until it expires or the key is written", () => {
     const shard = new LoadingShard();
     const nothing = { loaded: { kind: "not-found" }, ttlJitterPct: 0 } as const;
     for (const key of ["a", "b"]) shard.fill(key, shard.lease(key), nothing);
@@ -172,7 +172,7 @@ describe("what was loaded", () => {
     expect(shard.stale("c")).toBe("miss");
   });
 
-  it("expires at different times when it was loaded together", () => {
+  it("gets a jittered expiry", () => {
     const shard = new LoadingShard();
     const keys = Array.from({ length: 50 }, (_, i) => `k${i}`);
     const expiries = keys.map((key) => {
@@ -184,7 +184,7 @@ describe("what was loaded", () => {
     expect(Math.max(...expiries)).toBeLessThanOrEqual(shard.now + 10_000);
   });
 
-  it("should be loaded anew before it expires, the likelier the longer loads take", () => {
+  it("is refreshed early with a probability that grows with load time", () => {
     const shard = new LoadingShard();
     const due = (key: string, left: number) => {
       const expiresAt = shardTime(shard.now + left);

@@ -18,8 +18,8 @@ import { LockWaiters } from "../../src/model/coordination/lock-waiters.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { sequence } from "../../src/model/ids.js";
 import { payloadBytes } from "../../src/model/step.js";
-import { LoneShard } from "./lone-shard.js";
 import { invalidateRequest, setRequest } from "./requests.js";
+import { LoneShard } from "./single-shard.js";
 
 const config = { eviction: "none", writeConcern: "insync", minInSync: 2 } as const;
 

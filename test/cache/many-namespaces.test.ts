@@ -1,5 +1,5 @@
-// A shard runs every namespace of the cluster and holds items of a few: what it keeps of the others
-// is next to nothing, and equal on all replicas whoever used which.
+// Unused namespaces cost a shard almost no memory, and their state is identical on all replicas,
+// whichever replica served reads.
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
@@ -9,8 +9,8 @@ import { defaultCacheLimits } from "../../src/cache/limits.js";
 import { NodeMemory } from "../../src/cache/node-memory.js";
 import { ShardState } from "../../src/cache/shard-state.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
-import { LoneShard } from "./lone-shard.js";
 import { configRecord, firstEpoch, invalidateRequest, setRequest } from "./requests.js";
+import { LoneShard } from "./single-shard.js";
 
 setFlagsFromString("--expose-gc");
 const collect: () => void = runInNewContext("gc");
@@ -24,8 +24,8 @@ function held(): number {
 
 const named = (number: number) => configRecord({ id: 100 + number, name: `n${number}` });
 
-describe("a namespace that nobody uses", () => {
-  it.each([100, 1000])("has no state of its own in a shard that runs %i", (count) => {
+describe("an unused namespace", () => {
+  it.each([100, 1000])("allocates no state in a shard with %i namespaces", (count) => {
     const state = new ShardState({
       shard: shardId(0),
       holders: [],
@@ -56,7 +56,7 @@ describe("a namespace that nobody uses", () => {
   });
 });
 
-describe("copies of a shard where only one was read", () => {
+describe("replicas of which only one served reads", () => {
   /** Two replicas with the same records; of the first every namespace was asked for something. */
   function copies() {
     const [read, quiet] = [new LoneShard(), new LoneShard()] as const;
@@ -89,7 +89,7 @@ describe("copies of a shard where only one was read", () => {
     expect(quiet.store.namespaces().map(({ name }) => name)).toEqual(["n", "n1", "n2"]);
   });
 
-  it("refuse the same late value after an invalidation that found nothing", () => {
+  it("reject the same late fill after an invalidation that matched nothing", () => {
     const { read, quiet, log, readAll } = copies();
     readAll();
     const loadStamp = read.last;
@@ -100,7 +100,7 @@ describe("copies of a shard where only one was read", () => {
     }
   });
 
-  it("go on alike from the tables of either", () => {
+  it("behave identically after importing either's tables", () => {
     const { read, quiet, readAll } = copies();
     readAll();
     const [a, b] = [new LoneShard(), new LoneShard()] as const;
@@ -122,8 +122,8 @@ describe("copies of a shard where only one was read", () => {
   });
 });
 
-describe("the names of namespaces", () => {
-  it("mean the newest, and nothing once that is dropped", () => {
+describe("namespace names", () => {
+  it("resolve to the newest namespace, and to nothing once it is dropped", () => {
     const lone = new LoneShard();
     lone.configure({ id: 20, name: "again" });
     lone.configure({ id: 30, name: "again", version: 30 });
@@ -135,7 +135,7 @@ describe("the names of namespaces", () => {
     expect(lone.refusal(invalidateRequest([], "again"))).toMatch(/^UNKNOWN/);
   });
 
-  it("mean the one before again while a later one is given up", () => {
+  it("resolve to the previous namespace while a newer one is rolled back", () => {
     const lone = new LoneShard();
     lone.configure({ id: 20, name: "again" });
     lone.configure({ id: 30, name: "again", version: 30 });

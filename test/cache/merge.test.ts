@@ -1,5 +1,5 @@
-// Stores that are merged: the new one answers as its parts would have, although their sequences
-// overlap and their clocks differ, whether or not the items have moved yet.
+// Merging stores: the result behaves like its parts despite overlapping sequences and different
+// clocks, whether or not the items have moved yet.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { expect, it } from "vitest";
@@ -107,7 +107,7 @@ function resultOf(evaluation: Evaluation | undefined): Uint8Array {
   return (evaluation?.kind === "answer" && evaluation.result) || utf8("");
 }
 
-it("keeps what was stale stale, until its grace is over", () => {
+it("keeps stale items stale until their grace period ends", () => {
   const shards = new Neighbours();
   shards.send(setRequest(upper, "old", { tags: ["red"], graceMs: 500 }));
   shards.send({ ...invalidateRequest(["red"]), soft: true });
@@ -117,7 +117,7 @@ it("keeps what was stale stale, until its grace is over", () => {
   expect(shards.read(upper)).toEqual({ status: "miss" });
 });
 
-it("tells the ages of two items that have the same version", () => {
+it("reports the ages of two items with the same version", () => {
   const shards = new Neighbours();
   shards.send(setRequest(lower, "first"));
   shards.pass(700);
@@ -162,7 +162,7 @@ it("keeps a dirty item that was invalidated until it is clean, and no longer", (
   expect([shards.read(lower).status, shards.read(upper).status]).toEqual(["hit", "miss"]);
 });
 
-it("does not repeat a request that one part has forgotten", () => {
+it("does not reapply a request whose result one part has dropped", () => {
   const shards = new Neighbours();
   const count = (key: string, request: number, acked: number) =>
     shards.send(incrementRequest(key, { identity: identityOf("client", request, acked) }));
@@ -174,7 +174,7 @@ it("does not repeat a request that one part has forgotten", () => {
   expect([shards.read(lower).value, shards.read(upper).value]).toEqual(["1", "2"]);
 });
 
-it("holds a lock for its time, and gives the next holder a greater token", () => {
+it("keeps a lock until it expires, and gives the next holder a higher token", () => {
   const shards = new Neighbours({
     config: { eviction: "none", writeConcern: "insync", minInSync: 2 },
   });
@@ -224,7 +224,7 @@ function take(shards: Neighbours, { op, key, number }: Step): void {
   else shards.send({ ...invalidateRequest(tags), soft: op === "soften" });
 }
 
-it("answers as its parts would have, whatever came before and comes after", () => {
+it("behaves like its parts under any earlier and later operations", () => {
   const steps = fc.array(anyStep, { maxLength: 60, size: "max" });
   const property = fc.property(steps, steps, (before, after) => {
     const [apart, merged] = [new Neighbours(), new Neighbours()];
@@ -236,7 +236,7 @@ it("answers as its parts would have, whatever came before and comes after", () =
   fc.assert(property, { numRuns: 60 });
 });
 
-it("makes equal copies of equal parts, whichever has freed or moved its items", () => {
+it("yields identical replicas regardless of which has freed or moved its items", () => {
   const property = fc.property(fc.array(anyStep, { maxLength: 60, size: "max" }), (steps) => {
     const [eager, lazy] = [new Neighbours(), new Neighbours()];
     for (const step of steps) for (const shards of [eager, lazy]) take(shards, step);

@@ -1,4 +1,4 @@
-// The naive model of the table of mutations' outcomes: arrays in the order of events.
+// The reference model of the deduplication table: arrays in event order.
 
 type Row = { readonly seq: number; readonly version: number };
 type Session = {

@@ -1,4 +1,4 @@
-// The right answer to a request, by the rules as they are written and the naive model.
+// The expected response to a request, according to the specification and the reference model.
 import { fromUtf8 } from "../../src/base/bytes.js";
 import type { SetCondition, TtlChoice } from "../../src/model/data-request.js";
 import { shardTime } from "../../src/model/ids.js";

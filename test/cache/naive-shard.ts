@@ -2,8 +2,8 @@
 // was ever invalidated. Slow and obvious, written from the rules and not from the engine.
 import type { MutationOutcome } from "../../src/model/data-record.js";
 import type { NamespaceConfig } from "../../src/model/namespace-config.js";
+import type { NaiveOrder } from "./eviction/naive-order.js";
 import { NaiveDedupe } from "./naive-dedupe.js";
-import type { NaiveOrder } from "./naive-order.js";
 
 export type NaiveItem = {
   readonly namespace: number;

@@ -1,5 +1,5 @@
-// How well orders choose: the textbook's policies beside ours, the default beside the best of them,
-// and the optimum beside a search of all choices.
+// Hit ratios: each policy against its reference implementation, the default against the best
+// policy, and the optimum against an exhaustive search.
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
@@ -46,7 +46,7 @@ function bestByTrying(requests: readonly number[], capacity: number): number {
 }
 
 describe("the optimum", () => {
-  it("is what trying all victims finds", () => {
+  it("matches an exhaustive search", () => {
     const random = new Random(1);
     for (let round = 0; round < 200; round++) {
       const requests = Array.from({ length: 12 }, () => random.between(0, 4));
@@ -56,22 +56,25 @@ describe("the optimum", () => {
   });
 });
 
-describe("the order of s3fifo", () => {
-  it.each(["zipf-1.0", "scans-and-zipf", "bursts"])("hits as the paper's does on %s", (name) => {
-    const trace = family(name);
-    const paper = ratio(trace, "ref-s3fifo", 5);
-    expect(ratio(trace, "s3fifo", 5)).toBeGreaterThan(paper - 0.01);
-  });
+describe("s3fifo", () => {
+  it.each(["zipf-1.0", "scans-and-zipf", "bursts"])(
+    "matches the published algorithm's hit ratio on %s",
+    (name) => {
+      const trace = family(name);
+      const paper = ratio(trace, "ref-s3fifo", 5);
+      expect(ratio(trace, "s3fifo", 5)).toBeGreaterThan(paper - 0.01);
+    },
+  );
 });
 
-describe("the order of tinylfu", () => {
+describe("tinylfu", () => {
   it("widens its window where requests come in bursts", () => {
     const trace = family("recency-weak");
     expect(ratio(trace, "tinylfu", 5)).toBeGreaterThan(ratio(trace, "ref-tinylfu", 5) + 0.1);
   });
 });
 
-describe("the default order", () => {
+describe("the default policy", () => {
   const rivals = ["lru", "ref-arc", "ref-s3fifo", "ref-tinylfu"] as const;
 
   it.each([
@@ -91,7 +94,7 @@ describe("the default order", () => {
     expect(ratio(trace, "adaptive", 5)).toBeGreaterThan(best - 0.01);
   });
 
-  it("is near the best policy in a cache of thousands of items whose keys fade", () => {
+  it("is near the best policy for thousands of items with decaying popularity", () => {
     const trace = family("tokens");
     const capacity = 7000;
     const hits = (policy: PolicyName) => simulate(trace, policy, capacity, undefined).hits;
@@ -150,7 +153,7 @@ describe("the default order", () => {
     expect(hits).toBeGreaterThan(simulate(trace, "lru", budget, sizes).hits);
   });
 
-  it("goes on as well where another copy takes over, whose shadows saw nothing yet", () => {
+  it("keeps its hit ratio after failover to a replica with cold shadow caches", () => {
     const trace = family("zipf-0.8");
     const half = trace.requests.length / 2;
     const empty = () => {
@@ -165,7 +168,7 @@ describe("the default order", () => {
     expect(hits(successor)).toBeGreaterThan(hits(old) - 0.01 * next.length);
   });
 
-  it("learns anew when a large cache has become a small one", () => {
+  it("adapts after a large cache shrinks", () => {
     const trace = family("recency-weak");
     const trials = new RuleTrials();
     run(family("uniform"), trials, 20_000);

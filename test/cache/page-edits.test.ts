@@ -6,7 +6,7 @@ import { Random } from "../../src/base/random.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { isPageKey, pageNumberIn } from "../../src/model/page-key.js";
 import type { StepPages } from "../../src/model/step.js";
-import { type LoneOptions, LoneShard } from "./lone-shard.js";
+import { type LoneOptions, LoneShard } from "./single-shard.js";
 
 const key = utf8("k");
 const request: StepRequest = {

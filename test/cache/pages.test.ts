@@ -1,4 +1,4 @@
-// Pages: the rest of a large value, which lives and dies with its item.
+// Pages hold the body of a large value and share its item's lifetime.
 
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
@@ -9,8 +9,8 @@ import { isPageKey } from "../../src/model/page-key.js";
 import { type ItemCopy, walkEnd } from "../../src/model/shard-store.js";
 import { slotOfText } from "../../src/model/slot.js";
 import { payloadBytes, type StepProgram } from "../../src/model/step.js";
-import { type LoneOptions, LoneShard } from "./lone-shard.js";
 import { deleteRequest, emptyResult, setRequest } from "./requests.js";
+import { type LoneOptions, LoneShard } from "./single-shard.js";
 import { textSteps } from "./text-steps.js";
 
 function step(words: string): StepRequest {
@@ -41,7 +41,7 @@ function fill(shard: LoneShard, key: string, notes: number): string {
 }
 
 describe("pages", () => {
-  it("count with their item: one key, and all bytes", () => {
+  it("are accounted to their item: one key and all bytes", () => {
     const shard = shardWith();
     const notes = fill(shard, "{k}a", 10);
     expect(run(shard, "notes {k}a")).toBe(notes);
@@ -86,7 +86,7 @@ describe("pages", () => {
     expect(run(shard, "drop {k}a")).toMatch(/^3,4,/);
   });
 
-  it("leave with their item, however it leaves, once that is acknowledged", () => {
+  it("are freed once any removal of their item is acknowledged", () => {
     const shard = shardWith();
     const ways: Record<string, () => unknown> = {
       deleted: () => shard.send(deleteRequest("{k}a")),
@@ -110,7 +110,7 @@ describe("pages", () => {
     }
   });
 
-  it("keep their id in a record that makes their item longer where it lies", () => {
+  it("keep their id when a record grows their item in place", () => {
     const shard = shardWith();
     fill(shard, "{k}a", 4);
     const name = { namespace: namespaceId(7), key: utf8("{k}a") };
@@ -125,7 +125,7 @@ describe("pages", () => {
     }
   });
 
-  it("are never met by a new item under the same key", () => {
+  it("are invisible to a new item with the same key", () => {
     const shard = shardWith();
     fill(shard, "{k}a", 10);
     shard.send(deleteRequest("{k}a"));
@@ -144,7 +144,7 @@ describe("pages", () => {
     expect(run(shard, "notes {k}a")).toBe(notes);
   });
 
-  it("reach a copy that is filled in any order, and are whole there", () => {
+  it("reach a replica intact in any catch-up order", () => {
     const shard = shardWith();
     const notes = fill(shard, "{k}a", 10);
     fill(shard, "{k}gone", 4);
@@ -169,7 +169,7 @@ describe("pages", () => {
     expect(copy.store.digest(shardTime(copy.now))).toBe(shard.store.digest(shardTime(shard.now)));
   });
 
-  it("are taken back by a copy that is filled anew, whatever became of their item there", () => {
+  it("are restored by a full resync, whatever the state of their item on the replica", () => {
     const shard = shardWith();
     const keys = Array.from({ length: 8 }, (_, at) => `{k}${at}`);
     const notes = keys.map((key) => fill(shard, key, 30));
@@ -200,7 +200,7 @@ describe("pages", () => {
     );
   });
 
-  it("go with their item when a shard is split, whoever asks first", () => {
+  it("follow their item in a shard split, in any access order", () => {
     const shard = shardWith();
     const keys = Array.from({ length: 40 }, (_, at) => `key-${at}`);
     const notes = new Map(keys.map((key) => [key, [] as number[]]));
@@ -267,7 +267,7 @@ describe("pages", () => {
     expect(run(shard, "notes {k}a")).toBe(notes);
   });
 
-  it("cannot be reached by keys of clients, nor made before all nodes know them", () => {
+  it("are inaccessible through client keys, and require cluster-wide support", () => {
     const shard = shardWith();
     fill(shard, "{k}a", 1);
     const [page] = pagesIn(shard);

@@ -1,9 +1,9 @@
-// Samples of a shard's items: they stand for all, never lack the largest, and bear any change.
+// Item samples are representative, include the largest items and tolerate concurrent changes.
 import { expect, it } from "vitest";
 import { fromUtf8 } from "../../src/base/bytes.js";
 import { sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
 import type { SampledItem } from "../../src/model/statistics/item-sample.js";
-import { LedShards, ledNamespace } from "./led-shards.js";
+import { LedShards, ledNamespace } from "./primary-shards.js";
 import { deleteRequest, setRequest } from "./requests.js";
 
 const config = { maxBytes: 2 ** 28, eviction: "lru" } as const;
@@ -21,7 +21,7 @@ function sampleOf(node: LedShards, between: () => void = () => undefined): reado
 const sum = (items: readonly SampledItem[], field: "items" | "bytes") =>
   items.reduce((total, item) => total + item[field], 0);
 
-it("adds up to the totals, and has the few large items among many small ones", () => {
+it("sums to the totals and includes rare large items", () => {
   const node = new LedShards({ config, curves: false });
   for (let at = 0; at < 8000; at++) node.send(setRequest(`${at % 4 ? "a" : "b"}:${at}`, "value"));
   for (let at = 0; at < 100; at++) {
@@ -40,7 +40,7 @@ it("adds up to the totals, and has the few large items among many small ones", (
   expect([fromUtf8(largest?.key ?? new Uint8Array()), largest?.items]).toEqual(["large:1", 1]);
 });
 
-it("tells what was read since it was written, and what another primary may have answered", () => {
+it("reports items read since their write, or possibly read on another primary", () => {
   const node = new LedShards({ config, curves: false });
   const store = node.shards[0]?.store;
   node.send(setRequest("inherited", "v"));
@@ -58,7 +58,7 @@ it("tells what was read since it was written, and what another primary may have 
   expect(uses()).toMatchObject(expected);
 });
 
-it("goes on while items are deleted, and ends when the store is emptied", () => {
+it("continues during deletes and ends when the store is emptied", () => {
   const node = new LedShards({ config, curves: false });
   const sizeOf = (at: number) => (at % 100 === 0 ? 20_000 : 10);
   for (let at = 0; at < 3000; at++) node.send(setRequest(`k${at}`, new Uint8Array(sizeOf(at))));

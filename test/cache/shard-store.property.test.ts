@@ -1,5 +1,5 @@
-// Random steps of all kinds against the naive model, on a primary and a backup that only applies
-// the records.
+// Random operations against the reference model, on a primary and a backup that applies its
+// records.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { describe, it } from "vitest";
@@ -7,7 +7,7 @@ import { ShardWorld } from "./shard-world.js";
 import { anySteps } from "./steps.js";
 
 describe("a shard's store", () => {
-  it("does what the naive model does, and so does a backup that applies its records", () => {
+  it("matches the reference model, as does a backup that applies its records", () => {
     fc.assert(
       fc.property(anySteps, fc.boolean(), fc.constantFrom(1, 2), (steps, lagging, version) => {
         const world = new ShardWorld({ lagging, clusterVersion: version });

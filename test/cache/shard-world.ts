@@ -10,10 +10,10 @@ import { decodeDataRecord, encodeDataRecord } from "../../src/model/data-record-
 import { epoch, namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import type { Evaluation, MutationRequest, ShardStore } from "../../src/model/shard-store.js";
+import { NaiveOrder } from "./eviction/naive-order.js";
+import { asReceived, decidedPlainly, readPlainly } from "./fast-path-forms.js";
 import { expectedOf } from "./naive-evaluate.js";
-import { NaiveOrder } from "./naive-order.js";
 import { type Expected, type NaiveItem, NaiveShard, naiveFootprint } from "./naive-shard.js";
-import { asReceived, decidedPlainly, readPlainly } from "./plain-forms.js";
 import { configRecord, emptyResult, firstEpoch } from "./requests.js";
 import { requestOf } from "./step-requests.js";
 import { keyNames, namespaceNames, type Step } from "./steps.js";

@@ -1,4 +1,4 @@
-// Turns steps into requests that mean something in the current state.
+// Turns random steps into requests that are meaningful in the current state.
 
 import type { SetCondition } from "../../src/model/data-request.js";
 import type { MutationRequest } from "../../src/model/shard-store.js";

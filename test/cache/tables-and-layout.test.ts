@@ -9,7 +9,6 @@ import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import { footprintOf, sizeClassOf } from "../../src/cache/footprint.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import { walkEnd } from "../../src/model/shard-store.js";
-import { LoneShard } from "./lone-shard.js";
 import { naiveFootprint } from "./naive-shard.js";
 import {
   configRecord,
@@ -19,6 +18,7 @@ import {
   invalidateRequest,
   setRequest,
 } from "./requests.js";
+import { LoneShard } from "./single-shard.js";
 
 describe("the footprint", () => {
   it("is header, key, value and tags in a size class, and the index share", () => {
@@ -28,7 +28,7 @@ describe("the footprint", () => {
     expect(footprintOf({ key: 1, value: 0, tags: ["ab", "ü"], rare: true })).toBe(64 + 8);
   });
 
-  it("wastes at most one eighth, never less than it holds, and never falls", () => {
+  it("wastes at most one eighth, covers the contents and is monotonic", () => {
     fc.assert(
       fc.property(fc.integer({ min: 33, max: 2 ** 24 }), (bytes) => {
         const size = sizeClassOf(bytes);
@@ -70,7 +70,7 @@ describe("hashes", () => {
     expect(new Set(many.map((at) => at >>> 26)).size).toBe(64);
   });
 
-  it("that two keys share keep them apart, and keep them together in a walk", () => {
+  it("that collide keep their keys distinct and in the same scan batch", () => {
     const seen = new Map<number, string>();
     let pair: [string, string] | undefined;
     for (let i = 0; pair === undefined; i++) {
@@ -104,7 +104,7 @@ function busyShard(): LoneShard {
 }
 
 describe("table exports", () => {
-  it("carry everything that no key names", () => {
+  it("include all state that is not per key", () => {
     const lone = busyShard();
     const copy = new LoneShard();
     copy.store.clear();
@@ -130,7 +130,7 @@ describe("table exports", () => {
     expect(copy.store.digest(later)).toBe(lone.store.digest(later));
   });
 
-  it("replace what was there and drop items of namespaces that they do not name", () => {
+  it("replace existing tables and drop items of unlisted namespaces", () => {
     const lone = busyShard();
     const empty = new LoneShard();
     lone.store.importTables(empty.store.exportTables());
@@ -141,7 +141,7 @@ describe("table exports", () => {
     expect(lone.engine.bytesUsed()).toBe(0);
   });
 
-  it("make an item be checked anew, also one that survived invalidations that nobody else has", () => {
+  it("force revalidation, even of items that survived unreplicated invalidations", () => {
     const lone = new LoneShard();
     lone.send(setRequest("a", "v", { tags: ["t"] }));
     const other = new LoneShard();
@@ -155,7 +155,7 @@ describe("table exports", () => {
     expect(lone.read("a")).toBeUndefined();
   });
 
-  it("that are cut off, damaged or garbage are a DecodeError, and change nothing", () => {
+  it("throw DecodeError and change nothing if truncated, corrupt or random", () => {
     const lone = busyShard();
     const bytes = new Uint8Array(lone.store.exportTables());
     const digest = lone.digest();
@@ -186,7 +186,7 @@ function timeAt(now: ReturnType<typeof shardTime>) {
 }
 
 describe("the digest", () => {
-  it("tells every replicated difference", () => {
+  it("detects every difference in replicated state", () => {
     const base = busyShard().digest();
     const changes: readonly ((lone: LoneShard) => void)[] = [
       (lone) => lone.send(setRequest("k0", "other")),
@@ -211,7 +211,7 @@ describe("the digest", () => {
     expect(lone.digest()).toBe(before);
   });
 
-  it("leaves out what is expired or dead, whether it is freed or not", () => {
+  it("excludes expired and invalidated items, freed or not", () => {
     const lone = new LoneShard();
     lone.send(setRequest("a", "v", { ttl: 10 }));
     const with10 = lone.digest();
@@ -246,7 +246,7 @@ describe("the engine", () => {
     engine.drop(shardId(5));
   });
 
-  it("stops at a record of a namespace that does not run here", () => {
+  it("throws on a record for an unknown namespace", () => {
     const store = createCacheEngine().open(shardId(1));
     const record = { kind: "invalidate-namespace", namespace: namespaceId(1) } as const;
     expect(() => store.apply(sequence(1), record, shardTime(0))).toThrow(AssertionError);

@@ -8,8 +8,8 @@ import { groupSlice } from "../../src/model/data-record.js";
 import { namespaceId, sequence, shardTime } from "../../src/model/ids.js";
 import type { StepItems } from "../../src/model/step.js";
 import { hashedTag } from "../../src/model/tag-skips.js";
-import { LoneShard } from "./lone-shard.js";
 import { setRequest } from "./requests.js";
+import { LoneShard } from "./single-shard.js";
 
 const id = namespaceId(7);
 

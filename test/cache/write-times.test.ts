@@ -1,4 +1,4 @@
-// Ages of items, which follow from their versions, and the codes of the versions' epochs.
+// Item ages, which are derived from versions, and epoch codes.
 
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
@@ -6,7 +6,7 @@ import { EpochCodes, uncoded } from "../../src/cache/item/epoch-codes.js";
 import { WriteTimes } from "../../src/cache/write-times.js";
 import { sequence, shardTime } from "../../src/model/ids.js";
 
-describe("the times of writes", () => {
+describe("write times", () => {
   it("are exact while there are few, in whatever order they come", () => {
     const times = new WriteTimes();
     const order = Array.from({ length: 300 }, (_, i) => (i * 77) % 300);
@@ -14,7 +14,7 @@ describe("the times of writes", () => {
     for (const one of order) expect(times.at(sequence(one + 1))).toBe(one * 1000);
   });
 
-  it("make no age shorter, nor more than 3 % longer, after days of writes", () => {
+  it("never underestimate an age, nor overestimate it by over 3 %, after days", () => {
     const times = new WriteTimes();
     const random = new Random(5);
     const written: number[] = [0];
@@ -32,7 +32,7 @@ describe("the times of writes", () => {
     }
   });
 
-  it("stay few when a new primary's time is behind", () => {
+  it("stay compact when a new primary's clock is behind", () => {
     const times = new WriteTimes();
     for (let last = 1; last <= 5000; last++) {
       times.note(sequence(last), shardTime(last % 2 === 0 ? 10_000 - last : last));
@@ -41,8 +41,8 @@ describe("the times of writes", () => {
   });
 });
 
-describe("the codes of epochs", () => {
-  it("are given again once no item has them, and run out before", () => {
+describe("epoch codes", () => {
+  it("can run out, and are reused once no item references them", () => {
     const codes = new EpochCodes();
     const taken = Array.from({ length: uncoded }, (_, epoch) => {
       const code = codes.codeOf(epoch + 5);

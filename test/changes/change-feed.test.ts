@@ -59,7 +59,7 @@ it("does not let a hidden commit hold up a visible one, but confirms neither bef
   expect(feed.confirmed).toBe(10n);
 });
 
-it("confirms what it heard of the log while nothing is unfinished", () => {
+it("confirms the received WAL position when nothing is pending", () => {
   const feed = new ChangeFeed({ from: 10n, replicas: 0 });
   feed.advanceTo(50n);
   expect(feed.confirmed).toBe(50n);
@@ -93,7 +93,7 @@ it("invalidates a second time once the replicas have the change", () => {
   expect(feed.confirmed).toBe(300n);
 });
 
-it("lets the log go without a dead replica if no other worker can go on from there", () => {
+it("releases WAL despite a dead replica if no other worker can resume from it", () => {
   const feed = new ChangeFeed({ from: 10n, replicas: 1, hasSuccessors: false });
   commit(feed, 7, ["a"], 100n);
   feed.seen(shown(8));
@@ -106,7 +106,7 @@ it("lets the log go without a dead replica if no other worker can go on from the
   expect(keysOf(feed.take())).toEqual(["a"]);
 });
 
-it("stops reading a transaction of any size while its changes are not sent", () => {
+it("applies backpressure to a large transaction until its changes are sent", () => {
   const feed = new ChangeFeed({ from: 0n, replicas: 0 });
   feed.begin(7, 99n);
   let at = 0;
@@ -129,7 +129,7 @@ it("stops reading a transaction of any size while its changes are not sent", () 
   expect([sent, feed.confirmed]).toEqual([100_000, 100n]);
 });
 
-it("names everything once for a transaction that changes more rows than the cache has items", () => {
+it("invalidates everything once if a transaction changes more rows than are cached", () => {
   const feed = new ChangeFeed({ from: 0n, replicas: 0 });
   const sent: string[] = [];
   const sendAll = () => {
@@ -169,7 +169,7 @@ it("names everything once for a transaction that changes more rows than the cach
   expect(feed.isCovered("users")).toBe(false);
 });
 
-it("names a target once for a transaction, however many rows have it", () => {
+it("invalidates a target once per transaction, however many rows map to it", () => {
   const feed = new ChangeFeed({ from: 0n, replicas: 0 });
   feed.begin(7, 99n);
   feed.change("users", (to) => to.addTag("users", "org:1"));
@@ -188,7 +188,7 @@ it("names a target once for a transaction, however many rows have it", () => {
   expect(feed.confirmed).toBe(100n);
 });
 
-it("covers what waits to be sent, too", () => {
+it("includes unsent keys in a whole-namespace invalidation", () => {
   const feed = new ChangeFeed({ from: 0n, replicas: 0 });
   feed.begin(7, 99n);
   feed.seen(shown(8));
@@ -205,7 +205,7 @@ it("covers what waits to be sent, too", () => {
   expect(feed.confirmed).toBe(100n);
 });
 
-it("knows transactions by their 64-bit ids, also around the end of the 32-bit ones", () => {
+it("tracks 64-bit transaction ids across 32-bit wraparound", () => {
   const epoch = 3n << 32n;
   const snapshot = snapshotOf(`${epoch - 5n}:${epoch + 10n}:${epoch - 2n},${epoch + 4n}`);
   const last = 2 ** 32;
@@ -220,7 +220,7 @@ it("knows transactions by their 64-bit ids, also around the end of the 32-bit on
   ]);
 });
 
-it("reads and writes positions as PostgreSQL does", () => {
+it("parses and formats LSNs like PostgreSQL", () => {
   expect(logPosition("16/B374D848")).toBe(0x16_b374_d848n);
   expect(positionText(0x16_0000_00ffn)).toBe("16/FF");
 });

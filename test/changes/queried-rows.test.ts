@@ -16,7 +16,7 @@ function tagsAfter(changes: readonly RowChange[], columns: QueriedColumn[] = [])
   return [...(feed.take()?.targets.entries() ?? [])].flatMap(([, { tags }]) => [...tags]);
 }
 
-it("names the rows before and after a change, and all rows where it cannot", () => {
+it("invalidates the old and new row, or all rows if they are unknown", () => {
   expect(tagsAfter([{ before: { id: "1" }, after: { id: "2" } }])).toEqual([
     "any",
     "row 1",
@@ -35,7 +35,7 @@ it.each([
   ["1", ["org 1", "org 2"]],
   [null, ["org 2"]],
   [undefined, ["every org", "org 2"]],
-])("names the values of a column that changes from %s", (org, tags) => {
+])("invalidates by the values of a column that changes from %s", (org, tags) => {
   const column = { name: "org", all: "every org", tagOf: (value: string) => `org ${value}` };
   const change = { before: { id: "1", org }, after: { id: "1", org: "2" } };
   expect(tagsAfter([change], [column])).toEqual(["any", "row 1", ...tags]);

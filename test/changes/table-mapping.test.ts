@@ -1,4 +1,4 @@
-// Which keys and tags a changed row makes outdated, and how templates are read.
+// Which keys and tags a row change invalidates, and how templates are parsed.
 import { expect, it } from "vitest";
 import { addOutdated, type RowChange } from "../../src/changes/table-mapping.js";
 import { Targets } from "../../src/changes/targets.js";
@@ -21,7 +21,7 @@ function outdated(change: RowChange, mapping = users) {
   return target;
 }
 
-it("gives up on a text that could be read in endless ways", () => {
+it("bounds backtracking on highly ambiguous input", () => {
   const template = new Template("{a}/{b}/{c}/{d}/{e}!");
   expect(template.readings("/".repeat(10_000))).toEqual([]);
 });
@@ -32,22 +32,22 @@ it("invalidates the key and the tags of a row before and after its change", () =
   expect(outdated(change)).toEqual(all);
 });
 
-it("invalidates the whole namespace when the log does not say which tag a row had", () => {
+it("invalidates the namespace when the WAL lacks a row's old tag value", () => {
   const change = { before: { id: "1" }, after: { id: "1", org_id: "8" } };
   expect(outdated(change)).toEqual({ isWhole: true, keys: [], tags: [] });
 });
 
-it("knows that a row with NULL has no such tag", () => {
+it("derives no tag from a NULL column", () => {
   const change = { before: undefined, after: { id: "1", org_id: null } };
   expect(outdated(change)).toEqual({ isWhole: false, keys: ["1"], tags: [] });
 });
 
-it("skips names that no item can have", () => {
+it("skips invalid keys and tags", () => {
   const change = { before: undefined, after: { id: "", org_id: "7".repeat(300) } };
   expect(outdated(change)).toBeUndefined();
 });
 
-it("finds the columns' values in a key", () => {
+it("extracts column values from a key", () => {
   const template = new Template("{org}/{id}.json");
   expect(template.of({ org: "a", id: "7" })).toBe("a/7.json");
   expect(template.readings("a/7.json")).toEqual([["a", "7"]]);

@@ -1,4 +1,4 @@
-// The commands that only look, against a real node: `get` of every type, dry runs and watching.
+// Read-only commands against a real node: `get` of every type, dry runs and watching.
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -57,7 +57,7 @@ it.each([
   }
 });
 
-it("says when it prints only the beginning of a collection", async () => {
+it("notes when a collection is truncated", async () => {
   await redis(0, `RPUSH long ${Array.from({ length: 3000 }, (_, at) => at).join(" ")}`);
   const { out, err } = await run("get long");
   expect(out).toMatch(/^0\n.*\n999\n$/s);

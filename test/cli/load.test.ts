@@ -59,7 +59,7 @@ describe("a trace", () => {
     expect(await keysOf(await traceFile(gzipSync(many.join("\n"))))).toEqual(many);
   });
 
-  it("is the same keys in every form in which people save it", async () => {
+  it("yields the same keys in every common text encoding", async () => {
     const plain = "a\nbücher/7\na\n";
     const marked = `\ufeff${plain}`;
     const bigEndian = Buffer.from(marked, "utf16le").swap16();
@@ -78,7 +78,7 @@ describe("a trace", () => {
     expect(await keysOf(await traceFile(Buffer.from(`\ufeff${long}`, "utf16le")))).toEqual(many);
   });
 
-  it("that another program packed, or that is no text, is refused by name", async () => {
+  it("in an unsupported compression or encoding is rejected with the reason", async () => {
     const zstd = Buffer.from("28b52ffd04000000", "hex");
     await expect(keysOf(await traceFile(zstd))).rejects.toThrow(
       /compressed with zstd; .* `zstdcat /,
@@ -87,7 +87,7 @@ describe("a trace", () => {
     await expect(keysOf(await traceFile(unmarked))).rejects.toThrow(/without a byte order mark/);
   });
 
-  it("gives every key once, whoever asks", async () => {
+  it("yields every key once across concurrent readers", async () => {
     await using trace = await TraceReader.open(await traceFile(many.join("\n")));
     const keys: string[] = [];
     const read = async () => {
@@ -104,7 +104,7 @@ describe("a trace", () => {
     expect(trace.share).toBe(1);
   });
 
-  it("that is cut off is an error", async () => {
+  it("that is truncated is an error", async () => {
     const whole = gzipSync(many.join("\n"));
     const path = await traceFile(whole.subarray(0, whole.length >> 1));
     await expect(keysOf(path)).rejects.toThrow(/unexpected end of file/);
@@ -116,7 +116,7 @@ describe("a trace", () => {
 });
 
 describe("replay", () => {
-  it("gets every key and sets it on a miss, and reports as the contract says", async () => {
+  it("gets every key, sets it on a miss and reports in the documented format", async () => {
     const path = await traceFile(["a", "b", "a", "c", "b", "a"].join("\n"));
     const args = [...at, "replay", path, "--concurrency", "1"];
     const { code, json, err } = await cachectlJson(args);
@@ -139,7 +139,7 @@ describe("replay", () => {
     });
   });
 
-  it("creates the namespace with a budget in bytes that cannot bind", async () => {
+  it("creates the namespace with a byte budget that is never reached", async () => {
     const path = await traceFile("a\nb\na\n");
     const args = [...at, "replay", path, "--namespace", "oltp", "--create"];
     args.push("--eviction", "lru", "--items", "9344", "--value-bytes", "100");
@@ -155,7 +155,7 @@ describe("replay", () => {
     expect(cluster.namespaces.get("oltp")?.generation).toBe(2);
   });
 
-  it("counts how long requests suffered from a refusal, and none as an error", async () => {
+  it("measures the delay caused by refusals without counting them as errors", async () => {
     let until: number | undefined;
     for (const node of cluster.nodes) {
       node.intercept = (kind) => {
@@ -174,7 +174,7 @@ describe("replay", () => {
     expect(longestErrorMs).toBeLessThan(elapsedMs);
   });
 
-  it("ends at once where no repetition helps", async () => {
+  it("stops immediately on a non-retryable error", async () => {
     const path = await traceFile("a\n");
     expect((await cachectl([...at, "replay", path, "--namespace", "nope"])).code).toBe(3);
     for (const node of cluster.nodes) {
@@ -190,7 +190,7 @@ describe("replay", () => {
 });
 
 describe("bench", () => {
-  it("reports what the cluster made of the load", async () => {
+  it("reports the results of the run", async () => {
     const args = [...at, "bench", "--seconds", "0.3", "--concurrency", "8", "--keys", "50"];
     const { code, json } = await cachectlJson(args);
     expect(code).toBe(0);
@@ -208,8 +208,8 @@ describe("bench", () => {
   });
 });
 
-describe("a load that the cluster cannot take", () => {
-  it("is not begun: bench fails with one error when its keys cannot be written", async () => {
+describe("a load that the cluster rejects", () => {
+  it("does not start: bench fails with one error if it cannot write its keys", async () => {
     for (const node of cluster.nodes) {
       node.intercept = () => new Refusal("NO_PRIMARY", "shard 1 has no primary");
     }
@@ -225,8 +225,8 @@ describe("a load that the cluster cannot take", () => {
   });
 });
 
-describe("a persistent request", () => {
-  it("tells that the cluster is down once nothing has succeeded for a minute", () => {
+describe("a retried request", () => {
+  it("reports the cluster as down after a minute without success", () => {
     const outcomes = new Outcomes();
     const error = new CacheError("NO_PRIMARY", "nobody");
     const now = performance.now();
@@ -238,7 +238,7 @@ describe("a persistent request", () => {
     expect([outcomes.isDown, outcomes.errors]).toEqual([true, 3]);
   });
 
-  it("succeeds after failures, and its suffering is counted", async () => {
+  it("succeeds after failures and records the delay", async () => {
     const outcomes = new Outcomes();
     let left = 2;
     const done = await persist(async () => {
@@ -258,7 +258,7 @@ describe("a persistent request", () => {
   });
 });
 
-describe("figures", () => {
+describe("statistics", () => {
   it("are percentiles in milliseconds, within 0.1 %", () => {
     const latencies = createHistogram();
     expect(percentileMs(latencies, 50)).toBe(0);
@@ -279,7 +279,7 @@ describe("figures", () => {
     expect(percentileMs(latencies, 50)).toBe(shown);
   });
 
-  it("are written as people write them", () => {
+  it("are formatted for humans", () => {
     expect([0, 1000, 65_536, 67_108_864, 1_610_612_736].map(sizeText)).toEqual([
       "0",
       "1000",

@@ -1,5 +1,5 @@
-// Messages to an operator while a cluster has lost its majority, or a part that it needs: the
-// truth first, and no old state as if it were today's.
+// CLI output when a cluster has lost quorum or a required part: the problem comes first, and stale
+// state is never shown as current.
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { healthIn } from "../../cli/output/health.js";
 import type { ClusterStatus, NodeView } from "../../src/sdk/index.js";
@@ -26,7 +26,7 @@ describe("without a majority", () => {
     await cluster.node("n3").stop();
   });
 
-  it("status begins with what is wrong, and shows no dead node as active", async () => {
+  it("status starts with the problem and shows no dead node as active", async () => {
     const { code, out } = await cachectl([...at, "status"]);
     expect(code).toBe(0);
     const [first] = out.split("\n");
@@ -54,7 +54,7 @@ describe("without a majority", () => {
     "rebalance plan",
     "history",
     "losses",
-  ])("%s says first that it may be old, on stderr where JSON is asked for", async (line) => {
+  ])("%s starts with a staleness warning, on stderr in JSON mode", async (line) => {
     const doubt = /^Possibly stale: no leader; showing node n1's view from 3m ago\.\n\n/;
     const people = await cachectl([...at, ...line.split(" ")]);
     expect([people.code, people.out]).toEqual([0, expect.stringMatching(doubt)]);
@@ -71,7 +71,7 @@ describe("without a majority", () => {
     for (const shard of json as object[]) expect(shard).toMatchObject({ state: "not-serving" });
   });
 
-  it("raft status says how many voters answer and how many it takes", async () => {
+  it("raft status reports how many voters respond and how many are needed", async () => {
     const { code, out } = await cachectl([...at, "raft", "status"]);
     expect([code, out]).toEqual([
       0,
@@ -79,7 +79,7 @@ describe("without a majority", () => {
     ]);
   });
 
-  it("health ends with 1 and the reason", async () => {
+  it("health exits with 1 and the reason", async () => {
     const { code, out } = await cachectl([...at, "health"]);
     expect([code, out]).toEqual([1, expect.stringMatching(/^unhealthy: 0 of 6 shards serve; /)]);
     expect(await cachectlJson([...at, "health"])).toMatchObject({
@@ -90,12 +90,12 @@ describe("without a majority", () => {
 });
 
 describe("health", () => {
-  it("ends with 0 when all shards serve and have their copies", async () => {
+  it("exits with 0 when all shards are serving and fully replicated", async () => {
     const { code, out } = await cachectl([...at, "health"]);
     expect([code, out]).toEqual([0, "healthy: 6 of 6 shards serve\n"]);
   });
 
-  it("ends with 1 and the reason when no node can be reached, in the same fields", async () => {
+  it("exits with 1 and the reason, in the same format, when no node is reachable", async () => {
     for (const node of cluster.nodes) await node.stop();
     const { code, json } = await cachectlJson([...at, "health"]);
     expect([code, json]).toEqual([
@@ -120,7 +120,7 @@ describe("health", () => {
     return healthIn(all as unknown as ClusterStatus);
   };
 
-  it("names the shards that do not serve or lack a copy", () => {
+  it("names the shards that do not serve or lack a replica", () => {
     expect(status({ serving: 5, unserved: [0, 1, 7] })).toMatchObject({
       isHealthy: false,
       summary: "5 of 8 shards serve, not 0–1, 7",
@@ -131,7 +131,7 @@ describe("health", () => {
     });
   });
 
-  it("is bad without a node, even if its shards have all their copies elsewhere", () => {
+  it("fails when a node is down, even if its shards are fully replicated", () => {
     expect(status({}, [node("n1"), node("n2"), node("n3", null)])).toMatchObject({
       isHealthy: false,
       isFlawless: false,
@@ -139,13 +139,13 @@ describe("health", () => {
     });
   });
 
-  it("names a voter whose vote is lost, and how it gets one", () => {
+  it("names a voter that lost its vote and explains how to restore it", () => {
     const { isHealthy, isFlawless, summary } = status({}, undefined, ["n3"]);
     expect([isHealthy, isFlawless]).toEqual([true, false]);
     expect(summary).toMatch(/n3 has no vote.*raft remove n3.*raft promote n3/);
   });
 
-  it("is good for a node alone, which can hold no second copy, and bad before it is set up", () => {
+  it("passes for a single node without backups, and fails before bootstrap", () => {
     expect(status({ underReplicated: 8 }, [node("n1")])).toMatchObject({
       isHealthy: true,
       summary: "8 of 8 shards serve; single node, so shards are not replicated",

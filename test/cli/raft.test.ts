@@ -1,5 +1,4 @@
-// The verbs about the control plane's members, against a fake cluster: whom they make voters, what
-// they say, and what they refuse.
+// Raft membership commands against a fake cluster: voter changes, output and refusals.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,7 +19,7 @@ beforeEach(async () => {
 
 afterEach(() => cluster[Symbol.asyncDispose]());
 
-it("takes a node's vote and gives it back", async () => {
+it("demotes a voter and promotes it again", async () => {
   const removed = await cachectlJson([...at, "raft", "remove", "n3"]);
   expect(removed.code).toBe(0);
   expect(removed.json).toEqual({ leader: "n1", voters: ["n1", "n2"], learners: ["n3"] });
@@ -29,7 +28,7 @@ it("takes a node's vote and gives it back", async () => {
   expect([promoted.code, promoted.out]).toEqual([0, expect.stringContaining(output)]);
 });
 
-it("is no failure where the voters are as asked for already", async () => {
+it("succeeds if the voters are already as requested", async () => {
   const promoted = await cachectl([...at, "raft", "promote", "n3"]);
   expect([promoted.code, promoted.out]).toEqual([
     0,
@@ -46,7 +45,7 @@ it("replaces one voter by another in one step", async () => {
   expect((await cachectl([...at, "raft", "replace", "n3"])).code).toBe(2);
 });
 
-it("takes the quorum away only by force, and says so", async () => {
+it("requires force for a change that loses quorum, and says so", async () => {
   await cachectl([...at, "raft", "remove", "n3"]);
   const refused = await cachectl([...at, "raft", "remove", "n2"]);
   expect([refused.code, refused.err]).toEqual([1, expect.stringContaining("no quorum")]);
@@ -54,7 +53,7 @@ it("takes the quorum away only by force, and says so", async () => {
   expect([forced.code, forced.err]).toEqual([0, expect.stringContaining("forced")]);
 });
 
-it("says at once that a node can never follow the log, and what may be done", async () => {
+it("fails fast with advice when a node can never replicate the Raft log", async () => {
   cluster.removed.add("n3");
   const removed = await cachectl([...at, "raft", "add", "n3"]);
   expect([removed.code, removed.err]).toEqual([1, expect.stringContaining("empty data directory")]);
@@ -62,12 +61,12 @@ it("says at once that a node can never follow the log, and what may be done", as
   expect([stranger.code, stranger.err]).toEqual([3, expect.stringContaining("n1, n2, n3")]);
 });
 
-it("lets another voter lead", async () => {
+it("transfers leadership to another voter", async () => {
   const { code, json } = await cachectlJson([...at, "raft", "transfer", "n2"]);
   expect([code, json]).toEqual([0, expect.objectContaining({ leader: "n2" })]);
 });
 
-it("recovers from nothing but a voter's data directory", async () => {
+it("refuses to recover from a directory without a cluster", async () => {
   const empty = mkdtempSync(join(tmpdir(), "holdfast-recover-"));
   const args = ["--from-snapshot", empty, "--data", join(empty, "new"), "--id", "n1"];
   const { code, err } = await cachectl(["raft", "recover", ...args]);

@@ -1,4 +1,4 @@
-// `cachectl region`: what operators are asked before a region is given up.
+// `cachectl region`: the confirmation prompt before a region is abandoned.
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { FakeCluster } from "../sdk/fake-cluster.js";
 import { cachectl } from "./run-cachectl.js";
@@ -15,7 +15,7 @@ afterEach(() => cluster[Symbol.asyncDispose]());
 
 const giveUp = ["region", "home", "us", "--lost"];
 
-it("gives up a region whose nodes answer only if the operator says so", async () => {
+it("asks for confirmation before abandoning a region with live nodes", async () => {
   const refused = await cachectl([...at, ...giveUp], { agrees: false });
   expect(refused.err).toContain("eu is not lost: n1 still responds.");
   expect(refused.code).not.toBe(0);
@@ -24,11 +24,11 @@ it("gives up a region whose nodes answer only if the operator says so", async ()
   expect(cluster.settings).toEqual({ home: "us", lost_region: "eu" });
 });
 
-it("lets scripts go on, which nobody could ask", async () => {
+it("does not prompt in non-interactive use", async () => {
   expect((await cachectl([...at, ...giveUp])).code).toBe(0);
 });
 
-it("asks nothing once no node there answers", async () => {
+it("does not prompt when no node in the region responds", async () => {
   await cluster.node("n1").stop();
   const { code, err } = await cachectl([...at, ...giveUp], { agrees: false });
   expect([code, err]).toEqual([0, ""]);

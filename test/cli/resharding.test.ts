@@ -1,5 +1,4 @@
-// The verbs that move data, against a fake cluster: what they begin, how they wait, and how they
-// report it.
+// Resharding commands against a fake cluster: the operations they start, waiting and output.
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { FakeCluster } from "../sdk/fake-cluster.js";
 import { onVirtualTime } from "../virtual-time.js";
@@ -18,7 +17,7 @@ beforeEach(async () => {
 afterEach(() => cluster[Symbol.asyncDispose]());
 
 describe("shard move", () => {
-  it("waits for its end and shows it, or returns the operation's id at once", async () => {
+  it("waits and shows the result, or returns the operation id immediately", async () => {
     const moved = await cachectlJson([...at, "shard", "move", "1", "--to", "n3"]);
     expect(moved.code).toBe(0);
     expect(moved.json).toMatchObject({ id: 1, kind: "move", to: "n3", phase: "done" });
@@ -26,7 +25,7 @@ describe("shard move", () => {
     expect(begun.json).toEqual({ operation: 2, index: 102 });
   });
 
-  it("is the same operation under the same request id", async () => {
+  it("is idempotent for the same request id", async () => {
     const move = [...at, "shard", "move", "1", "--to", "n3", "--detach", "--request-id", "mine"];
     await cachectlJson(move);
     await cachectlJson(move);
@@ -39,7 +38,7 @@ describe("shard move", () => {
 });
 
 describe("shard split", () => {
-  it("cuts a shard in the middle or where it is told, and names the new one", async () => {
+  it("splits at the midpoint or a given slot, and names the new shard", async () => {
     const { code, json } = await cachectlJson([...at, "shard", "split", "1"]);
     expect(code).toBe(0);
     expect(json).toMatchObject({ kind: "split", shard: 1, at: 8192, into: 4, phase: "done" });
@@ -48,14 +47,14 @@ describe("shard split", () => {
     expect(cluster.operations.at(-1)).toMatchObject({ at: 77 });
   });
 
-  it("takes no slot that does not exist", async () => {
+  it("rejects an invalid slot", async () => {
     const { code, err } = await cachectl([...at, "shard", "split", "1", "--at", "16384"]);
     expect([code, err]).toEqual([2, expect.stringContaining("from 1 to 16383")]);
   });
 });
 
 describe("shard merge", () => {
-  it("waits for its end, and says which shard has another id now", async () => {
+  it("waits for completion and reports which shard was renumbered", async () => {
     const { code, json } = await cachectlJson([...at, "shard", "merge", "0", "1"]);
     expect(code).toBe(0);
     expect(json).toMatchObject({ kind: "merge", shard: 0, other: 1, renumbered: 3, phase: "done" });
@@ -79,7 +78,7 @@ describe("node", () => {
     expect(json).toMatchObject({ kind: "rebalance", phase: "done" });
   });
 
-  it("add says of a node that is cut off what is wrong, and advises only what there is", async () => {
+  it("add explains that a node is partitioned, and gives only applicable advice", async () => {
     cluster.fenced.add("n3");
     const { code, err } = await cachectl([...at, "--timeout", "300ms", "node", "add", "n3"]);
     expect(code).toBe(1);
@@ -87,7 +86,7 @@ describe("node", () => {
   });
 });
 
-it("rebalance plan shows moves, bytes and balance, and begins nothing", async () => {
+it("rebalance plan shows moves, bytes and balance without starting anything", async () => {
   const { json } = await cachectlJson([...at, "rebalance", "plan"]);
   expect(json).toEqual({
     moves: [{ shard: 1, from: "n1", to: "n3", what: "copy", items: 7, bytes: 2048 }],
@@ -99,12 +98,12 @@ it("rebalance plan shows moves, bytes and balance, and begins nothing", async ()
   expect(cluster.operations).toEqual([]);
 });
 
-describe("what is asked for once more", () => {
+describe("a repeated command", () => {
   beforeEach(() => {
     cluster.settled = true;
   });
 
-  it("is no failure where the cluster is balanced, and none for a node that has its share", async () => {
+  it("succeeds if the cluster is balanced or the node already has its share", async () => {
     expect(await cachectl([...at, "rebalance", "apply"])).toMatchObject({
       code: 0,
       out: "the cluster is balanced: nothing to move\n",
@@ -114,7 +113,7 @@ describe("what is asked for once more", () => {
     expect([added.code, added.json]).toEqual([0, { node: "n3", moves: 0 }]);
   });
 
-  it("is followed where it is under way", async () => {
+  it("attaches to the operation in progress", async () => {
     cluster.operations.push({ id: 7, kind: "rebalance", phase: "moving", endedAt: 0 });
     const apply = [...at, "rebalance", "apply", "--detach"];
     expect(await cachectl(apply)).toMatchObject({
@@ -123,7 +122,7 @@ describe("what is asked for once more", () => {
     });
   });
 
-  it("is no failure for a shard that is there, or is led there, already", async () => {
+  it("succeeds if the shard or its primary is already on the target", async () => {
     const move = [...at, "shard", "move", "1", "--to", "n2"];
     expect(await cachectl(move)).toMatchObject({ code: 0, out: "shard 1 is already on n2\n" });
     // A mistyped name never existed.
@@ -135,7 +134,7 @@ describe("what is asked for once more", () => {
     });
   });
 
-  it("is no failure for an operation that was cancelled, but for one that is done", async () => {
+  it("can cancel a cancelled operation, but not a completed one", async () => {
     cluster.operations.push({ id: 1, kind: "drain", node: "n1", phase: "moving", endedAt: 0 });
     cluster.operations.push({ id: 2, kind: "drain", node: "n2", phase: "done", endedAt: 9 });
     for (const _ of [1, 2]) {
@@ -146,7 +145,7 @@ describe("what is asked for once more", () => {
 });
 
 describe("operation", () => {
-  it("list, show and watch tell what goes on, and cancel ends it", async () => {
+  it("list, show and watch report progress, and cancel stops it", async () => {
     const inFlight = { phase: "moving", step: "copying", endedAt: 0, reason: "why not" };
     cluster.operations.push({ id: 1, kind: "move", shard: 5, ...inFlight });
     const { json } = await cachectlJson([...at, "operation", "list"]);
@@ -159,7 +158,7 @@ describe("operation", () => {
     expect([watched.code, watched.err]).toEqual([1, expect.stringContaining("was aborted: asked")]);
   });
 
-  it("is half done when half of its shards are there, however little they hold", async () => {
+  it("is half done when half of its shards have moved, however small they are", async () => {
     const progress = { moves: 14, movesTotal: 28, bytes: 0, bytesTotal: 56 };
     cluster.operations.push({ id: 1, kind: "drain", phase: "moving", endedAt: 0, progress });
     const large = { moves: 1, movesTotal: 2, bytes: 3 * 2 ** 30, bytesTotal: 4 * 2 ** 30 };
@@ -168,7 +167,7 @@ describe("operation", () => {
     expect(out).toMatch(/ 49%\n.* 74%\n/);
   });
 
-  it("that nobody knows is not found, and one that is no number is a usage error", async () => {
+  it("reports an unknown id as not found and a non-numeric one as a usage error", async () => {
     expect((await cachectl([...at, "operation", "show", "9"])).code).toBe(3);
     expect((await cachectl([...at, "operation", "show", "x"])).code).toBe(2);
   });

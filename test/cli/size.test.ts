@@ -20,7 +20,7 @@ const demands: fc.Arbitrary<Workload> = fc.record({
   memoryBytesMax: fc.constantFrom(1000 * 1024 ** 2, 8 * 1024 ** 3),
 });
 
-it("gives clusters that keep their budget, copies and pace with one node missing", () => {
+it("recommends clusters that keep budget, replicas and throughput with one node down", () => {
   const property = fc.property(demands, (demand) => {
     const { maxBytes, regions } = sizeOf(demand);
     const [home] = regions;
@@ -53,7 +53,7 @@ it.each([
   ["1000", 16],
   ["40m", 64],
   ["400m", 1024],
-])("names enough shards for the nodes that %s items need", async (items, shards) => {
+])("recommends enough shards for the nodes that %s items need", async (items, shards) => {
   const args = ["size", "--items", items, "--value-bytes", "1000"];
   const { json } = await cachectlJson(args);
   expect(shards).toBeGreaterThanOrEqual(4 * (json as { nodes: number }).nodes);

@@ -1,4 +1,4 @@
-// Commands whose output nobody can take, and commands that are ended by Ctrl-C.
+// Commands whose output cannot be written, and commands interrupted by Ctrl-C.
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
@@ -13,8 +13,8 @@ import { cachectl, cachectlJson } from "./run-cachectl.js";
 
 onVirtualTime();
 
-describe("output into a file", () => {
-  it("is written to its end also when the disk takes it in pieces", () => {
+describe("output to a file", () => {
+  it("is complete despite short writes", () => {
     const taken: number[] = [];
     const write = (_: number, bytes: Uint8Array, offset: number): number => {
       const part = bytes.subarray(offset, offset + 3);
@@ -25,7 +25,7 @@ describe("output into a file", () => {
     expect(Buffer.from(taken).toString()).toBe("12345678");
   });
 
-  it("fails when the disk is full after a part of it", () => {
+  it("fails when the disk fills up midway", () => {
     const write = (_1: number, _2: Uint8Array, offset: number): number => {
       if (offset === 0) return 4;
       throw new Error("ENOSPC: no space left on device");
@@ -33,7 +33,7 @@ describe("output into a file", () => {
     expect(() => writeAll(1, Buffer.from("12345678"), write)).toThrow(OutputError);
   });
 
-  it.skipIf(!existsSync("/dev/full"))("ends with 1 and says why on a full disk", () => {
+  it.skipIf(!existsSync("/dev/full"))("exits with 1 and the reason on a full disk", () => {
     build();
     const line = `"${process.execPath}" "${programs.cachectl}" --help > /dev/full`;
     const { status, stderr } = spawnSync("sh", ["-c", line], { cwd: home, encoding: "utf8" });
@@ -64,7 +64,7 @@ describe("Ctrl-C", () => {
       throw new Error(`nobody was asked ${method}`);
     });
 
-  it("ends the watching of an operation, and says that it goes on", async () => {
+  it("stops watching an operation and notes that it continues", async () => {
     cluster.operations.push({ id: 7, kind: "drain", node: "n1", phase: "moving", endedAt: 0 });
     const interruption = onceAsked("listOperations");
     const { code, out, err } = await cachectl([...at, "operation", "watch", "7"], { interruption });
@@ -72,7 +72,7 @@ describe("Ctrl-C", () => {
     expect(err).toMatch(/operation 7 is still running: .*operation watch 7`.*operation cancel 7`/);
   });
 
-  it("leaves a change in doubt, as one JSON value where JSON is asked for", async () => {
+  it("reports a change as indeterminate, as one value in JSON mode", async () => {
     for (const node of cluster.nodes) node.hung = true;
     const interruption = onceAsked("raftStatus");
     const args = [...at, "namespace", "delete", "default"];
@@ -81,7 +81,7 @@ describe("Ctrl-C", () => {
     expect(json).toMatchObject({ error: { code: "INTERRUPTED", outcome: "indeterminate" } });
   });
 
-  it("ends a load, whose figures up to then are shown", async () => {
+  it("stops a load and prints the statistics so far", async () => {
     const interruption = onceAsked("get");
     const args = [...at, "bench", "--seconds", "600", "--keys", "3", "--concurrency", "2"];
     const { code, json, err } = await cachectlJson(args, { interruption });
@@ -89,13 +89,13 @@ describe("Ctrl-C", () => {
     expect(err).toContain("interrupted");
   });
 
-  it("and SIGTERM end with the codes that shells know", async () => {
+  it("and SIGTERM exit with the conventional codes", async () => {
     for (const node of cluster.nodes) node.hung = true;
     const interruption = onceAsked("getStatus", "SIGTERM");
     expect((await cachectl([...at, "status"], { interruption })).code).toBe(143);
   });
 
-  it("is not taken by a progress bar", () => {
+  it("is not swallowed by a progress bar", () => {
     vi.useFakeTimers();
     const shown = vi.spyOn(process.stderr, "write").mockReturnValue(true);
     const isTerminal = process.stderr.isTTY;

@@ -1,10 +1,10 @@
-// `cachectl` with a faulty command line, and without a cluster.
+// `cachectl` with an invalid command line, and without a cluster.
 import { describe, expect, it } from "vitest";
 import { cachectl, cachectlJson } from "./run-cachectl.js";
 
 const nowhere = ["--endpoints", "127.0.0.1:1"];
 
-describe("a faulty command line", () => {
+describe("an invalid command line", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ["nod list", /^cachectl: unknown command 'nod' \(did you mean node\?\)\n$/],
     ["node lst", /^cachectl: unknown command 'lst' \(did you mean list\?\)\n$/],
@@ -52,7 +52,7 @@ describe("a faulty command line", () => {
     expect([code, out]).toEqual([2, ""]);
   });
 
-  it("tells a key with U+FFFD in it from one that was no UTF-8", async () => {
+  it("distinguishes a key containing U+FFFD from invalid UTF-8", async () => {
     const run = (key: Buffer) => {
       const commandLine = Buffer.concat([Buffer.from("node\0cachectl\0get\0"), key, Buffer.of(0)]);
       return cachectl(["get", key.toString(), ...nowhere], {
@@ -64,7 +64,7 @@ describe("a faulty command line", () => {
     expect((await run(Buffer.from("caf\ufffd"))).code).toBe(1);
   });
 
-  it("gets an error as its one JSON value where JSON is asked for", async () => {
+  it("prints a single JSON error in JSON mode", async () => {
     const { code, json } = await cachectlJson(["get"]);
     expect(code).toBe(2);
     expect(json).toEqual({
@@ -73,7 +73,7 @@ describe("a faulty command line", () => {
   });
 
   it.each([[], ["namespace"], ["shard"]])(
-    "gets one also where a verb is missing: %j",
+    "prints a JSON error for a missing subcommand: %j",
     async (...args) => {
       const { code, json } = await cachectlJson(args);
       expect(code).toBe(2);
@@ -83,7 +83,7 @@ describe("a faulty command line", () => {
 });
 
 describe("help", () => {
-  it("is given on stdout with exit code 0 when asked for", async () => {
+  it("goes to stdout with exit code 0 on request", async () => {
     for (const args of [["--help"], ["help"], ["namespace", "create", "--help"]]) {
       const { code, out, err } = await cachectl(args);
       expect([code, err]).toEqual([0, ""]);
@@ -94,7 +94,7 @@ describe("help", () => {
     expect((await cachectl(["shard", "failover", "--help"])).out).not.toContain("--force");
   });
 
-  it("is given on stderr with exit code 2 when the verb is missing", async () => {
+  it("goes to stderr with exit code 2 when the subcommand is missing", async () => {
     for (const args of [[], ["namespace"], ["raft"]]) {
       const { code, out, err } = await cachectl(args);
       expect([code, out]).toEqual([2, ""]);
@@ -103,9 +103,9 @@ describe("help", () => {
   });
 });
 
-describe("a cluster that is not there", () => {
+describe("an unreachable cluster", () => {
   it.each([["status"], ["get k"], ["set k v"], ["namespace list"], ["raft status"]])(
-    "fails `%s` with 1 and says so",
+    "fails `%s` with exit code 1 and the reason",
     async (line) => {
       const { code, out, err } = await cachectl([...nowhere, ...line.split(" ")]);
       expect([code, out]).toEqual([1, ""]);

@@ -1,5 +1,5 @@
-// The files of bytes that a release left: a name, and below it the bytes as hexadecimal digits, so
-// that a difference shows where it is.
+// A release's encoding fixtures: each name is followed by its bytes in hexadecimal, for readable
+// diffs.
 import { controlSamples } from "./samples/control.js";
 import { fourthSamples } from "./samples/fourth.js";
 import { raftSamples } from "./samples/raft.js";

@@ -1,6 +1,6 @@
-// Every byte that released code sends or stores: today's code reads it and writes the same, and the
-// control plane comes to the same state. Until a cluster's version is raised nothing else may be
-// written: released nodes refuse what they do not know, and compare hashes.
+// Current code reads and writes every released wire and storage format byte for byte, and the
+// control plane reaches the same state. Nothing else may be written until the cluster version is
+// raised, because released nodes reject unknown formats and compare state hashes.
 import { describe, expect, it } from "vitest";
 import {
   decodeControlState,
@@ -32,7 +32,7 @@ for (const release of releases) {
     const written = fromText(leftBy(release, "bytes.txt"));
 
     for (const format of new Set(written.map(({ name }) => name.replace(/\/.*/, "")))) {
-      it(`wrote ${format} as it is read and written today`, () => {
+      it(`encoded ${format} like the current code`, () => {
         for (const { name, bytes } of written.filter((one) => one.name.startsWith(`${format}/`))) {
           const today = formats[format];
           const value = today?.decode(bytes, release.clusterVersion);
@@ -46,7 +46,7 @@ for (const release of releases) {
       });
     }
 
-    it("made tables of records as they are made today", () => {
+    it("built the same tables from records as the current code", () => {
       for (const { name, bytes } of written.filter((one) => one.name.startsWith("tables/"))) {
         const { value, version } = sampleOf("tables", name.slice("tables/".length));
         const made = completed("tables", value, { from: version, to: release.clusterVersion });
@@ -55,7 +55,7 @@ for (const release of releases) {
       }
     });
 
-    it("came to the same states of the control plane, entry by entry", () => {
+    it("reached the same control state after every entry", () => {
       let state = initialControlState;
       for (const { name, bytes } of fromText(leftBy(release, "logs.txt"))) {
         const [index = "", hash = "", kind] = name.split(" ");
@@ -72,7 +72,7 @@ for (const release of releases) {
       }
     });
 
-    it("forgot the same as today once there was too much to remember", () => {
+    it("evicted the same entries from full tables as the current code", () => {
       const match = /^long (\w+)/m.exec(leftBy(release, "logs.txt"));
       expect(hashOfLongLog().toString(16).padStart(8, "0")).toBe(match?.[1]);
     });

@@ -1,5 +1,4 @@
-// The envelopes of questions between nodes and of their answers, written and read by the part that
-// keeps the calls.
+// The envelopes of peer requests and responses, encoded and decoded by the peer call layer.
 import { Reader } from "../../src/base/binary.js";
 import type { Instant } from "../../src/base/time.js";
 import { type CallMethod, PeerCalls } from "../../src/driver/peer-calls.js";

@@ -1,4 +1,4 @@
-// Configuration files of nodes with every field there is, and what a node makes of them.
+// Node configuration files with every field, and their parsed form.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

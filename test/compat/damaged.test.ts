@@ -23,7 +23,7 @@ describe("damaged bytes", () => {
   for (const { name, values, version } of all) {
     const format = formats[name];
     if (format === undefined || others.has(name)) continue;
-    it(`of the format ${name} in version ${version} end in a DecodeError, if in any`, () => {
+    it(`in format ${name} version ${version} throw only DecodeError`, () => {
       const sound = Object.values(values).map((value) => format.encode(value as never, version));
       const edits = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 });
       const damaged = fc

@@ -1,5 +1,5 @@
-// Everything that nodes send to each other or store, by name, with the code that writes and reads
-// it today. Values are plain data: what a release wrote must be what today's code makes of them.
+// Every wire and storage format by name, with its current codec. Values are plain data, which the
+// current code must encode to the same bytes as each release did.
 
 import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";
 import { Reader, Writer } from "../../src/base/binary.js";

@@ -1,4 +1,4 @@
-// Items with invalid tags that an older release stored or sends cost only themselves.
+// Items with invalid tags from an older release are dropped without affecting other items.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

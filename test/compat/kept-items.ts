@@ -1,5 +1,5 @@
-// Items of each kind, as a release keeps them when all its nodes are stopped: plain values with and
-// without tags, counters, what Redis' commands make, and deletions.
+// Items of each kind for a release's checkpoint: values with and without tags, counters, Redis data
+// types and deletions.
 import { Redis } from "ioredis";
 import { type CacheClient, text } from "../../src/sdk/index.js";
 

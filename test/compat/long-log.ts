@@ -1,5 +1,5 @@
-// A log that is longer than what the control state remembers: requests, history, operations and
-// losses. What is forgotten, and when, is part of the state on all nodes.
+// A log that exceeds the control state's retention of requests, history, operations and losses.
+// Evictions from those tables are part of the replicated state.
 import { applyCommand } from "../../src/control/commands/apply.js";
 import type { Command } from "../../src/control/commands/command.js";
 import { stateHash } from "../../src/control/state/state-hash.js";

@@ -1,5 +1,5 @@
-// Writes what a release sends and stores: the bytes of all samples, by the code of the checkout in
-// which this file lies. scripts/record-release.mjs runs it.
+// Records a release's wire and storage formats by encoding all samples with this checkout's code.
+// scripts/record-release.mjs runs it.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { samplesByVersion, toText } from "./byte-files.js";

@@ -1,6 +1,5 @@
-// Writes logs of the control plane with the hash of the state after each entry, by the code of the
-// checkout in which this file lies: nodes of other versions must come to the same hashes.
-// scripts/record-release.mjs runs it.
+// Records control plane logs with the state hash after each entry, using this checkout's code.
+// Other versions must reach the same hashes. scripts/record-release.mjs runs it.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
@@ -8,8 +7,8 @@ import { encodeControlState, encodeLoggedCommand } from "../../src/control/codec
 import type { Command, CommandResult } from "../../src/control/commands/command.js";
 import { stateHash } from "../../src/control/state/state-hash.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
+import { resolve, stepArbitrary } from "../control/commands/random-commands.js";
 import { Machine } from "../control/machine.js";
-import { resolve, stepArbitrary } from "../control/random-commands.js";
 import { toText, type Written } from "./byte-files.js";
 import { hashOfLongLog } from "./long-log.js";
 

@@ -1,5 +1,5 @@
-// Leaves the data directories of a release: a small cluster of it goes through whatever the control
-// plane writes down, and is killed. scripts/record-release.mjs runs it.
+// Records a release's data directories: a small cluster exercises everything that the control plane
+// persists, and is killed. scripts/record-release.mjs runs it.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

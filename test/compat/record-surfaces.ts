@@ -1,5 +1,4 @@
-// Writes what others can build on: the surfaces of the checkout in which this file lies.
-// scripts/record-release.mjs runs it.
+// Records this checkout's public interfaces. scripts/record-release.mjs runs it.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { commandLines, configOf, configOfArgs, nodeFiles } from "./configured.js";

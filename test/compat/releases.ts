@@ -1,5 +1,5 @@
-// The releases whose clusters, clients and data directories this code must get along with, and what
-// each of them left in its folder; scripts/record-release.mjs adds one.
+// The releases whose clusters, clients and data directories must stay compatible, and their
+// fixtures. scripts/record-release.mjs adds one.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -1,5 +1,5 @@
-// Data directories that released nodes left open whole: every entry means what it meant, and nodes
-// of today go on from there.
+// Data directories of released versions open intact: every entry keeps its meaning, and current
+// nodes resume from them.
 import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -55,7 +55,7 @@ for (const release of releases) {
     });
     afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-    it("hold the very state that the release had, in a log", async () => {
+    it("replay from the log to exactly the release's state", async () => {
       for (const node of ["n1", "n2", "n3"]) {
         const state = await stateIn(join(folder, node), facts.index);
         const hash = stateHash(state).toString(16).padStart(8, "0");
@@ -76,7 +76,7 @@ for (const release of releases) {
       ]);
     });
 
-    it("are what a cluster of today goes on with", async () => {
+    it("can start a cluster on the current code", async () => {
       await using cluster = await MixedCluster.start({ build: home, shards: 1, furnish });
       await cluster.untilWhole();
       const { admin } = cluster.client;
@@ -99,7 +99,7 @@ for (const release of releases) {
 
     // Nodes of the first release kept no items.
     if (release.clusterVersion === 1) return;
-    it("hold the items of a stop, of each kind", async () => {
+    it("contain checkpointed items of every type", async () => {
       const bytes = readFileSync(join(folderOf(release), "items.br"));
       const options = { build: home, shards: 1, furnish: (at: string) => unpack(bytes, at) };
       await using cluster = await MixedCluster.start({ ...options, hasRedis: true });

@@ -1,5 +1,5 @@
-// Programs written against a release keep working: its client library, command line, APIs, flags
-// and configuration are still there, and nothing new has to be said.
+// Programs written against a release keep working: its SDK, command line, APIs, flags and
+// configuration still exist, and nothing new is required.
 import { describe, expect, it } from "vitest";
 import { firstShardsFor } from "../../src/model/first-shards.js";
 import { type Configured, configOf, configOfArgs } from "./configured.js";
@@ -15,15 +15,15 @@ async function linesOf(name: string): Promise<readonly string[]> {
 }
 
 for (const release of releases) {
-  describe(`what was written against ${release.commit.slice(0, 7)}`, () => {
+  describe(`code written against ${release.commit.slice(0, 7)}`, () => {
     for (const name of Object.keys(surfaces)) {
-      it(`finds everything of ${name} as it was`, async () => {
+      it(`finds all of ${name} unchanged`, async () => {
         const old = leftBy(release, name).trimEnd().split("\n");
         expect(broken(old, await linesOf(name))).toEqual([]);
       });
     }
 
-    it("configures nodes as it did", () => {
+    it("yields the same node configuration", () => {
       const configured: Configured[] = JSON.parse(leftBy(release, "configured.json"));
       for (const { file, words, config } of configured) {
         const today = file === undefined ? configOfArgs(words ?? []) : configOf(file);
@@ -43,7 +43,7 @@ for (const release of releases) {
   });
 }
 
-describe("a surface", () => {
+describe("a public interface", () => {
   const old = [
     "connect(1?): ConnectOptions",
     "ConnectOptions.near?: string",
@@ -58,7 +58,7 @@ describe("a surface", () => {
     expect(changed("cachectl farewell (1) <name>", "cachectl get (2) [name]")).toEqual([]);
   });
 
-  it("may take more under another name", () => {
+  it("may replace a named options type with a wider one", () => {
     const named = ["flush(2?): AdminOptions", "AdminOptions.timeoutMs?: number"];
     const wider = ["flush(2?).timeoutMs?: number", "flush(2?).wait?: boolean", named[1] ?? ""];
     expect(broken(named, wider)).toEqual([]);

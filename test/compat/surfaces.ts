@@ -1,5 +1,5 @@
-// Everything that others build on a release: programs on its client library and APIs, scripts on
-// its command line, files on its configuration. Each is a list of lines, to which one may only add.
+// A release's public interfaces: SDK, APIs, command line and configuration. Each is a list of lines
+// that may only grow.
 import { home } from "../house/scratch.js";
 import { linesOfCachectl } from "./surfaces/cachectl.js";
 import { linesOfJson } from "./surfaces/json.js";

@@ -1,5 +1,5 @@
-// The conformance suite of caches, at a real node and at the fake of `holdfast/testing`; and what
-// the fake has beside it.
+// The cache conformance suite against a real node and the fake of `holdfast/testing`, plus the
+// fake's own features.
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type CacheClient, CacheError, connect, text } from "../../src/sdk/index.js";
 import { inEach } from "../../src/sdk/invalidator.js";
@@ -31,7 +31,7 @@ describe("the fake", () => {
     (ms) => fake.advance(ms),
   );
 
-  it("lets time pass only when it is told", async () => {
+  it("advances time only on request", async () => {
     const cache = new FakeCache();
     const items = cache.namespace("any", { codec: text });
     await items.set("a", "v", { ttl: "10m" });
@@ -42,7 +42,7 @@ describe("the fake", () => {
     expect(() => cache.advance("soon")).toThrow(/invalid duration/);
   });
 
-  it("keeps others off a load for its hardTimeout on the fake's clock", async () => {
+  it("holds a load lease for hardTimeout on the fake clock", async () => {
     const cache = new FakeCache();
     const [slow, next] = [cache.namespace("any", { codec: text }), cache.namespace("any")];
     let end: (value: string) => void = () => {};
@@ -60,7 +60,7 @@ describe("the fake", () => {
     expect(await slow.get("a")).toBe("second");
   });
 
-  it("fails as it is told", async () => {
+  it("injects failures on request", async () => {
     const cache = new FakeCache();
     const items = cache.namespace("any");
     cache.refuse("NO_PRIMARY");
@@ -80,11 +80,11 @@ describe("an invalidation in many namespaces", () => {
       return receipt;
     });
 
-  it("is done where one of them is gone", async () => {
+  it("succeeds if one of them no longer exists", async () => {
     expect(await run(new CacheError("UNKNOWN_NAMESPACE", "gone"), ["7"])).toEqual(receipt);
   });
 
-  it("is in doubt when it reached some, and refused when it reached none", async () => {
+  it("is indeterminate if it reached some, and refused if it reached none", async () => {
     const refusal = new CacheError("NO_PRIMARY", "nobody is there");
     await expect(run(refusal, ["7"])).rejects.toMatchObject({ code: "INDETERMINATE" });
     await expect(run(refusal, names)).rejects.toBe(refusal);

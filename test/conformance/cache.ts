@@ -1,5 +1,5 @@
-// The promises of every cache to an application, be it a cluster or the fake in memory: one
-// suite for both. Keys are new in every test, so that it may run again at the same cluster.
+// One conformance suite for both a cluster and the in-memory fake. Every test uses new keys, so the
+// suite can be rerun on the same cluster.
 import { expect, it } from "vitest";
 import { type Cache, CacheError, json, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
@@ -14,7 +14,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
 
   clientConformance(open, { json, text }, pass);
 
-  it("gives back what was written, and misses what was not", async () => {
+  it("returns written values and misses other keys", async () => {
     const [a = "", b = ""] = fresh("a", "ü{tag}");
     expect(await items().get(a)).toBeUndefined();
     const missed = await items().lookup(a);
@@ -27,7 +27,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     expect(await items().get(Buffer.from(b))).toBe("");
   });
 
-  it("keeps what it was given, whatever the caller does with the bytes then", async () => {
+  it("is unaffected when the caller modifies its buffers", async () => {
     const keys = fresh(...Array.from({ length: 3000 }, (_, at) => `${at}`));
     const bytes = Buffer.alloc(4);
     const writes = keys.map((key, at) => {
@@ -41,7 +41,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     ]);
   });
 
-  it("names what is wrong with the arguments of a call", async () => {
+  it("describes invalid arguments", async () => {
     const wrong = (value: unknown) => value as never;
     const cache = open().namespace("default", { codec: text });
     const calls: (() => Promise<unknown>)[] = [
@@ -61,7 +61,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     expect(() => open().session(wrong(5))).toThrow(/must be a string/);
   });
 
-  it("tells and changes expiries", async () => {
+  it("reads and updates TTLs", async () => {
     const [key = "", other = ""] = fresh("t", "none");
     await items().set(key, "v", { ttl: "10m", ttlJitterPct: 0 });
     const lookup = await items().lookup(key);
@@ -71,7 +71,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     expect(await items().touch(other)).toEqual({ touched: false, ttlMs: undefined });
   });
 
-  it("counts", async () => {
+  it("increments counters", async () => {
     const [key = "", word = ""] = fresh("n", "w");
     expect(await items().increment(key, 5, { initial: 10 })).toMatchObject({ value: 15 });
     expect(await items().increment(key, -20)).toMatchObject({ value: -5 });
@@ -82,7 +82,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     }
   });
 
-  it("deletes, and refuses what was loaded before", async () => {
+  it("deletes a key and rejects fills that started earlier", async () => {
     const [key = ""] = fresh("d");
     const missed = await items().lookup(key);
     const loadStamp = missed.status === "MISS" ? missed.loadStamp : 0;
@@ -123,7 +123,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     expect(await code(open().invalidateTags([""]))).toBe("INVALID_ARGUMENT");
   });
 
-  it("makes stale what is invalidated softly: only who would load it is given it", async () => {
+  it("serves softly invalidated items only to loading reads", async () => {
     const soft = { soft: true };
     const ways = [
       (key: string) => items().invalidateKeys([key], soft),
@@ -141,7 +141,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     }
   });
 
-  it("lets a session read what it wrote, also in the next process", async () => {
+  it("provides read-your-writes for a session, even across processes", async () => {
     const [key = ""] = fresh("s");
     const session = open().session();
     await session.namespace("default", { codec: text }).set(key, "mine");
@@ -167,7 +167,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     expect(asked).toEqual([[keys[0], keys[2]]]);
   });
 
-  it("takes no answer of a loader of many that leaves out what there is not", async () => {
+  it("rejects a batch loader result that omits missing keys", async () => {
     const keys = fresh("a", "b");
     const [, b = ""] = keys;
     const rows = items().getOrLoadMany(keys, () => ["of b"]);
@@ -179,7 +179,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     expect(await items().get(b)).toBe("of b");
   });
 
-  it("rejects what is malformed, unknown or called off by its code", async () => {
+  it("returns the right error code for malformed, unknown and aborted requests", async () => {
     const signal = AbortSignal.abort(new Error("enough"));
     expect(await code(items().get(""))).toBe("KEY_TOO_LARGE");
     expect(await code(items().set("k", "v", { ttl: -1 }))).toBe("INVALID_ARGUMENT");

@@ -38,7 +38,7 @@ export function clientConformance(
 ): void {
   const items = () => open().namespace("default", { codec: text });
 
-  it("translates values by the codec, and copies bytes", async () => {
+  it("encodes values with the codec and copies bytes", async () => {
     const [key = ""] = fresh("user");
     const users = open().namespace("default", { codec: json<{ name: string }>() });
     await users.set(key, { name: "Ada" });
@@ -48,7 +48,7 @@ export function clientConformance(
     expect(raw?.buffer.byteLength).toBe(raw?.length);
   });
 
-  it("takes a codec that is an object of a class", async () => {
+  it("accepts a class instance as a codec", async () => {
     class Marked {
       readonly #mark = "m:";
       encode(value: string): Uint8Array {
@@ -64,14 +64,14 @@ export function clientConformance(
     expect(await marked.get(key)).toBe("one");
   });
 
-  it("rejects what its codec cannot read, and knows that nothing was changed", async () => {
+  it("rejects undecodable values and reports that nothing changed", async () => {
     const [key = ""] = fresh("broken");
     await items().set(key, "{no");
     const read = open().namespace("default", { codec: json<unknown>() }).get(key);
     await expect(read).rejects.toMatchObject({ code: "INVALID_ARGUMENT", outcome: "refused" });
   });
 
-  it("keeps conditions", async () => {
+  it("enforces write conditions", async () => {
     const [key = ""] = fresh("c");
     expect((await items().set(key, "0", { ifPresent: true })).stored).toBe(false);
     const { version } = await items().set(key, "1", { ifAbsent: true });
@@ -88,7 +88,7 @@ export function clientConformance(
     expect(await items().get(key)).toBe("5");
   });
 
-  it("has nothing stale without a grace, or after a hard invalidation", async () => {
+  it("serves nothing stale without a grace period or after a hard invalidation", async () => {
     const [both = "", graceless = "", tag = ""] = fresh("both", "graceless", "tag");
     await items().set(both, "old", { tags: [both, tag], graceMs: 600_000 });
     await items().set(graceless, "old", { tags: [tag] });
@@ -98,7 +98,7 @@ export function clientConformance(
     expect(await items().getOrLoad(graceless, () => "new")).toBe("new");
   });
 
-  it("loads what all miss once, whoever asks, and keeps it", async () => {
+  it("coalesces concurrent misses into one load and caches the result", async () => {
     const [key = ""] = fresh("l");
     let loads = 0;
     const load = async () => `${++loads}`;
@@ -108,7 +108,7 @@ export function clientConformance(
     expect(await items().get(key)).toBe("1");
   });
 
-  it("remembers that there is no such thing until it is written", async () => {
+  it("caches a negative result until the key is written", async () => {
     const [key = ""] = fresh("none");
     const origin = vi.fn(({ notFound }: LoadContext<string>) => notFound({ ttl: "1m" }));
     const load = () => items().getOrLoad(key, origin);
@@ -119,7 +119,7 @@ export function clientConformance(
     expect(await load()).toBe("there");
   });
 
-  it("stores nothing that an invalidation overtook, and gives it to its own caller", async () => {
+  it("returns but does not store a value invalidated during its load", async () => {
     const overtaking = [
       (key: string) => items().delete(key),
       (key: string) => items().set(key, "newer"),
@@ -137,14 +137,14 @@ export function clientConformance(
     }
   });
 
-  it("rejects with the loader's error, after which the next one loads", async () => {
+  it("rejects with the loader's error and lets the next caller load", async () => {
     const [key = ""] = fresh("fails");
     const fails = () => Promise.reject(new Error("no database"));
     await expect(items().getOrLoad(key, fails)).rejects.toThrow("no database");
     expect(await items().getOrLoad(key, () => "good")).toBe("good");
   });
 
-  it("serves what has expired within its grace, and loads it anew", async () => {
+  it("serves an expired value during its grace period and reloads it", async () => {
     const [key = ""] = fresh("g");
     const options = { ttl: 20, grace: "10m" };
     await items().getOrLoad(key, () => "old", options);
@@ -159,7 +159,7 @@ export function clientConformance(
     expect(load).toHaveBeenCalledTimes(1);
   });
 
-  it("refuses what is out of range, also of a load before it begins", async () => {
+  it("rejects out-of-range arguments, before starting any load", async () => {
     const [key = ""] = fresh("range");
     const tags = Array.from({ length: 17 }, (_, index) => `${index}`);
     const wrong: Pick<SetOptions, "tags" | "ttlJitterPct" | "graceMs">[] = [

@@ -1,5 +1,5 @@
-// The promises of every LogStore, as one suite: run on LevelDB and on the simulator's twin, so that
-// what is proved against the twin holds on a disk.
+// The LogStore contract as one suite. It runs on both LevelDB and the simulated disk, so that
+// simulation results apply to a real disk.
 import { describe, expect, it } from "vitest";
 import type { LogStore, StoreBatch, StoredLog, StoreError } from "../../src/ports/log-store.js";
 
@@ -51,14 +51,14 @@ export function describeLogStore(name: string, make: () => Promise<LogStoreHarne
       expect(stored.entries).toEqual([entry(7, 4)]);
     });
 
-    it("returns entries in order of index, also across powers of ten and sixteen", async () => {
+    it("returns entries in order of index, even across powers of ten and sixteen", async () => {
       await using harness = await make();
       const written = [9, 10, 15, 16, 99, 100, 255, 256, 65_536, 2 ** 32].map((i) => entry(i, i));
       const stored = await storedAfter(harness, [{ entries: written }]);
       expect(indexes(stored)).toEqual(written.map((one) => one.index));
     });
 
-    it("replaces hard state, and leaves alone what a batch does not name", async () => {
+    it("replaces hard state and preserves fields that a batch omits", async () => {
       await using harness = await make();
       const stored = await storedAfter(harness, [
         { hardState: bytes(1), snapshot: bytes(1), entries: [entry(1, 1)] },
@@ -108,7 +108,7 @@ export function describeLogStore(name: string, make: () => Promise<LogStoreHarne
       expect(stored.snapshot).toEqual(bytes(9));
     });
 
-    it("truncates and purges after a reopening as before it", async () => {
+    it("truncates and purges after reopening", async () => {
       await using harness = await make();
       await storedAfter(harness, [{ entries: [1, 2, 3, 4].map((i) => entry(i)) }]);
       await harness.close();

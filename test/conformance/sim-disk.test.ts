@@ -1,4 +1,4 @@
-// The simulator's disk keeps the same promises as the real one.
+// The simulated disk gives the same guarantees as the real one.
 
 import { expect, it } from "vitest";
 import { Scheduler } from "../../jepsen-like/world/sim/scheduler.js";
@@ -26,7 +26,7 @@ describeLogStore("the simulated disk", async () => {
   };
 });
 
-it("loses no write that waits behind one that hangs", () => {
+it("loses no write queued behind a stalled one", () => {
   const scheduler = new Scheduler();
   const random = new Random(1);
   const config = { syncMsMin: 1, syncMsMax: 1, slowSyncMs: 0, slowSyncChance: 0 };

@@ -1,5 +1,5 @@
-// Makes the picture of the README: the console of a real cluster under load, once it shows the
-// failover after kill -9. `npm run picture` on a quiet machine; look at it before you commit it.
+// Takes the README's screenshot: the console of a real cluster under load, showing the failover
+// after kill -9. Run `npm run picture` on an idle machine and review the result.
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";

@@ -60,7 +60,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     return { page, faults };
   }
 
-  it("shows a hundred nodes on every page, also on a phone, and can be used with keys", async () => {
+  it("shows 100 nodes on every page, fits a phone and supports the keyboard", async () => {
     const { url } = await serve(new SimulatedSource(100, 256));
     const { page, faults } = await open(url, 360);
     for (const name of [
@@ -116,7 +116,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await page.close();
   });
 
-  it("shows what fills the memory, keys as text, and moves memory after asking", async () => {
+  it("shows memory usage and keys as text, and reassigns memory after confirmation", async () => {
     const source = new SimulatedSource(3, 16);
     const { url } = await serve(source);
     const { page, faults } = await open(url, 360);
@@ -133,7 +133,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await page.close();
   });
 
-  it("checks a change of a policy first, and sends only what differs", async () => {
+  it("validates a policy change first and sends only the differences", async () => {
     const source = new SimulatedSource(3, 16);
     const { url } = await serve(source);
     const { page } = await open(`${url}/#traffic`);
@@ -151,7 +151,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await page.close();
   });
 
-  it("shows commands as such, and tells what roles hide", async () => {
+  it("formats commands as code and notes what the user's roles hide", async () => {
     const source = new SimulatedSource(3, 16);
     source.problems = ["2 of 3 votes are left (`cachectl raft status`)."];
     const view = () => ({ has: (name: string) => name === "sessions" });
@@ -162,7 +162,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await page.close();
   });
 
-  it("offers to sign out only to those who are signed in", async () => {
+  it("offers sign-out only to signed-in users", async () => {
     const guard: AccessGuard = { ...openGuard, isOpen: false };
     let refusal: CacheError | undefined = new CacheError("UNAUTHENTICATED", "no such token");
     const { url } = await serve(new SimulatedSource(3, 16), { ...guard, mayDo: () => refusal });

@@ -1,5 +1,5 @@
-// Takes pictures of every page of the console with simulated clusters, to look at:
-// `node --import tsx test/console/pictures.ts DIR`.
+// Takes screenshots of every console page with simulated clusters: `node --import tsx
+// test/console/pictures.ts DIR`.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { openGuard } from "../../src/api/admission/guard.js";

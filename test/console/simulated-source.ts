@@ -1,5 +1,5 @@
-// A cluster of any size that exists only for the console's page: every view is made up, but the
-// listener, the stream and the page are the real ones.
+// A synthetic cluster of any size for the console. The data is generated; the listener, stream and
+// page are real.
 
 import { rangesOf } from "../../src/api/console/event-text.js";
 import type { ConsoleSource } from "../../src/api/console/source.js";

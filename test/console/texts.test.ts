@@ -1,4 +1,4 @@
-// The sentences of the console.
+// Text formatting in the console.
 import { expect, it } from "vitest";
 import { eventText, rangesOf } from "../../src/api/console/event-text.js";
 import { lossViews, problemText } from "../../src/api/console/views.js";
@@ -28,7 +28,7 @@ it.each([
   expect(eventText({ ...row, ...given })).toEqual({ kind, text });
 });
 
-it("begins a sentence with a capital letter, unless a node's name stands there", () => {
+it("capitalizes a sentence unless it starts with a node name", () => {
   const nodes = new Map([["n2", {}]]);
   expect(problemText("n2 does not answer", nodes)).toBe("n2 does not answer.");
   expect(problemText("n2, n3 do not answer", nodes)).toBe("n2, n3 do not answer.");
@@ -39,7 +39,7 @@ it("shortens long lists of shards", () => {
   expect(rangesOf([20, 1, 3, 5, 7, 9, 11, 13])).toBe("1, 3, 5, 7, 9, 11, …");
 });
 
-it("says of a shard's copies who catches up, and who is gone", () => {
+it("shows which replicas of a shard are catching up or down", () => {
   const shard = {
     id: 1,
     lo: 0,
@@ -60,13 +60,13 @@ it("says of a shard's copies who catches up, and who is gone", () => {
   );
 });
 
-it("calls only that now which is", () => {
+it("labels only current data as now", () => {
   const values = [null, 4, 7, null, null, null, null];
   expect([latest(values), whenText(values, latestAt(values), 20_000)]).toEqual([7, "1 min ago"]);
   expect(whenText(values, 6, 20_000)).toBe("now");
 });
 
-it("writes every setting as the node reads it", () => {
+it("formats every setting in a form that the node can parse", () => {
   const config = { ...defaultNamespaceConfig, maxBytes: 3 * 2 ** 29, ttlDefaultMs: 90_000 };
   const written = Object.entries(configTexts(config)).map((entry) => entry.join("="));
   expect(written).toContain("max_bytes=1536mb");
@@ -90,7 +90,7 @@ it("puts the unknown losses of one failover into one row", () => {
   expect(lossViews(state).at(-1)?.text).toContain("started empty");
 });
 
-it("shows the memory of the slot before until a node has reported the present one", () => {
+it("shows the previous interval's memory until a node reports the current one", () => {
   const log = new TrafficLog();
   const slotAt = (at: number, bytes: number) => ({
     at,

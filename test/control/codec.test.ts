@@ -1,4 +1,4 @@
-// Log entries, results and snapshots as bytes: everything comes back, and garbage is rejected.
+// Encoding of log entries, results and snapshots: round trips and detection of invalid input.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DecodeError } from "../../src/base/binary.js";
@@ -252,7 +252,7 @@ const result = fc.oneof(
 ) as fc.Arbitrary<CommandResult>;
 
 describe("round trips", () => {
-  it("brings every logged command back", () => {
+  it("preserve every logged command", () => {
     fc.assert(
       fc.property(loggedCommand, (logged) => {
         expect(decodeLoggedCommand(encodeLoggedCommand(logged, newest))).toEqual(logged);
@@ -261,7 +261,7 @@ describe("round trips", () => {
     );
   });
 
-  it("brings every result back", () => {
+  it("preserve every result", () => {
     fc.assert(
       fc.property(result, (one) => {
         expect(decodeCommandResult(encodeCommandResult(one))).toEqual(one);
@@ -270,14 +270,14 @@ describe("round trips", () => {
     );
   });
 
-  it("brings the empty state and one with everything in it back", () => {
+  it("preserve an empty and a fully populated state", () => {
     for (const state of [initialControlState, full().state]) {
       expect(decodeControlState(encodeControlState(state))).toEqual(state);
     }
   });
 });
 
-describe("garbage", () => {
+describe("invalid input", () => {
   /** Throws nothing but DecodeError; what decodes by chance must be possible to encode again. */
   const survives = <T>(decode: (bytes: Uint8Array) => T, encode: (value: T) => Uint8Array) => {
     return (bytes: Uint8Array) => {
@@ -294,13 +294,13 @@ describe("garbage", () => {
     ["state", survives(decodeControlState, encodeControlState)],
   ] as const;
 
-  it.each(formats)("of a %s, any bytes, is told by DecodeError", (_, check) => {
+  it.each(formats)("of random bytes for a %s throws only DecodeError", (_, check) => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), check), parameters);
     const begun = fc.uint8Array({ maxLength: 200 }).map((bytes) => Uint8Array.of(1, ...bytes));
     fc.assert(fc.property(begun, check), parameters);
   });
 
-  it("of a state, one byte changed, is told or is another state", () => {
+  it("with one changed byte is rejected or decodes to a different state", () => {
     const bytes = encodeControlState(full().state);
     const check = survives(decodeControlState, encodeControlState);
     for (let at = 0; at < bytes.length; at++) {
@@ -310,7 +310,7 @@ describe("garbage", () => {
     }
   });
 
-  it("is any command cut short, and any with bytes behind it", () => {
+  it("includes truncated commands and trailing bytes", () => {
     fc.assert(
       fc.property(loggedCommand, (logged) => {
         const bytes = encodeLoggedCommand(logged, newest);
@@ -321,13 +321,13 @@ describe("garbage", () => {
     );
   });
 
-  it("is a format of another number", () => {
+  it("includes an unknown format number", () => {
     const bytes = encodeControlState(initialControlState).slice();
     bytes[0] = 9;
     expect(() => decodeControlState(bytes)).toThrow("needs cluster version 9");
   });
 
-  it("is a snapshot whose shards are not in their places", () => {
+  it("includes a snapshot with misplaced shards", () => {
     const { state } = threeNodes(2);
     const swapped = encodeControlState({ ...state, shards: state.shards.toReversed() });
     expect(() => decodeControlState(swapped)).toThrow(DecodeError);
@@ -340,7 +340,7 @@ describe("stateHash", () => {
     expect(stateHash(decodeControlState(encodeControlState(state)))).toBe(stateHash(state));
   });
 
-  it("tells every field apart", () => {
+  it("depends on every field", () => {
     const { state } = full();
     const [shard] = state.shards;
     const [loss] = state.losses;
@@ -376,7 +376,7 @@ describe("stateHash", () => {
 });
 
 describe("brokenState", () => {
-  it("accepts the state with everything in it, and sees a stale copy", () => {
+  it("accepts a fully populated state and detects a stale replica", () => {
     const { state } = full();
     expect(brokenState(state)).toBeUndefined();
     const [shard, ...rest] = state.shards;

@@ -1,5 +1,5 @@
-// A control state under test: feeds commands at rising indexes and offers the nouns that tests
-// speak of. Every step is checked against the invariants.
+// A control state under test: applies commands at increasing indexes, provides accessors, and
+// checks the invariants after every step.
 import { expect } from "vitest";
 import { applyCommand, initialControlState } from "../../src/control/commands/apply.js";
 import type {

@@ -198,7 +198,7 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
     ]);
   });
 
-  it("hands Prometheus the alerts unchanged, with the labels that it selects by", () => {
+  it("passes the alerts to Prometheus unchanged, with its selector labels", () => {
     const objects = chartObjects(everything);
     const spec = parse(readFileSync(join(home, "ops/prometheus/alerts.yml"), "utf8"));
     const metadata = { labels: { release: "stack" } };

@@ -1,4 +1,4 @@
-// The objects that Helm makes of ops/helm, and those of ops/kubernetes, which were made so, too.
+// The objects that Helm renders from ops/helm, and the pre-rendered ones in ops/kubernetes.
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// A process on a machine of the test, with everything that it said.
+// A process on a test machine, with its captured output.
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import type { Machine } from "./machine.js";

@@ -1,4 +1,4 @@
-// Waiting in commands, for what processes on this machine bring about.
+// Polling for conditions in the deployment checks.
 import { setTimeout as delay } from "node:timers/promises";
 
 /** Far above what anything takes, so that no verdict depends on how busy the machine is. */

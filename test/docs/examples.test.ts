@@ -44,7 +44,7 @@ const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: examples with a database; ${noPostgres}\n`);
 
 describe.skipIf(isMissing)("Fastify in front of PostgreSQL", () => {
-  it("shows what anybody changes in the database, with the worker beside it", async () => {
+  it("reflects external database writes through the origin worker", async () => {
     await using postgres = await OwnPostgres.start();
     await postgres.sql(readFileSync(example("fastify/schema.sql"), "utf8"));
     vi.stubEnv("DATABASE_URL", postgres.url);
@@ -71,8 +71,8 @@ describe.skipIf(isMissing)("Fastify in front of PostgreSQL", () => {
   });
 });
 
-describe.skipIf(isMissing)("Queries of Drizzle", () => {
-  it("come from memory, and show what anybody changes in the database", async () => {
+describe.skipIf(isMissing)("Drizzle queries", () => {
+  it("are cached and reflect external database writes", async () => {
     await using postgres = await OwnPostgres.start();
     await postgres.sql(readFileSync(example("queries/schema.sql"), "utf8"));
     vi.stubEnv("DATABASE_URL", postgres.url);
@@ -110,7 +110,7 @@ describe("Next.js", () => {
     revalidateTag(tag: string): Promise<void>;
   };
 
-  it("shares data between instances, and forgets them together", async () => {
+  it("shares and invalidates data across instances", async () => {
     const serverDistDir = join(folder, "server");
     mkdirSync(serverDistDir);
     writeFileSync(join(folder, "BUILD_ID"), "1");

@@ -1,5 +1,4 @@
-// docs/internals/protocol.md is the protocol: whatever the code, the tests and the other docs cite
-// of it is there.
+// Every part of docs/internals/protocol.md that code, tests or other docs cite must exist.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
@@ -28,13 +27,13 @@ function sources(): string[] {
   );
 }
 
-it("knows its sections, the rules of Raft and all invariants", () => {
+it("defines its sections, the Raft rules and all invariants", () => {
   for (const name of ["§1", "§11", "§C4", "§6.8", "R1", "R9", "I1", "I23"]) {
     expect(sections).toContain(name);
   }
 });
 
-it("has everything that is cited of it", () => {
+it("contains everything that other files cite", () => {
   const missing = sources().flatMap((name) => {
     const text = readFileSync(name, "utf8");
     const cited = [...text.matchAll(/\b[RI]\d{1,2}\b(?=[),:;. ])/g)].map(([rule]) => rule);
@@ -46,7 +45,7 @@ it("has everything that is cited of it", () => {
   expect(missing).toEqual([]);
 });
 
-it("links to decisions that exist, as does everything else that names one", () => {
+it("has only valid ADR links, as do all other files", () => {
   const numbers = new Set(
     readdirSync("docs/internals/adr").map((name) => Number(name.slice(0, 4))),
   );

@@ -1,5 +1,5 @@
-// Each cell of the table "What fails" in docs/operations/multi-region.md is checked by a script in
-// the simulated world, which names the cell by its words: neither can change without the other.
+// Each cell of the table "What fails" in docs/operations/multi-region.md has a simulation that
+// quotes it, so neither can change without the other.
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { plays } from "../../jepsen-like/scenarios/directed/what-fails.js";

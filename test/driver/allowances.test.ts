@@ -1,5 +1,4 @@
-// The memory that shards may fill while some process is short of it: the least of all who have a
-// replica.
+// Shard memory allowances under memory pressure: the minimum across all replicas.
 import { expect, it } from "vitest";
 import { Allowances } from "../../src/compat/allowances.js";
 import { incarnation, nodeId } from "../../src/model/ids.js";
@@ -10,7 +9,7 @@ const replicas = ["n1", "n2", "n3"].map((id) => ({
 }));
 const pair = replicas.slice(0, 2);
 
-it("are the least of this process and of every peer with a copy", () => {
+it("uses the minimum of this process and every peer with a replica", () => {
   const allowances = new Allowances();
   expect([allowances.areShort, allowances.of(replicas)]).toEqual([false, 1]);
   allowances.learn(nodeId("n2"), 0.5);
@@ -26,7 +25,7 @@ it("are the least of this process and of every peer with a copy", () => {
   ]);
 });
 
-it("are whole again once nobody is short", () => {
+it("restores full allowances once no node is short of memory", () => {
   const allowances = new Allowances();
   allowances.own = 0.9;
   allowances.learn(nodeId("n2"), 0.5);

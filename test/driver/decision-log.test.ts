@@ -1,4 +1,4 @@
-// The log of a cluster: one line a decision, and one for what happens to many shards at once.
+// Cluster logging: one line per decision, and one for an event that affects many shards.
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { type Instant, instant } from "../../src/base/time.js";
@@ -21,8 +21,8 @@ function keeping() {
   return { lines, debug: at("debug"), info: at("info"), warn: at("warn"), error: at("error") };
 }
 
-describe("what a leader decides", () => {
-  it("is one line each, with the shards of a failover together", () => {
+describe("leader decisions", () => {
+  it("are logged one per line, with a failover's shards grouped", () => {
     const machine = new Machine().bootstrap();
     const before = machine.state;
     machine.state = {
@@ -62,7 +62,7 @@ describe("what a leader decides", () => {
 });
 
 describe("an outage", () => {
-  it("is told by each node that it silences, once, and so is its end", () => {
+  it("is logged once by each affected node, as is its end", () => {
     const machine = threeNodes().serve(0, "n2").serve(2, "n2");
     const primary = machine.member("n2");
     const log = keeping();
@@ -105,8 +105,8 @@ describe("an outage", () => {
   });
 });
 
-describe("what happens to many shards at once", () => {
-  it("is one line for all that is alike", () => {
+describe("an event on many shards", () => {
+  it("is logged in one line per kind", () => {
     const log = keeping();
     const events = new ShardEvents(log);
     const at = (milliseconds: number): Instant => milliseconds as unknown as Instant;
@@ -123,7 +123,7 @@ describe("what happens to many shards at once", () => {
     expect(log.lines[1]).toMatchObject({ fields: { keys: 5, shards: "7-8", shardCount: 2 } });
   });
 
-  it("names ids as ranges whatever their order", () => {
+  it("lists ids as ranges regardless of order", () => {
     expect(idRanges([9, 3, 4, 5, 4, 1])).toBe("1,3-5,9");
     expect(idRanges([])).toBe("");
   });

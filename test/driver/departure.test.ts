@@ -1,4 +1,4 @@
-// A planned end: what a node still waits for, and to whom it hands the control plane.
+// Graceful shutdown: what a node waits for, and to which voter it transfers leadership.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { depart } from "../../src/driver/departure.js";
@@ -61,7 +61,7 @@ function leaving() {
   return { world, step };
 }
 
-it("waits until a primary that stays does without its copy", () => {
+it("waits until a remaining primary drops its replica from the in-sync set", () => {
   const { world, step } = leaving();
   step();
   expect(world.isGone).toBe(false);
@@ -70,7 +70,7 @@ it("waits until a primary that stays does without its copy", () => {
   expect(world.isGone).toBe(true);
 });
 
-it("waits longer with a shard's last copy, while another node can take it", () => {
+it("waits longer with a shard's last replica, while another node can take it", () => {
   const only = { primary: member("n1"), inSync: [member("n1")] };
   const { world, step } = leaving();
   world.shard = only;
@@ -83,7 +83,7 @@ it("waits longer with a shard's last copy, while another node can take it", () =
   expect(world.isGone).toBe(true);
 });
 
-it("gives its vote to another node first, if the rest would be no majority", () => {
+it("transfers its vote first if the remaining voters would lack a quorum", () => {
   const { world, step } = leaving();
   world.shard = { primary: member("n2"), inSync: [member("n2")] };
   world.states = { n2: "ACTIVE", n3: "FENCED", n4: "ACTIVE" };
@@ -94,7 +94,7 @@ it("gives its vote to another node first, if the rest would be no majority", () 
   expect(world.isGone).toBe(true);
 });
 
-it("waits for the end of a change of voters", () => {
+it("waits for a membership change to finish", () => {
   const { world, step } = leaving();
   world.shard = { primary: member("n2"), inSync: [member("n2")] };
   world.states = { n2: "ACTIVE", n3: "ACTIVE" };
@@ -106,7 +106,7 @@ it("waits for the end of a change of voters", () => {
   expect(world.isGone).toBe(true);
 });
 
-it("ends only once the log says that it comes back, also when all others leave", () => {
+it("exits only after its planned return is logged, even if all nodes stop", () => {
   const { world, step } = leaving();
   world.shard = { primary: member("n2"), inSync: [member("n2")] };
   world.states = { n1: "ACTIVE", n2: "DRAINING" };
@@ -128,7 +128,7 @@ it("announces nothing without a leader, or alone", () => {
   }
 });
 
-it("does not wait for ever with a last copy", () => {
+it("times out while holding a shard's last replica", () => {
   const { world, step } = leaving();
   world.shard = { primary: member("n1"), inSync: [member("n1")] };
   world.now = 5000;
@@ -143,7 +143,7 @@ it("does not wait for a primary that leaves as well", () => {
   expect(world.isGone).toBe(true);
 });
 
-it("hands the control plane to the voter with most of the log, once nobody misses its copies", () => {
+it("transfers leadership to the most up-to-date voter once its replicas are not needed", () => {
   const { world, step } = leaving();
   world.role = "leader";
   world.peers = [
@@ -164,7 +164,7 @@ it("hands the control plane to the voter with most of the log, once nobody misse
   expect(world.isGone).toBe(true);
 });
 
-it("ends at its deadline, whoever still misses it", () => {
+it("exits at its deadline even if it is still needed", () => {
   const { world, step } = leaving();
   world.now = 999;
   step();

@@ -1,4 +1,5 @@
-// Two processes of one name: how a node receives the second, and when the leader lets it register.
+// Two processes with the same node id: when peers accept the second, and when the leader lets it
+// register.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import type { Register } from "../../src/control/commands/command.js";
@@ -104,7 +105,7 @@ function nodeOne({ mayLive = true } = {}) {
   };
 }
 
-it("receives every process whose name nobody else has, and learns where it is", () => {
+it("accepts a process with an unused id and learns its address", () => {
   const node = nodeOne();
   expect(node.receives(second)).toBe("welcome");
   expect(node.arrivals).toEqual(["n2 elsewn2:7401"]);
@@ -119,7 +120,7 @@ it("refuses a second process once the first has answered that it has a lease", (
   expect(node.arrivals).toEqual([]);
 });
 
-it("refuses nobody for a process that lives but may not be the node", () => {
+it("does not refuse a process because of a live one that may not own the id", () => {
   const node = nodeOne();
   for (let i = 0; i < 20; i++) {
     expect(node.receives(second, first)).toBe("later");
@@ -128,7 +129,7 @@ it("refuses nobody for a process that lives but may not be the node", () => {
   }
 });
 
-it("gives the name away once the other process has been silent for a lease, not before", () => {
+it("releases the id only after the other process has been silent for a lease", () => {
   const node = nodeOne();
   expect(node.receives(second, first)).toBe("later");
   node.pass(1000);
@@ -139,7 +140,7 @@ it("gives the name away once the other process has been silent for a lease, not 
   expect(node.receives(second, first)).toBe("welcome");
 });
 
-it("takes nobody for dead whom it has not asked", () => {
+it("does not consider a process dead without probing it", () => {
   const node = nodeOne();
   const living = { process: "first", address: "n2:7401", holdsLease: false };
   expect(node.receives(second, first)).toBe("later");
@@ -153,7 +154,7 @@ it("takes nobody for dead whom it has not asked", () => {
   expect(node.receives(second, first)).toBe("later");
 });
 
-it("claims its name while it has a lease, and leaves it to its successor once it stops", () => {
+it("claims its id while it has a lease, and yields it on shutdown", () => {
   const node = nodeOne();
   const without = node.says();
   node.hasLease();
@@ -162,11 +163,11 @@ it("claims its name while it has a lease, and leaves it to its successor once it
   expect(node.says()).toEqual(without);
 });
 
-it("receives the registered process at once, whoever came before it", () => {
+it("accepts the registered process immediately, whichever connected first", () => {
   expect(nodeOne().receives(first, second)).toBe("welcome");
 });
 
-it("ends with both addresses when another process is the node, but not while it has a lease", () => {
+it("exits naming both addresses if another process owns the id, unless it has a lease", () => {
   const node = nodeOne();
   node.isReceived(n2, { refusal: "duplicate node id: n1 is already running at tn2:7401" });
   expect(node.reasons).toEqual([
@@ -178,7 +179,7 @@ it("ends with both addresses when another process is the node, but not while it 
   expect(node.reasons).toHaveLength(1);
 });
 
-it("takes no part in Raft while a peer looks for another process of its name", () => {
+it("stays out of Raft while a peer probes for another process with its id", () => {
   const node = nodeOne();
   expect(node.namesakes.isSuspected).toBe(false);
   node.isReceived(n2, "later");
@@ -187,7 +188,7 @@ it("takes no part in Raft while a peer looks for another process of its name", (
   expect(node.namesakes.isSuspected).toBe(false);
 });
 
-it("lets nobody register in the place of a process that may live", () => {
+it("rejects a registration that would replace a possibly live process", () => {
   const node = nodeOne();
   expect(node.register({})).toMatchObject({ ok: false, code: "CONFLICT" });
   expect(node.register({ bootId: "first/1" })).toBeUndefined();
@@ -196,7 +197,7 @@ it("lets nobody register in the place of a process that may live", () => {
   expect(nodeOne({ mayLive: false }).register({})).toBeUndefined();
 });
 
-it("waits for no lease when the new process answers where this node had reached the old one", () => {
+it("skips the lease wait if the new process responds at the old one's address", () => {
   const node = nodeOne();
   node.reaches("first", "n2:7401");
   expect(node.register({})).toMatchObject({ code: "CONFLICT" });
@@ -205,7 +206,7 @@ it("waits for no lease when the new process answers where this node had reached 
   expect(node.register({ storeId: "another" as StoreId })).toMatchObject({ code: "CONFLICT" });
 });
 
-it("waits where a copied file names the new one's address: the old one was reached elsewhere", () => {
+it("waits if a copied file names the new address but the old process was elsewhere", () => {
   const node = nodeOne();
   node.reaches("first", "by-its-voters:1");
   node.reaches("second", "n2:7401");

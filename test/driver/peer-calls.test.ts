@@ -1,4 +1,4 @@
-// Calls between peers: one answer each, none for another process's question, an end in any case.
+// Peer RPCs get at most one response, never one meant for another process, and always terminate.
 import { execFileSync } from "node:child_process";
 import { expect, it } from "vitest";
 import { DecodeError } from "../../src/base/binary.js";
@@ -69,7 +69,7 @@ function payloadOf(sent: Sent | undefined): Uint8Array {
   return sent.message.payload;
 }
 
-it("answers a question once", () => {
+it("responds to a call once", () => {
   const requester = processOf(idOf("a"));
   const server = echo(idOf("b"));
   requester.ask("hello");
@@ -81,7 +81,7 @@ it("answers a question once", () => {
   expect(requester.outcomes).toEqual([{ kind: "answered", answer: "hello" }]);
 });
 
-it("does not take the answer to an earlier process's question for its own (I15)", () => {
+it("ignores a response to a previous incarnation's call (I15)", () => {
   const before = processOf(idOf("a1"));
   const restarted = processOf(idOf("c7"));
   const server = echo(idOf("b"));
@@ -94,7 +94,7 @@ it("does not take the answer to an earlier process's question for its own (I15)"
   expect(restarted.outcomes).toEqual([{ kind: "timed-out" }]);
 });
 
-it("takes an answer only from whom it asked", () => {
+it("accepts a response only from the called peer", () => {
   const requester = processOf(idOf("a"));
   const server = echo(idOf("b"));
   requester.ask("hello");
@@ -103,13 +103,13 @@ it("takes an answer only from whom it asked", () => {
   expect(requester.outcomes).toEqual([]);
 });
 
-it("says at once that a question was not sent", () => {
+it("fails immediately if a call was not sent", () => {
   const requester = processOf(idOf("a"), false);
   requester.ask("hello");
   expect(requester.outcomes).toEqual([{ kind: "unsent" }]);
 });
 
-it("ends a call whose answer does not decode, and reports it", () => {
+it("fails and reports a call whose response does not decode", () => {
   const requester = processOf(idOf("a"));
   const server = echo(idOf("b"));
   requester.ask("hello", () => {
@@ -120,7 +120,7 @@ it("ends a call whose answer does not decode, and reports it", () => {
   expect(requester.outcomes).toEqual([{ kind: "timed-out" }]);
 });
 
-it("hands an answer that comes too late to whom it concerns, once", () => {
+it("passes a late response to its handler once", () => {
   const requester = processOf(idOf("a"));
   const server = echo(idOf("b"));
   const [late, outcomes]: [string[], string[]] = [[], []];
@@ -176,7 +176,7 @@ it("reports a large call whose parts cannot be sent", () => {
   expect(requester.resent).toHaveLength(1);
 });
 
-it("promotes at most 400 bytes per finished call, also after a cold burst", () => {
+it("promotes at most 400 bytes per finished call, even after a cold burst", () => {
   const args = ["--import", "tsx", "test/driver/promoted-bytes.ts"];
   const printed = execFileSync(process.execPath, args, { cwd: home, encoding: "utf8" });
   expect(Number.parseInt(printed, 10)).toBeLessThanOrEqual(400);

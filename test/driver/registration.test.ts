@@ -1,4 +1,4 @@
-// A node that was removed from the cluster permanently.
+// A node that was permanently removed from the cluster.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import type { NodeOptions } from "../../src/driver/node-options.js";
@@ -9,7 +9,7 @@ import { threeNodes } from "../control/machine.js";
 
 const transport = { successor: () => undefined };
 
-it("ends only once it no longer votes: a quorum may need it until another one does", () => {
+it("exits only after it stops being a voter, since a quorum may need it", () => {
   const cluster = threeNodes();
   cluster.must(cluster.setState("n1", "GONE"));
   const record = cluster.state.nodes.get(cluster.member("n1").node);
@@ -34,7 +34,7 @@ it("ends only once it no longer votes: a quorum may need it until another one do
   expect(reasons).toEqual([expect.stringContaining("removed from the cluster")]);
 });
 
-it("does not end because a registration from before it was removed is refused", () => {
+it("does not exit when a registration from before its removal is refused", () => {
   const cluster = threeNodes();
   const record = cluster.state.nodes.get(cluster.member("n1").node);
   const reasons: string[] = [];
@@ -72,7 +72,7 @@ it("does not end because a registration from before it was removed is refused", 
   expect(reasons).toEqual(["n1 was removed"]);
 });
 
-it("asks seldom while a registration that stands in the log does not arrive", () => {
+it("retries rarely while its logged registration has not arrived", () => {
   const cluster = threeNodes();
   let now = 0;
   let asked = 0;
@@ -100,8 +100,8 @@ it("asks seldom while a registration that stands in the log does not arrive", ()
 
 it.each([
   ["after", true],
-  ["before it hears that", false],
-])("does not end when it is started again %s it was removed, while it votes", (_, hasContact) => {
+  ["before it learns of", false],
+])("does not exit while it is a voter, if restarted %s its removal", (_, hasContact) => {
   const cluster = threeNodes();
   if (hasContact) cluster.must(cluster.setState("n1", "GONE"));
   const reasons: string[] = [];
@@ -128,7 +128,7 @@ it.each([
   expect(reasons).toEqual(["n1 was removed"]);
 });
 
-it("ends when a new cluster took the place of its own, unless that has a leader", () => {
+it("exits when a new cluster has replaced its own, unless its own has a leader", () => {
   const cluster = threeNodes();
   const record = cluster.state.nodes.get(cluster.member("n1").node);
   const reasons: string[] = [];

@@ -1,4 +1,4 @@
-// What the others keep of a node that was removed from the cluster, in the simulated world.
+// State that peers retain for a removed node, in the simulator.
 import { expect, it, onTestFinished, vi } from "vitest";
 import { missingForLiveness } from "../../jepsen-like/invariants/liveness.js";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
@@ -7,7 +7,7 @@ import { after } from "../../src/base/time.js";
 import { PairFrames } from "../../src/driver/shard/pair-frames.js";
 import { Contacts } from "../../src/replication/contacts.js";
 
-it("keeps no ledger for a dead node that was removed, and waits for no answer of it", () => {
+it("drops a removed node's ledger and awaits no acknowledgement from it", () => {
   const knobs = { ...directedKnobs(5), shards: 6 };
   const cluster = new SimCluster({ seed: 5, knobs, isInsync: () => false });
   cluster.network.calm = true;

@@ -1,5 +1,5 @@
-// `npm run fuzz:doors -- --minutes 60 --seed 1`: malformed requests to the listeners of a secure
-// node. Ends with 1 if the node ends or stops serving, or takes more and more memory.
+// `npm run fuzz:doors -- --minutes 60 --seed 1`: fuzzes a secured node's listeners without
+// credentials. Exits with 1 if the node crashes, stops serving or leaks memory.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";

@@ -1,5 +1,4 @@
-// Applications that a bundler has put into one file use the client as others do: each bundler, both
-// module systems, both packages.
+// The client works in bundled applications: each bundler, both module systems, both packages.
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";

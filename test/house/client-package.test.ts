@@ -1,5 +1,5 @@
-// The light package is one file with everything inside: it runs where no other package is
-// installed, and `import` and `require` get the same classes.
+// The client package is self-contained: it needs no other package, and `import` and `require` get
+// the same classes.
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -33,7 +33,7 @@ it("needs no other package", () => {
   expect(readFileSync(join(installed, "index.d.ts"), "utf8")).not.toMatch(/from '[^.]/);
 });
 
-it("knows the errors of a second copy of the client", () => {
+it("recognizes errors from a second copy of the client", () => {
   const program = `
     import { createRequire } from "node:module";
     import { CacheError, connect } from "${home}/dist/src/sdk/index.js";
@@ -48,7 +48,7 @@ it("knows the errors of a second copy of the client", () => {
   expect(run(process.execPath, ["copies.mjs"], folder)).toBe("true true true true true false");
 });
 
-it("has types for compilers that do not know its exports", () => {
+it("has types for compilers that do not support package exports", () => {
   const modules = ["", "/testing", "/keyv", "/next", "/session", "/limit", "/fetch"];
   modules.push("/kysely", "/prisma");
   const lines = modules.map((path, at) => `import * as m${at} from "holdfast-client${path}";`);
@@ -63,7 +63,7 @@ it("has types for compilers that do not know its exports", () => {
   expect(run(process.execPath, args, folder)).toBe("");
 });
 
-it("has a client for edge functions that is small and needs nothing", () => {
+it("has a small, dependency-free client for edge functions", () => {
   const code = readFileSync(join(installed, "fetch.js"), "utf8");
   expect(code.length).toBeLessThan(16_000);
   expect(code).not.toMatch(/\bimport\b|\brequire\(|\bprocess\.|\bBuffer\b/);

@@ -1,5 +1,5 @@
-// scripts/prepare.mjs builds dist/ whole or not at all: fresh it does nothing, two at once agree,
-// and a kill at any moment leaves a tree that the next run repairs.
+// scripts/prepare.mjs builds dist/ atomically: it skips an up-to-date build, tolerates concurrent
+// runs, and recovers from being killed at any point.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, watch } from "node:fs";
@@ -104,7 +104,7 @@ it("keeps the old dist when it is killed in the middle, and cleans up on the nex
   expect(beside(tree)).toEqual([]);
 });
 
-it("removes what a kill between the two renames left, and puts dist back", () => {
+it("restores dist and cleans up after a kill between the two renames", () => {
   using tree = makeTree();
   // A process id that no kernel gives out, so that the run it names is surely dead.
   tree.write({ "dist.old-99999999-00ff/a.js": "", "dist.tmp-99999999-00ff/a.js": "" });

@@ -1,5 +1,5 @@
-// scripts/proto.mjs makes src/gen, notices when what is committed is stale, and 64-bit fields come
-// out as plain, checked numbers.
+// scripts/proto.mjs generates src/gen, detects stale output, and maps 64-bit fields to
+// range-checked numbers.
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -33,7 +33,7 @@ function generate(tree: Scratch, ...flags: string[]): ReturnType<Scratch["node"]
   return tree.node(join(home, "scripts/proto.mjs"), "--root", tree.root, ...flags);
 }
 
-it("fails the check before, and after any change of, what is generated", async () => {
+it("fails the check if generated code is missing or modified", async () => {
   using tree = makeScratch();
   tree.write({ "proto/demo/v1/demo.proto": counter });
   expect(generate(tree, "--check")).toMatchObject({ status: 1 });
@@ -78,7 +78,7 @@ it("refuses numbers that are not safe integers, in both directions", () => {
   expect(() => Reader.create(new Uint8Array(11).fill(0xff)).uint64()).toThrow();
 });
 
-it("leaves the host's protobufjs with its Long", () => {
+it("does not disable Long in the application's protobufjs", () => {
   const read = protobuf.Reader.create(protobuf.Writer.create().uint64(7).finish()).uint64();
   expect(read).toMatchObject({ low: 7, high: 0 });
 });

@@ -110,7 +110,7 @@ describe("the layer rules", () => {
     "cli/cachectl.ts": 'import { a } from "../src/sdk/index.js";\nimport "commander";\nvoid a;\n',
   };
 
-  it("find every arrow that points up or sideways, and no other", () => {
+  it("find exactly the upward and sideways imports", () => {
     using tree = makeScratch();
     tree.write({ ...sound, ...Object.fromEntries(Object.values(broken)) });
     const run = tree.node(join(home, "scripts/layers.mjs"), "--root", tree.root);

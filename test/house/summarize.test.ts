@@ -1,4 +1,4 @@
-// The last line of continuous integration: no failure may get lost on the way to it.
+// The CI summary must report every failure.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
@@ -53,7 +53,7 @@ it("has every job of .ci/run in the workflow", () => {
   expect(read(".github/workflows/ci.yml")).toContain(`job: [${jobs?.join(", ")}]`);
 });
 
-it("forgives a file that passes at its second run, and names it", () => {
+it("accepts and reports a file that passes on its second run", () => {
   expect(summary([], { short, long, "long-again": { b: ["passed", "passed"] } })).toBe(
     "needed a second run: b\n4 passed, 0 failed, exit 0",
   );

@@ -1,5 +1,5 @@
-// Requests that a careless or hostile client may send to any node: each gets a clear refusal, by
-// code and trailer, also through a node that only forwards; and every node serves on as it did.
+// Invalid requests get a clear error code and trailer from any node, including a forwarding one,
+// and every node keeps serving.
 import { connect } from "node:net";
 import { status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -78,7 +78,7 @@ describe("a bad data request at any node", () => {
     for (const wire of wires) expectRefusal(await send(wire), code, grpc);
   });
 
-  it("is refused by the namespace's own limits, at the owner, whoever forwards", async () => {
+  it("is checked against the namespace's limits on the owner, via any node", async () => {
     const config = { max_item_bytes: "1kb", max_bytes: "1mb" };
     const client = cluster.client.admin;
     const { index } = await client.createNamespace("small", config);
@@ -92,7 +92,7 @@ describe("a bad data request at any node", () => {
     }
   });
 
-  it("spoils nothing but its own part of a batch", async () => {
+  it("fails only its own part of a batch", async () => {
     const good = { ...item, key: Buffer.from("good"), value: Buffer.from("v") };
     const bad = [
       { ...good, key: long },
@@ -113,7 +113,7 @@ describe("a bad data request at any node", () => {
 });
 
 describe("a budget beyond the nodes' memory", () => {
-  it("is refused at creation, at a change, and in sum; what was, stays", async () => {
+  it("is refused on create, on update and in total, without changing anything", async () => {
     for (const wire of wires) {
       const huge = { name: "huge", config: { max_bytes: "100gb" } };
       const refusal = await wire.refused(admin.createNamespace, huge);
@@ -137,7 +137,7 @@ describe("a budget beyond the nodes' memory", () => {
     expect(config.maxBytes).toBe(128 * 1024 * 1024);
   });
 
-  it("comes out of cachectl as one line and exit 1", async () => {
+  it("makes cachectl print one line and exit with 1", async () => {
     const args = [...cluster.ctl, "namespace", "create", "huge", "max_bytes=100gb"];
     const { code, out, err } = await cachectl(args);
     expect({ code, out }).toEqual({ code: 1, out: "" });
@@ -165,7 +165,7 @@ function noise(length: number): Buffer {
   return Buffer.from(bytes);
 }
 
-describe("bytes that are no request", () => {
+describe("malformed bytes", () => {
   it("are refused where a message does not decode, in every service", async () => {
     const methods = ["CacheService/Get", "CacheService/Batch", "AdminService/CreateNamespace"];
     const more = ["TopologyService/GetTopology", "CacheService/Invalidate"];
@@ -189,7 +189,7 @@ describe("bytes that are no request", () => {
     expect(oversized).toMatchObject({ code: "ITEM_TOO_LARGE", status: status.INVALID_ARGUMENT });
   });
 
-  it("harm nobody on the gRPC and HTTP ports", async () => {
+  it("are harmless on the gRPC and HTTP ports", async () => {
     const preface = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
     const pieces = [
       Buffer.from("GET / HTTP/1.1\r\nHost: x\r\n\r\n"),
@@ -207,7 +207,7 @@ describe("bytes that are no request", () => {
     }
   });
 
-  it("harm nobody on the stream between nodes, by whomever they claim to be sent", async () => {
+  it("are harmless on the peer stream, whatever sender they claim", async () => {
     const method = rawMethod(peerServiceDefinition.exchange.path);
     for (const bytes of [noise(40), Buffer.alloc(0), Buffer.from([0x12, 0x00])]) {
       const refusal = await wires[2]?.attempt(method, bytes, 1000);
@@ -215,7 +215,7 @@ describe("bytes that are no request", () => {
     }
   });
 
-  it("leave every node as it was", async () => {
+  it("leave every node unchanged", async () => {
     await expectUnharmed();
   });
 });

@@ -5,7 +5,7 @@ import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
 
 it.skipIf(noBrowser !== undefined)(
-  "shows real requests, tells of a killed node, and explains the failover",
+  "shows real requests, reports a killed node and explains the failover",
   async () => {
     await using cluster = await RealCluster.start({ flags: ["--shards", "16"] });
     const items = cluster.client.namespace("default");

@@ -1,5 +1,5 @@
-// A log file of a stopped node that lost its end or had a bit turned: the node refuses to start
-// with one clear line, the cluster goes on without it, and a new store in its place is no danger.
+// A stopped node's Raft log is truncated or has a flipped bit: the node refuses to start with a
+// clear message, the cluster continues, and replacing the store is safe.
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -71,14 +71,14 @@ describe("a damaged log", () => {
     expect(whole.length).toBeGreaterThan(1000);
   });
 
-  it("that lost its end keeps the node from starting; the cluster goes on", async () => {
+  it("that is truncated stops the node from starting, but not the cluster", async () => {
     for (const share of [0, 0.5, 0.95]) {
       await expectRefusesToStart(whole.subarray(0, Math.floor(whole.length * share)));
     }
     await expectOthersServe();
   });
 
-  it("with one bit turned keeps the node from starting; the cluster goes on", async () => {
+  it("with a flipped bit stops the node from starting, but not the cluster", async () => {
     for (const share of [0.02, 0.5, 0.98]) {
       const bytes = Buffer.from(whole);
       const at = Math.floor(bytes.length * share);
@@ -88,13 +88,13 @@ describe("a damaged log", () => {
     await expectOthersServe();
   });
 
-  it("is no trouble any more when it is as it was", async () => {
+  it("works again once it is restored", async () => {
     cluster().restart(victim);
     await cluster().untilWhole();
     await expectOthersServe();
   });
 
-  it("moved away, its node is given a new store, which serves but never votes", async () => {
+  it("can be replaced by a new store, which serves but does not vote", async () => {
     // Otherwise the leader gives the node a new vote in place of the old one.
     await cluster().client.admin.setCluster({ auto_voters: "off" });
     cluster().signal(victim, "SIGKILL");
@@ -122,7 +122,7 @@ describe("a damaged log", () => {
     );
   });
 
-  it("does not let the new store make a majority", async () => {
+  it("does not count the new store towards a quorum", async () => {
     const { leader } = await cluster().untilWhole();
     const other = ["n1", "n3"].find((id) => id !== leader) ?? "";
     cluster().signal(other, "SIGKILL");
@@ -140,7 +140,7 @@ describe("a damaged log", () => {
     await expectOthersServe();
   });
 
-  it("lets the new store vote once the leader has logged that", async () => {
+  it("lets the new store vote once the leader has logged the change", async () => {
     await cluster().client.admin.setCluster({ auto_voters: "on" });
     await eventually(async () => {
       const { leader, nodes } = await cluster().untilWhole();

@@ -65,8 +65,8 @@ async function afterAnotherLeads<T>(send: (wire: Wire) => Promise<T>): Promise<T
 
 const change = ({ index, id }: cache.v1.AdminChange) => ({ index, id });
 
-describe("an admin request that is sent again", () => {
-  it("makes one namespace, at two nodes at once and after a change of leader", async () => {
+describe("a retried admin request", () => {
+  it("creates one namespace, across two nodes and a leader change", async () => {
     const { appliedIndex: basisIndex } = await cluster.client.admin.status();
     const config = { eviction: "lfu", max_bytes: "4mb" };
     const request = { name: "once", config, requestId: "create-once", basisIndex };
@@ -85,7 +85,7 @@ describe("an admin request that is sent again", () => {
     expect(refusal.code).toBe("NAMESPACE_EXISTS");
   });
 
-  it("flushes once, and answers the late one with the first outcome", async () => {
+  it("flushes once and returns the first outcome to the retry", async () => {
     const { appliedIndex: basisIndex } = await cluster.client.admin.status();
     const request = { name: "default", requestId: "flush-once", basisIndex };
     const send = (wire: Wire) => wire.call(admin.flushNamespace, request, callMs);
@@ -97,7 +97,7 @@ describe("an admin request that is sent again", () => {
     expect(after).toBe(generation + 1);
   });
 
-  it("hands a shard over once, however often it is asked to", async () => {
+  it("hands a shard over only once", async () => {
     await cluster.untilWhole();
     const [before] = await cluster.client.admin.shards([5]);
     const { appliedIndex: basisIndex } = await cluster.client.admin.status();
@@ -133,8 +133,8 @@ async function pickVictim(leaderWanted: boolean): Promise<string> {
   return (leaderWanted ? leading?.id : undefined) ?? most[0]?.id ?? "";
 }
 
-describe("an increment that is sent again", () => {
-  it("returns its first outcome, also after kill -9 of the primary that applied it", async () => {
+describe("a retried increment", () => {
+  it("returns its first outcome, even after kill -9 of the primary that applied it", async () => {
     for (const round of ["first", "second"]) {
       const victim = await pickVictim(round === "second");
       const key = await keyLedBy(victim, round);

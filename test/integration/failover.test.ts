@@ -1,5 +1,5 @@
-// kill -9 of a node under load, as an operator would see it: nothing acknowledged is lost, the
-// history explains it, and the node comes back into its own.
+// kill -9 of a node under load: no acknowledged write is lost, the history explains the failover,
+// and the node rejoins.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -161,7 +161,7 @@ function writeTrace(): string {
 }
 
 describe("kill -9 during a replay", () => {
-  it("goes on with the trace, and no request fails for good", async () => {
+  it("continues the trace, and no request fails permanently", async () => {
     const file = writeTrace();
     await giveShards((await pick("follower")).id, 4);
     const victim = await pick("follower");

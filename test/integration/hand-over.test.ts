@@ -1,5 +1,5 @@
-// SIGTERM of a node under load is a planned hand-over: no client sees an error, nothing is lost,
-// the starter says how to start the node again, and that heals the cluster.
+// SIGTERM under load causes a planned handover: no client errors and no loss. The launcher prints
+// the restart command, which heals the cluster.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { text } from "../../src/sdk/index.js";
 import { endOf } from "../built-programs.js";
@@ -76,7 +76,7 @@ describe("SIGTERM under load", () => {
     await terminateUnderLoad(leader ?? "");
   });
 
-  it("of the starter's group ends every node", async () => {
+  it("of the launcher's process group stops every node", async () => {
     process.kill(-(cluster.starter.child.pid ?? 0), "SIGINT");
     expect(await endOf(cluster.starter)).toBe(0);
   });

@@ -1,5 +1,5 @@
-// A load that keeps a ledger: what was acknowledged of every key and what may have happened, so
-// that after any number of faults each key can be held against it.
+// A load that records each key's acknowledged and indeterminate writes, so that every key can be
+// verified after faults.
 import { Outcomes, persist } from "../../cli/load/persistent.js";
 import { CacheError, type CallOptions, type NamespaceClient } from "../../src/sdk/index.js";
 

@@ -1,4 +1,4 @@
-// Locks and limits in a real cluster whose nodes die: what an application's database sees of them.
+// Locks and rate limits in a real cluster with node failures, as seen by an application's database.
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { Redis } from "ioredis";
@@ -31,7 +31,7 @@ it("runs the guide's Redis example, keeps its lock through FLUSHALL, and reuses 
   expect(await lock("RENEW", key, owner, "1h")).toBe(fence);
 });
 
-it("holds locks through the death of their primary, and no late write gets through", async () => {
+it("keeps locks through a primary crash and fences late writes", async () => {
   const { client, endpoints } = cluster();
   const { index } = await client.admin.createNamespace("locks", forLocks);
   await client.admin.waitEffective("locks", index, { timeoutMs: 20_000 });
@@ -69,7 +69,7 @@ it("holds locks through the death of their primary, and no late write gets throu
   for (const one of others) await one.close();
 });
 
-it("lets exactly as many events pass as the limit says, however many processes ask", async () => {
+it("enforces a rate limit exactly across processes", async () => {
   await cluster().untilWhole();
   const { endpoints } = cluster();
   const clients = await Promise.all([1, 2, 3].map(() => connect({ endpoints, shared: false })));

@@ -1,5 +1,5 @@
-// Two of three nodes stand still, or are dead: the last one refuses what it may not decide, in time
-// and by name, still tells what it sees, and with one more node everything heals.
+// Two of three nodes are paused or dead: the last one refuses writes promptly with a specific error
+// and still reports its status, and the cluster heals once quorum returns.
 import { afterEach, describe, expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
 import { adminServiceDefinition as admin, cacheServiceDefinition } from "../../src/gen/services.js";
@@ -124,7 +124,7 @@ async function begin(): Promise<{ survivor: string; others: [string, string] }> 
 }
 
 describe("one of three nodes", () => {
-  it("refuses writes while the others stand still, and all heals when they go on", async () => {
+  it("refuses writes while the others are paused, and recovers when they resume", async () => {
     const { survivor, others } = await begin();
     for (const other of others) cluster.signal(other, "SIGSTOP");
     await expectRefusals(survivor, "two stopped");
@@ -139,7 +139,7 @@ describe("one of three nodes", () => {
     for (const key of keys) expect(await items.get(key, { timeoutMs: 15_000 })).toBe("again");
   });
 
-  it("refuses writes while the others are dead, and all heals when they are started", async () => {
+  it("refuses writes while the others are dead, and recovers when they restart", async () => {
     const { survivor, others } = await begin();
     for (const other of others) cluster.signal(other, "SIGKILL");
     await expectRefusals(survivor, "two killed");

@@ -1,5 +1,5 @@
-// A control plane whose voters are lost permanently: a new cluster begins with its policies and
-// above its epochs, the old voters are unknown to it, and come back as new nodes.
+// Recovery from permanent quorum loss: the new cluster keeps the policies, starts at higher epochs,
+// and accepts the old voters only as new nodes.
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { text } from "../../src/sdk/index.js";
@@ -14,7 +14,7 @@ afterEach(async () => {
 });
 
 describe("raft recover", () => {
-  it("begins a new cluster of what one voter had, which old voters cannot rejoin", async () => {
+  it("creates a new cluster from one voter's state, which old voters cannot rejoin", async () => {
     cluster = await RealCluster.start();
     const { admin } = cluster.client;
     await admin.createNamespace("users", { max_bytes: "8mb", eviction: "lfu" });

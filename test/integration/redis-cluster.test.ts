@@ -1,5 +1,5 @@
-// Clients of Redis Cluster on real processes: what was answered is still there after the loss of a
-// node and after a restart of all, and steps stay whole.
+// Redis Cluster clients against real processes: acknowledged writes survive a node failure and a
+// full restart, and atomic operations stay atomic.
 import { setTimeout as delay } from "node:timers/promises";
 import { Cluster, Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -34,7 +34,7 @@ afterAll(async () => {
 });
 
 // First, while n2 still leads its share.
-it("serves those who wait in their order, after a failover and a hand-over", async () => {
+it("serves blocked clients in order after a failover and a handover", async () => {
   const proxyOf = (node: string) => new Redis(cluster.redisPort(node, "proxy"), "127.0.0.1");
   const shards = (await cluster.client.admin.shards()).map(({ record }) => record);
   const isAtN2 = (key: string): boolean => {
@@ -75,7 +75,7 @@ async function count(index: number): Promise<void> {
   for (const [error] of replies ?? []) if (error) throw error;
 }
 
-it("loses nothing that was answered when a node dies, and keeps steps whole", async () => {
+it("preserves acknowledged writes and atomicity when a node dies", async () => {
   const answered = new Map<number, number>();
   let isOver = false;
   const work = async (first: number): Promise<void> => {
@@ -105,7 +105,7 @@ it("loses nothing that was answered when a node dies, and keeps steps whole", as
   await cluster.untilWhole();
 });
 
-it("answers over one node's port for the keys of another that dies or restarts", async () => {
+it("proxies the keys of another node that dies or restarts", async () => {
   const redis = new Redis(cluster.redisPort("n1", "proxy"), "127.0.0.1");
   const view = new Redis(cluster.redisPort("n1", "cluster"), "127.0.0.1");
   /** How often each key was answered, and everything that went wrong. */
@@ -152,7 +152,7 @@ it("answers over one node's port for the keys of another that dies or restarts",
     expect(error).toMatch(/^(CLUSTERDOWN|INDETERMINATE|TIMEOUT|TRYAGAIN) /);
 });
 
-it("tells over any node's proxy port who follows what on the others", async () => {
+it("reports other nodes' subscriptions on any node's proxy port", async () => {
   const [one, other] = ["n1", "n2"].map((node) => new Redis(cluster.redisPort(node, "proxy")));
   if (one === undefined || other === undefined) throw new Error("no clients");
   const [follower, matcher] = [one.duplicate(), other.duplicate()];

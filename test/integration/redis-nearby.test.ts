@@ -1,5 +1,5 @@
-// Clients of Redis far from home: while every node at home stands still, each command that only
-// reads is answered by the copies of the client's own region. Transactions are not.
+// Redis clients outside the home region: while all home nodes are paused, local read replicas serve
+// every read-only command, but no transactions.
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { allItemCommands } from "../../src/redis/commands/item-commands.js";
@@ -53,13 +53,13 @@ afterAll(async () => {
 const ask = async (client: Redis, tag: string, [name = "", ...args]: readonly string[]) =>
   client.call(name, ...args.map((arg) => (/^[THSLZPX]$/.test(arg) ? `${tag}${arg}` : arg)));
 
-it("knows an example of every command on items that only reads", () => {
+it("has an example of every read-only data command", () => {
   const named = new Set(reads.map(([name = ""]) => name.toLowerCase()));
   const reading = allItemCommands.filter(({ writes }) => writes !== true);
   expect(reading.map(({ name }) => name).filter((name) => !named.has(name))).toEqual([]);
 });
 
-it("answers them near by while home stands still, and no transaction", async () => {
+it("serves reads, but no transaction, locally while the home region is paused", async () => {
   const writer = new Redis(cluster.redisPort("n1", "proxy"), "127.0.0.1");
   const expected = new Map<string, unknown>();
   for (const tag of tags) {

@@ -1,6 +1,6 @@
-// Three regions with two followers of every shard in each one abroad: values cross to a region
-// once, reads there are right after writes and deletes, and kill -9 of the follower that passed
-// them on leaves the other one right, too.
+// Three regions, with two read replicas per shard in each remote one: values cross to a region
+// once, reads there reflect writes and deletes, and one read replica stays correct when the
+// relaying one is killed.
 import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
@@ -135,7 +135,7 @@ it("has deleted a key everywhere when the receipt says so", async () => {
   await deleteAll();
 });
 
-it("answers getOrLoad locally for absences and stale values", async () => {
+it("serves negative entries and stale values to getOrLoad locally", async () => {
   const terms = { read_mode: "any", ttl_negative: "1h", ttl_grace: "1h" };
   await cluster.client.admin.createNamespace("bans", { ...terms, max_bytes: "4mb" });
   const [home, abroad] = clients.map((client) => client.namespace("bans", { codec: text }));
@@ -155,7 +155,7 @@ it("answers getOrLoad locally for absences and stale values", async () => {
   await eventually(async () => expect(await home?.get("stale")).toBe("new"));
 });
 
-it("goes on when the follower that passed the values on is killed", async () => {
+it("continues when the relaying read replica is killed", async () => {
   const writes = writeAll();
   cluster.signal("n3", "SIGKILL");
   await writes;

@@ -1,4 +1,4 @@
-// Nodes that leave permanently, voters among them: the remaining nodes take over their shards and
+// Permanent removal of nodes, including voters: the remaining nodes take over their shards and
 // votes.
 import { expect, it } from "vitest";
 import { text } from "../../src/sdk/index.js";
@@ -9,7 +9,7 @@ const cluster = clusterOfFile({ flags: ["--shards", "16"] });
 /** Milliseconds between two questions: each is work for a node that has shards to move. */
 const requestMs = 100;
 
-it("goes on when two of three voters are removed, one right after the other", async () => {
+it("stays available when two of three voters are removed in quick succession", async () => {
   const { admin } = cluster().client;
   const items = cluster().client.namespace("default", { codec: text });
   await items.set("kept", "here", { writeConcern: "insync" });

@@ -1,5 +1,5 @@
-// Any node takes any key: what is written through one is read through every other, whoever owns the
-// key, over the wire as well as with cachectl at a single endpoint.
+// Any node accepts any key: a write through one node is readable through all others, over gRPC and
+// with cachectl on a single endpoint.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Metadata } from "@grpc/grpc-js";
@@ -43,7 +43,7 @@ function tracedBy(node: string, trace: string): readonly object[] {
 }
 
 describe("any node", () => {
-  it("names the caller's trace in its log, and so does the owner", async () => {
+  it("logs the caller's trace id, as does the owner", async () => {
     const trace = "0af7651916cd43dd8448eb211c80319c";
     const headers = new Metadata();
     headers.set("traceparent", `00-${trace}-b7ad6b7169203331-01`);
@@ -70,7 +70,7 @@ describe("any node", () => {
     });
   });
 
-  it("takes any key, and the owner alone answers", async () => {
+  it("accepts any key, which only the owner serves", async () => {
     const owners = new Set<string>();
     for (const [number, name] of keys.entries()) {
       const [writer, reader, remover] = turn(number);
@@ -93,7 +93,7 @@ describe("any node", () => {
     expect([...owners].sort()).toEqual(ids);
   });
 
-  it("takes a batch of keys that it owns and keys that others own", async () => {
+  it("accepts a batch of local and remote keys", async () => {
     const items = keys.map((name) => ({
       set: { ...item(name), value: Buffer.from(`in-${name}`) },
     }));
@@ -110,7 +110,7 @@ describe("any node", () => {
     expect(await items2.getMany(keys)).toEqual(keys.map(() => undefined));
   });
 
-  it("serves cachectl, with one endpoint and whichever it is", async () => {
+  it("serves cachectl as its only endpoint", async () => {
     for (const [number, id] of ids.entries()) {
       const at = ["--endpoints", cluster.addressOf(id)];
       const next = ["--endpoints", cluster.addressOf(ids[(number + 1) % 3] ?? "")];

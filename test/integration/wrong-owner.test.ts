@@ -1,5 +1,5 @@
-// Two nodes that disagree about an owner, in the simulated world, where the moment can be chosen: a
-// request takes one hop and no second one, and what refuses it says who does serve the key.
+// Two simulated nodes disagree about a key's owner: a request is forwarded at most once, and the
+// refusal names the current owner.
 import { beforeEach, describe, expect, it } from "vitest";
 import { missingForLiveness } from "../../jepsen-like/invariants/liveness.js";
 import { planOf } from "../../jepsen-like/scenarios/plan.js";
@@ -158,7 +158,7 @@ beforeEach(() => {
   until("booted", bootMsMax, () => missingForLiveness(cluster) === undefined);
 });
 
-describe("a node whose map is behind", () => {
+describe("a node with a stale map", () => {
   it("forwards once, and passes on WRONG_OWNER with the new owner's record", () => {
     const { key, shard, from, to, behind } = disagree();
     const answer = responseOf(ask(behind, getOf(key), { mayForward: true, epoch: 0 }));
@@ -191,7 +191,7 @@ describe("a node whose map is behind", () => {
   });
 });
 
-describe("a node that was forwarded to", () => {
+describe("a node that receives a forwarded request", () => {
   it("refuses a second hop at once, reads and writes alike", () => {
     const { key, shard, from, to } = disagree();
     for (const request of [getOf(key), incrementOf(key)]) {

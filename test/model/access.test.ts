@@ -1,4 +1,4 @@
-// The rights of every role, as one table.
+// The permissions of every role, as one table.
 import { expect, it } from "vitest";
 import { type Action, changedGrants, denial } from "../../src/model/access.js";
 import { grantProblem, newUser, type Role, tokenIdOf } from "../../src/model/user.js";
@@ -19,7 +19,7 @@ it.each([
   ["writer", "see read write", "see read write"],
   ["operator", "see operate", "see operate"],
   ["admin", "see read write operate administer", "see read write operate administer"],
-] as const)("lets a %s do only its own", (role, withNamespace, withCluster) => {
+] as const)("grants a %s only its own permissions", (role, withNamespace, withCluster) => {
   expect(allowed(user([role, "*"]), "orders")).toBe(withNamespace);
   expect(allowed(user([role, "*"]))).toBe(withCluster);
   for (const namespaces of ["orders", "or*"]) {
@@ -29,7 +29,7 @@ it.each([
   }
 });
 
-it("lets a node work with nodes and see the cluster, and nothing else", () => {
+it("limits a node to peer calls and reading cluster state", () => {
   const node = { kind: "node" as const, name: "n1" as never };
   expect(allowed(node)).toBe("see peer");
   expect(allowed(node, "orders")).toBe("peer");
@@ -42,14 +42,14 @@ it("names the missing role", () => {
   expect(denial(user(), "operate")).toContain("the role operator on *");
 });
 
-it("keeps each grant once", () => {
+it("deduplicates grants", () => {
   const [a, b] = user(["reader", "a"], ["reader", "b"]).grants;
   if (!a || !b) throw new Error();
   expect(changedGrants([a], { add: [a, b, b], remove: [] })).toEqual([a, b]);
   expect(changedGrants([a, b], { add: [], remove: [{ ...a }] })).toEqual([b]);
 });
 
-it("tells patterns of namespaces and tokens from other text", () => {
+it("validates namespace patterns and tokens", () => {
   const problem = (namespaces: string) => grantProblem({ role: "reader", namespaces });
   for (const good of ["a", "team-*", "*"]) expect(problem(good)).toBeUndefined();
   for (const bad of ["", "a*b", "**", "a b"]) expect(problem(bad)).toContain("names no namespaces");

@@ -1,4 +1,4 @@
-// Every listener refuses the same arguments, with the same message.
+// Every protocol rejects the same arguments with the same messages.
 import { expect, it } from "vitest";
 import {
   countProblem,
@@ -28,7 +28,7 @@ it("names the argument, what was given and what is allowed", () => {
   expect(numberProblem("ttl", "5" as never, 1, 9)?.message).toContain('ttl is "5"; expected');
 });
 
-it("refuses text that was cut inside a character, wherever the half stands", () => {
+it("rejects an unpaired surrogate at any position", () => {
   for (const text of ["a\ud83d", "\ude00b", "\ude00\ud83d"]) {
     expect(textProblem("key", text)?.message).toContain("key is malformed text");
     expect(tagsProblem([text])?.message).toContain("a tag is malformed text");

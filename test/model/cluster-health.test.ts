@@ -1,4 +1,4 @@
-// What makes a cluster unhealthy: also that which a next failure would break.
+// What makes a cluster unhealthy, including an inability to survive the next failure.
 import { describe, expect, it } from "vitest";
 import { type HealthFacts, healthOf } from "../../src/model/cluster-health.js";
 
@@ -16,12 +16,12 @@ const whole: HealthFacts = {
 };
 const health = (changed: Partial<HealthFacts>) => healthOf({ ...whole, ...changed });
 
-it("is flawless when nothing is missing", () => {
+it("reports no problem when nothing is missing", () => {
   const summary = "8 of 8 shards serve";
   expect(health({})).toEqual({ isHealthy: true, isFlawless: true, summary, problems: [] });
 });
 
-it("says when a region alone has the copies, and when it goes on without the others", () => {
+it("reports when one region has all replicas, and when it runs without the others", () => {
   const refusing = health({ shards: { ...shards, refusing: 8 } });
   expect(refusing.isHealthy).toBe(false);
   expect(refusing.summary).toContain("8 of 8 shards reject deletes and in-sync writes");
@@ -30,7 +30,7 @@ it("says when a region alone has the copies, and when it goes on without the oth
   expect(alone.problems).toEqual([expect.stringContaining("until us has caught up")]);
 });
 
-describe("counts votes", () => {
+describe("voter health", () => {
   it("is unhealthy when the next loss of a voter leaves no majority", () => {
     expect(health({ voters: five, silentVoters: ["n4", "n5"] })).toMatchObject({
       isHealthy: false,
@@ -39,7 +39,7 @@ describe("counts votes", () => {
     expect(health({ voters: five, silentVoters: ["n3"], lostVotes: ["n4"] }).isHealthy).toBe(false);
   });
 
-  it("bears what leaves the group a loss to spare", () => {
+  it("is healthy while the group can lose another voter", () => {
     expect(health({ voters: five, silentVoters: ["n5"] }).isHealthy).toBe(true);
   });
 
@@ -54,7 +54,7 @@ describe("counts votes", () => {
   });
 });
 
-it("is healthy with fewer nodes than copies are wanted, and says so", () => {
+it("is healthy, with a note, with fewer nodes than the replication factor", () => {
   expect(health({ copies: 5 })).toMatchObject({
     isHealthy: true,
     isFlawless: false,

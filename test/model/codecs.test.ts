@@ -1,4 +1,5 @@
-// Codecs of configs, records and items: everything comes back, garbage is a DecodeError.
+// Codecs of configurations, records and items: values round-trip, and invalid input throws
+// DecodeError.
 import fc from "fast-check";
 import "./fixed-seed.js";
 import { describe, expect, it } from "vitest";
@@ -49,7 +50,7 @@ const plainSet: SetRecord = {
 };
 
 describe("codecs", () => {
-  it("bring every config back", () => {
+  it("round-trip every configuration", () => {
     fc.assert(
       fc.property(anyConfig(), (config) => {
         const bytes = bytesOf(namespaceConfig.write, config);
@@ -58,7 +59,7 @@ describe("codecs", () => {
     );
   });
 
-  it("bring every record of every kind back", () => {
+  it("round-trip every kind of record", () => {
     fc.assert(
       fc.property(anyRecord(), (record) => {
         expect(decoded(decodeDataRecord, bytesOf(encodeDataRecord, record))).toEqual(record);
@@ -67,7 +68,7 @@ describe("codecs", () => {
     );
   });
 
-  it("encode every record as it is described, also those that are encoded by hand", () => {
+  it("match the record shapes, including the hand-written encoders", () => {
     fc.assert(
       fc.property(anyRecord(), (record) => {
         const bytes = bytesOf(encodeDataRecord, record);
@@ -78,7 +79,7 @@ describe("codecs", () => {
     );
   });
 
-  it("bring every item back", () => {
+  it("round-trip every item", () => {
     fc.assert(
       fc.property(anyItemCopy(), (item) => {
         expect(decoded(itemCopy.read, bytesOf(itemCopy.write, item))).toEqual(item);
@@ -86,7 +87,7 @@ describe("codecs", () => {
     );
   });
 
-  it("read a run of items by hand as a list of them is described", () => {
+  it("decode an item run by hand like the generated list decoder", () => {
     fc.assert(
       fc.property(fc.array(anyItemCopy(), { maxLength: 5 }), (items) => {
         const bytes = bytesOf(list(itemCopy).write, items);
@@ -104,7 +105,7 @@ describe("codecs", () => {
     );
   });
 
-  it("refuse a damaged run of items exactly if its description does", () => {
+  it("reject a corrupt item run exactly when the generated decoder does", () => {
     const isRead = (read: (reader: Reader) => unknown, bytes: Uint8Array): boolean => {
       try {
         return decoded(read, bytes) !== undefined;
@@ -124,7 +125,7 @@ describe("codecs", () => {
     );
   });
 
-  it("know every field that only some items keep", () => {
+  it("cover every optional item field", () => {
     const { usual } = optionalFields;
     expect(hasOptionalFields(usual)).toBe(false);
     for (const name of Object.keys(usual)) {
@@ -132,12 +133,12 @@ describe("codecs", () => {
     }
   });
 
-  it("spend few bytes on a plain set", () => {
+  it("encode a plain set compactly", () => {
     const overhead = bytesOf(encodeDataRecord, plainSet).length - 3 - 5;
     expect(overhead).toBeLessThanOrEqual(8);
   });
 
-  it("answer a cut-off record with a DecodeError at every length", () => {
+  it("throw DecodeError for a record truncated at any length", () => {
     fc.assert(
       fc.property(anyRecord(), fc.nat(), (record, at) => {
         const bytes = bytesOf(encodeDataRecord, record);
@@ -168,7 +169,7 @@ describe("codecs", () => {
     );
   });
 
-  it("refuse what breaks a limit: keys, values and times", () => {
+  it("reject out-of-range keys, values and times", () => {
     const broken: readonly SetRecord[] = [
       { ...plainSet, key: new Uint8Array(0) },
       { ...plainSet, key: new Uint8Array(limits.keyBytesMax + 1) },

@@ -1,4 +1,4 @@
-// Patterns for keys, compared with the regular expressions that they stand for.
+// Key glob patterns, compared with equivalent regular expressions.
 import fc from "fast-check";
 import "./fixed-seed.js";
 import { describe, expect, it } from "vitest";
@@ -8,7 +8,7 @@ import { literalPrefix, matchesGlob } from "../../src/model/glob.js";
 const matches = (pattern: string, key: string) => matchesGlob(utf8(pattern), utf8(key));
 
 describe("a glob", () => {
-  it("knows sets, ranges, their negation and escapes", () => {
+  it("supports sets, ranges, negation and escapes", () => {
     expect(matches("h[ae]llo", "hello")).toBe(true);
     expect(matches("h[^e]llo", "hello")).toBe(false);
     expect(matches("h[b-a]llo", "hallo")).toBe(true);
@@ -32,11 +32,11 @@ describe("a glob", () => {
     );
   });
 
-  it("ends soon for a pattern with many stars", () => {
+  it("terminates quickly for a pattern with many stars", () => {
     expect(matches(`${"a*".repeat(50)}b`, "a".repeat(5000))).toBe(false);
   });
 
-  it("tells the bytes with which every match begins", () => {
+  it("reports its literal prefix", () => {
     expect(literalPrefix(utf8("user:*:[a]"))).toEqual(utf8("user:"));
     expect(literalPrefix(utf8("all"))).toEqual(utf8("all"));
   });

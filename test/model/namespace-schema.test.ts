@@ -1,4 +1,4 @@
-// Namespace configs: what parses, what is refused and with which words, and how budgets are shared.
+// Namespace configuration: parsing, error messages and per-shard budgets.
 import fc from "fast-check";
 import "./fixed-seed.js";
 import { describe, expect, it } from "vitest";
@@ -92,13 +92,13 @@ describe("assignments", () => {
     expect(parsed).toEqual({ ok: true, config });
   });
 
-  it("keep everything else of the base", () => {
+  it("preserve all other fields", () => {
     const base = { ...firstNamespaceConfig, ttlDefaultMs: 5 };
     const parsed = parseNamespaceAssignments(["eviction=none"], base);
     expect(parsed).toEqual({ ok: true, config: { ...base, eviction: "none" } });
   });
 
-  it("take dotted names, any case and spaces around", () => {
+  it("accept dotted names, any case and surrounding spaces", () => {
     const parsed = parse("ttl.default=5s", " Eviction = LFU ", "ttl_jitter_pct=5%");
     const changed = { eviction: "lfu", ttlDefaultMs: 5000, ttlJitterPct: 5 };
     expect(parsed).toEqual({ ok: true, config: { ...defaultNamespaceConfig, ...changed } });
@@ -161,8 +161,8 @@ describe("assignments", () => {
   });
 });
 
-describe("the API's form", () => {
-  it("has every field under its name and comes back as it went", () => {
+describe("the API representation", () => {
+  it("has every field under its name and round-trips", () => {
     fc.assert(
       fc.property(anyConfig(), (config) => {
         const api = configToApi(config);
@@ -235,7 +235,7 @@ describe("shares", () => {
     );
   });
 
-  it("of an absent bound are absent", () => {
+  it("are unlimited if the budget is", () => {
     expect(shareOf(0, { lo: slot(0), hi: slot(255) })).toBe(0);
     expect(shareOf(64, { lo: slot(0), hi: slot(255) })).toBe(1);
   });

@@ -1,4 +1,4 @@
-// Sizes and durations as people write them.
+// Parsing of human-readable sizes and durations.
 import fc from "fast-check";
 import "./fixed-seed.js";
 import { describe, expect, it } from "vitest";
@@ -19,7 +19,7 @@ describe("sizes", () => {
     expect(parseSize("1g")).toBe(parseSize("1gb"));
   });
 
-  it("are refused when they are no whole number of bytes", () => {
+  it("are rejected unless they are a whole number of bytes", () => {
     for (const bad of ["", "mb", "-1", "1.5", "1.0001kb", "1mbb", "1 m b", "0x10", "1e3", "∞"]) {
       expect(parseSize(bad), bad).toBeUndefined();
     }

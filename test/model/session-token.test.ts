@@ -13,7 +13,7 @@ const ranges = fc
   .map(([a, b]) => ({ lo: slot(Math.min(a, b)), hi: slot(Math.max(a, b)) }));
 const steps = fc.array(fc.tuple(ranges, fc.nat(5), fc.boolean()), { maxLength: 12 });
 
-it("knows of every slot the greatest sequence that was noted since it was forgotten", () => {
+it("tracks each slot's highest sequence since it was last cleared", () => {
   fc.assert(
     fc.property(steps, steps, (first, second) => {
       const table = new Array<number>(slots).fill(0);
@@ -37,14 +37,14 @@ it("knows of every slot the greatest sequence that was noted since it was forgot
   );
 });
 
-it("stays short when all slots of a shard are told of again and again", () => {
+it("stays short when a shard's slots are recorded repeatedly", () => {
   const token = new SessionToken();
   const shard = { lo: slot(0), hi: slot(255) };
   for (let at = 1; at <= 1000; at++) token.note(shard, at as Sequence);
   expect(token.bytes()).toHaveLength(1 + 2 + 2);
 });
 
-it("keeps the last sequence of each epoch until a read has found it in the past", () => {
+it("keeps each epoch's last sequence until a read confirms that it survived", () => {
   const token = new SessionToken();
   const shard = { lo: slot(0), hi: slot(9) };
   const at = (ordinal: number, counter: number) => sequence(ordinal * 2 ** 32 + counter);
@@ -58,7 +58,7 @@ it("keeps the last sequence of each epoch until a read has found it in the past"
   expect(token.all(slot(3))).toEqual([at(3, 4)]);
 });
 
-it("forgets earlier epochs of what was lost, and crowds the oldest of many not out", () => {
+it("keeps the oldest and newest of many epochs, and drops earlier ones first after a loss", () => {
   const token = new SessionToken();
   const shard = { lo: slot(0), hi: slot(9) };
   const at = (ordinal: number) => sequence(ordinal * 2 ** 32 + 7);
@@ -70,7 +70,7 @@ it("forgets earlier epochs of what was lost, and crowds the oldest of many not o
   expect(token.all(slot(0))).toEqual([]);
 });
 
-it("refuses bytes that are none", () => {
+it("rejects malformed tokens", () => {
   for (const bytes of [[5], [5, 4, 1], [0, 255, 255, 3, 1]]) {
     expect(() => SessionToken.read(Uint8Array.from(bytes))).toThrow(DecodeError);
   }

@@ -1,4 +1,4 @@
-// Members of shards as values, settings and their waits, and the outcome's exit code.
+// Shard member identity, lease wait settings, and error outcomes with their exit codes.
 import { describe, expect, it } from "vitest";
 import { CacheError, errorTable, exitCodeOf, isErrorCode } from "../../src/model/cache-error.js";
 import { configVersion, epoch, incarnation, nodeId, shardId, slot } from "../../src/model/ids.js";
@@ -45,14 +45,14 @@ const shard: Shard = {
 };
 
 describe("members", () => {
-  it("are the same only as the same process of the same node", () => {
+  it("are equal only for the same node and incarnation", () => {
     expect(sameMember(one, member("n1", 4))).toBe(true);
     expect(sameMember(one, reborn)).toBe(false);
     expect(sameMember(one, member("n2", 4))).toBe(false);
     expect(sameMember(undefined, undefined)).toBe(false);
   });
 
-  it("are found in lists and taken out of them by process", () => {
+  it("are found in and removed from lists by incarnation", () => {
     expect(hasMember([two, one], member("n1", 4))).toBe(true);
     expect(hasMember([two, one], reborn)).toBe(false);
     expect(withoutMember([two, one, reborn], one)).toEqual([two, reborn]);
@@ -67,7 +67,7 @@ describe("members", () => {
 });
 
 describe("settings", () => {
-  it("wait longer than any lease can last on a clock that runs at the other extreme", () => {
+  it("wait longer than any lease under maximum clock drift", () => {
     expect(fullLease(defaultSettings)).toBeCloseTo(1000 * (1.01 / 0.99) + 20, 9);
     expect(stretched(500, { ...defaultSettings, driftPct: 0 })).toBe(500);
     expect(settingsForLease(300)).toMatchObject({
@@ -87,7 +87,7 @@ describe("errors", () => {
     expect([worse.outcome, worse.retryable, worse.details]).toEqual(["indeterminate", true, 7]);
   });
 
-  it("have codes that are told from other text, and exit codes by outcome", () => {
+  it("have recognizable codes, and exit codes by outcome", () => {
     for (const code of Object.keys(errorTable)) expect(isErrorCode(code)).toBe(true);
     expect(isErrorCode("toString")).toBe(false);
     expect([exitCodeOf("refused"), exitCodeOf("indeterminate")]).toEqual([1, 4]);

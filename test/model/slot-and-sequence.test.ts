@@ -76,20 +76,20 @@ describe("sequences", () => {
     expect(() => firstSequence(0)).toThrow(AssertionError);
   });
 
-  it("do not run over into the next epoch", () => {
+  it("do not overflow into the next epoch", () => {
     expect(nextSequence(firstSequence(3))).toBe(firstSequence(3) + 1);
     expect(() => nextSequence(sequence(firstSequence(4) - 1))).toThrow("is full");
   });
 });
 
 describe("ids", () => {
-  it("name nodes by lower case letters, digits and dashes", () => {
+  it("allow lowercase letters, digits and dashes in node ids", () => {
     for (const good of ["n1", "cache-7", "9"]) expect(isNodeId(good)).toBe(true);
     for (const bad of ["", "N1", "-a", "a_b", "a".repeat(65)]) expect(isNodeId(bad)).toBe(false);
     expect(() => nodeId("N1")).toThrow(AssertionError);
   });
 
-  it("refuse counters that are no natural safe integers", () => {
+  it("reject counters that are negative or not safe integers", () => {
     for (const bad of [-1, 1.5, 2 ** 53]) expect(() => sequence(bad)).toThrow(AssertionError);
   });
 });

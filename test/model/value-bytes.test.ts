@@ -1,4 +1,4 @@
-// What requests keep while they wait: limits of memory count these bytes.
+// The bytes that pending requests hold, which count towards memory limits.
 import { expect, it } from "vitest";
 import { type DataRequest, valueBytesOf } from "../../src/model/data-request.js";
 

@@ -1,4 +1,4 @@
-// The board and the alerts against a real Prometheus that reads a real node.
+// The dashboard and alerts against a real Prometheus that scrapes a real node.
 import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -47,7 +47,7 @@ it.skipIf(isMissing)("alerts on a slow or overloaded node, but not on a busy mac
   expect(status, output.join("")).toBe(0);
 });
 
-it.skipIf(isMissing)("runs every query of the board and every alert", async () => {
+it.skipIf(isMissing)("runs every dashboard query and every alert", async () => {
   await using node = await startOneNode();
   await using client = await connect({ endpoints: [node.address] });
   const folder = mkdtempSync(join(tmpdir(), "holdfast-prometheus-"));

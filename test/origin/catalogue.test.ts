@@ -1,5 +1,4 @@
-// Which tables the log has, by the catalogue: the same as PostgreSQL's own view says, which waits
-// for locks.
+// Published tables, read from the catalog, match PostgreSQL's own view, which would wait for locks.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { snapshotOf } from "../../src/origin/catalogue.js";
 import { Database } from "../../src/postgres/database.js";
@@ -42,7 +41,7 @@ const newer = [
 
 type Entry = { readonly oid: string; readonly filtered: boolean };
 
-describe.skipIf(isMissing)("the picture of a catalogue", () => {
+describe.skipIf(isMissing)("a schema snapshot", () => {
   let postgres: OwnPostgres;
   let database: Database;
   let isNew = false;

@@ -1,4 +1,4 @@
-// The findings of `holdfast origin check` about a database; its SQL fixes them.
+// The findings of `holdfast origin check`, and the SQL that it suggests to fix them.
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -9,7 +9,7 @@ import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: checks of origins; ${noPostgres}\n`);
 
-describe.skipIf(isMissing)("the check of an origin", () => {
+describe.skipIf(isMissing)("origin check", () => {
   let postgres: OwnPostgres;
   // The default port may belong to a developer's cluster.
   const noCache = createServer((socket) => socket.destroy());
@@ -34,7 +34,7 @@ describe.skipIf(isMissing)("the check of an origin", () => {
     return expect.stringContaining(`whether the cache writes to ${tables}, so writes were not`);
   };
 
-  it("names all that is missing, with SQL that mends it", async () => {
+  it("lists everything that is missing, with SQL that fixes it", async () => {
     const notices: string[] = [];
     const first = await checkOrigin(options(), { onRemark: (text) => notices.push(text) });
     expect(notices).toEqual([untried('"public"."users", "shop"."Orders"')]);
@@ -78,7 +78,7 @@ describe.skipIf(isMissing)("the check of an origin", () => {
     });
   });
 
-  it("tries what the worker will do, with any search path, and leaves nothing", async () => {
+  it("tries the worker's operations under any search path, without side effects", async () => {
     await using server = await OwnPostgres.start();
     await server.sql(`
       CREATE SCHEMA shop;
@@ -127,7 +127,7 @@ describe.skipIf(isMissing)("the check of an origin", () => {
     expect(await checkOrigin(given)).toHaveLength(1);
   });
 
-  it("tells of tables that the worker cannot use, and of workers that may pass for standbys", async () => {
+  it("reports unusable tables, and workers that could be mistaken for standbys", async () => {
     await using server = await OwnPostgres.start({
       ...{ synchronous_standby_names: "ANY 1 (*)", synchronous_commit: "local" },
     });
@@ -154,7 +154,7 @@ describe.skipIf(isMissing)("the check of an origin", () => {
     expect(await problems()).toEqual([standby, tables("use")]);
   });
 
-  it("lets others write all the while, whatever the tables compute and other publications have", async () => {
+  it("never blocks writers, regardless of generated columns and other publications", async () => {
     await using server = await OwnPostgres.start();
     const [version] = await server.sql<{ is: number }>(
       "SELECT current_setting('server_version_num')::int AS is",
@@ -188,7 +188,7 @@ describe.skipIf(isMissing)("the check of an origin", () => {
     expect(await repaired()).toEqual(left);
   });
 
-  it("does not wait for a table that somebody locks", async () => {
+  it("does not wait for a locked table", async () => {
     await using server = await OwnPostgres.start();
     await server.sql(`
       CREATE TABLE users (id int PRIMARY KEY, org_id int); ALTER TABLE users REPLICA IDENTITY FULL;
@@ -205,7 +205,7 @@ describe.skipIf(isMissing)("the check of an origin", () => {
     await other.end();
   });
 
-  it("tells a user without rights what to grant", async () => {
+  it("lists the grants that an unprivileged user needs", async () => {
     await postgres.sql("CREATE ROLE worker LOGIN");
     const url = postgres.url.replace("holdfast@", "worker@");
     const findings = await checkOrigin({ ...options(), postgres: url });

@@ -1,5 +1,5 @@
-// A worker between a real PostgreSQL and a real node: what changes in the database is gone from the
-// cache, whoever changed it, and whatever ended meanwhile.
+// A worker between a real PostgreSQL and a real node: every database change is invalidated, whoever
+// made it and whichever process restarted.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type OriginOptions, OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, json } from "../../src/sdk/index.js";
@@ -55,7 +55,7 @@ describe.skipIf(isMissing)("a worker", () => {
   const isGone = (key: string) =>
     eventually(async () => expect(await users().get(key)).toBeUndefined());
 
-  it("invalidates a row that was changed by hand, and what has its old tag", async () => {
+  it("invalidates an externally changed row and its old tag", async () => {
     await using _worker = await following();
     const list = { id: 0, org_id: 3, name: "a list of the members" };
     await users().set("members:3", list, { tags: ["org:3"] });
@@ -66,7 +66,7 @@ describe.skipIf(isMissing)("a worker", () => {
     expect(await read(13)).toMatchObject({ name: "new", org_id: 4 });
   });
 
-  it("invalidates all rows once a table has other columns", async () => {
+  it("invalidates all rows when a table's columns change", async () => {
     await using _worker = await following();
     await postgres.sql("UPDATE users SET name = 'known' WHERE id = 15");
     await eventually(async () => expect(await read(15)).toMatchObject({ name: "known" }));
@@ -97,7 +97,7 @@ describe.skipIf(isMissing)("a worker", () => {
     expect(await users().get("31")).toBeUndefined();
   });
 
-  it("does not follow a log without its tables, and begins anew once it has them", async () => {
+  it("waits for its tables to be published, and then starts over", async () => {
     await postgres.sql("DROP PUBLICATION holdfast");
     await using worker = await OriginWorker.start(options());
     const says = (problem: string) =>
@@ -117,7 +117,7 @@ describe.skipIf(isMissing)("a worker", () => {
     expect(await users().get("35")).toBeUndefined();
   });
 
-  it("follows alone: another worker waits, and takes over", async () => {
+  it("is the only active one, while a standby worker waits and takes over", async () => {
     const first = await following();
     await using second = await OriginWorker.start(options());
     await eventually(() => expect(second.status()).toMatchObject({ state: "waiting" }));
@@ -128,7 +128,7 @@ describe.skipIf(isMissing)("a worker", () => {
     expect(second.status()).toMatchObject({ state: "following" });
   });
 
-  it("needs no lasting slot where such a one could fill the database's disk", async () => {
+  it("avoids a permanent slot that could fill the database's disk", async () => {
     await using unlimited = await OwnPostgres.start({ max_slot_wal_keep_size: "-1" });
     await unlimited.sql("CREATE TABLE users (id int PRIMARY KEY, org_id int, name text)");
     await unlimited.sql("CREATE PUBLICATION holdfast FOR TABLE users");
@@ -141,7 +141,7 @@ describe.skipIf(isMissing)("a worker", () => {
     });
   });
 
-  it("follows without a second free slot, says so, and takes one when there is", async () => {
+  it("runs and warns without a second free slot, and takes one when available", async () => {
     await using small = await OwnPostgres.start({ max_replication_slots: "2" });
     await small.sql(`
       CREATE TABLE users (id int PRIMARY KEY, org_id int, name text);
@@ -163,7 +163,7 @@ describe.skipIf(isMissing)("a worker", () => {
     expect(await users().get("62")).toMatchObject({ name: "cached" });
   });
 
-  it("goes on after a crash of the database", async () => {
+  it("resumes after a database crash", async () => {
     await using worker = await following();
     await read(51);
     await postgres.crash();

@@ -1,4 +1,4 @@
-// When a cached value counts as a representation of its row, however a driver has written it.
+// When a cached value matches its row, however a driver has serialized it.
 import { expect, it } from "vitest";
 import { isLike } from "../../src/origin/inspector.js";
 
@@ -27,7 +27,7 @@ it.each([
   expect(isLike(bytes(value), item)).toBe(result);
 });
 
-it("takes no column for wrong that a driver has written in its own way", () => {
+it("accepts driver-specific column formats", () => {
   const cached = {
     // In Berlin, a date begins in the evening before, as UTC has it.
     ...{ born: "1990-04-30T22:00:00.000Z", seen: "2026-01-02T02:04:05.500Z" },
@@ -45,7 +45,7 @@ it("takes no column for wrong that a driver has written in its own way", () => {
   }
 });
 
-it("tells long numbers apart", () => {
+it("distinguishes large numbers", () => {
   const text = '{"id":1234567890123456789,"share":0.33333333333333333333,"n":1e21}';
   const shown = { ...item, value: Buffer.from(text) };
   for (const right of [
@@ -61,6 +61,6 @@ it("tells long numbers apart", () => {
   }
 });
 
-it("knows that a picture of a deleted row is wrong", () => {
+it("reports a cached value of a deleted row as stale", () => {
   expect(isLike(bytes({ id: 7 }), undefined)).toBe(false);
 });

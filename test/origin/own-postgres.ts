@@ -1,5 +1,5 @@
-// A PostgreSQL of one's own: a new database cluster in a temporary folder, on a free port of this
-// machine. PostgreSQL refuses to run as root, so then another user runs it.
+// A private PostgreSQL instance in a temporary directory, on a free local port. PostgreSQL refuses
+// to run as root, so another user runs it in that case.
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";

@@ -1,5 +1,5 @@
-// What a worker does for applications that cache the results of queries: it says which tables it
-// follows, and invalidates by table, or by row where a result needs no more.
+// The worker's role in query caching: it publishes which tables it tracks, and invalidates by table
+// or, where sufficient, by row.
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { OriginWorker } from "../../src/origin/index.js";
@@ -90,7 +90,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     ),
   });
 
-  it("says which tables it follows, and why not the others", async () => {
+  it("reports which tables it tracks, and why it skips the others", async () => {
     const tables = (await board())?.tables;
     expect(tables).toMatchObject({
       "public.orgs": {
@@ -139,12 +139,15 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     expect((await goneAfter("TRUNCATE shop.orders", orders)).toSorted()).toEqual(["7", "any"]);
   });
 
-  it.each(["\uFEFFa", "\uFEFF", " a ", "e\u0301", "\u{1F600}"])("names the key %j", async (key) => {
-    const row = [rowTag(id, "shop.orders", [key, "1"])];
-    const insert = `INSERT INTO shop.orders VALUES ('${key}', 1)`;
-    expect(await goneAfter(insert, { row })).toEqual(["row"]);
-    expect(await goneAfter("DELETE FROM shop.orders", { row })).toEqual(["row"]);
-  });
+  it.each(["\uFEFFa", "\uFEFF", " a ", "e\u0301", "\u{1F600}"])(
+    "invalidates the row with key %j",
+    async (key) => {
+      const row = [rowTag(id, "shop.orders", [key, "1"])];
+      const insert = `INSERT INTO shop.orders VALUES ('${key}', 1)`;
+      expect(await goneAfter(insert, { row })).toEqual(["row"]);
+      expect(await goneAfter("DELETE FROM shop.orders", { row })).toEqual(["row"]);
+    },
+  );
 
   it("wakes a client that waits for its position, and none that waits for another key", async () => {
     const next = (key: string) => cache.nextChange(queriesName, key, 3_600_000);
@@ -157,7 +160,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     expect(await Promise.race([other, position])).toBe("position");
   });
 
-  it("hears of cascades and of partitions", async () => {
+  it("tracks cascades and partitions", async () => {
     await postgres.sql("INSERT INTO users VALUES (2001, 9, 'last')");
     const tags = { ...tagsOf("public.users", "2001"), org: [tableTag(id, "public.orgs")] };
     const gone = await goneAfter("DELETE FROM orgs WHERE id = 9", tags);
@@ -166,7 +169,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     expect(await goneAfter(event, tagsOf("public.events"))).toEqual(["any"]);
   });
 
-  it("names a new table once it follows it, and empties nothing for it", async () => {
+  it("publishes a newly tracked table without flushing anything", async () => {
     await results().set("kept", 1);
     await postgres.sql("CREATE TABLE notes (id uuid PRIMARY KEY); INSERT INTO orgs VALUES (77)");
     const expected = { key: [["id", "uuid"]], columns: [], version, changes: [] };
@@ -187,7 +190,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     expect(await results().get("kept")).toBe(1);
   });
 
-  it("has a check that names what keeps results from being cached", async () => {
+  it("has a check that reports what prevents caching", async () => {
     const { checkOrigin } = await import("../../src/origin/origin-check.js");
     await postgres.sql("CREATE DATABASE other");
     const url = postgres.url.replace(/postgres$/, "other");

@@ -89,7 +89,7 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     });
   };
 
-  it("invalidates in every region, also after a lagging standby has caught up", async () => {
+  it("invalidates in every region, even after a lagging standby has caught up", async () => {
     await using _eu = await following(optionsOf(eu, primary));
     await using _us = await following({ ...optionsOf(us, primary), replicas: [standby.url] });
     expect([await read(eu, primary, 1), await read(us, standby, 1)]).toEqual(["old", "old"]);
@@ -118,7 +118,7 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     }
   });
 
-  it("tells what a standby lacks", async () => {
+  it("reports a standby's missing prerequisites", async () => {
     await setFeedback("off");
     await eventually(async () => {
       const findings = JSON.stringify(await checkOrigin(optionsOf(us, standby)));

@@ -1,5 +1,5 @@
-// Workers that end and begin again where slots may not outlast their workers, as with PostgreSQL's
-// own settings. A session has an open transaction all the while, for which a new slot would wait.
+// Worker restarts with temporary replication slots, as under PostgreSQL's default settings. An open
+// transaction would block the creation of a new slot throughout.
 import type { Client } from "pg";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { OriginWorker } from "../../src/origin/index.js";
@@ -11,7 +11,7 @@ import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: restarts of workers; ${noPostgres}\n`);
 
-describe.skipIf(isMissing)("a worker whose slot ends with it", () => {
+describe.skipIf(isMissing)("a worker with a temporary slot", () => {
   let postgres: OwnPostgres;
   let node: OneNode;
   let cache: CacheClient;
@@ -49,7 +49,7 @@ describe.skipIf(isMissing)("a worker whose slot ends with it", () => {
     eventually(() => expect(worker.status()).toMatchObject({ state: "following" }));
   const slots = () => postgres.sql("SELECT slot_name, temporary FROM pg_replication_slots");
 
-  it("leaves its place in the log to the next one", async () => {
+  it("hands its WAL position to its successor", async () => {
     const first = await start();
     await isFollowing(first);
     const before = await slots();
@@ -73,7 +73,7 @@ describe.skipIf(isMissing)("a worker whose slot ends with it", () => {
     await eventually(async () => expect(await slots()).toEqual(before));
   });
 
-  it("writes while it waits for a slot of its own, and says for whom", async () => {
+  it("serves writes while waiting for its slot, and names the blocking session", async () => {
     await idle.query("BEGIN; INSERT INTO others VALUES (1)");
     await using worker = await start();
     await eventually(async () => {

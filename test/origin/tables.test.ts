@@ -1,5 +1,6 @@
-// What a log does not report: other rows under a table's name, or the same rows in another form.
-// The worker notices it in a real PostgreSQL, and says when it can no longer follow a table.
+// Schema changes that logical replication does not report, such as a replaced table or altered
+// columns. The worker detects them in a real PostgreSQL, and reports tables that it can no longer
+// track.
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
@@ -76,7 +77,7 @@ describe.skipIf(isMissing)("a worker", () => {
     ["price/1", "UPDATE plans SET price = 12"],
     ["logs/1", "UPDATE logs SET note = 'new'"],
     ["events/1", "UPDATE events SET org = 4"],
-  ])("invalidates %s, whatever the table is in which the row lies", async (key, sql) => {
+  ])("invalidates %s, whichever table stores the row", async (key, sql) => {
     await changing().set(key, "old");
     await changing().set("any", "kept");
     await postgres.sql(sql);
@@ -109,11 +110,8 @@ describe.skipIf(isMissing)("a worker", () => {
        BEGIN; ALTER TABLE plans RENAME TO plans_old; ALTER TABLE plans_new RENAME TO plans; COMMIT`,
     ],
     ["gets another scale", "ALTER TABLE plans DROP double, ALTER price TYPE numeric(10, 3)"],
-    ["is computed anew", "ALTER TABLE plans ALTER price TYPE numeric(10, 3) USING price * 2"],
-    [
-      "has an enumeration with a new name for a value",
-      "ALTER TYPE mood RENAME VALUE 'bad' TO 'sad'",
-    ],
+    ["is recomputed", "ALTER TABLE plans ALTER price TYPE numeric(10, 3) USING price * 2"],
+    ["has a renamed enum value", "ALTER TYPE mood RENAME VALUE 'bad' TO 'sad'"],
     [
       "gets a partition that has rows",
       `BEGIN; CREATE TABLE events_2 (LIKE events INCLUDING ALL);
@@ -133,7 +131,7 @@ describe.skipIf(isMissing)("a worker", () => {
     ],
     ["loses a partition", "ALTER TABLE events DETACH PARTITION events_2"],
     [
-      "is dropped and made again",
+      "is dropped and recreated",
       "DROP TABLE logs CASCADE; CREATE TABLE logs (id int PRIMARY KEY, note text)",
     ],
   ])("invalidates the items of a table that %s", async (_what, sql) => {
@@ -145,7 +143,7 @@ describe.skipIf(isMissing)("a worker", () => {
     expect(await calm().get("1")).toBe("kept");
   });
 
-  it("follows the other tables when the log lacks one, and says so", async () => {
+  it("reports an unpublished table and keeps tracking the others", async () => {
     await postgres.sql("ALTER TABLE logs SET UNLOGGED");
     const trouble = expect.stringContaining('"logs" is not WAL-logged');
     await eventually(() => expect(worker.status()).toMatchObject({ state: "failing", trouble }));
@@ -156,7 +154,7 @@ describe.skipIf(isMissing)("a worker", () => {
     await following();
   });
 
-  it("is no standby for which commits wait", async () => {
+  it("never acts as a synchronous standby", async () => {
     const standbys = "SELECT sync_state AS state, flush_lsn AS at FROM pg_stat_replication";
     for (let id = 10; id < 15; id++) {
       await calm().set(`${id}`, "old");
@@ -166,7 +164,7 @@ describe.skipIf(isMissing)("a worker", () => {
     }
   });
 
-  it("looks at its tables while somebody locks another one that is published", async () => {
+  it("checks its tables while another published table is locked", async () => {
     await postgres.sql("CREATE TABLE locked (id int)");
     const other = await postgres.connect();
     await other.query("BEGIN; LOCK TABLE locked");

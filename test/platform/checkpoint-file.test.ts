@@ -1,5 +1,4 @@
-// The copies that a node keeps between two processes are whole or not at all, and each part as it
-// was written.
+// Checkpoint files are written atomically, and each part is read back unchanged.
 import {
   mkdtempSync,
   readdirSync,
@@ -43,7 +42,7 @@ function read(store: Checkpoints, most = Number.POSITIVE_INFINITY) {
 
 const summaryOf = ({ summary }: Checkpoints) => summary && Buffer.from(summary).toString();
 
-it("gives back what was written, the last part first", async () => {
+it("reads parts back in reverse order", async () => {
   expect(summaryOf(await openCheckpoints(folder))).toBeUndefined();
   expect(await write("one", "two".repeat(100_000), "the summary")).toBeUndefined();
   const store = await openCheckpoints(folder);
@@ -53,7 +52,7 @@ it("gives back what was written, the last part first", async () => {
   expect(readdirSync(folder)).toEqual(["copies"]);
 });
 
-it("says which part is damaged, and gives those before it", async () => {
+it("reports a corrupt part and returns those before it", async () => {
   await write("one", "two", "the summary");
   const bytes = readFileSync(path());
   bytes[8 + 3 + 8] = 0;
@@ -63,7 +62,7 @@ it("says which part is damaged, and gives those before it", async () => {
   expect(error).toBe("damaged at byte 11");
 });
 
-it("takes a file that was cut for none", async () => {
+it("treats a truncated file as absent", async () => {
   await write("one", "the summary");
   truncateSync(path(), readFileSync(path()).length - 1);
   const store = await openCheckpoints(folder);
@@ -83,7 +82,7 @@ it("frees the old file's space first, and leaves nothing of an unfinished one", 
   expect(readdirSync(folder)).toEqual([]);
 });
 
-it("gives back parts of any length, wherever the blocks that are read end", async () => {
+it("reads parts of any length across block boundaries", async () => {
   const sizes = [1, 4 * 1024 * 1024, 0, 9_000_000, ...Array.from({ length: 500 }, (_, k) => k * 7)];
   const parts = sizes.map((size, k) => String.fromCharCode(97 + (k % 26)).repeat(size));
   expect(await write(...parts, "the summary")).toBeUndefined();

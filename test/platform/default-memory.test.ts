@@ -1,8 +1,8 @@
-// How much memory a node takes for items when nobody says it.
+// A node's default memory limit for items.
 import { expect, it } from "vitest";
 import { defaultMemory } from "../../src/platform/default-memory.js";
 
-it("leaves room for other things on a small machine, also for several nodes", () => {
+it("leaves headroom on a small machine, even with several nodes", () => {
   const gib = 1024 ** 3;
   expect(defaultMemory(1, 16 * gib)).toBe("1gb");
   expect(defaultMemory(3, 16 * gib)).toBe("1gb");

@@ -1,4 +1,4 @@
-// The mark beside the store: it remembers the last number, over processes, and nothing torn.
+// The store's durable mark persists the last number across restarts and ignores torn writes.
 import { mkdtempSync, rmSync, truncateSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,7 +27,7 @@ it("remembers the number that was written last", () => {
   mark.close();
 });
 
-it("knows nothing when it is torn", () => {
+it("returns nothing after a torn write", () => {
   truncateSync(path, 11);
   expect(readAgain()).toBe(0);
 });

@@ -67,7 +67,7 @@ it("reads a frame that is larger than a block", async () => {
   ]);
 });
 
-it("takes every cut for a torn tail, and every flipped bit for damage", async () => {
+it("treats any truncation as a torn tail and any bit flip as corruption", async () => {
   const files = new JournalDirectory(data, 0);
   const frame = frameOf(files, 3);
   for (let at = 0; at < frame.length; at++) {

@@ -1,5 +1,5 @@
-// The Raft log on LevelDB: the port's promises, the identity of its directory, its lock, and that
-// damage of any file is reported and never ignored.
+// The LevelDB Raft log: the LogStore contract, directory identity, locking and corruption
+// detection.
 import {
   cpSync,
   existsSync,
@@ -151,7 +151,7 @@ it.skipIf(!existsSync("/dev/full"))("names the directory when the disk is full",
   });
 });
 
-it("refuses a store whose files were cut anywhere, or still has everything", async () => {
+it("rejects a store truncated at any point, unless nothing is lost", async () => {
   using directory = scratch();
   await filledStore(join(directory.path, "whole"));
   const files = filesOf(join(directory.path, "whole"));
@@ -169,7 +169,7 @@ it("refuses a store whose files were cut anywhere, or still has everything", asy
   }
 });
 
-it("refuses a store in which any bit flipped, or still has everything", async () => {
+it("rejects a store with any flipped bit, unless nothing is lost", async () => {
   using directory = scratch();
   await filledStore(join(directory.path, "whole"));
   const random = new Random(20);
@@ -193,7 +193,7 @@ it("refuses a store in which any bit flipped, or still has everything", async ()
   expect(outcomes.refused).toBeGreaterThan(outcomes.whole);
 });
 
-it("takes no older vote for the present one, whichever bit of a small store flipped", async () => {
+it("never reverts to an older vote after any bit flip in a small store", async () => {
   using directory = scratch();
   const [store, copy] = [join(directory.path, "store"), join(directory.path, "copy")];
   // Each opening moves what the last one wrote into a table: each has a vote and a filter.

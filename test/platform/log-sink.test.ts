@@ -1,4 +1,4 @@
-// Log lines that cannot be written cost nothing but themselves.
+// Log lines that cannot be written are dropped without affecting the process.
 import {
   closeSync,
   existsSync,
@@ -16,7 +16,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { LogSink } from "../../src/platform/log-sink.js";
 import { eventually } from "../eventually.js";
 
-describe("where log lines go", () => {
+describe("the log sink", () => {
   let directory = "";
   let fd = -1;
   const lost: number[] = [];
@@ -59,7 +59,7 @@ describe("where log lines go", () => {
     expect(lost).toEqual([]);
   });
 
-  it("says once that no new file can be opened, and goes on in the old one", async () => {
+  it("warns once if reopening fails, and keeps using the old file", async () => {
     const file = join(directory, "log");
     const reasons: string[] = [];
     const sink = sinkOn(file, { file, onStuck: (reason) => reasons.push(reason) });
@@ -73,7 +73,7 @@ describe("where log lines go", () => {
     expect(reasons).toEqual([expect.stringContaining("EISDIR")]);
   });
 
-  it("goes on in a new file when the old one was moved away", async () => {
+  it("switches to a new file after rotation", async () => {
     const file = join(directory, "log");
     const sink = sinkOn(file, { file });
     sink.write("one\n");
@@ -96,7 +96,7 @@ describe("where log lines go", () => {
     expect(lost).toEqual([]);
   });
 
-  it("writes what waits when the process is about to end", () => {
+  it("flushes pending lines before exit", () => {
     const file = join(directory, "log");
     const sink = sinkOn(file);
     sink.write("");
@@ -106,7 +106,7 @@ describe("where log lines go", () => {
   });
 
   it.skipIf(!existsSync("/dev/full"))(
-    "gives lines up on a full disk, also in a flush",
+    "drops lines on a full disk, even during a flush",
     async () => {
       const sink = sinkOn("/dev/full");
       for (let at = 0; at < 10; at++) sink.write(`line ${at}\n`);
@@ -118,7 +118,7 @@ describe("where log lines go", () => {
     },
   );
 
-  it("drops what a slow reader leaves no room for, and says so once lines get through", async () => {
+  it("drops lines for a slow reader, and reports it once writing resumes", async () => {
     const file = join(directory, "log");
     const sink = sinkOn(file, { queueMax: 8 });
     sink.write("first\n");

@@ -1,4 +1,4 @@
-// Directories are made with their parents, and where that cannot be the answer comes at once.
+// Directories are created recursively, and failures are reported immediately.
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,20 +8,20 @@ import { makeDirectory } from "../../src/platform/make-directory.js";
 const base = mkdtempSync(join(tmpdir(), "holdfast-directory-"));
 afterAll(() => rmSync(base, { recursive: true, force: true }));
 
-it("makes a directory with the parents it lacks, and is content when it is there", () => {
+it("creates missing parents and accepts an existing directory", () => {
   const path = join(base, "a", "b", "c");
   makeDirectory(path);
   makeDirectory(path);
   expect(existsSync(path)).toBe(true);
 });
 
-it("names the file that stands in the way", () => {
+it("names a file that blocks the path", () => {
   const file = join(base, "file");
   writeFileSync(file, "");
   expect(() => makeDirectory(join(file, "below"))).toThrow(`${file} is not a directory`);
 });
 
-it("answers at once where the file system makes no directories", (context) => {
+it("fails immediately on a file system that cannot create directories", (context) => {
   if (!existsSync("/proc/self")) context.skip("no /proc here");
   expect(() => makeDirectory("/proc/holdfast/data")).toThrow(/ENOENT|EACCES|EPERM/);
 });

@@ -1,4 +1,4 @@
-// A process that ends while it changes the version of its data directory, at every step.
+// A crash at each step of changing a data directory's format version.
 import fs, { mkdtempSync, rmSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
@@ -32,7 +32,7 @@ function withSteps(steps: number, work: () => void): boolean {
 it.each([
   [1, 2],
   [2, 1],
-])("a change from version %i to %i may end at any step", async (from, to) => {
+])("a change from version %i to %i survives a crash at any step", async (from, to) => {
   let steps = 0;
   for (let isDone = false; !isDone; steps++) {
     const directory = mkdtempSync(join(tmpdir(), "holdfast-steps-"));

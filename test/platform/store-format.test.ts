@@ -1,4 +1,4 @@
-// The version that a data directory names: who may open it, and what it says to others.
+// A data directory's format version: which releases may open it, and the error for others.
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -31,13 +31,13 @@ async function write(...batches: StoreBatch[]): Promise<number> {
 
 const markIsFile = (): boolean => statSync(join(directory, "durable-mark")).isFile();
 
-it("is as the first release leaves it until the version is raised", async () => {
+it("keeps the first release's format until the version is raised", async () => {
   await write({ version: 1, entries: [entry(1)] });
   expect(readFormat(directory)).toBe(1);
   expect(markIsFile()).toBe(true);
 });
 
-it("is closed to the first release from then on, and keeps all it has", async () => {
+it("locks out the first release after the raise, and keeps all data", async () => {
   const kept = await write({ entries: [entry(1)] }, { version: 2, entries: [entry(2)] });
   expect(kept).toBe(2);
   expect(readFormat(directory)).toBe(2);
@@ -46,7 +46,7 @@ it("is closed to the first release from then on, and keeps all it has", async ()
   expect(readFormat(directory)).toBe(2);
 });
 
-it("is open again when the raise was withdrawn", async () => {
+it("is readable by the first release again if the raise is rolled back", async () => {
   await write(
     { version: 2, entries: [entry(1), entry(2)] },
     { version: 1, truncateFrom: 2, entries: [] },
@@ -65,7 +65,7 @@ it("still notices that durable batches are missing", async () => {
   await expect(openLogStore(directory)).rejects.toThrow(/synced write batches .* are missing/);
 });
 
-it("of a later release is refused, in words that lead nobody to delete it", async () => {
+it("rejects a later release's directory without suggesting its deletion", async () => {
   await write({ version: 2, entries: [entry(1)] });
   writeFileSync(join(directory, "durable-mark", "format"), "cluster version 9\n");
   const refused = { name: "DataDirectoryError", trouble: "newer" };

@@ -1,4 +1,4 @@
-// A running node's certificates: which new ones it takes into use, and when it warns.
+// Certificate reloading and expiry warnings on a running node.
 import { createPrivateKey, generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -50,7 +50,7 @@ async function watched(): Promise<TlsMaterial> {
 
 const output = (text: string) => lines.filter((line) => line.text === text);
 
-it("says what is wrong with the key of an authority that was made elsewhere", async () => {
+it("explains what is wrong with an external CA's key", async () => {
   await initAuthority(folder, 100);
   const path = join(folder, "ca.key");
   const key = createPrivateKey(readFileSync(path));
@@ -66,7 +66,7 @@ it("says what is wrong with the key of an authority that was made elsewhere", as
   await expect(issue(50)).resolves.toContain("node.pem");
 });
 
-it("keeps its certificate until the clocks of all have reached a new one", async () => {
+it("defers a new certificate until it is valid despite clock skew", async () => {
   await initAuthority(folder, 100);
   await issue(50);
   using material = await watched();
@@ -84,7 +84,7 @@ it("keeps its certificate until the clocks of all have reached a new one", async
   await eventually(() => expect(material.options.cert).not.toBe(cert));
 });
 
-it("warns each day before the authority ends, however late after the start", async () => {
+it("warns daily before the CA expires, however long it has been running", async () => {
   await initAuthority(folder, 20);
   await issue(365);
   using _material = await watched();

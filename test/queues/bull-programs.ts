@@ -1,5 +1,5 @@
-// BullMQ and Bull, with everything that applications let them do: jobs that wait, come first, are
-// tried again, repeat, and need other jobs. Both promise to do each job at least once.
+// BullMQ and Bull with delayed, prioritized, retried, repeating and dependent jobs. Both guarantee
+// at-least-once processing.
 
 import assert from "node:assert/strict";
 import Bull from "bull";

@@ -20,7 +20,7 @@ it("loses no BullMQ job when the only node is killed", async () => {
   expect(trial).toMatchObject({ lost: 0, outcomes: { exact: 2 } });
 });
 
-it("shows a queue that waits for an unreadable journal, until an operator gives it up", async () => {
+it("reports a queue blocked by an unreadable journal until an operator accepts the loss", async () => {
   await using ports = await PortBlock.reserve(1);
   await using cluster = await BenchCluster.start({ nodes: 1, basePort: ports.base });
   await createQueueDatabase(cluster.client, { durable: "true" });

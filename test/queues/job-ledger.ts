@@ -1,4 +1,4 @@
-// Gives a program jobs all the time, and keeps account of what became of them, stage by stage.
+// Submits jobs to a program continuously, and records their outcomes per stage.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Program, RedisAddress, RunningProgram } from "./program.js";

@@ -1,6 +1,5 @@
-// What users of job queues report of Redis and of its look-alikes, apart from failovers: scripts
-// that move a whole backlog at once, scripts in transactions, and scripts that a server has
-// forgotten.
+// Problems that job queue users report with Redis and compatible servers, other than failovers:
+// scripts that move a whole backlog, scripts in transactions, and a flushed script cache.
 import Bull from "bull";
 import { FlowProducer, Queue, Worker } from "bullmq";
 import type { Redis } from "ioredis";
@@ -28,7 +27,7 @@ describe.concurrent("each program", () => {
   for (const program of allPrograms) {
     // It blocks this process, so it comes before the node starts.
     const missing = program.missing?.();
-    it(`does every job once: ${program.name}`, async ({ expect, skip }) => {
+    it(`runs every job once: ${program.name}`, async ({ expect, skip }) => {
       if (missing !== undefined) skip(`${missing} is not installed`);
       await using ledger = new JobLedger(program, connection);
       const account = ledger.beginStage();
@@ -56,7 +55,7 @@ describe("a backlog", () => {
     }
   });
 
-  it("may run long, but not without end", async () => {
+  it("allows long-running scripts, but not endless ones", async () => {
     const script = "local sum = 0 for i = 1, 150000 do sum = sum + 1 end return sum";
     expect(await redis.eval(script, 0)).toBe(150_000);
     await expect(redis.eval("while true do end", 0)).rejects.toThrow("has had no effect");
@@ -66,7 +65,7 @@ describe("a backlog", () => {
 describe("scripts in a transaction", () => {
   const push = "return redis.call('RPUSH', KEYS[1], ARGV[1])";
 
-  it("are one step, so that a waiting worker sees all their jobs or none", async () => {
+  it("are atomic, so that a blocked worker sees all their jobs or none", async () => {
     const taken = listener
       .client({ db: queueDatabase })
       .call("BLMPOP", 0, 1, "l", "LEFT", "COUNT", 9);
@@ -92,7 +91,7 @@ describe("scripts in a transaction", () => {
     }
   });
 
-  it("heed the keys that their client watches", async () => {
+  it("respect WATCH", async () => {
     await redis.watch("w");
     expect(await redis.multi().eval(push, 1, "n", "a").exec()).toEqual([[null, 1]]);
     await redis.watch("w");
@@ -101,7 +100,7 @@ describe("scripts in a transaction", () => {
     expect(await redis.llen("n")).toBe(1);
   });
 
-  it("add a flow, and a bulk that is too long for one step", async () => {
+  it("add a flow, and a bulk too large for one atomic operation", async () => {
     const flows = new FlowProducer({ connection });
     const bulk = new Bull("bulk", { redis: connection });
     try {
@@ -116,7 +115,7 @@ describe("scripts in a transaction", () => {
   });
 });
 
-it("lets BullMQ go on when its scripts were forgotten", async () => {
+it("keeps BullMQ working after its scripts are flushed", async () => {
   const queue = new Queue("forgetful", { connection });
   try {
     await queue.add("before", {});
@@ -128,7 +127,7 @@ it("lets BullMQ go on when its scripts were forgotten", async () => {
   }
 });
 
-it("tells queues that their database evicts nothing", async () => {
+it("reports noeviction to queue libraries", async () => {
   expect(await redis.info("memory")).toContain("maxmemory_policy:noeviction\r");
   expect(await listener.client().info("memory")).toContain("maxmemory_policy:allkeys-lfu\r");
 });

@@ -1,5 +1,5 @@
-// How a group is bootstrapped by names (R10): once, by all of them, whatever crashes, is lost or
-// comes late; and never again while a disk is left that took part.
+// Bootstrapping a Raft group from voter names (R10): once and unanimously, despite crashes, loss
+// and delay, and never again while a participating disk remains.
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { type NodeId, nodeId } from "../../src/model/ids.js";
@@ -157,7 +157,7 @@ class World {
 }
 
 describe("R10", () => {
-  it("R10 a group begins with what all agreed to, and no other while a disk of it is left", () => {
+  it("R10 only the agreed group starts, and no other while one of its disks remains", () => {
     let bootstraps = 0;
     for (let seed = 1; seed <= 600; seed++) {
       const world = new World(seed);
@@ -167,7 +167,7 @@ describe("R10", () => {
     expect(bootstraps).toBeGreaterThan(300);
   });
 
-  it("R10 all take part in one group once they find each other, whoever died meanwhile", () => {
+  it("R10 all nodes join one group once connected, despite crashes", () => {
     for (let seed = 1; seed <= 200; seed++) {
       const world = new World(seed);
       for (let i = 0; i < 60; i++) world.step({ crash: 0.2, disk: 0, loss: 0.5 });
@@ -177,7 +177,7 @@ describe("R10", () => {
     }
   });
 
-  it("R10 a disk that is lost on the way makes nobody wait, unless a group lost its majority", () => {
+  it("R10 a lost disk does not block bootstrap unless a group lost its majority", () => {
     let others = 0;
     for (let seed = 1; seed <= 600; seed++) {
       const world = new World(seed);
@@ -195,7 +195,7 @@ describe("R10", () => {
   const [n1, n2] = [member("n1"), member("n2")];
   const pair = [n1.id, n2.id];
 
-  it("R10 nodes that were told different voters found nothing, and say so", () => {
+  it("R10 nodes with different voter lists do not bootstrap, and report it", () => {
     const bootstrap = new ClusterBootstrap(n1, pair);
     expect(bootstrap.waitsFor()).toBe("n2");
     bootstrap.receive(n2.id, { kind: "new", self: n2, names });
@@ -206,7 +206,7 @@ describe("R10", () => {
     expect(bootstrap.next()).toEqual({ kind: "agree", voters: [n1, n2] });
   });
 
-  it("R10 founds nothing until every founder has met all others itself", () => {
+  it("R10 does not bootstrap until every initial voter has contacted all others", () => {
     const [n3, other] = [member("n3"), member("n3", "of another cluster")];
     const bootstrap = new ClusterBootstrap(n1, names);
     for (const self of [n2, n3]) bootstrap.receive(self.id, { kind: "new", self, names });
@@ -225,7 +225,7 @@ describe("R10", () => {
   };
   const empty = () => new ClusterBootstrap(member("n1", "empty"), names, { addresses });
 
-  it("R10 who lost its disk follows the group of most founders, without a vote", () => {
+  it("R10 a node that lost its disk joins the majority's group as a non-voter", () => {
     const bootstrap = empty();
     bootstrap.receive(n2.id, ofCluster("old"));
     expect(bootstrap.next()).toBeUndefined();
@@ -235,7 +235,7 @@ describe("R10", () => {
     expect(bootstrap.next()).toEqual({ kind: "follow", voters });
   });
 
-  it("R10 one machine that was not emptied draws nobody into its old cluster, and is named", () => {
+  it("R10 one unwiped node is reported and pulls no other into its old cluster", () => {
     const bootstrap = empty();
     const n3 = member("n3", "empty");
     bootstrap.receive(n2.id, ofCluster("old"));
@@ -246,26 +246,26 @@ describe("R10", () => {
     );
   });
 
-  it("R10 one of two founders follows the only other one", () => {
+  it("R10 one of two initial voters joins the other's group", () => {
     const bootstrap = new ClusterBootstrap(member("n1", "empty"), pair, { addresses });
     bootstrap.receive(n2.id, ofCluster("old"));
     expect(bootstrap.next()).toEqual({ kind: "follow", voters });
   });
 
-  it("R10 nobody takes the place of another machine of its name", () => {
+  it("R10 a node does not replace another machine with the same name", () => {
     const bootstrap = empty();
     for (const id of ["n2", "n3"]) bootstrap.receive(nodeId(id), ofCluster("old", "there:1"));
     expect(bootstrap.next()).toBeUndefined();
     expect(bootstrap.waitsFor()).toMatch(/^n2, .* where n1 is the node at there:1: .* use --join/);
   });
 
-  it("R10 a disk that forgot what it had agreed to takes no part", () => {
+  it("R10 a disk that lost its promise does not participate", () => {
     const bootstrap = new ClusterBootstrap(n1, pair);
     bootstrap.receive(n2.id, { kind: "member", voters: [n1, n2] });
     expect(bootstrap.next()).toMatchObject({ kind: "refuse" });
   });
 
-  it("R10 the others give up what they had agreed to when a disk of it is lost", () => {
+  it("R10 the others abandon an agreed configuration when one of its disks is lost", () => {
     const n3 = member("n3");
     const gone = [n1];
     const bootstrap = new ClusterBootstrap(n2, names, { agreed: [n1, n2, n3] });
@@ -286,13 +286,13 @@ describe("R10", () => {
     expect(proposer.next()).toEqual({ kind: "agree", voters: [fresh, n2, n3] });
   });
 
-  it("R10 does not go back to what only a lost disk had begun, whose answer comes late", () => {
+  it("R10 a late response from a lost disk does not revive a group that only it started", () => {
     const bootstrap = new ClusterBootstrap(n2, names, { gone: [n1] });
     bootstrap.receive(n1.id, { kind: "begun", self: n1, voters });
     expect(bootstrap.next()).toBeUndefined();
   });
 
-  it("R10 goes back to what it gave up if somebody had begun that, who never gives up", () => {
+  it("R10 returns to an abandoned configuration if another node has already started it", () => {
     const n3 = member("n3");
     const voters = [n1, n2, n3];
     const bootstrap = new ClusterBootstrap(n2, names, { gone: [n1] });

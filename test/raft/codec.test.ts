@@ -1,5 +1,5 @@
-// The bytes of messages and records: what goes in comes out, and no bytes at all make the decoder
-// do anything but answer or throw DecodeError.
+// Encoding of Raft messages and records: values round-trip, and any input either decodes or throws
+// DecodeError.
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -105,7 +105,7 @@ function survives(decode: (bytes: Uint8Array) => unknown, bytes: Uint8Array): bo
 }
 
 describe("messages", () => {
-  it("come out as they went in", () => {
+  it("round-trip", () => {
     fc.assert(
       fc.property(message, (sent) => {
         expect(decodeMessage(encodeMessage(sent))).toEqual(sent);
@@ -114,7 +114,7 @@ describe("messages", () => {
     );
   });
 
-  it("cut short or lengthened are refused", () => {
+  it("are rejected if truncated or extended", () => {
     fc.assert(
       fc.property(message, fc.nat(), (sent, cut) => {
         const frame = encodeMessage(sent);
@@ -124,7 +124,7 @@ describe("messages", () => {
     );
   });
 
-  it("with flipped bits, or no message at all, only ever end in DecodeError", () => {
+  it("throw only DecodeError for flipped bits or random bytes", () => {
     fc.assert(
       fc.property(message, fc.array(fc.tuple(fc.nat(), fc.nat(7))), (sent, flips) => {
         const frame = encodeMessage(sent).slice();
@@ -145,7 +145,7 @@ describe("messages", () => {
     );
   });
 
-  it("carry entries under their checksum: a flipped bit in one is found", () => {
+  it("detect a flipped bit in an entry by its checksum", () => {
     const sent: RaftMessage = {
       from: member("n1").id,
       fromStoreId: member("n1").storeId,
@@ -173,7 +173,7 @@ describe("records", () => {
   ] as const;
 
   for (const { name, values, encode, decode } of records) {
-    it(`a ${name} comes out as it went in`, () => {
+    it(`a ${name} round-trips`, () => {
       fc.assert(
         fc.property(values as fc.Arbitrary<never>, (value) => {
           expect(decode(encode(value))).toEqual(value);
@@ -193,7 +193,7 @@ describe("records", () => {
       );
     });
 
-    it(`a ${name} cut short is refused, and garbage is none`, () => {
+    it(`a truncated ${name} is rejected, as are random bytes`, () => {
       fc.assert(
         fc.property(values as fc.Arbitrary<never>, fc.nat(), data, (value, cut, garbage) => {
           const bytes = encode(value);

@@ -1,5 +1,5 @@
-// Batching and the caps: many proposals share few syncs and appends, and a follower that does not
-// answer costs a leader no more than the config says.
+// Batching and flow control: many proposals share few syncs and appends, and an unresponsive
+// follower uses no more than the configured limits.
 
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
@@ -7,7 +7,7 @@ import { logIndex } from "../../src/model/ids.js";
 import { defaultRaftConfig } from "../../src/raft/config.js";
 import { entryBytes } from "../../src/raft/log-entry.js";
 import { Cluster } from "./cluster.js";
-import { append, LoneNode, only } from "./lone-node.js";
+import { append, LoneNode, only } from "./single-node.js";
 
 describe("batching", () => {
   it("1,000 concurrent proposals take fewer than 100 syncs", () => {
@@ -33,7 +33,7 @@ describe("batching", () => {
     expect(appends).toBeLessThan(400);
   });
 
-  it("proposals between two Readys leave in one append a follower and one batch", () => {
+  it("proposals between two Readys share one batch and one append per follower", () => {
     const node = new LoneNode();
     node.lead();
     node.ack("n2", 1);
@@ -45,7 +45,7 @@ describe("batching", () => {
     expect(node.node.batchesWithEntries).toBe(before + 1);
   });
 
-  it("what is proposed while a batch is written waits for the next, all together", () => {
+  it("proposals made during a write all join the next batch", () => {
     const node = new LoneNode();
     node.lead();
     node.raft.propose([utf8("a")], node.now);
@@ -66,7 +66,7 @@ describe("caps", () => {
     maxUncommittedBytes: 50_000,
   };
 
-  it("with a follower paused, what is on its way to it and in memory stays under the caps", () => {
+  it("in-flight and buffered entries for a paused follower stay within the limits", () => {
     const cluster = new Cluster({ config });
     cluster.elect("n1");
     cluster.run();
@@ -99,7 +99,7 @@ describe("caps", () => {
     expect(cluster.node("n3").words).toHaveLength(2000);
   });
 
-  it("a snapshot to a paused follower has at most four chunks on its way", () => {
+  it("a snapshot to a paused follower has at most four chunks in flight", () => {
     const cluster = new Cluster({ config: { snapshotChunkBytes: 100 } });
     cluster.elect("n1");
     cluster.cut("n3");
@@ -140,7 +140,7 @@ describe("caps", () => {
     expect(node.status.lastIndex).toBe(last);
   });
 
-  it("the count of uncommitted bytes ends at zero, also over changes of leader", () => {
+  it("the count of uncommitted bytes returns to zero, even across leader changes", () => {
     const cluster = new Cluster({ config });
     cluster.elect("n1");
     for (let i = 0; i < 20; i++) cluster.propose("n1", `w${i}`);
@@ -182,7 +182,7 @@ describe("caps", () => {
     expect(node.node.words).toHaveLength(35);
   });
 
-  it("shows a new role before what is committed under it", () => {
+  it("reports a role change before entries committed under it", () => {
     const node = new LoneNode({ log: [1] });
     node.node.takes = [];
     node.hand("n2", 2, append([1, 1], [], 1));
@@ -226,7 +226,7 @@ describe("recovery of a stream", () => {
     expect(cluster.node("n3").words).toHaveLength(5);
   });
 
-  it("what was sent, lost and then purged is made good by a snapshot", () => {
+  it("entries that were lost and then compacted are replaced by a snapshot", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.run();
@@ -239,7 +239,7 @@ describe("recovery of a stream", () => {
     expect(cluster.node("n3")).toMatchObject({ installs: 1, words: ["a", "b"] });
   });
 
-  it("a snapshot that is outrun by the log while it travels is followed by another", () => {
+  it("a snapshot that becomes outdated in transit is followed by another", () => {
     const cluster = new Cluster({ config: { snapshotChunkBytes: 5, maxInflightChunks: 1 } });
     cluster.elect("n1");
     cluster.cut("n3");

@@ -1,4 +1,4 @@
-// A leader's life beside replication: check-quorum, pauses of the process, handing over,
+// Leader behaviour other than replication: check-quorum, process pauses, leadership transfer and
 // membership.
 
 import { describe, expect, it } from "vitest";
@@ -7,13 +7,13 @@ import { instant } from "../../src/base/time.js";
 import { logIndex, nodeId } from "../../src/model/ids.js";
 import { idleTimingFor } from "../../src/raft/config.js";
 import { Cluster } from "./cluster.js";
-import { append, heartbeat, LoneNode, only, vote } from "./lone-node.js";
 import { member } from "./sim-node.js";
+import { append, heartbeat, LoneNode, only, vote } from "./single-node.js";
 
 const reply = { kind: "heartbeatReply", readToken: undefined } as const;
 
 describe("check-quorum", () => {
-  it("a leader that hears no majority for the longest election timeout steps down", () => {
+  it("a leader without quorum contact for the maximum election timeout steps down", () => {
     const node = new LoneNode();
     node.lead();
     node.pass(575);
@@ -22,7 +22,7 @@ describe("check-quorum", () => {
     expect(node.status).toMatchObject({ role: "follower", leader: undefined, term: 1 });
   });
 
-  it("a leader that hears one of two followers stays", () => {
+  it("a leader in contact with one of two followers stays leader", () => {
     const node = new LoneNode();
     node.lead();
     for (let i = 0; i < 20; i++) {
@@ -32,7 +32,7 @@ describe("check-quorum", () => {
     expect(node.status.role).toBe("leader");
   });
 
-  it("learners do not keep it in office", () => {
+  it("learners do not count towards the quorum", () => {
     const node = new LoneNode({ learners: ["n4", "n5"] });
     node.lead();
     for (let i = 0; i < 4; i++) {
@@ -53,7 +53,7 @@ describe("heartbeats", () => {
     expect(beats(node.pass(300))).toBe(2 * 4);
   });
 
-  it("of a ReadIndex round that just left are not said twice, and are never far apart", () => {
+  it("are skipped right after a ReadIndex round, but never far apart", () => {
     const node = new LoneNode();
     node.lead();
     node.receive("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(1) });
@@ -64,7 +64,7 @@ describe("heartbeats", () => {
     expect(beats(node.pass(75)), "and the next one is due").toBe(2);
   });
 
-  it("are rarer while all have the whole log, and answer", () => {
+  it("slow down while all followers are caught up and responding", () => {
     const node = new LoneNode();
     node.lead();
     const whole = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
@@ -83,7 +83,7 @@ describe("heartbeats", () => {
     expect(beats(node.pass(300)), "an entry is on its way").toBeGreaterThanOrEqual(2 * 3);
   });
 
-  it("come often again once a follower has left one unanswered", () => {
+  it("speed up again once a follower misses one", () => {
     const node = new LoneNode();
     node.raft.retime(idleTimingFor(1000, false));
     node.lead();
@@ -103,10 +103,10 @@ describe("heartbeats", () => {
   });
 });
 
-describe("a member that asks for a read index, and names its term", () => {
+describe("a ReadIndex request that carries the member's term", () => {
   const requester = (name: string) => member(name);
 
-  it("needs no others to answer if it and the leader are a majority", () => {
+  it("needs no round if the member and the leader form a quorum", () => {
     const node = new LoneNode({ learners: ["n4"] });
     node.lead();
     const { term } = node.status;
@@ -123,7 +123,7 @@ describe("a member that asks for a read index, and names its term", () => {
     expect(node.raft.readIndexFor(impostor, term), "another store").toBeUndefined();
   });
 
-  it("needs them if the two are none, or the node does not lead", () => {
+  it("needs a round if they do not, or if the node is not the leader", () => {
     const node = new LoneNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
     expect(node.raft.readIndexFor(requester("n2"), node.status.term)).toBeUndefined();
     node.lead();
@@ -135,8 +135,8 @@ describe("a member that asks for a read index, and names its term", () => {
   });
 });
 
-describe("pauses of the process", () => {
-  it("a leader that slept gives its followers time to be heard before it steps down", () => {
+describe("process pauses", () => {
+  it("a resumed leader gives its followers time to respond before stepping down", () => {
     const node = new LoneNode();
     node.lead();
     node.now = instant(node.now + 5000);
@@ -146,7 +146,7 @@ describe("pauses of the process", () => {
     expect(node.status.role).toBe("follower");
   });
 
-  it("a follower that slept reads its mail before it campaigns", () => {
+  it("a resumed follower processes pending messages before campaigning", () => {
     const node = new LoneNode();
     node.receive("n2", 1, heartbeat);
     node.now = instant(node.now + 5000);
@@ -159,7 +159,7 @@ describe("pauses of the process", () => {
 });
 
 describe("pre-vote", () => {
-  it("asking raises no term and binds nobody", () => {
+  it("a request changes no term or vote", () => {
     const node = new LoneNode({ term: 4 });
     const sent = only(node.timeOut(), "vote");
     expect(sent).toMatchObject([
@@ -170,7 +170,7 @@ describe("pre-vote", () => {
     expect(node.batches.every(({ hardState }) => hardState === undefined)).toBe(true);
   });
 
-  it("granting one is no vote, and puts off no election", () => {
+  it("a grant records no vote and does not reset the election timer", () => {
     const node = new LoneNode();
     node.pass(275);
     const granted = { kind: "voteReply", preVote: true, granted: true, term: 1 };
@@ -201,7 +201,7 @@ describe("pre-vote", () => {
 });
 
 describe("leadership transfer", () => {
-  it("the successor is told once it has the whole log, and wins at once", () => {
+  it("the target is notified once it has caught up, and wins immediately", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.propose("n1", "a");
@@ -214,7 +214,7 @@ describe("leadership transfer", () => {
     expect(cluster.status("n1")).toMatchObject({ role: "follower", leader: "n2" });
   });
 
-  it("meanwhile proposals are refused; after the longest timeout it is given up", () => {
+  it("blocks proposals, and is aborted after the maximum election timeout", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.cut("n2");
@@ -239,7 +239,7 @@ describe("leadership transfer", () => {
     expect(cluster.leader()?.id).toBe("n3");
   });
 
-  it("cannot go to itself, to a learner, to nobody; nor start on a follower", () => {
+  it("cannot target the leader, a learner or an unknown node, or start on a follower", () => {
     const cluster = new Cluster({ learners: ["n4"] });
     cluster.elect("n1");
     for (const name of ["n1", "n4", "n7"]) {
@@ -283,7 +283,7 @@ describe("membership", () => {
     expect(change("n5")).toMatchObject({ ok: true });
   });
 
-  it("a change that does not fit is refused, and a follower takes none", () => {
+  it("an invalid change is refused, as is any change on a follower", () => {
     const node = new LoneNode({ learners: ["n4"] });
     const changes = [
       { kind: "addLearner", member: member("n2") },
@@ -303,7 +303,7 @@ describe("membership", () => {
     }
   });
 
-  it("a learner bound to another store begins anew", () => {
+  it("a learner with a new store id restarts replication", () => {
     const node = new LoneNode({ learners: ["n4"] });
     node.lead();
     node.ack("n2", 1);
@@ -337,7 +337,7 @@ describe("membership", () => {
 });
 
 describe("proposals", () => {
-  it("only a leader takes them", () => {
+  it("are accepted only by the leader", () => {
     const node = new LoneNode();
     expect(node.raft.propose([utf8("a")], node.now)).toEqual({ ok: false, reason: "NOT_LEADER" });
     node.receive("n2", 1, append([0, 0], [1]));

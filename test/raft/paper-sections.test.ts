@@ -7,8 +7,8 @@ import { logIndex, term } from "../../src/model/ids.js";
 import type { MessageOf } from "../../src/raft/message.js";
 import { makeSnapshot } from "../../src/raft/snapshot.js";
 import { Cluster } from "./cluster.js";
-import { append, heartbeat, LoneNode, only, receivers, vote } from "./lone-node.js";
 import { member, membershipOf } from "./sim-node.js";
+import { append, heartbeat, LoneNode, only, receivers, vote } from "./single-node.js";
 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const refused = { kind: "voteReply", preVote: false, granted: false } as const;

@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 import { logIndex } from "../../src/model/ids.js";
 import { Cluster } from "./cluster.js";
-import { append, entriesOf, heartbeat, LoneNode, only, receivers, vote } from "./lone-node.js";
+import { append, entriesOf, heartbeat, LoneNode, only, receivers, vote } from "./single-node.js";
 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const refused = { kind: "voteReply", preVote: false, granted: false } as const;

@@ -34,7 +34,7 @@ function bruteForce(membership: Membership, has: (id: string) => boolean): boole
 const everyone = fc.dictionary(fc.constantFrom(...names), fc.nat(20), { noNullPrototype: true });
 
 describe("quorums", () => {
-  it("a majority is the least number that two sets of it must share a member", () => {
+  it("a majority is the smallest size at which any two sets intersect", () => {
     expect([1, 2, 3, 4, 5, 6, 7].map(majority)).toEqual([1, 2, 2, 3, 3, 4, 4]);
   });
 
@@ -94,7 +94,7 @@ describe("quorums", () => {
     );
   });
 
-  it("nobody is a quorum of no voters", () => {
+  it("an empty voter set has no quorum", () => {
     const nobody: Membership = { voters: [], learners: [member("n1")] };
     expect(hasQuorum(nobody, () => true)).toBe(false);
     expect(voteOutcome(nobody, () => true)).toBe("lost");

@@ -1,6 +1,5 @@
-// A world that goes wrong at random, the same way for the same seed: messages are lost, repeated
-// and overtaken, nodes are cut off and crash between any two effects, losing what no batch had
-// synced.
+// A seeded fault simulation: messages are lost, duplicated and reordered, and nodes are partitioned
+// or crash between any two effects, losing unsynced writes.
 
 import { GroupChecker } from "../../jepsen-like/invariants/raft-group.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";

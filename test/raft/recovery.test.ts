@@ -1,4 +1,4 @@
-// A node's trust in its own disk (R7), record by record.
+// Validation of a node's own Raft store at startup (R7), record by record.
 
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
@@ -7,8 +7,8 @@ import { logIndex, nodeId, term } from "../../src/model/ids.js";
 import { encodeEntry, encodeHardState, encodeSnapshot } from "../../src/raft/record-codec.js";
 import { type Recovery, recover, type StoredRecords } from "../../src/raft/recovery.js";
 import { makeSnapshot } from "../../src/raft/snapshot.js";
-import { entriesOf } from "./lone-node.js";
 import { Disk, membershipOf } from "./sim-node.js";
+import { entriesOf } from "./single-node.js";
 
 const bootstrap = membershipOf(["n1", "n2", "n3"], []);
 
@@ -49,20 +49,20 @@ function recovered(recovery: Recovery): LogIndex[] {
   return recovery.stored.entries.map(({ index }) => index);
 }
 
-describe("R7 what is believed", () => {
+describe("R7 accepted stores", () => {
   it("R7 an empty store is a new node", () => {
     const recovery = recover(new Disk().records(), bootstrap);
     expect(recovery).toMatchObject({ ok: true, stored: { hardState: { term: 0 }, bootstrap } });
   });
 
-  it("R7 a whole log is taken whole", () => {
+  it("R7 an intact log is loaded in full", () => {
     const recovery = recover(records({ terms: [1, 1, 2], commit: 2 }), bootstrap);
     expect(recovered(recovery)).toEqual([1, 2, 3]);
     expect(recovery).toMatchObject({ stored: { hardState: { term: 2, votedFor: "n2" } } });
     expect(recovery).toMatchObject({ droppedFrom: undefined });
   });
 
-  it("R7 a torn tail that nobody was promised is dropped", () => {
+  it("R7 an unacknowledged torn tail is dropped", () => {
     const stored = records({ terms: [1, 1, 1], lastDurable: 2 });
     flip(stored.entries[2]?.bytes);
     const recovery = recover(stored, bootstrap);
@@ -84,7 +84,7 @@ describe("R7 what is believed", () => {
   });
 });
 
-describe("R7 what is refused", () => {
+describe("R7 rejected stores", () => {
   function refusal(stored: StoredRecords): unknown {
     const recovery = recover(stored, bootstrap);
     return recovery.ok ? "believed" : [recovery.reason, recovery.index];
@@ -96,7 +96,7 @@ describe("R7 what is refused", () => {
     expect(refusal(gone)).toEqual(["LOG_TOO_SHORT", 1]);
   });
 
-  it("R7 a torn tail that was promised", () => {
+  it("R7 a torn tail that was acknowledged", () => {
     const stored = records({ terms: [1, 1, 1] });
     flip(stored.entries[2]?.bytes);
     expect(refusal(stored)).toEqual(["ENTRY_CORRUPT", 3]);
@@ -139,7 +139,7 @@ describe("R7 what is refused", () => {
     expect(refusal(other)).toEqual(["HARD_STATE_CORRUPT", 0]);
   });
 
-  it("R7 terms that fall, or that the hard state never saw", () => {
+  it("R7 terms that decrease or exceed the hard state's", () => {
     const falls = records({ terms: [1, 2, 1], term: 2 });
     expect(refusal(falls)).toEqual(["LOG_INCONSISTENT", 3]);
     expect(refusal(records({ terms: [1, 5], term: 4 }))).toEqual(["LOG_INCONSISTENT", 2]);
@@ -150,7 +150,7 @@ describe("R7 what is refused", () => {
     expect(refusal(stored)).toEqual(["LOG_INCONSISTENT", 2]);
   });
 
-  it("R7 every one of a log's bits, flipped, is noticed", () => {
+  it("R7 a log with any one bit flipped", () => {
     const { entries } = records({ terms: [1, 1, 2] });
     for (const [at, { bytes }] of entries.entries()) {
       for (let offset = 0; offset < bytes.length * 8; offset++) {

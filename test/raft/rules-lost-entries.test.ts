@@ -1,5 +1,5 @@
-// Rule R7 where only the others can know: a disk that was put back to an older copy of itself is
-// sound, but lacks entries on which the leader counts.
+// Rule R7 where only peers can detect the loss: a disk restored from an older backup is valid, but
+// lacks entries that it acknowledged.
 
 import { describe, expect, it } from "vitest";
 import { Cluster } from "./cluster.js";
@@ -23,18 +23,21 @@ function restored({ unheard = [] as string[], purged = false } = {}): Cluster {
   return cluster;
 }
 
-describe("R7 a disk that was put back to an older copy", () => {
-  it.each([false, true])("R7 is given what it lacks by the same leader, purged: %s", (purged) => {
-    const cluster = restored({ purged });
-    cluster.pass(500);
-    expect(cluster.node("n3").words).toEqual(["a", "b", "c"]);
-    expect(cluster.status("n1")).toMatchObject({ role: "leader", term: 1 });
-    cluster.propose("n1", "d");
-    cluster.run();
-    expect(cluster.node("n3").words).toEqual(["a", "b", "c", "d"]);
-  });
+describe("R7 a disk restored from an older backup", () => {
+  it.each([false, true])(
+    "R7 gets its missing entries from the same leader, purged: %s",
+    (purged) => {
+      const cluster = restored({ purged });
+      cluster.pass(500);
+      expect(cluster.node("n3").words).toEqual(["a", "b", "c"]);
+      expect(cluster.status("n1")).toMatchObject({ role: "leader", term: 1 });
+      cluster.propose("n1", "d");
+      cluster.run();
+      expect(cluster.node("n3").words).toEqual(["a", "b", "c", "d"]);
+    },
+  );
 
-  it("R7 gives no vote away until it has what the leader counts on", () => {
+  it("R7 grants no vote until it has regained its acknowledged entries", () => {
     // Only n1 and n3 had b and c, and they are committed.
     const cluster = restored({ unheard: ["n2"] });
     cluster.lost = ({ kind, to }) => kind === "append" && to === "n3";

@@ -1,12 +1,12 @@
-// Rule R6: snapshots are whole, verified, and the only ground on which the log is purged.
+// Rule R6: snapshots are atomic and verified, and the log is compacted only up to one.
 
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { logIndex, term } from "../../src/model/ids.js";
 import { makeSnapshot } from "../../src/raft/snapshot.js";
 import { Cluster } from "./cluster.js";
-import { LoneNode } from "./lone-node.js";
 import { membershipOf } from "./sim-node.js";
+import { LoneNode } from "./single-node.js";
 
 describe("R6 snapshots", () => {
   it("R6 the log is purged only up to a snapshot of applied state", () => {
@@ -35,7 +35,7 @@ describe("R6 snapshots", () => {
     expect(node.raft.committedMembership()).toEqual(membership);
   });
 
-  it("R6 a snapshot is installed whole: state, position, membership and hard state in one batch", () => {
+  it("R6 a snapshot's state, position, membership and hard state are installed in one batch", () => {
     const cluster = new Cluster({ config: { snapshotChunkBytes: 10 } });
     cluster.elect("n1");
     cluster.cut("n3");
@@ -78,7 +78,7 @@ describe("R6 snapshots", () => {
     expect(cluster.node("n3")).toMatchObject({ installs: 1, words: ["alpha", "beta"] });
   });
 
-  it("R6 a transfer goes on where it stopped, also under another leader's equal snapshot", () => {
+  it("R6 a transfer resumes, even from another leader's identical snapshot", () => {
     const cluster = new Cluster({ config: { snapshotChunkBytes: 4, maxInflightChunks: 1 } });
     cluster.elect("n1");
     cluster.cut("n3");

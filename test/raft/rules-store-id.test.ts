@@ -3,15 +3,15 @@
 import { describe, expect, it } from "vitest";
 import { logIndex, term } from "../../src/model/ids.js";
 import { Cluster } from "./cluster.js";
-import { LoneNode, only, receivers, vote } from "./lone-node.js";
 import { member } from "./sim-node.js";
+import { LoneNode, only, receivers, vote } from "./single-node.js";
 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const refused = { kind: "voteReply", preVote: false, granted: false } as const;
 const preGranted = { kind: "voteReply", preVote: true, granted: true } as const;
 const five = ["n1", "n2", "n3", "n4", "n5"];
 
-describe("R9 a voter on another store is no voter", () => {
+describe("R9 a voter with a different store id", () => {
   it("R9 its votes and pre-votes do not count", () => {
     const node = new LoneNode();
     node.timeOut();
@@ -24,7 +24,7 @@ describe("R9 a voter on another store is no voter", () => {
     expect(node.status.role).toBe("leader");
   });
 
-  it("R9 its acknowledgements do not count, yet it is fed", () => {
+  it("R9 its acknowledgements do not count, but it receives entries", () => {
     const node = new LoneNode();
     node.lead();
     node.ack("n2", 1, "empty");
@@ -40,7 +40,7 @@ describe("R9 a voter on another store is no voter", () => {
     expect(node.status.commitIndex).toBe(1);
   });
 
-  it("R9 what its own store acknowledged stays counted while another answers", () => {
+  it("R9 acknowledgements from its original store still count", () => {
     const node = new LoneNode({ voters: five });
     node.lead();
     node.ack("n2", 1);
@@ -60,7 +60,7 @@ describe("R9 a voter on another store is no voter", () => {
     expect(node.node.reads).toEqual([]);
   });
 
-  it("R9 it does not keep a leader in office", () => {
+  it("R9 it does not count towards check-quorum", () => {
     const node = new LoneNode();
     node.lead();
     const reply = { kind: "heartbeatReply", readToken: undefined } as const;
@@ -91,7 +91,7 @@ describe("R9 a voter on another store is no voter", () => {
     }
   });
 
-  it("R9 it gets no vote, and its term moves nobody", () => {
+  it("R9 it gets no vote, and its term is ignored", () => {
     const node = new LoneNode({ term: 3 });
     expect(node.receive("n2", 9, vote([9, 9]), "empty")).toEqual([]);
     expect(node.receive("n2", 9, vote([9, 9], { preVote: true }), "empty")).toEqual([]);
@@ -109,7 +109,7 @@ describe("R9 a voter on another store is no voter", () => {
     expect(receivers(only(node.work(), "timeoutNow"))).toEqual(["n3"]);
   });
 
-  it("R9 a group that lost one disk goes on, and the empty node follows without a vote", () => {
+  it("R9 a group survives one lost disk, and the empty node follows without a vote", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.propose("n1", "a");

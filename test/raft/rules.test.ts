@@ -7,7 +7,7 @@ import { instant } from "../../src/base/time.js";
 import { logIndex, term } from "../../src/model/ids.js";
 import { index } from "../../src/raft/log-entry.js";
 import { Cluster } from "./cluster.js";
-import { append, heartbeat, LoneNode, only, vote } from "./lone-node.js";
+import { append, heartbeat, LoneNode, only, vote } from "./single-node.js";
 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const preGranted = { kind: "voteReply", preVote: true, granted: true } as const;
@@ -121,7 +121,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
 });
 
 describe("R2 truncate only at a real conflict", () => {
-  it("R2 an older, shorter append takes nothing away", () => {
+  it("R2 an older, shorter append truncates nothing", () => {
     const node = new LoneNode({ log: [1, 1, 1, 1] });
     node.receive("n2", 1, append([1, 1], [1]));
     node.receive("n2", 1, append([0, 0], []));
@@ -134,7 +134,7 @@ describe("R2 truncate only at a real conflict", () => {
     expect(() => node.receive("n2", 2, append([1, 1], [2]))).toThrow(/R2/);
   });
 
-  it("R2 also what the leader called committed is safe before it is durable here", () => {
+  it("R2 committed entries are protected even before they are durable locally", () => {
     const node = new LoneNode({ log: [1] });
     node.hand("n2", 1, append([1, 1], [1, 1], 3));
     expect(node.status.commitIndex).toBe(1);
@@ -161,7 +161,7 @@ describe("R3 only entries of the current term commit by counting", () => {
     expect(node.status.commitIndex).toBe(0);
   });
 
-  it("R3 a learner does not campaign, but gives the vote that it may have without knowing", () => {
+  it("R3 a learner does not campaign, but votes in case it has been promoted", () => {
     const node = new LoneNode({ voters: ["n2", "n3", "n4"], learners: ["n1"] });
     expect(node.pass(5000)).toEqual([]);
     expect(node.receive("n2", 9, vote([9, 9]))).toMatchObject([
@@ -232,7 +232,7 @@ describe("R4 ReadIndex", () => {
     expect(node.node.reads).toEqual([{ token: 1, outcome: "confirmed", index: 3 }]);
   });
 
-  it("R4 pending reads are aborted on step-down, and a follower takes none", () => {
+  it("R4 pending reads are aborted on step-down, and a follower accepts none", () => {
     const node = leaderOf(["n1", "n2", "n3"]);
     node.raft.readIndex(1);
     node.work();
@@ -245,7 +245,7 @@ describe("R4 ReadIndex", () => {
     expect(node.raft.readIndex(3)).toBe(false);
   });
 
-  it("R4 a lost round is asked again with the heartbeats, under the same token", () => {
+  it("R4 a lost round is retried with the heartbeats, under the same token", () => {
     const node = leaderOf(["n1", "n2", "n3"]);
     node.raft.readIndex(1);
     node.work();
@@ -282,7 +282,7 @@ describe("R4 ReadIndex", () => {
   });
 });
 
-describe("R5 votes are denied while a leader is heard", () => {
+describe("R5 votes are denied while a leader is active", () => {
   it("R5 pre-votes too", () => {
     const node = new LoneNode();
     node.receive("n2", 1, heartbeat);
@@ -302,7 +302,7 @@ describe("R5 votes are denied while a leader is heard", () => {
     expect(node.receive("n3", 2, vote([9, 1], { transfer: true }))).toMatchObject([granted]);
   });
 
-  it("R5 a node that comes back from a partition disturbs nobody", () => {
+  it("R5 a node that returns from a partition causes no election", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.cut("n3");
@@ -378,7 +378,7 @@ describe("R12 a node with a slow disk", () => {
   });
 });
 
-describe("R8 no 64-bit surprise", () => {
+describe("R8 integer range", () => {
   it("R8 counters are safe integers with room above, decoded in one place", () => {
     const frame = (value: number) => new Reader(new Writer().varint(value).finish());
     expect(index.read(frame(2 ** 52))).toBe(2 ** 52);

@@ -7,8 +7,8 @@ import type { RaftConfig } from "../../src/raft/config.js";
 import type { LogEntry } from "../../src/raft/log-entry.js";
 import type { RaftMessage } from "../../src/raft/message.js";
 import { Cluster } from "./cluster.js";
-import { LoneNode } from "./lone-node.js";
 import { member } from "./sim-node.js";
+import { LoneNode } from "./single-node.js";
 
 /**
  * Runs the text and gives it back with the output it should have. A block is one or more commands,

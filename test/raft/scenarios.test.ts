@@ -1,5 +1,5 @@
-// The golden scenarios of the Raft core: every test/scenarios/raft-*.txt says what it said before.
-// `REWRITE=1 npx vitest run test/raft/scenarios.test.ts` writes what they say now; read the diff.
+// Golden scenarios of the Raft core: the output of every test/scenarios/raft-*.txt is unchanged.
+// `REWRITE=1 npx vitest run test/raft/scenarios.test.ts` updates them; review the diff.
 
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
@@ -13,7 +13,7 @@ it("there are scenarios to run", () => {
 });
 
 for (const name of names) {
-  it(`${name} goes as written`, () => {
+  it(`${name} matches its golden output`, () => {
     const file = new URL(name, folder);
     const text = readFileSync(file, "utf8");
     const actual = runScenario(text);

@@ -1,5 +1,5 @@
-// Voters change by joint consensus (§6): both majorities agree while it lasts, any leader continues
-// it, and what no quorum could carry is refused.
+// Voter changes use joint consensus (§6): both majorities are required, any leader continues the
+// change, and changes without a quorum are refused.
 import { describe, expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { nodeId } from "../../src/model/ids.js";
@@ -19,7 +19,7 @@ const votersOf = (cluster: Cluster, name: string) =>
   cluster.status(name).membership.voters.map(({ id }) => id);
 
 describe("a change of voters", () => {
-  it("goes through a joint configuration, and who votes no more follows on", () => {
+  it("goes through a joint configuration, and demoted voters become learners", () => {
     const cluster = begun(["n1", "n2", "n4"]);
     cluster.run();
     const joint = cluster.status("n1").membership;
@@ -30,7 +30,7 @@ describe("a change of voters", () => {
     expect(cluster.status("n3").membership.learners.map(({ id }) => id)).toContain("n3");
   });
 
-  it("commits nothing while one of the two majorities is away", () => {
+  it("commits nothing while either majority is unavailable", () => {
     const cluster = begun(["n1", "n4", "n5"]);
     cluster.lost = ({ to }) => to === "n4" || to === "n5";
     cluster.run();
@@ -40,7 +40,7 @@ describe("a change of voters", () => {
     expect(cluster.status("n1").commitIndex).toBe(before);
   });
 
-  it("is no leader's own end: it must hand over first", () => {
+  it("cannot remove the leader, which must transfer leadership first", () => {
     const cluster = new Cluster({ learners: ["n4"] });
     cluster.elect("n1");
     cluster.run();
@@ -62,7 +62,7 @@ describe("planVoters", () => {
       instant(cluster.now - 500),
     );
 
-  it("refuses what the voters that answer could not carry, unless forced", () => {
+  it("refuses a change without a reachable quorum, unless forced", () => {
     const cluster = new Cluster({ learners: ["n4"] });
     cluster.elect("n1");
     cluster.run();
@@ -77,7 +77,7 @@ describe("planVoters", () => {
     expect(replaced).toEqual({ ok: true, voters: ["n1", "n2", "n4"] });
   });
 
-  it("refuses strangers, voters that vote already, and members that vote not", () => {
+  it("refuses unknown nodes, adding a voter twice and removing a non-voter", () => {
     const cluster = new Cluster({ learners: ["n4"] });
     cluster.elect("n1");
     cluster.run();

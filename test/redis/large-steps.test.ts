@@ -1,4 +1,4 @@
-// Short requests that ask for much: each is answered in parts, or refused before it takes the
+// Small requests for expensive work are served in chunks, or rejected before they exhaust the
 // node's memory or time.
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
@@ -43,7 +43,7 @@ it("refuses to copy one large element thousands of times", async () => {
   await expect(call).rejects.toThrow(/bytes of strings/);
 });
 
-it("ends scripts that would go on for minutes within one instruction", async () => {
+it("aborts scripts that would spend minutes in one instruction", async () => {
   expect(await redis.eval("return #string.rep('', 2e9)", 0)).toBe(0);
   // Which limit comes first depends on the speed of the machine.
   const doubled = "local t = {} for i = 1, 40 do t = { t, t } end";
@@ -94,7 +94,7 @@ it("scans all members that stay when most of a sorted set is removed meanwhile",
   expect((await redis.zrange("z", 0, -1)).filter((one) => !seen.has(one))).toEqual([]);
 });
 
-it("does not begin anew while a scan removes most of what it sees", async () => {
+it("does not restart a scan that deletes most of what it returns", async () => {
   await redis.sadd("s", times(3000, member));
   let [cursor, returned] = ["0", 0];
   do {

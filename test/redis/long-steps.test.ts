@@ -14,7 +14,7 @@ import { createStepProgram } from "../../src/redis/executor.js";
 import { decodeResult, PreparedCall, type StepCall } from "../../src/redis/steps.js";
 import { bytesOf, textOf } from "../../src/redis/types/args.js";
 import { build } from "../built-programs.js";
-import { LoneShard } from "../cache/lone-shard.js";
+import { LoneShard } from "../cache/single-shard.js";
 import { generateEpisode } from "./differential/episodes.js";
 import { families } from "./differential/generators.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
@@ -65,7 +65,7 @@ function perform(shard: LoneShard, work: StepCall["work"]): string[] {
   return decodeResult(result ?? new Uint8Array(0)).replies.map(textOf);
 }
 
-it.each(Object.keys(families))("runs generated %s commands alike in the background", (family) => {
+it.each(Object.keys(families))("matches %s command results in the background", (family) => {
   const [main, background] = [
     createStepProgram(stillWorld()),
     detached(createStepProgram(stillWorld())),
@@ -147,7 +147,7 @@ describe("a node", () => {
     expect(await quick.get("{a}n")).toBe(String(1_000_000 + same));
   });
 
-  it("keeps a pipeline in order around long writes, long reads and reads in parts", async () => {
+  it("keeps a pipeline in order around long writes, long reads and chunked reads", async () => {
     const pipeline = node
       .client()
       .pipeline()

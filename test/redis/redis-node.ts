@@ -1,4 +1,4 @@
-// A real node with both Redis listeners in this process, and clients as applications use them.
+// A real in-process node with both Redis listeners, and ordinary clients.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// A world for the Redis engine in which no time passes and chance repeats itself.
+// An environment for the Redis engine with a frozen clock and seeded randomness.
 
 import { Random } from "../../src/base/random.js";
 import type { StepWorld } from "../../src/redis/executor.js";

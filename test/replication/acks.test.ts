@@ -1,4 +1,4 @@
-// When a replica acknowledges: at once what somebody may wait for, and the rest with its next tick.
+// A replica acknowledges immediately if a reply may be waiting, and otherwise on its next tick.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import type { Append } from "../../src/replication/message.js";
@@ -32,7 +32,7 @@ function pair() {
   return { world, primary, backup, exchange };
 }
 
-it("acknowledges sets that nobody waits for together, with the next tick", () => {
+it("batches acks of asynchronous sets until the next tick", () => {
   const { world, primary, backup, exchange } = pair();
   for (const key of ["a", "b", "c"]) {
     primary.set(key, "1", world.instant);
@@ -44,7 +44,7 @@ it("acknowledges sets that nobody waits for together, with the next tick", () =>
   expect(primary.replica.acked()).toBe(primary.replica.last());
 });
 
-it("acknowledges at once what somebody may wait for, with all before it", () => {
+it("immediately acks a record that may be awaited, and all earlier ones", () => {
   const { world, primary, exchange } = pair();
   primary.set("a", "1", world.instant);
   exchange();
@@ -53,7 +53,7 @@ it("acknowledges at once what somebody may wait for, with all before it", () => 
   expect(primary.replica.acked()).toBe(deleted);
 });
 
-it("acknowledges at once when a reply or a hand-over comes to wait", () => {
+it("acks immediately when a reply or handover starts waiting", () => {
   const { world, primary, exchange } = pair();
   const written = primary.set("a", "1", world.instant);
   exchange();
@@ -67,13 +67,13 @@ it("acknowledges at once when a reply or a hand-over comes to wait", () => {
   expect(primary.replica.released()).toBeDefined();
 });
 
-it("acknowledges large amounts at once, since the primary sends only so much ahead", () => {
+it("acks large amounts immediately, since the primary's window is limited", () => {
   const { world, primary, exchange } = pair();
   primary.set("a", "x".repeat(100_000), world.instant);
   expect(exchange()).toBe(1);
 });
 
-it("leaves an ack to the answer for a frame only if that says the same to the same primary", () => {
+it("omits an ack only if the frame's acknowledgement tells the same primary the same", () => {
   const { world, primary, backup } = pair();
   const appendOf = (key: string) => {
     primary.delete(key, world.instant);

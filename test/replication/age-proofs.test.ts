@@ -1,5 +1,5 @@
-// Proofs of age between two nodes: what an answer names, and what it proves to a replica that is
-// behind.
+// Staleness proofs between two nodes: what a response contains, and what it proves to a lagging
+// replica.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { epoch, incarnation, nodeId, sequence, shardId, shardTime } from "../../src/model/ids.js";
@@ -41,7 +41,7 @@ function pair(process = 5) {
   };
 }
 
-it("costs an idle shard no bytes, and proves its age all the same", () => {
+it("proves an idle shard's freshness with no extra bytes", () => {
   const nodes = pair();
   nodes.reach(3);
   expect(nodes.exchange(0, [at(0, 3), at(1, 9)])).toEqual([
@@ -54,7 +54,7 @@ it("costs an idle shard no bytes, and proves its age all the same", () => {
   expect(nodes.age(1, 450)).toBeUndefined();
 });
 
-it("names again what was in an answer that got lost", () => {
+it("resends the contents of a lost response", () => {
   const nodes = pair();
   nodes.exchange(0, [at(0, 3)]);
   expect(nodes.exchange(200, [at(0, 4)], true)).toEqual([[0, 4]]);
@@ -62,7 +62,7 @@ it("names again what was in an answer that got lost", () => {
   expect(nodes.exchange(600, [at(0, 4)])).toEqual([]);
 });
 
-it("gives a copy that is behind the newest proof that it has reached", () => {
+it("gives a replica that is behind the newest proof that it has reached", () => {
   const nodes = pair();
   for (let turn = 0; turn < 5; turn++) nodes.exchange(turn * 200, [at(0, 10 + turn)]);
   nodes.reach(12);
@@ -84,7 +84,7 @@ it("proves nothing new about a shard that the node no longer serves", () => {
   expect(nodes.age(1, 500)).toBe(500);
 });
 
-it("takes no answer of an earlier process, nor one that was overtaken", () => {
+it("ignores reordered responses and those of a previous incarnation", () => {
   const proofs = new AgeProofs();
   const moment = (ms: number) => ({ now: instant(ms), wall: ms });
   const answer = (from: number, number: number, last: number) => ({

@@ -1,5 +1,4 @@
-// The amount that a process may send of its shards in a while: more and more of it, or less while
-// callers feel it.
+// The catch-up rate limit grows over time, and shrinks while client requests are affected.
 import { expect, it } from "vitest";
 import { CatchUpPacer } from "../../src/replication/catch-up-pacer.js";
 
@@ -19,7 +18,7 @@ function world(): { pacer: CatchUpPacer; under: (overloaded: boolean) => number 
   return { pacer, under };
 }
 
-it("halves under strain down to the least, and grows again slowly", () => {
+it("halves under load down to the minimum, and recovers slowly", () => {
   const { pacer, under } = world();
   expect(sent(pacer)).toBe(1024);
   expect([true, true, true, true].map(under)).toEqual([512, 256, 128, 128]);
@@ -28,7 +27,7 @@ it("halves under strain down to the least, and grows again slowly", () => {
   expect(under(false)).toBe(4096);
 });
 
-it("grows fast until there is strain, and again after a rest", () => {
+it("grows quickly until it causes load, and again after an idle period", () => {
   const { pacer, under } = world();
   sent(pacer);
   for (let i = 0; i < 7; i++) under(false);
@@ -40,7 +39,7 @@ it("grows fast until there is strain, and again after a rest", () => {
   expect(under(false)).toBe(1024 * 1.25);
 });
 
-it("returns to the first allowance while nothing is sent", () => {
+it("returns to the initial rate while nothing is sent", () => {
   const { pacer, under } = world();
   for (let i = 0; i < 100; i++) under(false);
   pacer.refill();

@@ -1,9 +1,10 @@
-// Catching up: in full by tables, walk and stream, from the window of the log, and under bounds.
+// Replica catch-up: full synchronization (tables, scan and stream), resuming from the replication
+// log, and limits.
 import { describe, expect, it } from "vitest";
 import { epoch, sequence, shardTime } from "../../src/model/ids.js";
 import { TablesAssembly } from "../../src/replication/catch-up.js";
 import type { ReplicationMessage, Tables } from "../../src/replication/message.js";
-import { setRequest, theNamespace } from "./copy-node.js";
+import { setRequest, theNamespace } from "./replica-node.js";
 import { theShard, World } from "./world.js";
 
 function expectEqual(world: World, name: string): void {
@@ -26,7 +27,7 @@ function filled(settings = {}): World {
   return world;
 }
 
-describe("a copy that missed more than the log holds", () => {
+describe("a replica that missed more than the log holds", () => {
   /** Items that reach n2 again after it missed some writes; `loses` drops messages. */
   function resent(missed: number, loses: (message: ReplicationMessage) => boolean): number {
     const world = new World(3, { logRecordsMax: 20 }).formed("n1", "n2");
@@ -59,18 +60,18 @@ describe("a copy that missed more than the log holds", () => {
     expect(resent(100, () => false)).toBe(100);
   });
 
-  it("is sent everything when nobody hears what it has", () => {
+  it("gets a full sync if its inventory does not reach the primary", () => {
     expect(resent(100, ({ kind }) => kind === "kept")).toBeGreaterThan(1900);
   });
 
-  it("goes on from where it stands when some of that is lost", () => {
+  it("resumes from its position after message loss", () => {
     let seen = 0;
     expect(resent(50, ({ kind }) => kind === "changes" && ++seen === 1)).toBeGreaterThan(0);
   });
 });
 
-describe("a joining copy", () => {
-  it("becomes equal while writes of every kind go on", () => {
+describe("a joining replica", () => {
+  it("converges under concurrent writes of every kind", () => {
     const world = filled();
     world.start("n2");
     world.join("n2");
@@ -90,7 +91,7 @@ describe("a joining copy", () => {
     expect(count(world, "caught-up")).toBe(1);
   });
 
-  it("is in no set before its walk is over, and its acks count for nothing", () => {
+  it("is not in sync before its scan ends, and its acks do not count", () => {
     const world = filled();
     world.start("n2");
     world.onSend = (_from, _to, message) => message.kind !== "chunk";
@@ -105,7 +106,7 @@ describe("a joining copy", () => {
     expect(world.proposals).toHaveLength(0);
   });
 
-  it("goes on from where its walk stands when chunks are lost", () => {
+  it("resumes its scan when chunks are lost", () => {
     const world = filled();
     world.start("n2");
     let chunks = 0;
@@ -134,7 +135,7 @@ describe("a joining copy", () => {
     expect(count(world, "snapshot-begun")).toBe(1);
   });
 
-  it("goes on under the next primary when that one's log reaches back", () => {
+  it("resumes under a new primary whose log reaches back far enough", () => {
     const world = new World(5, { chunkBytes: 512 }).formed("n1", "n2");
     for (let i = 0; i < 300; i++) world.primary.set(`k${i}`, `v${i}`, world.instant);
     world.run(50);
@@ -166,7 +167,7 @@ describe("a joining copy", () => {
     expectEqual(world, "n2");
   });
 
-  it("begins anew when it is told garbage instead of tables", () => {
+  it("restarts when it receives corrupt tables", () => {
     const world = filled();
     world.start("n2");
     world.join("n2");
@@ -188,7 +189,7 @@ describe("a joining copy", () => {
   });
 });
 
-describe("tables in parts", () => {
+describe("chunked tables", () => {
   /** Three parts of an export; every byte is the sequence at which it was made. */
   const partsOf = (at: number): Tables[] => {
     const head = { shard: theShard, epoch: epoch(1), round: 1, lineage: [], time: shardTime(0) };
@@ -204,7 +205,7 @@ describe("tables in parts", () => {
     });
   };
 
-  it("are whole with the last part, and only if all are of one moment", () => {
+  it("are complete with the last part, if all parts are from one snapshot", () => {
     const [old, young] = [partsOf(7), partsOf(9)];
     const whole = [undefined, undefined, new Array(12).fill(9)];
     expect(assembled(...young)).toEqual(whole);
@@ -212,7 +213,7 @@ describe("tables in parts", () => {
     expect(assembled(old[0], old[1], young[2], ...young)).toEqual([...new Array(3), ...whole]);
   });
 
-  it("are not whole while a part is missing or came twice", () => {
+  it("are incomplete if a part is missing or duplicated", () => {
     const [first, second, third] = partsOf(7);
     expect(assembled(first, third, third)).toEqual(new Array(3).fill(undefined));
     expect(assembled(first, second, second)).toEqual(new Array(3).fill(undefined));
@@ -220,8 +221,8 @@ describe("tables in parts", () => {
   });
 });
 
-describe("a copy that lags", () => {
-  it("is served from the window of the log", () => {
+describe("a replica that lags", () => {
+  it("catches up from the replication log", () => {
     const world = new World(1).formed("n1", "n2");
     world.committing = false;
     world.cutLink("n1", "n2");
@@ -233,7 +234,7 @@ describe("a copy that lags", () => {
     expect(count(world, "snapshot-begun")).toBe(1);
   });
 
-  it("is served from the log although that keeps little of what all copies have", () => {
+  it("catches up from the log although fully acknowledged records are trimmed", () => {
     const memoryBytes = 2 ** 20;
     const world = new World(1, {}, memoryBytes).formed("n1", "n2", "n3");
     const write = (count: number) => {
@@ -258,7 +259,7 @@ describe("a copy that lags", () => {
     }
   });
 
-  it("that is gone for good does not fill the log for ever", () => {
+  it("does not pin the log indefinitely if it never returns", () => {
     const memoryBytes = 2 ** 20;
     const world = new World(1, {}, memoryBytes).formed("n1", "n2", "n3");
     world.isolate("n3");
@@ -269,7 +270,7 @@ describe("a copy that lags", () => {
     expect(world.primary.replica.status().logBytes).toBeLessThanOrEqual(memoryBytes / 16);
   });
 
-  it("gets a value that is larger than all that the logs may hold", () => {
+  it("receives a value larger than the logs' memory limit", () => {
     const world = new World(1, {}, 64 * 1024).formed("n1", "n2");
     for (const key of ["a", "b"]) {
       world.primary.set(key, "x".repeat(50_000), world.instant);
@@ -322,7 +323,7 @@ describe("a copy that lags", () => {
   });
 });
 
-it("a copy to which a record does not apply stops acking, with an alarm, and is rebuilt", () => {
+it("a replica to which a record does not apply stops acking, with an alarm, and is rebuilt", () => {
   const world = new World(1).formed("n1", "n2");
   world.primary.set("a", "1", world.instant);
   world.run(50);
@@ -347,7 +348,7 @@ it("a copy to which a record does not apply stops acking, with an alarm, and is 
   expect(world.shard.inSync).toHaveLength(2);
 });
 
-it("a copy that does not fit asks others to make room, but not for ever", () => {
+it("a replica that does not fit requests evictions, but not indefinitely", () => {
   const world = filled();
   const joining = world.start("n2");
   joining.store.seed = () => {

@@ -1,4 +1,4 @@
-// The wire form of replication messages: what goes in comes out, and garbage is rejected.
+// The wire format of replication messages: round trips and detection of invalid input.
 
 import { describe, expect, it } from "vitest";
 import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";
@@ -10,7 +10,7 @@ import { ItemRun } from "../../src/model/item-run.js";
 import { decodeFrame, FrameEncoder, owned } from "../../src/replication/codec.js";
 import type { ReplicationMessage, StreamRecord } from "../../src/replication/message.js";
 import { bytesOfRecord } from "../../src/replication/stream-record.js";
-import { theNamespace } from "./copy-node.js";
+import { theNamespace } from "./replica-node.js";
 
 const head = { shard: shardId(16_383), epoch: epoch(2 ** 40), round: 7 };
 const at = sequence(5 * 2 ** 32 + 9);
@@ -101,12 +101,12 @@ const messages: readonly ReplicationMessage[] = [
 
 describe("a message", () => {
   for (const message of messages) {
-    it(`of kind ${message.kind} comes back as it was`, () => {
+    it(`of kind ${message.kind} round-trips`, () => {
       expect(decodeMessage(encodeMessage(message))).toEqual(message);
     });
   }
 
-  it("cut short or with a byte too many is a DecodeError", () => {
+  it("throws DecodeError if truncated or one byte too long", () => {
     for (const message of messages) {
       const bytes = encodeMessage(message);
       for (let length = 0; length < bytes.length; length += 1 + (length >> 4)) {
@@ -133,7 +133,7 @@ describe("a message", () => {
 });
 
 describe("a frame", () => {
-  it("carries many messages in order, and the processes at both ends", () => {
+  it("carries ordered messages and both ends' incarnations", () => {
     expect(decodeFrame(encodeFrame({ ...ends, messages }))).toEqual({
       ...ends,
       number: 0,
@@ -141,7 +141,7 @@ describe("a frame", () => {
     });
   });
 
-  it("may have a number, an answer, or nothing but that", () => {
+  it("may carry a number and an acknowledgement, even without messages", () => {
     const answer = { first: 7, last: 2 ** 40, exceptions: [0, 300] };
     for (const frame of [
       { ...ends, number: 2 ** 33, messages },
@@ -154,7 +154,7 @@ describe("a frame", () => {
     }
   });
 
-  it("is written where the last one was, whether that was larger or smaller", () => {
+  it("reuses the previous frame's buffer, whatever its size", () => {
     const encoder = new FrameEncoder();
     const buffers = [10, 5000, 10, 5000, 2_000_000, 10].map((bytes) => {
       const items = ItemRun.of([{ ...item, value: new Uint8Array(bytes).fill(7) }]);

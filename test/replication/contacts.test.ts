@@ -1,4 +1,4 @@
-// What one replica's answers imply for all others on its node.
+// One replica's responses show the liveness of all replicas on its node.
 import { describe, expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { incarnation, nodeId } from "../../src/model/ids.js";
@@ -13,15 +13,15 @@ function requestedAt(ms: number): Contacts {
   return contacts;
 }
 
-describe("a copy at rest", () => {
-  it("needs no heartbeat while others on its node are asked and answer", () => {
+describe("an idle replica", () => {
+  it("needs no heartbeat while others on its node respond to theirs", () => {
     const contacts = requestedAt(1000);
     contacts.recordContact(other);
     expect(contacts.mayIdle(other, instant(700), instant(1999), everyMs)).toBe(true);
     expect(contacts.mayIdle(other, instant(700), instant(2000), everyMs)).toBe(false);
   });
 
-  it("gets one as soon as its node owes an answer for long, and counts as silent as long", () => {
+  it("gets a heartbeat once its node's response is overdue, and counts as silent since", () => {
     const contacts = requestedAt(1000);
     expect(contacts.mayIdle(other, instant(700), instant(1200), everyMs)).toBe(true);
     expect(contacts.isAnswerOwed(instant(1200), everyMs)).toBe(false);
@@ -34,21 +34,21 @@ describe("a copy at rest", () => {
     expect(contacts.isAnswerOwed(instant(1300), everyMs)).toBe(false);
   });
 
-  it("joins the heartbeat of another when it had none of its own for long", () => {
+  it("joins another's heartbeat after a long time without its own", () => {
     const contacts = requestedAt(9000);
     contacts.recordContact(other);
     expect(contacts.mayIdle(other, instant(4001), instant(9000), everyMs)).toBe(true);
     expect(contacts.mayIdle(other, instant(4000), instant(9000), everyMs)).toBe(false);
   });
 
-  it("gets one a second later by itself, if records have taken the place of heartbeats", () => {
+  it("gets its own heartbeat a second later if records have replaced heartbeats", () => {
     const contacts = requestedAt(9490);
     contacts.recordContact(other);
     expect(contacts.mayIdle(other, instant(3501), instant(9500), everyMs)).toBe(true);
     expect(contacts.mayIdle(other, instant(3500), instant(9500), everyMs)).toBe(false);
   });
 
-  it("does not rest because an earlier process of the node answered", () => {
+  it("ignores responses from its node's previous incarnation", () => {
     const contacts = requestedAt(1000);
     contacts.recordContact(other);
     const next = { ...other, incarnation: incarnation(8) };

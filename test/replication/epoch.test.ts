@@ -1,4 +1,4 @@
-// The beginning of an epoch, the end by a hand-over, and the shard's time across both.
+// The start of an epoch, its end by handover, and shard time across both.
 import { describe, expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { configVersion, epoch, shardTime } from "../../src/model/ids.js";
@@ -22,7 +22,7 @@ describe("a new epoch", () => {
     expect(counterOf(next)).toBe(1);
   });
 
-  it("stops when its ordinal does not rise above what the copy has", () => {
+  it("throws if its ordinal is not above the replica's", () => {
     const world = new World(1).formed("n1");
     const stale = {
       ...world.shard,
@@ -32,7 +32,7 @@ describe("a new epoch", () => {
     expect(() => world.primary.configure(stale, world.instant)).toThrow("does not rise above");
   });
 
-  it("counts what it inherited as un-acked until every in-sync copy acked EPOCH or left", () => {
+  it("counts what it inherited as un-acked until every in-sync replica acked EPOCH or left", () => {
     const world = new World(1).formed("n1", "n2", "n3");
     const written = world.primary.set("a", "1", world.instant);
     world.run(50);
@@ -81,7 +81,7 @@ describe("a new epoch", () => {
     expect(world.primary.valueOf("b")).toBe("2");
   });
 
-  it("refuses to promote a copy that is not complete", () => {
+  it("refuses to promote a replica that is not complete", () => {
     const world = new World(1).formed("n1");
     for (let i = 0; i < 50; i++) world.primary.set(`k${i}`, "1", world.instant);
     world.start("n2");
@@ -93,8 +93,8 @@ describe("a new epoch", () => {
   });
 });
 
-describe("a hand-over", () => {
-  it("appends nothing once begun, and is released when every in-sync copy has everything", () => {
+describe("a handover", () => {
+  it("appends nothing once begun, and is released when every in-sync replica has everything", () => {
     const world = new World(1).formed("n1", "n2");
     world.committing = false;
     world.cutLink("n1", "n2");
@@ -156,8 +156,8 @@ describe("a hand-over", () => {
   });
 });
 
-describe("the shard's time", () => {
-  it("never falls below a time received and runs at the own clock's rate between messages", () => {
+describe("shard time", () => {
+  it("never falls below a received time, and follows the local clock between messages", () => {
     const clock = new ShardClock();
     expect(clock.now(instant(500))).toBe(1);
     expect(clock.now(instant(600.7))).toBe(101);
@@ -168,7 +168,7 @@ describe("the shard's time", () => {
     expect(clock.now(instant(604))).toBeGreaterThanOrEqual(9000);
   });
 
-  it("goes on under a new primary, above every TIME in its log", () => {
+  it("continues under a new primary, above every TIME record in its log", () => {
     const world = new World(1).formed("n1", "n2");
     world.run(5000);
     const before = world.primary.replica.shardTime(world.instant);
@@ -192,7 +192,7 @@ describe("the shard's time", () => {
     expect(replica.shardTime(world.instant)).toBe(ahead);
   });
 
-  it("expires by one record on all copies, and none expires anything by itself", () => {
+  it("expires items on all replicas by one record, never independently", () => {
     const world = new World(1).formed("n1", "n2");
     world.primary.set("a", "1", world.instant, 300);
     world.run(50);

@@ -54,7 +54,7 @@ describe("a message of another epoch", () => {
     expect(world.node("n2").valueOf("a")).toBe("1");
   });
 
-  it("is held as a copy, since its bytes are only lent", () => {
+  it("is copied when held, since its buffer is borrowed", () => {
     const begun = (isDeaf: boolean): World => {
       const world = new World(1).formed("n1", "n2");
       if (isDeaf) world.deaf.add("n2");
@@ -90,7 +90,7 @@ describe("a message of another epoch", () => {
     expect(replica.valueOf("a")).toBe("lent");
   });
 
-  it("keeps only a few that wait", () => {
+  it("is held in a bounded queue", () => {
     const world = new World(1).formed("n1", "n2");
     world.deaf.add("n2");
     world.install("n1");
@@ -111,7 +111,7 @@ describe("an ack", () => {
     ...more,
   });
 
-  it("of another incarnation counts for nothing", () => {
+  it("from another incarnation is ignored", () => {
     const world = new World(1).formed("n1", "n2");
     const acks = watch(world, "ack");
     world.run(contactMs);
@@ -126,7 +126,7 @@ describe("an ack", () => {
     expect(world.primary.replica.acked()).toBe(written);
   });
 
-  it("of an earlier round, or beyond what there is, counts for nothing", () => {
+  it("from an earlier round or beyond the log is ignored", () => {
     const world = new World(1).formed("n1", "n2");
     const acks = watch(world, "ack");
     world.run(contactMs);
@@ -145,8 +145,8 @@ describe("an ack", () => {
   });
 });
 
-describe("a late answer", () => {
-  it("cannot empty a copy that has become in-sync meanwhile", () => {
+describe("a late response", () => {
+  it("cannot reset a replica that has since become in-sync", () => {
     const world = new World(1).formed("n1");
     world.start("n2");
     const tables = watch(world, "tables");
@@ -178,14 +178,14 @@ describe("a late answer", () => {
     return { world, tables: first };
   }
 
-  it("cannot empty a copy that asked for nothing since, even when it lags behind the map", () => {
+  it("cannot reset a replica without a pending request, even if its map is stale", () => {
     const { world, tables } = unawareInSync();
     const replica = world.node("n2");
     replica.replica.receive(world.primary.member, tables, world.instant);
     expect(replica.valueOf("a")).toBe("1");
   });
 
-  it("of an earlier round cannot empty a copy that asks anew", () => {
+  it("from an earlier round cannot reset a replica that has requested again", () => {
     const { world, tables } = unawareInSync();
     const replica = world.node("n2");
     world.onSend = (_from, to, message) => to.node !== "n2" || message.kind !== "append";
@@ -201,7 +201,7 @@ describe("a late answer", () => {
     expect(replica.valueOf("b")).toBe("1");
   });
 
-  it("cannot empty a copy that knows itself to be in-sync, whatever it asked for", () => {
+  it("cannot reset a replica that knows it is in-sync, whatever it requested", () => {
     const { world, tables } = unawareInSync();
     const replica = world.node("n2");
     world.deaf.clear();

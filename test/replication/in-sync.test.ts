@@ -4,7 +4,7 @@ import { contactMs } from "../../src/replication/contacts.js";
 import { World } from "./world.js";
 
 describe("an addition", () => {
-  it("counts the copy before it is proposed at all", () => {
+  it("counts the replica before it is proposed at all", () => {
     const world = new World(1).formed("n1");
     world.start("n2");
     world.join("n2");
@@ -27,7 +27,7 @@ describe("an addition", () => {
     expect(world.shard.inSync).toHaveLength(1);
   });
 
-  it("is proposed only when the copy has what was last as it began to count", () => {
+  it("is proposed only once the replica has all records from before it was counted", () => {
     const world = new World(1).formed("n1");
     world.committing = false;
     world.start("n2");
@@ -50,7 +50,7 @@ describe("an addition", () => {
     expect(Math.max(...acks)).toBeGreaterThanOrEqual(bar);
   });
 
-  it("makes every ack need the proposed copy until a newer record resolves it", () => {
+  it("makes every ack need the proposed replica until a newer record resolves it", () => {
     const world = new World(1).formed("n1");
     world.committing = false;
     world.start("n2");
@@ -77,7 +77,7 @@ describe("an addition", () => {
     expect(world.primary.replica.acked()).toBe(written);
   });
 
-  it("repeats an unresolved proposal at the same expectation", () => {
+  it("retries an unresolved proposal with the same expected version", () => {
     const world = new World(1).formed("n1");
     world.committing = false;
     world.start("n2");
@@ -87,7 +87,7 @@ describe("an addition", () => {
     expect(new Set(world.proposals.map(({ expect }) => expect.configVersion)).size).toBe(1);
   });
 
-  it("is not proposed for a copy that the leader wants gone", () => {
+  it("is not proposed for a replica that the leader is removing", () => {
     const world = new World(1).formed("n1", "n2");
     const { member } = world.node("n2");
     world.proposals.length = 0;
@@ -100,7 +100,7 @@ describe("an addition", () => {
     expect(world.node("n2").replica.last()).toBe(world.primary.replica.last());
   });
 
-  it("is proposed again for a copy that the leader wanted gone and then needed", () => {
+  it("is proposed again if the leader cancels the replica's removal", () => {
     const world = new World(1).formed("n1", "n2", "n3");
     world.primary.replica.shrink(world.node("n2").member, world.instant);
     world.run(100);
@@ -114,7 +114,7 @@ describe("an addition", () => {
     expect(world.shard.inSync.map(({ node }) => node).sort()).toEqual(["n1", "n2"]);
   });
 
-  it("is proposed again for a copy that was dropped and joined anew at the same epoch", () => {
+  it("is proposed again for a replica that was dropped and rejoined in the same epoch", () => {
     const world = new World(1).formed("n1", "n2");
     const { member } = world.node("n2");
     world.primary.replica.shrink(member, world.instant);
@@ -128,7 +128,7 @@ describe("an addition", () => {
 });
 
 describe("a shrink", () => {
-  it("is proposed when a copy with something to ack has not for the timeout", () => {
+  it("is proposed when a replica's ack times out", () => {
     const world = new World(1).formed("n1", "n2");
     world.committing = false;
     world.cutLink("n1", "n2");
@@ -145,7 +145,7 @@ describe("a shrink", () => {
     expect(world.primary.replica.acked()).toBe(written);
   });
 
-  it("is proposed for a copy that is silent while idle, not for one that answers", () => {
+  it("is proposed for a replica that is silent while idle, not for one that answers", () => {
     const world = new World(1).formed("n1", "n2", "n3");
     world.run(3000);
     expect(world.shard.inSync).toHaveLength(3);
@@ -155,7 +155,7 @@ describe("a shrink", () => {
     expect(left.sort()).toEqual(["n1", "n3"]);
   });
 
-  it("is proposed for a copy that is heard but gets no further", () => {
+  it("is proposed for a replica that responds but makes no progress", () => {
     const world = new World(1).formed("n1", "n2");
     world.onSend = (_from, to, message) =>
       to.node !== "n2" || message.kind !== "append" || message.records.length === 0;
@@ -174,7 +174,7 @@ describe("a shrink", () => {
     expect(world.events.some(({ event }) => event.kind === "lagging")).toBe(false);
   });
 
-  it("is undone when the copy returns", () => {
+  it("is undone when the replica returns", () => {
     const world = new World(1).formed("n1", "n2");
     world.cutLink("n1", "n2");
     world.run(contactMs + 600);
@@ -188,7 +188,7 @@ describe("a shrink", () => {
   });
 });
 
-it("acks at once what a lone primary writes, and counts the copies that have it", () => {
+it("acks at once what a lone primary writes, and counts the replicas that have it", () => {
   const world = new World(1).formed("n1");
   const alone = world.primary.set("a", "1", world.instant);
   expect(world.primary.replica.acked()).toBe(alone);

@@ -1,5 +1,5 @@
-// All records ever appended to the shard, by sequence: the truth against which every replica is
-// compared. A replica's state must be that of an empty store that replayed its lineage's records.
+// Every record appended to the shard, by sequence. Each replica's state must equal that of an empty
+// store that replayed its lineage's records.
 import { Reader, Writer } from "../../src/base/binary.js";
 import { crc32c } from "../../src/base/checksum.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";

@@ -1,4 +1,4 @@
-// Where two histories part, against a model that keeps every record.
+// Where two replication histories diverge, against a model that keeps every record.
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { epoch, sequence } from "../../src/model/ids.js";
@@ -65,7 +65,7 @@ describe("the last common sequence", () => {
     }
   });
 
-  it("tells of each record whether a later epoch began without it", () => {
+  it("determines whether a later epoch started without a given record", () => {
     for (let seed = 0; seed < 300; seed++) {
       const histories = randomHistories(new Random(seed));
       const all = new Set(histories.flatMap(({ records }) => records));

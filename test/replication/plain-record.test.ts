@@ -1,4 +1,4 @@
-// The record of a plain set, written and read by hand, against the general codec.
+// The hand-written codec for plain set records, against the general codec.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { expect, it } from "vitest";
@@ -56,7 +56,7 @@ it("names the client that made it, so that a backup recognizes a retry", () => {
   }
 });
 
-it("has the bytes of any other set, and is read back", () => {
+it("encodes like the general codec and round-trips", () => {
   fc.assert(
     fc.property(anyItem, (item) => {
       const bytes = written(item);

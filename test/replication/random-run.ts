@@ -5,7 +5,7 @@ import type { InvalidateShardRequest } from "../../src/model/data-request.js";
 import type { Sequence } from "../../src/model/ids.js";
 import { epoch as epochOf, shardTime, slot } from "../../src/model/ids.js";
 import { hasMember, replicasOf, sameMember, withoutMember } from "../../src/model/shard-map.js";
-import { type ReplicaNode, setRequest, theNamespace } from "./copy-node.js";
+import { type ReplicaNode, setRequest, theNamespace } from "./replica-node.js";
 import { fairWeather, World } from "./world.js";
 
 type Write = { readonly node: ReplicaNode; readonly epoch: number; readonly sequence: Sequence };

@@ -1,12 +1,12 @@
 // Seeded worlds of three replicas under loss, repetition, reordering, partitions, failovers,
-// hand-overs, restarts and split brain: every replica is the replay of its history (I9, I10, I21).
+// handovers, restarts and split brain: every replica is the replay of its history (I9, I10, I21).
 import { expect, it } from "vitest";
 import { runSeed } from "./random-run.js";
 
 const seeds = Number(process.env["SEEDS"] ?? 120);
 const first = Number(process.env["FIRST_SEED"] ?? 1);
 
-it(`keeps what was acked and equal copies through ${seeds} random worlds`, () => {
+it(`preserves acked writes and replica equality in ${seeds} random runs`, () => {
   const totals = new Map<string, number>();
   for (let seed = first; seed < first + seeds; seed++) {
     for (const [name, count] of runSeed(seed)) totals.set(name, (totals.get(name) ?? 0) + count);

@@ -1,4 +1,4 @@
-// The window of the log: what it finds, when it drops records, and that it counts its memory right.
+// The replication log: lookups, trimming and memory accounting.
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
@@ -38,7 +38,7 @@ function fill(log: ReplicationLog, count: number, bytes: number): void {
   for (let i = 0; i < count; i++) log.push(record(log.last + 1, value), named(log.last));
 }
 
-describe("the window of the log", () => {
+describe("the replication log", () => {
   it("finds what follows a sequence across the gap between epochs", () => {
     const log = logOf({ floor: 100 });
     log.push(record(101), named(100));
@@ -54,7 +54,7 @@ describe("the window of the log", () => {
     expect(() => log.push(record(503), named(502))).toThrow("I9");
   });
 
-  it("begins with the last records of another one, and knows what it lacks", () => {
+  it("starts from another log's tail and knows which records it lacks", () => {
     const log = logOf({ floor: 100 });
     for (let i = 101; i <= 109; i++) log.push(record(i), named(i - 1));
     const follow = (max: number): ReplicationLog => {
@@ -91,7 +91,7 @@ describe("the window of the log", () => {
     expect(log.indexAfter(sequence(40))).toBe(log.end);
   });
 
-  it("keeps a record that is larger than its key and value let expect", () => {
+  it("stores a record larger than estimated from its key and value", () => {
     const log = logOf();
     const tags = ["a", "b", "c", "d", "e"].map((tag) => tag.repeat(250));
     const records = [record(1, "one", tags), record(2, "two"), record(3, "three", tags)];
@@ -101,7 +101,7 @@ describe("the window of the log", () => {
     );
   });
 
-  it("reuses large pieces for records of about the same size, and keeps only a few", () => {
+  it("reuses a bounded number of large buffers for similarly sized records", () => {
     const memory = new LogMemory(256 * mib);
     const pieces = Array.from({ length: 20 }, () => memory.piece(200_000));
     for (const piece of pieces) memory.giveBack(piece);
@@ -112,7 +112,7 @@ describe("the window of the log", () => {
     for (const { byteLength } of again) expect(byteLength).toBeGreaterThanOrEqual(200_100);
   });
 
-  it("gives back every record as it was, whatever was pushed, dropped and truncated", () => {
+  it("returns every record intact after any pushes, drops and truncations", () => {
     const random = new Random(7);
     const memory = new LogMemory(mib);
     const log = logOf({ recordsMax: 300, memory });
@@ -147,7 +147,7 @@ describe("the window of the log", () => {
 });
 
 describe("the memory that the logs of a node share", () => {
-  it("keeps what a copy lacks, and little of what all have", () => {
+  it("retains records that a replica lacks, and few fully acknowledged ones", () => {
     const memory = new LogMemory(32 * mib);
     const logs = [logOf({ memory, recordsMax: 65_536 }), logOf({ memory, recordsMax: 65_536 })];
     for (const log of logs) fill(log, 3000, 1000);
@@ -176,7 +176,7 @@ describe("the memory that the logs of a node share", () => {
     expect(busy.floor).toBeGreaterThan(0);
   });
 
-  it("keeps the last record however large it is, until every copy has it", () => {
+  it("keeps the last record however large it is, until every replica has it", () => {
     const memory = new LogMemory(mib);
     const log = logOf({ memory });
     fill(log, 1, 2 * mib);
@@ -187,7 +187,7 @@ describe("the memory that the logs of a node share", () => {
     expect(memory.bytes).toBeLessThan(1000);
   });
 
-  it("is given back after a time with many records", () => {
+  it("is released after a burst of records", () => {
     const memory = new LogMemory(32 * mib);
     const log = logOf({ memory, recordsMax: 65_536 });
     fill(log, 60_000, 1);

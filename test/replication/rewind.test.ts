@@ -4,7 +4,7 @@ import { utf8 } from "../../src/base/bytes.js";
 import { shardTime } from "../../src/model/ids.js";
 import type { ReplicationMessage } from "../../src/replication/message.js";
 import type { ReplicaEvent } from "../../src/replication/ready.js";
-import { type ReplicaNode, setRequest, theNamespace } from "./copy-node.js";
+import { type ReplicaNode, setRequest, theNamespace } from "./replica-node.js";
 import { World } from "./world.js";
 
 /** n1 is primary and alone with what `diverge` does; then n2 takes over, unnoticed by n1. */
@@ -60,8 +60,8 @@ describe("after an isolated primary with 10,000 un-replicated keys returns", () 
   });
 });
 
-describe("a copy that has yet to hear that it must rewind", () => {
-  it("frees nothing that only its own records killed", () => {
+describe("a replica that does not yet know that it must rewind", () => {
+  it("frees no item that only its own records invalidated", () => {
     const world = new World(1).formed("n1", "n2");
     world.primary.mutate(setRequest("a", "1", "none", ["red"]), world.instant);
     world.run(50);
@@ -100,7 +100,7 @@ describe("the loss report", () => {
     expectEqualReplicas(world);
   });
 
-  it("is the deposed primary's to make, not that of a backup that had followed it", () => {
+  it("comes from the deposed primary, not from one of its backups", () => {
     const world = new World(1).formed("n1", "n2", "n3");
     world.cutLink("n1", "n3");
     world.cutLink("n2", "n3");
@@ -120,7 +120,7 @@ describe("the loss report", () => {
     expectEqualReplicas(world);
   });
 
-  it("makes the new primary invalidate what was overwritten only there", () => {
+  it("makes the new primary invalidate keys overwritten only on the old one", () => {
     const world = new World(1).formed("n1", "n2");
     for (const key of ["a", "b"]) world.primary.set(key, "old", world.instant);
     world.run(50);
@@ -139,7 +139,7 @@ describe("the loss report", () => {
     expectEqualReplicas(world);
   });
 
-  it("leaves alone what was written since, also under a primary that is gone by now", () => {
+  it("spares keys written since, even under an intermediate primary", () => {
     const world = new World(1).formed("n1", "n2", "n3");
     for (const key of ["a", "b"]) world.primary.set(key, "old", world.instant);
     world.run(50);
@@ -157,7 +157,7 @@ describe("the loss report", () => {
     expectEqualReplicas(world);
   });
 
-  it("leaves alone what was overwritten or deleted there without being acknowledged", () => {
+  it("spares keys whose lost overwrite or delete was never acknowledged", () => {
     const world = new World(1).formed("n1", "n2");
     for (const key of ["a", "b"]) world.primary.set(key, "acked", world.instant);
     world.run(50);
@@ -176,7 +176,7 @@ describe("the loss report", () => {
 });
 
 describe("a deposed primary that lost nothing", () => {
-  it("says so when it follows the next epoch from where it stands, once", () => {
+  it("reports that once when it resumes in the next epoch", () => {
     const world = new World(1).formed("n1", "n2");
     world.primary.set("a", "1", world.instant);
     world.run(50);
@@ -192,7 +192,7 @@ describe("a deposed primary that lost nothing", () => {
     expectEqualReplicas(world);
   });
 
-  it("says so too when it is too far behind to follow, and never of what it no longer holds", () => {
+  it("reports that even if too far behind to resume, but not for data it no longer holds", () => {
     const world = new World(1, { logRecordsMax: 5 }).formed("n1", "n2", "n3");
     world.primary.set("a", "1", world.instant);
     world.run(50);
@@ -215,7 +215,7 @@ describe("a deposed primary that lost nothing", () => {
   });
 });
 
-describe("until the switch, the copy", () => {
+describe("until the switch, the replica", () => {
   /** n3 lacks what n2 has, n3 leads, and what `blocked` matches does not reach n2. */
   function rewinding(blocked: (message: ReplicationMessage) => boolean): World {
     const world = new World(1).formed("n1", "n2", "n3");
@@ -235,7 +235,7 @@ describe("until the switch, the copy", () => {
     return world;
   }
 
-  it("answers with its old position, acks nothing of the epoch and throws nothing away", () => {
+  it("reports its old position, acks nothing of the new epoch and discards nothing", () => {
     const world = rewinding(isKind("tables"));
     const replica = world.node("n2");
     expect(replica.replica.position()).toMatchObject({ staged: true, complete: true });
@@ -262,7 +262,7 @@ describe("until the switch, the copy", () => {
     expectEqualReplicas(world);
   });
 
-  it("does not switch before the stream reaches what the answers show", () => {
+  it("does not switch before the stream reaches the fetched items' position", () => {
     const world = rewinding(isKind("append"));
     world.primary.set("later", "1", world.instant);
     world.run(100);
@@ -275,7 +275,7 @@ describe("until the switch, the copy", () => {
     expectEqualReplicas(world, ["n2", "n3"]);
   });
 
-  it("goes on asking when the word that it diverged is lost after a gap", () => {
+  it("retries when the divergence notice is lost after a gap", () => {
     const world = rewinding(isKind("tables"));
     let lost = 0;
     world.onSend = (_from, to, message) => {
@@ -291,7 +291,7 @@ describe("until the switch, the copy", () => {
     expectEqualReplicas(world, ["n2", "n3"]);
   });
 
-  it("loses no write of the new epoch that falls between the answers", () => {
+  it("loses no new-epoch write made between fetches", () => {
     const world = rewinding(isKind("rewind-answer"));
     world.primary.set("a", "new", world.instant);
     world.primary.set("kept", "2", world.instant);
@@ -328,7 +328,7 @@ it("a switch that fails half-way leaves nothing that could be promoted", () => {
   expectEqualReplicas(world);
 });
 
-it("a hand-over lets an in-sync copy rewind first", () => {
+it("a handover lets an in-sync replica rewind first", () => {
   const world = new World(1).formed("n1", "n2");
   world.primary.set("a", "old", world.instant);
   world.run(50);
@@ -343,8 +343,8 @@ it("a hand-over lets an in-sync copy rewind first", () => {
   expectEqualReplicas(world);
 });
 
-describe("what no key names", () => {
-  it("is rewound too: a lost tag invalidation kills nothing any more", () => {
+describe("state that is not per key", () => {
+  it("is rewound too: a lost tag invalidation no longer applies", () => {
     const world = new World(1).formed("n1", "n2");
     world.primary.mutate(setRequest("a", "1", "none", ["t"]), world.instant);
     world.run(50);
@@ -360,7 +360,7 @@ describe("what no key names", () => {
     expectEqualReplicas(world);
   });
 
-  it("gives back what a lost TIME record killed", () => {
+  it("restores items that a lost TIME record expired", () => {
     const world = new World(1).formed("n1", "n2");
     for (let i = 0; i < 5; i++) world.primary.set(`e${i}`, "1", world.instant, 200);
     world.primary.set("stays", "1", world.instant, 60_000);
@@ -388,7 +388,7 @@ describe("what no key names", () => {
   });
 });
 
-describe("a copy that cannot rewind", () => {
+describe("a replica that cannot rewind", () => {
   it("is removed by a committed entry before it is cleared", () => {
     const world = new World(1, { logRecordsMax: 5 }).formed("n1", "n2", "n3");
     world.primary.set("kept", "1", world.instant);
@@ -425,7 +425,7 @@ describe("a copy that cannot rewind", () => {
     expectEqualReplicas(world);
   });
 
-  it("does so as well when too much would be set aside, and still counts the loss", () => {
+  it("is also removed when the rewind is too large, and still counts the loss", () => {
     const world = new World(1, { rewindBytesMax: 4000 }).formed("n1", "n2");
     world.primary.set("kept", "1", world.instant);
     world.run(50);
@@ -440,7 +440,7 @@ describe("a copy that cannot rewind", () => {
     expectEqualReplicas(world);
   });
 
-  it("is one whose lost records dropped a namespace: they name no key", () => {
+  it("includes one whose lost records dropped a namespace", () => {
     const world = new World(1).formed("n1", "n2");
     world.primary.set("a", "1", world.instant);
     world.run(50);

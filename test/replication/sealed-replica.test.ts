@@ -1,4 +1,4 @@
-// Replicas that are written down when a process ends, and read by the next one.
+// Replica checkpoints, written at shutdown and read at the next start.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
@@ -11,9 +11,9 @@ import { ReplicaData } from "../../src/replication/replica-data.js";
 import { restoreInto } from "../../src/replication/sealed-replica.js";
 import { lostSuffix } from "../../src/replication/staging.js";
 import { identityOf, invalidateRequest, setRequest } from "../cache/requests.js";
-import { primary } from "../driver/lone-primary.js";
+import { primary } from "../driver/shard/single-primary.js";
 
-it("has what an invalidation killed that may still be undone", () => {
+it("includes items whose invalidation may still be rolled back", () => {
   const { driver, send } = primary();
   const namespace = "loose";
   send(setRequest("plain", "v", { namespace, identity: identityOf("c", 1) }));
@@ -33,7 +33,7 @@ it("has what an invalidation killed that may still be undone", () => {
   expect(store?.walkAll(0, 10_000).items).toHaveLength(2);
 });
 
-it("is left alone from the part on at which it is skipped", () => {
+it("restores nothing from a skipped checkpoint", () => {
   const { driver, send } = primary();
   send(setRequest("plain", "v", { namespace: "loose", identity: identityOf("c", 1) }));
   const store = createCacheEngine().open(shardId(0));

@@ -5,26 +5,26 @@ import { shardTime } from "../../src/model/ids.js";
 import { ShardClock } from "../../src/replication/shard-clock.js";
 
 describe("a shard's time", () => {
-  it("runs at the primary's own rate from its beginning", () => {
+  it("runs at the primary's clock rate", () => {
     const clock = new ShardClock();
     expect(clock.now(instant(5000))).toBe(1);
     expect(clock.now(instant(5250))).toBe(251);
   });
 
-  it("is the latest time received and the copy's own time since", () => {
+  it("is the latest received time plus local elapsed time", () => {
     const clock = new ShardClock();
     clock.receive(shardTime(700), instant(100));
     expect(clock.now(instant(130))).toBe(730);
   });
 
-  it("is a new primary's, also where that one is behind what this copy heard before", () => {
+  it("follows a new primary, even backwards", () => {
     const clock = new ShardClock();
     clock.receive(shardTime(9000), instant(100));
     clock.receive(shardTime(700), instant(140));
     expect(clock.now(instant(150))).toBe(710);
   });
 
-  it("falls back to that of a primary whose machine slept", () => {
+  it("moves back to match a primary whose machine was suspended", () => {
     const clock = new ShardClock();
     clock.receive(shardTime(700), instant(100));
     expect(clock.now(instant(60_100))).toBe(60_700);
@@ -32,7 +32,7 @@ describe("a shard's time", () => {
     expect(clock.now(instant(60_120))).toBe(720);
   });
 
-  it("does not run ahead by a difference of clock rates, however long the copy lives", () => {
+  it("does not accumulate clock drift", () => {
     const clock = new ShardClock();
     // Ten days of heartbeats; this replica's clock is faster by one part in ten thousand.
     for (let second = 0; second < 864_000; second += 100) {

@@ -24,8 +24,8 @@ import type {
   ReplicaReady,
 } from "../../src/replication/ready.js";
 import type { ReplicationSettings } from "../../src/replication/replica.js";
-import { ReplicaNode } from "./copy-node.js";
 import { Journal } from "./journal.js";
+import { ReplicaNode } from "./replica-node.js";
 
 /** The network's faults for a message, each a probability. */
 export type Weather = {

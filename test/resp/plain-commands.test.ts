@@ -1,4 +1,4 @@
-// GET and SET, recognised by sight, against the parser.
+// The fast-path decoder for GET and SET, against the general parser.
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { expect, it } from "vitest";
@@ -23,7 +23,7 @@ it.each([
   [["sEt", "k", ""], { isSet: true, ttl: "default" }],
   [["SET", "k", "v", "ex", "10"], { ttl: 10_000 }],
   [["SET", "k", "v", "PX", "99999999"], { ttl: 99_999_999 }],
-])("knows %j once all of it has arrived", (args, fields) => {
+])("recognizes %j once it is complete", (args, fields) => {
   const bytes = command(...args);
   expect(sighted(bytes)).toMatchObject({ ...fields, key: utf8("k"), end: bytes.length });
   for (let limit = 0; limit < bytes.length; limit++) expect(sighted(bytes, limit)).toBeUndefined();
@@ -44,7 +44,7 @@ it.each([
   expect(sighted(command(...args.filter((arg) => typeof arg === "string")))).toBeUndefined();
 });
 
-it("sees in damaged bytes only what the parser finds there", () => {
+it("agrees with the parser on corrupt input", () => {
   const samples = [command("GET", "key"), command("set", "key", "0123456789", "EX", "25")];
   fc.assert(
     fc.property(fc.constantFrom(...samples), fc.nat(), fc.nat(127), (sample, at, byte) => {
@@ -68,7 +68,7 @@ it("sees in damaged bytes only what the parser finds there", () => {
   );
 });
 
-it("keeps what it has not read of borrowed bytes", () => {
+it("copies the unread bytes of a borrowed buffer", () => {
   const parser = new RequestParser();
   const whole = command("ECHO", "hello");
   const borrowed = new Uint8Array(64);

@@ -1,4 +1,4 @@
-// Replies as bytes, in both versions of the protocol, read back by a small reader of both.
+// Reply encoding in RESP2 and RESP3, checked by a small parser for both.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { limits } from "../../src/model/limits.js";
@@ -33,8 +33,8 @@ function read(bytes: string): readonly [unknown, string] {
   throw new Error(`unexpected ${sign}`);
 }
 
-describe("the writer of replies", () => {
-  it("writes what the second version lacks as the nearest thing that it has", () => {
+describe("the reply writer", () => {
+  it("maps RESP3 types to their closest RESP2 equivalents", () => {
     const rows: readonly (readonly [Reply, string, string])[] = [
       [null, "$-1\r\n", "_\r\n"],
       [{ kind: "no-list" }, "*-1\r\n", "_\r\n"],
@@ -55,7 +55,7 @@ describe("the writer of replies", () => {
     }
   });
 
-  it("refuses a reply that is too long for one message, before it makes room for it", () => {
+  it("rejects an oversized reply before allocating for it", () => {
     const part = new Uint8Array(2 ** 20);
     const most = Math.floor(limits.respReplyBytesMax / (part.length + 20));
     expect(encodeReplies([Array(most).fill(part)], 2)[0]?.length).toBeLessThan(

@@ -1,4 +1,4 @@
-// Requests are found however the bytes are cut, and whatever else arrives is refused in bounded
+// Requests parse identically however the input is chunked, and invalid input is rejected in bounded
 // memory.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -38,8 +38,8 @@ function cut(bytes: Uint8Array, offsets: readonly number[]): Uint8Array[] {
 const ping = utf8("*1\r\n$4\r\nPING\r\n");
 const one = (text: string) => read([utf8(text)]);
 
-describe("the parser of requests", () => {
-  it("finds the same requests however the bytes are cut", () => {
+describe("the request parser", () => {
+  it("parses the same requests however the input is chunked", () => {
     const arg = fc.uint8Array({ maxLength: 40 });
     const requests = fc.array(fc.array(arg, { minLength: 1, maxLength: 6 }), { maxLength: 8 });
     fc.assert(
@@ -54,7 +54,7 @@ describe("the parser of requests", () => {
     );
   });
 
-  it("comes to the same end for any bytes, however they are cut", () => {
+  it("gives the same result for arbitrary bytes however they are chunked", () => {
     const likely = fc.constantFrom("*", "$", "1", "2", "-", "\r\n", "a", " ", '"', "GET", "\n");
     const text = fc.array(likely, { maxLength: 40 }).map((parts) => utf8(parts.join("")));
     fc.assert(
@@ -65,7 +65,7 @@ describe("the parser of requests", () => {
     );
   });
 
-  it("reads lines that people type", () => {
+  it("parses inline commands", () => {
     expect(one("set  \"a \\x41\\n\" 'b\\'c'\r\nping\n\r\n").parsed).toEqual([
       ["set", "a A\n", "b'c"],
       ["ping"],
@@ -74,7 +74,7 @@ describe("the parser of requests", () => {
     expect(one('get "a"b\r\n').error).toBe("unbalanced quotes in request");
   });
 
-  it("refuses lengths beyond its limits before it makes room for them", () => {
+  it("rejects oversized lengths before allocating", () => {
     expect(one("*1\r\n$536870912\r\n").error).toBe("invalid bulk length");
     expect(one("*1073741824\r\n").error).toBe("invalid multibulk length");
     expect(one("*1\r\n$-5\r\n").error).toBe("invalid bulk length");
@@ -84,7 +84,7 @@ describe("the parser of requests", () => {
     expect(one("*-1\r\n*0\r\n*1\r\n$4\r\nping\r\n").parsed).toEqual([["ping"]]);
   });
 
-  it("names the limit that a string exceeds, keeps none of it, and reads on", () => {
+  it("reports and discards an oversized string, and continues", () => {
     const parser = new RequestParser();
     const long = limits.respBulkBytesMax + 1;
     parser.push(utf8(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${long}\r\n`));
@@ -100,7 +100,7 @@ describe("the parser of requests", () => {
     expect([parser.refusal, parser.args().map(fromUtf8)]).toEqual([undefined, ["PING"]]);
   });
 
-  it("takes only short requests of clients that have not signed in", () => {
+  it("accepts only short requests before authentication", () => {
     const parser = new RequestParser();
     parser.isTrusted = false;
     parser.push(encoded([utf8("AUTH"), utf8("user"), utf8("token")]));
@@ -113,7 +113,7 @@ describe("the parser of requests", () => {
     expect(() => other.next()).toThrow("unauthenticated multibulk length");
   });
 
-  it("keeps nothing of what was read, and everything of what was not", () => {
+  it("retains only unparsed input", () => {
     const parser = new RequestParser();
     parser.push(concatBytes([encoded([utf8("PING")]), utf8("*1\r\n$4\r\nEC")]));
     expect(parser.next()).toBe(true);
@@ -127,7 +127,7 @@ describe("the parser of requests", () => {
     expect([parser.heldBytes, parser.bytes.length]).toEqual([0, 0]);
   });
 
-  it("needs time in proportion to a large request that arrives in small pieces", () => {
+  it("takes linear time for a large request that arrives in small chunks", () => {
     const args = Array.from({ length: 20_000 }, (_, i) => utf8(`word ${i}`));
     const bytes = encoded(args);
     const parser = new RequestParser();

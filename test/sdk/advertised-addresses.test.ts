@@ -45,7 +45,7 @@ describe("an advertised address that leads to another node of the cluster", () =
   });
 });
 
-describe("an address that changes hands", () => {
+describe("a reassigned address", () => {
   it.each([
     ["only advertised", 1],
     ["also an endpoint", 3],

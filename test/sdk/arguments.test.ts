@@ -83,7 +83,7 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
     expect(neverMany).not.toHaveBeenCalled();
   };
 
-  it.each(rows(byKey))("refuses a key that no item can have: %s", async (_, call) => {
+  it.each(rows(byKey))("rejects an invalid key: %s", async (_, call) => {
     const items = named("default");
     await refused(call(items, ""), "KEY_TOO_LARGE", /^key has 0 bytes/);
     await refused(call(items, "k".repeat(65_537)), "KEY_TOO_LARGE", /^key has 65537 bytes/);
@@ -92,11 +92,11 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
     await refused(call(items, long), "INVALID_ARGUMENT", /^key is malformed text/);
   });
 
-  it.each(rows(byKey))("refuses a name that no namespace can have: %s", async (_, call) => {
+  it.each(rows(byKey))("rejects an invalid namespace name: %s", async (_, call) => {
     await refused(call(named("a/b"), "k"), "INVALID_ARGUMENT", /^namespace name "a\/b" is not/);
   });
 
-  it.each(rows(byTags))("refuses tags that no item can have: %s", async (_, call) => {
+  it.each(rows(byTags))("rejects invalid tags: %s", async (_, call) => {
     const items = named("default");
     await refused(call(items, seventeen), "INVALID_ARGUMENT", /^tags has 17 entries; at most 16/);
     await refused(call(items, [""]), "INVALID_ARGUMENT", /^a tag has 0 bytes/);
@@ -104,20 +104,20 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
     await refused(call(items, [half]), "INVALID_ARGUMENT", /^a tag is malformed text/);
   });
 
-  it.each(rows(byLoadedTags))("refuses tags that a load names: %s", async (_, call) => {
+  it.each(rows(byLoadedTags))("rejects invalid tags of a load: %s", async (_, call) => {
     const message = /^tags has 17 entries; at most 16/;
     await expect(call(named("default"), seventeen)).rejects.toThrow(message);
     await expect(call(named("default"), ["a", half])).rejects.toThrow(/^a tag is malformed text/);
   });
 
-  it("refuses tags that no invalidation can name, but takes any number of them", async () => {
+  it("rejects invalid tags in an invalidation, but accepts any number of valid ones", async () => {
     const items = named("default");
     await refused(items.invalidateTags([half]), "INVALID_ARGUMENT", /^a tag is malformed text/);
     await refused(items.invalidateTags([""]), "INVALID_ARGUMENT", /^a tag has 0 bytes/);
     await items.invalidateTags(Array.from({ length: 2000 }, (_, at) => `t${at}`));
   });
 
-  it("refuses numbers out of their range, also those of a load", async () => {
+  it("rejects out-of-range numbers, including load options", async () => {
     const items = named("default");
     const jitter = { ttlJitterPct: 101 };
     const message = /^ttlJitterPct is 101; expected 0 to 100/;
@@ -135,13 +135,13 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
     );
   });
 
-  it("refuses a value that would not come back as it was given", async () => {
+  it("rejects a value that would not round-trip", async () => {
     const cut = `Hello ${half}`;
     await refused(named("default").set("k", cut), "INVALID_ARGUMENT", /^value is malformed text/);
   });
 });
 
-it("refuses operators' arguments that would arrive as something else", async () => {
+it("rejects admin arguments that encoding would alter", async () => {
   const { admin } = client;
   const calls = (): number => cluster.nodes.flatMap((node) => node.calls).length;
   const before = calls();
@@ -160,6 +160,6 @@ it("refuses operators' arguments that would arrive as something else", async () 
   expect(calls()).toBe(before);
 });
 
-it("refuses a clientId that was cut inside a character", async () => {
+it("rejects a clientId with an unpaired surrogate", async () => {
   await expect(connect({ clientId: half })).rejects.toThrow(/^clientId is malformed text/);
 });

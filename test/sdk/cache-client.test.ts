@@ -1,5 +1,4 @@
-// The client against fake nodes over the real wire: what it sends where, and what it makes of
-// answers.
+// The client against fake nodes over the real protocol: requests, routing and response handling.
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { CacheClient, CacheError, connect, json, text } from "../../src/sdk/index.js";
 import { until } from "../eventually.js";
@@ -29,7 +28,7 @@ function dataCalls(): { node: string; method: string; items: number }[] {
 }
 
 describe("items", () => {
-  it("are written, read, touched, counted and deleted", async () => {
+  it("are written, read, touched, incremented and deleted", async () => {
     const items = client.namespace("default", { codec: text });
     expect(await items.get("a")).toBeUndefined();
     expect(await items.set("a", "one", { ttl: "10m" })).toMatchObject({
@@ -45,7 +44,7 @@ describe("items", () => {
     expect(await items.delete("a")).toBe(false);
   });
 
-  it("carry their conditions", async () => {
+  it("support write conditions", async () => {
     const items = client.namespace("default", { codec: text });
     const { version } = await items.set("a", "one", { ifAbsent: true });
     expect(await items.set("a", "two", { ifAbsent: true })).toMatchObject({
@@ -59,13 +58,13 @@ describe("items", () => {
     });
   });
 
-  it("are translated by the namespace's codec", async () => {
+  it("are encoded by the namespace's codec", async () => {
     const users = client.namespace("default", { codec: json<{ name: string }>() });
     await users.set("u", { name: "Ada" });
     expect(await users.getMany(["u", "v"])).toEqual([{ name: "Ada" }, undefined]);
   });
 
-  it("are invalidated by key, by tag and as a whole; an empty list names nothing", async () => {
+  it("are invalidated by key, tag and namespace, and not by an empty list", async () => {
     const items = client.namespace("default", { codec: text });
     await items.setMany(
       [
@@ -98,7 +97,7 @@ describe("items", () => {
     expect(dataCalls()).toEqual([]);
   });
 
-  it("of an unknown namespace are refused at once, with the node's own words", async () => {
+  it("of an unknown namespace fail immediately with the node's message", async () => {
     await expect(client.namespace("nope").get("a")).rejects.toMatchObject({
       code: "UNKNOWN_NAMESPACE",
       outcome: "refused",
@@ -109,7 +108,7 @@ describe("items", () => {
 });
 
 describe("routing and batching", () => {
-  it("asks the primary itself", async () => {
+  it("sends requests directly to the primary", async () => {
     const items = client.namespace("default");
     for (const id of ["n1", "n2", "n3"]) {
       const [key = ""] = cluster.keysOn(id, 1);
@@ -120,7 +119,7 @@ describe("routing and batching", () => {
     );
   });
 
-  it("sends what is asked in one turn as one frame a node", async () => {
+  it("batches one event loop turn's requests into one frame per node", async () => {
     const items = client.namespace("default", { codec: text });
     const keys = cluster.keysOn("n2", 20);
     await Promise.all([
@@ -136,7 +135,7 @@ describe("routing and batching", () => {
     expect(cluster.nodes.map((node) => node.frames)).toEqual([0, 1, 1]);
   });
 
-  it("keeps workers together: half of them wait while the node answers the others", async () => {
+  it("keeps concurrent callers batched in few frames", async () => {
     const items = client.namespace("default", { codec: text });
     const keys = cluster.keysOn("n1", 64);
     const work = async (key: string) => {
@@ -151,7 +150,7 @@ describe("routing and batching", () => {
     expect(cluster.node("n1").frames).toBeLessThanOrEqual(11);
   });
 
-  it("asks no more at once than the node takes, and everything in the end", async () => {
+  it("stays within the node's in-flight limit and eventually sends everything", async () => {
     await using patient = await connect({ endpoints: cluster.endpoints, tryTimeoutMs: 5000 });
     const items = patient.namespace("default", { codec: text });
     const keys = cluster.keysOn("n1", 5000);
@@ -190,7 +189,7 @@ describe("connecting", () => {
     expect(other.map.nodes.size).toBe(3);
   });
 
-  it("says so when none does", async () => {
+  it("reports an error when no endpoint responds", async () => {
     await expect(connect({ endpoints: ["127.0.0.1:1"], timeoutMs: 1000 })).rejects.toMatchObject({
       code: "NO_PRIMARY",
       message: "no node can be reached at 127.0.0.1:1; is the cluster running?",

@@ -1,4 +1,4 @@
-// A process ends as soon as it has closed its client, whatever is still open then.
+// A process exits as soon as it has closed its client, whatever is still pending.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
@@ -78,7 +78,7 @@ const application = `
     process.exit(1);
   }, ${endMsMax}).unref();`;
 
-it("ends at once, with dead addresses and calls under way", async () => {
+it("exits immediately despite dead addresses and in-flight calls", async () => {
   build();
   await using cluster = await FakeCluster.start({ nodes: 1 });
   await using dead = await vanished();
@@ -99,7 +99,7 @@ it("ends at once, with dead addresses and calls under way", async () => {
   });
 });
 
-it("waits for the writes that nobody has waited for", async () => {
+it("waits for unawaited writes", async () => {
   await using cluster = await FakeCluster.start({ nodes: 1 });
   const client = await connectClient({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
   const items = client.namespace("default", { codec: text });

@@ -12,7 +12,7 @@ const page = { html: "<li>Grüße 🙂</li>".repeat(500) };
 describe.each(algorithms)("with %s", (algorithm) => {
   const codec = compressed(json<typeof page>(), { algorithm });
 
-  it("a large value shrinks, and every such codec reads it, also inside a frame", () => {
+  it("a large value shrinks, and every such codec reads it, even inside a frame", () => {
     const stored = codec.encode(page);
     expect(stored.length).toBeLessThan(json().encode(page).length / 10);
     const reader = compressed(json(), { minBytes: Number.POSITIVE_INFINITY });
@@ -22,7 +22,7 @@ describe.each(algorithms)("with %s", (algorithm) => {
     expect(codec.decodeRange?.(frame, 7, 7 + stored.length)).toEqual(page);
   });
 
-  it("a value that is cut off or lies about its size is refused", () => {
+  it("a value that is truncated or declares a wrong size is rejected", () => {
     const stored = codec.encode(page);
     expect(() => codec.decode(stored.subarray(0, -4))).toThrow("corrupt");
     const bomb = compressed(bytes, { algorithm }).encode(new Uint8Array(2 ** 22));
@@ -32,7 +32,7 @@ describe.each(algorithms)("with %s", (algorithm) => {
   });
 });
 
-it("leaves small values, numbers and noise as they are, and reads what was written before", () => {
+it("skips small, numeric and incompressible values, and reads uncompressed data", () => {
   expect(compressed(text).encode("42")).toEqual(text.encode("42"));
   expect(compressed(text, { minBytes: 0 }).encode("")).toEqual(text.encode(""));
   const noise = randomBytes(4096);
@@ -42,7 +42,7 @@ it("leaves small values, numbers and noise as they are, and reads what was writt
   expect(compressed(bytes).decode(gzipped)).toEqual(gzipped);
 });
 
-it("gives any bytes back, also those that look compressed, in memory of their own", () => {
+it("round-trips any bytes into a new buffer, even those that look compressed", () => {
   const codec = compressed(bytes, { minBytes: 16 });
   const head = codec.encode(new Uint8Array(1000)).subarray(0, 9);
   const values = fc.tuple(fc.nat(9), fc.uint8Array({ maxLength: 40 }), fc.nat(200));

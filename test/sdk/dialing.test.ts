@@ -1,5 +1,4 @@
-// Which way connections take: straight to the node, whatever the environment says of proxies and
-// whatever the host is called.
+// Connections go directly to the node, regardless of proxy variables and host names.
 import { createServer as createHttpServer } from "node:http";
 import { createServer, type Server, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
@@ -47,7 +46,7 @@ it("connects straight to its nodes with http_proxy in the environment", async ()
   expect(asked).toEqual([]);
 });
 
-it("goes through the proxy when it is told to", async () => {
+it("uses the proxy when configured to", async () => {
   const [endpoint = ""] = cluster.endpoints;
   await using client = new CacheClient({ endpoints: [endpoint], proxy: true });
   const refused = expect(client.start()).rejects.toMatchObject({ code: "SHUTTING_DOWN" });
@@ -56,13 +55,13 @@ it("goes through the proxy when it is told to", async () => {
   await refused;
 });
 
-it.each(["dns", "unix", "ipv4", "constructor"])("takes `%s` for a host's name", (host) => {
+it.each(["dns", "unix", "ipv4", "constructor"])("treats `%s` as a host name", (host) => {
   const client = channelTo(`${host}:7401`, { proxy: false });
   expect(client.getChannel().getTarget()).toBe(`holdfast:${host}:7401`);
   client.close();
 });
 
-it("says in the same words each time that a port is not for gRPC", async () => {
+it("reports a non-gRPC port with a consistent message", async () => {
   const web = createHttpServer((_request, response) => response.end("metrics"));
   await new Promise<void>((resolve) => web.listen(0, "127.0.0.1", resolve));
   const address = `127.0.0.1:${(web.address() as { port: number }).port}`;

@@ -1,5 +1,5 @@
-// The client while nodes die, hang and refuse: who is asked next, with which identity, and for how
-// long, against fake nodes over the real wire.
+// The client while nodes die, hang and refuse requests: retry targets, request identities and
+// deadlines, against fake nodes over the real protocol.
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type CacheClient, CacheError, connect, text } from "../../src/sdk/index.js";
 import { until } from "../eventually.js";
@@ -38,7 +38,7 @@ function recordIdentities(): { node: string; clientId: string; requestSeq: numbe
 }
 
 describe("a node that died", () => {
-  it("is left for the new primary as soon as there is one", async () => {
+  it("is replaced by the new primary as soon as there is one", async () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     const items = client.namespace("default", { codec: text });
     await items.set(key, "v");
@@ -71,7 +71,7 @@ describe("a node that died", () => {
     expect(await asked).toBeUndefined();
   });
 
-  it("is called by the name that whoever has its address now gives", async () => {
+  it("is identified by the id of the node that now has its address", async () => {
     await using alone = await FakeCluster.start({ nodes: 1 });
     await using one = await connect({ endpoints: alone.endpoints });
     const items = one.namespace("default");
@@ -83,7 +83,7 @@ describe("a node that died", () => {
     expect((await items.lookup("k")).node).toBe("n9");
   });
 
-  it("is tried again while there is no other, and not given up", async () => {
+  it("is retried as long as there is no other", async () => {
     await using alone = await FakeCluster.start({ nodes: 1 });
     await using one = await connect({ endpoints: alone.endpoints });
     const items = one.namespace("default", { codec: text });
@@ -99,7 +99,7 @@ describe("a node that died", () => {
 });
 
 describe("a node that hangs", () => {
-  it("costs one time-out: the next requests ask others first", async () => {
+  it("costs one timeout, after which requests try other nodes first", async () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     const items = client.namespace("default", { codec: text });
     const hung = cluster.node("n1");
@@ -114,7 +114,7 @@ describe("a node that hangs", () => {
     expect(hung.calls.filter(({ method }) => method === "get")).toHaveLength(before);
   });
 
-  it("makes nobody wait twice where all do, also for the tags of all namespaces", async () => {
+  it("costs only one timeout when all nodes hang, even for cross-namespace tags", async () => {
     for (const node of cluster.nodes) node.hung = true;
     const invalidate = () => client.invalidateTags(["t"], { timeoutMs: 1500 });
     await expect(invalidate()).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED" });
@@ -124,7 +124,7 @@ describe("a node that hangs", () => {
     });
   });
 
-  it("is asked last also by those who wait for less than it takes to notice", async () => {
+  it("is tried last even by calls whose timeout is shorter than the detection time", async () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     const items = client.namespace("default", { codec: text });
     await items.set(key, "v");
@@ -137,7 +137,7 @@ describe("a node that hangs", () => {
     expect(value).toBe("v");
   });
 
-  it("delays thousands of writes until others take them, also those that it was not sent", async () => {
+  it("delays thousands of writes, sent or not, until other nodes accept them", async () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     const items = client.namespace("default", { codec: text });
     cluster.node("n1").hung = true;
@@ -148,7 +148,7 @@ describe("a node that hangs", () => {
     expect(ended.filter(({ status }) => status === "rejected")).toEqual([]);
   });
 
-  it("is late with what had no time to be sent, and leaves no doubt about it", async () => {
+  it("fails unsent requests with a definite timeout", async () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     const items = client.namespace("default", { codec: text });
     cluster.node("n1").hung = true;
@@ -157,7 +157,7 @@ describe("a node that hangs", () => {
     expect((await Promise.allSettled(sets)).at(-1)).toMatchObject(late);
   });
 
-  it("leaves no clock behind for each of its pauses", async () => {
+  it("leaks no timer per pause", async () => {
     const items = client.namespace("default");
     const keys = cluster.nodes.flatMap(({ id }) => cluster.keysOn(id, 20));
     /** The most at once within 200 ms: occasionally all have just run out. */
@@ -202,7 +202,7 @@ describe("a node that hangs", () => {
     );
   });
 
-  it("is not given up: its late answer counts while another attempt is under way", async () => {
+  it("can still complete a call with a late response during another attempt", async () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     const items = client.namespace("default", { codec: text });
     await items.set(key, "v");
@@ -233,7 +233,7 @@ describe("a node that hangs", () => {
     await expect(read).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED", outcome: "refused" });
   });
 
-  it("does not hide what a living node said: reads end with it, writes in doubt name it", async () => {
+  it("does not mask a live node's error for reads or indeterminate writes", async () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     for (const id of ["n2", "n3"]) cluster.node(id).hung = true;
     cluster.node("n1").intercept = () => new Refusal("NO_PRIMARY", "shard 0 has no primary");
@@ -247,7 +247,7 @@ describe("a node that hangs", () => {
     });
   });
 
-  it("does not turn a refusal into doubt, nor hide it, when it cannot be reached", async () => {
+  it("neither masks a refusal nor makes it indeterminate when unreachable", async () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     for (const id of ["n2", "n3"]) await cluster.node(id).stop();
     cluster.node("n1").intercept = () => new Refusal("NO_PRIMARY", "shard 0 has no primary");
@@ -259,7 +259,7 @@ describe("a node that hangs", () => {
     });
   });
 
-  it("begins no attempt for which no time is left: it would only leave doubt", async () => {
+  it("starts no attempt without enough time left, to avoid an indeterminate outcome", async () => {
     const began: number[] = [];
     for (const node of cluster.nodes) {
       node.intercept = () => {
@@ -275,7 +275,7 @@ describe("a node that hangs", () => {
     expect(Math.max(...began)).toBeLessThan(deadline - 100);
   });
 
-  it("does not hold a caller who calls off", async () => {
+  it("does not block a caller that aborts", async () => {
     for (const node of cluster.nodes) node.hung = true;
     const items = client.namespace("default");
     const reason = new AbortController();
@@ -285,7 +285,7 @@ describe("a node that hangs", () => {
   });
 });
 
-describe("a repeated write", () => {
+describe("a retried write", () => {
   it("carries the same identity to every node, and takes effect once", async () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     const items = client.namespace("default", { codec: text });
@@ -333,7 +333,7 @@ describe("a repeated write", () => {
     expect(attempts).toBe(2);
   });
 
-  it("tells the servers up to where outcomes may be forgotten", async () => {
+  it("acknowledges outcomes so that servers can discard them", async () => {
     const items = client.namespace("default", { codec: text });
     const seen: Identified[] = [];
     for (const node of cluster.nodes) {
@@ -354,7 +354,7 @@ describe("a repeated write", () => {
 });
 
 describe("a refusal", () => {
-  it("that no repetition mends is given back at once", async () => {
+  it("that is not retryable is returned immediately", async () => {
     let asked = 0;
     for (const node of cluster.nodes) {
       node.intercept = () => {
@@ -369,7 +369,7 @@ describe("a refusal", () => {
     expect(asked).toBe(1);
   });
 
-  it("is repeated attemptsMax times at most", async () => {
+  it("is retried at most attemptsMax times", async () => {
     await using few = await connect({ endpoints: cluster.endpoints, attemptsMax: 4 });
     let asked = 0;
     for (const node of cluster.nodes) {
@@ -403,7 +403,7 @@ describe("a refusal", () => {
     ]);
   });
 
-  it("tells the caller of every attempt that is repeated", async () => {
+  it("notifies the caller of every retry", async () => {
     let left = 2;
     for (const node of cluster.nodes) {
       node.intercept = () => (left-- > 0 ? new Refusal("NO_PRIMARY", "wait") : undefined);
@@ -414,7 +414,7 @@ describe("a refusal", () => {
     expect(events).toEqual(["NO_PRIMARY", "NO_PRIMARY"]);
   });
 
-  it("goes on when the caller who is told of it fails, also for all others", async () => {
+  it("is still retried, as are other calls, when the retry callback throws", async () => {
     const items = client.namespace("default", { codec: text });
     let failures = 0;
     const onRetry = async (): Promise<void> => {
@@ -431,7 +431,7 @@ describe("a refusal", () => {
 });
 
 describe("a client", () => {
-  it("refuses what the protocol has no place for, and goes on", async () => {
+  it("rejects values that the protocol cannot encode, and stays usable", async () => {
     const items = client.namespace("default", { codec: text });
     const refused = { code: "INVALID_ARGUMENT", outcome: "refused" };
     await expect(items.increment("n", 1.5)).rejects.toMatchObject(refused);
@@ -440,7 +440,7 @@ describe("a client", () => {
     expect(await items.get("n")).toBe("v");
   });
 
-  it("leaves a write in doubt that was sent when it was closed", async () => {
+  it("reports a write in flight at close as indeterminate", async () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     const node = cluster.node("n1");
     let answer = (): void => undefined;

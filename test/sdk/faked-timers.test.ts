@@ -1,5 +1,4 @@
-// Test runners replace timers, ticks and microtasks of a process. The fake for tests must answer
-// all the same.
+// The fake cache must work when a test runner replaces timers, ticks and microtasks.
 import { afterEach, expect, it, vi } from "vitest";
 import { text } from "../../src/sdk/index.js";
 import { FakeCache } from "../../src/sdk/testing.js";

@@ -1,4 +1,4 @@
-// More keys than one request may hold: what the caller is told when a later request is refused.
+// Invalidations split into several requests: the outcome when a later request is refused.
 import { expect, it } from "vitest";
 import { connect, text } from "../../src/sdk/index.js";
 import { onVirtualTime } from "../virtual-time.js";
@@ -7,7 +7,7 @@ import { Refusal } from "./fake-node.js";
 
 onVirtualTime();
 
-it("tells no refusal once some of the keys were invalidated", async () => {
+it("does not report a refusal once some keys were invalidated", async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ endpoints: cluster.endpoints.slice(0, 1) });
   const items = client.namespace("default", { codec: text });
@@ -25,7 +25,7 @@ it("tells no refusal once some of the keys were invalidated", async () => {
   expect(error).toMatchObject({ outcome: "indeterminate" });
 });
 
-it("names everybody who did not confirm, whichever primary was asked", async () => {
+it("lists all unconfirmed recipients across primaries", async () => {
   await using cluster = await FakeCluster.start();
   await using client = await connect({ endpoints: cluster.endpoints });
   const items = client.namespace("default", { codec: text });

@@ -1,5 +1,4 @@
-// The argument checks of a namespace's client, and its memory between calls: the near cache,
-// and what a session has seen.
+// The namespace client's argument checks and its state between calls: near cache and sessions.
 import { createRequire } from "node:module";
 import { inspect } from "node:util";
 import { expect, it, vi } from "vitest";
@@ -11,7 +10,7 @@ import { FakeCache } from "../../src/sdk/testing.js";
 import { eventually } from "../eventually.js";
 import { startOneNode } from "../server/one-node.js";
 
-it("rejects by a code what no codec, option or key can mean", async () => {
+it("rejects invalid codecs, options and keys with an error code", async () => {
   const items = new FakeCache().namespace("default", { codec: json<unknown>() });
   const refused = async (call: Promise<unknown>): Promise<string> => {
     const { code, message } = await call.then(
@@ -35,7 +34,7 @@ it("rejects by a code what no codec, option or key can mean", async () => {
   );
 });
 
-it("takes no text for a list, nor a word for options", async () => {
+it("rejects a string in place of a list or options", async () => {
   const items = new FakeCache().namespace("default", { codec: text });
   const wrong = { code: "INVALID_ARGUMENT" };
   const tag = "org:7" as unknown as string[];
@@ -76,7 +75,7 @@ it("warns once of options that it ignores, and of seconds given as milliseconds"
   ]);
 });
 
-it("rejects with errors that take one line of a log", async () => {
+it("throws errors that fit on one log line", async () => {
   const cache = new FakeCache();
   cache.refuse("NO_PRIMARY");
   const error: unknown = await cache
@@ -87,7 +86,7 @@ it("rejects with errors that take one line of a log", async () => {
   expect((error as Error).stack).not.toMatch(/\n/);
 });
 
-it("refuses options and values that have another type than they say", async () => {
+it("rejects options and values of the wrong type", async () => {
   const items = new FakeCache().namespace("default", { codec: text });
   const wrong = { code: "INVALID_ARGUMENT" };
   const bad = [
@@ -112,7 +111,7 @@ it("refuses options and values that have another type than they say", async () =
   await expect(wide.set("k", value)).rejects.toMatchObject(wrong);
 });
 
-it("removes the old value with `orDelete` only if a new one can be had at any time", async () => {
+it("deletes the old value with `orDelete` only if it can be reloaded", async () => {
   await using node = await startOneNode();
   await using client = await connect({ endpoints: [node.address] });
   await client.admin.createNamespace("carts", { eviction: "none" });
@@ -140,7 +139,7 @@ it("removes the old value with `orDelete` only if a new one can be had at any ti
   });
 });
 
-it("writes under one clientId from two processes, each for itself", async () => {
+it("keeps the writes of two processes with the same clientId separate", async () => {
   await using node = await startOneNode();
   const { address } = node;
   for (const expected of [1, 2]) {
@@ -152,7 +151,7 @@ it("writes under one clientId from two processes, each for itself", async () => 
   }
 });
 
-it("reads thousands of keys with one signal, and one listener at it", async () => {
+it("adds one abort listener for a read of thousands of keys", async () => {
   const items = new FakeCache().namespace("default", { codec: text });
   const warnings: unknown[] = [];
   const warn = (warning: unknown): void => void warnings.push(warning);
@@ -165,7 +164,7 @@ it("reads thousands of keys with one signal, and one listener at it", async () =
   expect(warnings).toEqual([]);
 });
 
-it("notes in a session whatever its reads and invalidations have shown", async () => {
+it("records the positions of reads and invalidations in a session", async () => {
   await using node = await startOneNode();
   await using client = await connect({ endpoints: [node.address] });
   await client.namespace("default", { codec: text }).set("k", "v");
@@ -190,7 +189,7 @@ it("notes in a session whatever its reads and invalidations have shown", async (
   expect(await tokenAfter((session) => items(session).get("k", linearizable))).not.toBe("");
 });
 
-it("tells a session once that what it saw is lost, and goes on from what there is", async () => {
+it("reports lost writes to a session once, and then continues", async () => {
   await using node = await startOneNode();
   await using client = await connect({ endpoints: [node.address] });
   await client.namespace("default", { codec: text }).set("k", "what there is");
@@ -204,7 +203,7 @@ it("tells a session once that what it saw is lost, and goes on from what there i
   expect(await items.get("k")).toBe("what there is");
 });
 
-it("takes many keys from the near cache, and replaces there what it cannot read", async () => {
+it("serves multi-key reads from the near cache and replaces undecodable entries", async () => {
   await using node = await startOneNode();
   const endpoints = [node.address];
   await using client = await connect({ endpoints, near: { maxBytes: "1mb" } });
@@ -220,7 +219,7 @@ it("takes many keys from the near cache, and replaces there what it cannot read"
   expect(load).toHaveBeenCalledTimes(1);
 });
 
-it("rejects what is no key and no options also where a near cache might know the answer", async () => {
+it("validates keys and options even when the near cache could serve the read", async () => {
   await using node = await startOneNode();
   await using client = await connect({ endpoints: [node.address], near: { maxBytes: "1mb" } });
   const items = client.namespace("default");
@@ -229,7 +228,7 @@ it("rejects what is no key and no options also where a near cache might know the
   await expect(items.lookup("k", null as unknown as object)).rejects.toMatchObject(wrong);
 });
 
-it("loads once for a thousand callers who know nothing of each other", async () => {
+it("loads once for a thousand independent callers", async () => {
   await using node = await startOneNode();
   const endpoints = [node.address];
   await using one = await connect({ endpoints });

@@ -1,5 +1,4 @@
-// A client while no node of its cluster answers, and once one does again; on a virtual
-// clock.
+// A client during and after a total cluster outage, in virtual time.
 import type { ServiceError } from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { IdentitySource } from "../../src/model/identity-source.js";
@@ -122,7 +121,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-it("waits for a cluster that is gone once, and not for every operation", async () => {
+it("waits for an unreachable cluster once, not on every operation", async () => {
   const { items } = world;
   const first = await timed(() => items.get("k"));
   expect(first.code).toBe("NO_PRIMARY");
@@ -144,7 +143,7 @@ it("waits for a cluster that is gone once, and not for every operation", async (
   expect(loaded.ms).toBeLessThanOrEqual(10);
 });
 
-it("works again as soon as a node answers, though nobody asked meanwhile", async () => {
+it("recovers as soon as a node responds, even without traffic", async () => {
   await timed(() => world.items.get("k"));
   await vi.advanceTimersByTimeAsync(60_000);
   expect((await timed(() => world.items.get("k"))).ms).toBeLessThanOrEqual(110);
@@ -153,7 +152,7 @@ it("works again as soon as a node answers, though nobody asked meanwhile", async
   expect(await timed(() => world.items.get("k"))).toEqual({ ms: expect.any(Number), code: "ok" });
 });
 
-it("learns from short operations too, all together", async () => {
+it("detects an outage from the combined waits of short operations", async () => {
   const times: number[] = [];
   for (let i = 0; i < 8; i++) {
     times.push((await timed(() => world.items.get("k", { timeoutMs: 300 }))).ms);
@@ -162,7 +161,7 @@ it("learns from short operations too, all together", async () => {
   expect(times.at(-1)).toBeLessThanOrEqual(110);
 });
 
-it("does not take one silent node, or a refusal, for an outage", async () => {
+it("does not treat one silent node or a refusal as an outage", async () => {
   const { reachability, health } = world;
   health.answered("b:1", now());
   const startedAt = now();
@@ -187,7 +186,7 @@ it("connects to a cluster that starts later than the application", async () => {
   expect(await connected).toBe("connected");
 });
 
-it("gives up when its time is over, and says that nobody can be reached", async () => {
+it("times out and reports that no node is reachable", async () => {
   const { ms, code } = await timed(() => world.topology.await(5000));
   expect(code).toBe("NO_PRIMARY");
   expect(ms).toBeGreaterThan(4000);

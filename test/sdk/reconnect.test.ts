@@ -1,4 +1,4 @@
-// Ten thousand clients whose node goes away and comes back: what reaches a node of them, and when.
+// Ten thousand clients reconnect after a node outage: the rate and timing of their connections.
 import { EventEmitter } from "node:events";
 import { type Client, Metadata } from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
@@ -89,7 +89,7 @@ function fleet(nodeCount: number, everyMs: number, count = clientCount) {
   return { node, other, clients, learn, before };
 }
 
-it("return one after the other, and are served by other nodes until then", () => {
+it("staggers reconnects and uses other nodes meanwhile", () => {
   const { node, other, clients, learn, before } = fleet(3, 1500);
   time.passUntil(awayAt + 1500);
   learn(mapOf(2, ["n2", "n2", "n3"], ["n1"]));
@@ -106,7 +106,7 @@ it("return one after the other, and are served by other nodes until then", () =>
   expect(clients.reduce((sum, { failures }) => sum + failures, 0)).toBe(0);
 });
 
-it("are back within two seconds and some where there is no other node", () => {
+it("reconnects in little over two seconds if there is no other node", () => {
   const { node, clients, before } = fleet(1, 6000);
   const backAt = awayAt + 2000;
   time.passUntil(backAt);
@@ -118,7 +118,7 @@ it("are back within two seconds and some where there is no other node", () => {
   expect(clients.reduce((sum, { failures }) => sum + failures, 0)).toBe(0);
 });
 
-it("are back soon after a network was cut that refused nothing", () => {
+it("reconnects soon after a partition that dropped packets silently", () => {
   const { node, before } = fleet(1, 1500, 10);
   node.alive = true;
   node.cutOff = true;
@@ -128,7 +128,7 @@ it("are back soon after a network was cut that refused nothing", () => {
   expect(node.linked.size).toBe(before.linked);
 });
 
-it("go to the next node one after the other for the topology", () => {
+it("staggers topology subscriptions on the next node", () => {
   const watches: number[] = [];
   const streams: EventEmitter[] = [];
   const makeServerStreamRequest = (): EventEmitter => {

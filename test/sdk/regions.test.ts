@@ -1,5 +1,5 @@
-// Clients of a cluster in several regions: where their reads go, what they say of their own writes,
-// and what they do while their region is cut off.
+// Clients of a multi-region cluster: read routing, read-your-writes and behaviour during a
+// partition.
 import { beforeEach, expect, it, vi } from "vitest";
 import { cache } from "../../src/gen/messages.js";
 import { IdentitySource } from "../../src/model/identity-source.js";
@@ -149,7 +149,7 @@ const hit = (value: string): cache.v1.SessionResult.$Properties => ({
 
 beforeEach(() => vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }));
 
-it("reads near by as the namespace says, and from the primary where the read demands it", async () => {
+it("reads locally as the namespace allows, and from the primary on request", async () => {
   const world = new World("bounded");
   world.answer = () => hit("v");
   expect(await world.items.get("k")).toBe("v");
@@ -162,7 +162,7 @@ it("reads near by as the namespace says, and from the primary where the read dem
   expect(world.destinations()).toEqual(["eu1:1"]);
 });
 
-it("tells a copy what it wrote itself, so that it never reads its own past", async () => {
+it("sends its write positions to replicas for read-your-writes", async () => {
   const world = new World("bounded");
   world.answer = ({ operation }) => {
     return operation.set ? { set: { status: 1, version: 41, achieved: 1 } } : hit("v");
@@ -174,7 +174,7 @@ it("tells a copy what it wrote itself, so that it never reads its own past", asy
   expect(reads.map(({ atLeast }) => atLeast)).toEqual([0, 41]);
 });
 
-it("in mode session never goes back behind what it has read", async () => {
+it("provides monotonic reads in session mode", async () => {
   const world = new World("session");
   world.answer = () => hit("v");
   await world.items.get("k");
@@ -182,7 +182,7 @@ it("in mode session never goes back behind what it has read", async () => {
   expect(world.asked.map(({ operation }) => operation.get?.atLeast)).toEqual([0, 3]);
 });
 
-it("loads what a copy near by lacks with a lease from the primary, and only that", async () => {
+it("takes a load lease from the primary only for keys that the local replica lacks", async () => {
   const world = new World("bounded");
   world.answer = () => hit("near");
   expect(await world.items.getOrLoad("k", () => "loaded")).toBe("near");
@@ -197,7 +197,7 @@ it("loads what a copy near by lacks with a lease from the primary, and only that
   expect(world.destinations()).toEqual(["us1:1", "eu1:1", "eu1:1"]);
 });
 
-it("fails writes at once while its region is cut off, and works again when it is not", async () => {
+it("fails writes fast while its region is partitioned, and recovers afterwards", async () => {
   const world = new World("bounded");
   let isCut = true;
   world.answer = ({ at, operation }) => {
@@ -216,7 +216,7 @@ it("fails writes at once while its region is cut off, and works again when it is
   expect(world.destinations()).toEqual(["us1:1"]);
 });
 
-it("asks all other nodes together once a node says that it is cut off", async () => {
+it("probes all other nodes in parallel once a node reports a partition", async () => {
   const others = ["eu1:1", "eu2:1", "ap1:1"];
   for (const reachable of [[], ["ap1:1"]]) {
     const asked: string[] = [];
@@ -238,7 +238,7 @@ it("asks all other nodes together once a node says that it is cut off", async ()
   }
 });
 
-it("believes the nodes of its region at once, and no longer once another one answers", async () => {
+it("trusts its region's partition reports until a remote node responds", async () => {
   for (const isReachable of [false, true]) {
     const reachability = new ClusterReachability({
       askAny,
@@ -259,7 +259,7 @@ it("believes the nodes of its region at once, and no longer once another one ans
   }
 });
 
-it("takes no answer of its own region for one from elsewhere", async () => {
+it("does not mistake a local response for a remote one", async () => {
   const nearby = ["us1:1", "us2:1", "us3:1"];
   const asked: string[] = [];
   const reachability = new ClusterReachability({
@@ -281,7 +281,7 @@ it("takes no answer of its own region for one from elsewhere", async () => {
   reachability.close();
 });
 
-it("learns the way round a dead link, and returns once the primary answers", async () => {
+it("routes around a dead link until the primary responds again", async () => {
   const world = new World("linearizable", { ap1: "ap" });
   const stored = { set: { status: 1, version: 9, achieved: 1 } };
   world.answer = ({ at }) => (at === "ap1:1" ? stored : "silent");
@@ -298,7 +298,7 @@ it("learns the way round a dead link, and returns once the primary answers", asy
   expect(world.destinations().at(-1)).toBe("eu1:1");
 });
 
-it("takes the way round for rare calls and for reads, when its own region is cut off", async () => {
+it("keeps the detour for infrequent calls, and drops it once the link is back", async () => {
   const world = new World("bounded", { ap1: "ap" });
   world.reachable = ["ap1:1"];
   world.answer = ({ at, operation }) => {
@@ -326,7 +326,7 @@ it("takes the way round for rare calls and for reads, when its own region is cut
   expect(world.destinations()).toEqual(["us1:1", "us1:1"]);
 });
 
-it("asks its own region after a far node was silent, since that knows what is cut off", async () => {
+it("asks its own region about partitions after a remote node times out", async () => {
   const world = new World("bounded", { eu2: "eu", eu3: "eu" });
   world.answer = ({ at }) => (at === "us1:1" ? "cut off" : "silent");
   await expect(world.items.set("k", "v")).rejects.toMatchObject({ code: "INDETERMINATE" });
@@ -335,7 +335,7 @@ it("asks its own region after a far node was silent, since that knows what is cu
   expect(world.destinations()).toEqual(["us1:1"]);
 });
 
-it("sends no read abroad once all nodes of its region have said that it is cut off", async () => {
+it("sends no remote read once all local nodes have reported a partition", async () => {
   const world = new World("bounded", { us2: "us", ap1: "ap" });
   world.answer = ({ at }) => (at.startsWith("us") ? "cut off" : "silent");
   // Each has its first refusal before any of them asks again.
@@ -345,7 +345,7 @@ it("sends no read abroad once all nodes of its region have said that it is cut o
   expect(new Set(world.destinations())).toEqual(new Set(["us1:1", "us2:1"]));
 });
 
-it("expects no answer to a read abroad once its region is known to be cut off", () => {
+it("stops waiting for a remote read once its region is known to be partitioned", () => {
   const { router } = new World("bounded");
   const reachability = { entry: undefined as string | undefined };
   const inVain = (address: string, anyReplica: boolean) => {
@@ -360,7 +360,7 @@ it("expects no answer to a read abroad once its region is known to be cut off", 
   expect(all).toEqual([true, false, false]);
 });
 
-it("keeps what it loads without the cache for as long as readers accept, and no longer", async () => {
+it("keeps fallback-loaded values only for the staleness that readers accept", async () => {
   const world = new World("bounded");
   world.answer = () => "cut off";
   world.health.silent("eu1:1", world.now, world.now);
@@ -374,7 +374,7 @@ it("keeps what it loads without the cache for as long as readers accept, and no 
   expect(loader).toHaveBeenCalledTimes(2);
 });
 
-it("sends reads of a hot key to the copy near by, not to a neighbour that must ask far away", () => {
+it("sends hot key reads to the local replica, not to a node that would forward them", () => {
   const { router, now } = new World("bounded", { us2: "us" });
   const tried: string[] = [];
   const parts = {

@@ -1,5 +1,5 @@
-// A load over request streams while nodes are killed, stand still and come back at random: every
-// operation ends by its deadline, once, and counts as often as it says it did.
+// Load over request streams while nodes are randomly killed, paused and restarted: every operation
+// settles once, by its deadline, and its effect matches its outcome.
 import { expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { CacheError, connect, text } from "../../src/sdk/index.js";
@@ -16,7 +16,7 @@ const timeoutMs = 900;
 /** The results of the increments of one counter. */
 type Tally = { done: number; doubtful: number; readonly sums: number[] };
 
-it("ends every operation by its deadline, once, and in doubt only where there is doubt", async () => {
+it("settles every operation once, by its deadline, with an accurate outcome", async () => {
   const random = new Random(Number(process.env["SEED"] ?? 1));
   await using cluster = await FakeCluster.start();
   const { endpoints } = cluster;

@@ -19,7 +19,7 @@ import { FakeCache } from "../../src/sdk/testing.js";
 
 type User = { readonly name: string };
 
-it("knows values by their codec", () => {
+it("infers value types from the codec", () => {
   const cache: Cache = new FakeCache();
   const users = cache.namespace("users", { codec: json<User>() });
   expectTypeOf(users).toEqualTypeOf<NamespaceClient<User>>();
@@ -31,7 +31,7 @@ it("knows values by their codec", () => {
   expectTypeOf(cache.session().namespace("users", { codec: json<User>() })).toEqualTypeOf(users);
 });
 
-it("tells hits and misses apart", () => {
+it("narrows hits and misses", () => {
   const narrowed = (lookup: Lookup<User>) =>
     lookup.status === "HIT" ? lookup.value : lookup.loadStamp;
   expectTypeOf(narrowed).returns.toEqualTypeOf<User | number>();
@@ -52,7 +52,7 @@ it("types events by their names", () => {
   expectTypeOf(listen).toBeFunction();
 });
 
-it("names what options may say", () => {
+it("restricts option values", () => {
   expectTypeOf<GetOptions["readMode"]>().toEqualTypeOf<ReadMode | undefined>();
   expectTypeOf<WriteOptions["writeConcern"]>().toEqualTypeOf<WriteConcern | undefined>();
 });

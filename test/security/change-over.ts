@@ -1,6 +1,5 @@
-// `npm run check:security`: three nodes change from no security to TLS and users, then to another
-// authority, new certificates and tokens, each node restarted on the way, while clients work. Ends
-// with 1 if any operation failed.
+// `npm run check:security`: under load and with rolling restarts, three nodes enable TLS and users,
+// then rotate the CA, certificates and tokens. Exits with 1 if any operation failed.
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

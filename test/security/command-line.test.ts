@@ -1,5 +1,4 @@
-// Certificates, profiles and users by the command line, and what it leaves behind for others to
-// read.
+// Managing certificates, profiles and users from the command line without leaking secrets.
 import { X509Certificate } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,7 +15,7 @@ describe("holdfast cert", () => {
   const cert = (...args: string[]) => runCertificates([...args, "--dir", folder]);
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it("makes an authority and certificates, whose keys only their owner can read", async () => {
+  it("creates a CA and certificates with owner-only keys", async () => {
     await cert("init");
     await cert("node", "n1", "--hosts", "cache.example.com,10.0.0.1");
     await cert("client", "ana");
@@ -25,7 +24,7 @@ describe("holdfast cert", () => {
     expect(keys.map((name) => modeOf(join(folder, name)))).toEqual(["600", "600", "600"]);
   });
 
-  it("begins an hour earlier, for machines whose clocks are behind", async () => {
+  it("backdates certificates by an hour for clock skew", async () => {
     for (const file of ["ca.pem", "node-n1.pem", "client-ana.pem"]) {
       const { validFrom } = new X509Certificate(readFileSync(join(folder, file)));
       const earlierMs = Date.now() - Date.parse(validFrom);
@@ -34,7 +33,7 @@ describe("holdfast cert", () => {
     }
   });
 
-  it("ends no certificate after its authority", async () => {
+  it("issues no certificate that outlives its CA", async () => {
     const short = mkdtempSync(join(tmpdir(), "holdfast-cert-"));
     const make = (...args: string[]) => runCertificates([...args, "--dir", short]);
     await make("init", "--days", "3");
@@ -46,7 +45,7 @@ describe("holdfast cert", () => {
     rmSync(short, { recursive: true });
   });
 
-  it("keeps the old authority until it is retired", async () => {
+  it("keeps the old CA until it is retired", async () => {
     const count = () => readFileSync(join(folder, "ca.pem"), "utf8").match(/BEGIN/g)?.length;
     await expect(cert("init")).rejects.toThrow("already has a CA");
     await cert("init", "--renew");
@@ -55,7 +54,7 @@ describe("holdfast cert", () => {
     expect(count()).toBe(1);
   });
 
-  it("refuses names that no certificate can have", async () => {
+  it("rejects invalid certificate names", async () => {
     await expect(cert("node", "N1")).rejects.toThrow('"N1" is not');
     await expect(cert("client", "a/b")).rejects.toThrow("user name");
     await expect(cert("client")).rejects.toThrow("needs a name");

@@ -1,4 +1,4 @@
-// Access errors are no outage: a reader is served from the cache, and nothing fails silently.
+// Access errors are not outages: a reader is served from the cache, and nothing fails silently.
 import { once } from "node:events";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { CacheError } from "../../src/model/cache-error.js";
@@ -100,13 +100,13 @@ it("the client for fetch gives a reader what is cached, and the denial for a mis
   });
 });
 
-it("a near cache that may not subscribe says so", async () => {
+it("a near cache reports a denied subscription", async () => {
   const near = { maxBytes: "1mb", namespaces: ["default", "other"] };
   await using user = await userWith("reader", "default", { near });
   await eventually(() => expect(user.warnings).toEqual([expect.stringMatching(/near .* other/)]));
 });
 
-it("a lock that is lost with the access names the cause", async () => {
+it("a lock lost through revoked access reports the cause", async () => {
   const denial = new CacheError("UNAUTHENTICATED", "the token was revoked");
   const granted = [{ fence: 1, ahead: 0, heldMs: 0 }];
   const run = async (): Promise<unknown> => granted.pop() ?? Promise.reject(denial);

@@ -1,4 +1,5 @@
-// All listeners of a node against callers of every kind, as docs/operations/security.md says.
+// Authorization on every listener for every kind of caller, as documented in
+// docs/operations/security.md.
 import { readFileSync } from "node:fs";
 import {
   type Client,
@@ -239,7 +240,7 @@ function passesAsFrames({ token, cert }: Shown, method: Method): Promise<boolean
   });
 }
 
-it("commands over HTTP are allowed as everywhere else", async () => {
+it("commands over HTTP need the same permissions as elsewhere", async () => {
   const { node, authority } = secure;
   const ask = async (name: string, command: string) => {
     const { shown } = callers.get(name) ?? { shown: {} };
@@ -257,7 +258,7 @@ it("commands over HTTP are allowed as everywhere else", async () => {
   expect((await pageAs(node.httpAddress, authority.ca, inAddress, {})).text).toBe('{"result":"v"}');
 });
 
-it("a report on memory shows keys only to readers, and namespaces only to who sees them", async () => {
+it("a memory report shows only the keys and namespaces that the user may see", async () => {
   const { node, authority, admin } = secure;
   await admin.namespace("orders").set("order:4711", utf8("1"), { tags: ["customer"] });
   const ask = async (name: string, request: { namespace?: string; prefix?: string }) => {
@@ -284,13 +285,13 @@ it("a report on memory shows keys only to readers, and namespaces only to who se
 });
 
 describe("every gRPC method", () => {
-  it("has a rule, and a row on the page", () => {
+  it("has an access rule and a row in the documentation", () => {
     const listed = Object.values(listeners).flat().map(pathOf);
     expect([...methods.keys()].filter((path) => !listed.includes(path))).toEqual([]);
     expect(listed.filter((path) => accessRuleOf(path) === undefined)).toEqual([]);
   });
 
-  it.each(documented())("lets only the right callers through: $door", async ({ door, allowed }) => {
+  it.each(documented())("admits only authorized callers: $door", async ({ door, allowed }) => {
     const paths = (listeners[door] ?? []).map(pathOf).filter((path) => methods.has(path));
     expect(paths.length).toBeGreaterThan(0);
     const results: string[] = [];
@@ -308,7 +309,7 @@ describe("every gRPC method", () => {
   });
 });
 
-it("plain frames let the same callers through as gRPC, and only to the two streams", async () => {
+it("the frame protocol admits the same callers as gRPC, and only to its two streams", async () => {
   const rows = documented();
   for (const name of ["CacheService/Session", "PeerService/Exchange", "CacheService/Get"]) {
     const method = methods.get(pathOf(name)) as Method;
@@ -324,7 +325,7 @@ it("plain frames let the same callers through as gRPC, and only to the two strea
   }
 });
 
-it("a session lets readers write nothing, whichever way a write takes", async () => {
+it("a request stream denies a reader's writes on every code path", async () => {
   const { node, authority, admin } = secure;
   await admin.admin.createNamespace("ordinary", { max_bytes: "16mb" });
   const token = callers.get("reader")?.shown.token ?? "";
@@ -346,7 +347,7 @@ it("a session lets readers write nothing, whichever way a write takes", async ()
   expect(await refused.get("k")).toEqual(utf8("1"));
 });
 
-it("every HTTP page lets only the right callers through", async () => {
+it("every HTTP route admits only authorized callers", async () => {
   const rows = documented();
   for (const path of Object.keys(pages)) {
     const row = rows.find(({ door }) => door.includes(`\`${path}\``));
@@ -368,7 +369,7 @@ it("every HTTP page lets only the right callers through", async () => {
 
 const seed = 29;
 
-it(`serves on after a hundred strangers who send nonsense (seed ${seed})`, async () => {
+it(`keeps serving after 100 unauthenticated clients send garbage (seed ${seed})`, async () => {
   const items = secure.admin.namespace("default");
   await items.set("k", Buffer.from("v"));
   const { node, authority } = secure;

@@ -252,7 +252,7 @@ const losses: Record<string, (user: string) => unknown> = {
   },
 };
 
-it.each(Object.keys(losses))("ends every listener of a user who is %s", async (name) => {
+it.each(Object.keys(losses))("ends every subscription of a user who is %s", async (name) => {
   const token = await cluster.user(name, ["writer shop"], Date.now() + hourMs);
   const all = new Map([...(await subscribers(token, name)), ...(await waiters(token, name))]);
   await losses[name]?.(name);
@@ -263,7 +263,7 @@ it.each(Object.keys(losses))("ends every listener of a user who is %s", async (n
   expect(await root.call("LRANGE", `${name}-list`, 0, -1)).toEqual(["later"]);
 });
 
-it("goes on with the other databases of a user who loses one role", async () => {
+it("keeps delivering from other databases when a user loses one role", async () => {
   const all = await subscribers(
     await cluster.user("moved", ["reader shop", "reader pay"]),
     "moved",

@@ -52,7 +52,7 @@ it("takes a token from clients that name the user default, but no other wrong na
   ]);
 });
 
-it("asks for rights on the database that is open when a command runs", async () => {
+it("checks permissions on the database selected when a command runs", async () => {
   const { admin } = secure.admin;
   await admin.createNamespace("orders", { max_bytes: "16mb", redis_db: "5" });
   const signIn = async (name: string, grants: Parameters<typeof admin.users.create>[1]) => {

@@ -1,4 +1,4 @@
-// Everything that proves somebody's name is replaced while an application works: nobody notices.
+// All credentials are rotated under load without client errors.
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { connect } from "../../src/sdk/index.js";
 import {
@@ -16,7 +16,7 @@ beforeAll(async () => {
 
 afterAll(() => secure?.[Symbol.asyncDispose]());
 
-it("authority, certificates and tokens change under load without an error", async () => {
+it("rotates the CA, certificates and tokens under load without an error", async () => {
   const { node, authority, admin } = secure;
   const { users } = admin.admin;
   await users.create("shop", [{ role: "writer", namespaces: "*" }]);

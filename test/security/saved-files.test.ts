@@ -1,5 +1,5 @@
-// Certificates, keys and tokens in the forms in which people save them: each is read, or refused
-// with a sentence that names the file and the fix.
+// Certificates, keys and tokens in common file formats: each is read, or rejected with a message
+// that names the file and the fix.
 import { createPrivateKey, generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -55,18 +55,18 @@ describe("a node reads", () => {
 
   it.each<[string, () => string | Uint8Array]>([
     ["with a byte-order mark", () => `\ufeff${cert}`],
-    ["with the line ends of Windows", () => cert.replaceAll("\n", "\r\n")],
+    ["with CRLF line endings", () => cert.replaceAll("\n", "\r\n")],
     ["as PowerShell saves it", () => Buffer.from(`\ufeff${cert}`, "utf16le")],
     ["indented, as copied out of a YAML file", () => cert.replace(/^/gm, "    ")],
-    ["with its line ends spelled out, as copied out of JSON", () => cert.replaceAll("\n", "\\n")],
-    ["after its authority's", () => `${ca}\n${cert}`],
+    ["with escaped newlines, as copied out of JSON", () => cert.replaceAll("\n", "\\n")],
+    ["after its CA's", () => `${ca}\n${cert}`],
     ["beside its key", () => key + cert],
     ["with notes around it", () => `subject=CN=n1\nissuer=CN=ca\n${cert}\nend\n`],
   ])("a certificate %s", async (_, content) => {
     expect(await opened({ cert: saved(content()) })).toBe("n1");
   });
 
-  it("a key of the older form with its parameters before it", async () => {
+  it("a legacy key preceded by its parameters", async () => {
     const parameters =
       "-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n";
     const older = keyAs("sec1");
@@ -92,7 +92,7 @@ describe("a node refuses", () => {
     expect(await refusal({ key: other })).toBe(text);
   });
 
-  it("an encrypted key, old and new", async () => {
+  it("an encrypted key in either format", async () => {
     const modern = saved(keyAs("pkcs8", "aes-256-cbc"));
     const older = saved(keyAs("sec1", "aes-128-cbc"));
     for (const path of [modern, older]) {
@@ -100,20 +100,20 @@ describe("a node refuses", () => {
     }
   });
 
-  it("files in each other's place", async () => {
+  it("swapped files", async () => {
     expect(await refusal({ cert: pair.key })).toContain("no PEM certificate, only a private");
     expect(await refusal({ key: pair.cert })).toContain("no PEM private key, only a cert");
   });
 
-  it("a certificate of another authority", async () => {
+  it("a certificate from another CA", async () => {
     using other = await Authority.make();
     const text = `${pair.cert} is not signed by a CA in ${other.ca}`;
     expect(await refusal({ ca: other.ca })).toBe(text);
   });
 });
 
-describe("a node knows that no other could connect", () => {
-  it("with a certificate that is for one direction only", async () => {
+describe("a node detects that peers could not connect", () => {
+  it("with a client-only or server-only certificate", async () => {
     using whole = await TlsMaterial.open(pair);
     expect(whole.defect).toBeUndefined();
     const own = await authority.issue({ kind: "user", name: "ann" });
@@ -121,7 +121,7 @@ describe("a node knows that no other could connect", () => {
     expect(material.defect).toContain(`${own.cert} lacks the extended key usage serverAuth`);
   });
 
-  it("with an authority's file that does not reach up to the root", async () => {
+  it("with a CA file that lacks the root", async () => {
     // A certificate that is its own last authority, but was signed by another.
     using material = await TlsMaterial.open({ ...pair, ca: pair.cert });
     expect(material.defect).toContain(`${pair.cert} has only an intermediate CA`);
@@ -161,7 +161,7 @@ describe("a client", () => {
 
   const token = `hf_0123456789ab_${"x".repeat(43)}`;
 
-  it("takes a token with a line's end and a mark", () => {
+  it("accepts a token with a trailing newline and a byte order mark", () => {
     for (const text of [`${token}\n`, `${token}\r\n`, `\ufeff${token}`, ` ${token} `]) {
       expect(securityOf({ token: text }, {})?.token).toBe(text);
       expect(securityOf({}, { HOLDFAST_TOKEN: text })?.token).toBe(text);

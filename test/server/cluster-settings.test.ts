@@ -84,7 +84,7 @@ describe("cachectl cluster", () => {
 });
 
 describe("a backup", () => {
-  it("begins a new cluster with the policies and above the epochs of the old one", async () => {
+  it("restores a new cluster with the old one's policies and higher epochs", async () => {
     await node.call("AdminService.CreateNamespace", {
       name: "users",
       config: { max_bytes: "1mb" },
@@ -100,7 +100,7 @@ describe("a backup", () => {
     expect(recovered.index).toBeGreaterThan(2 ** 32);
   });
 
-  it("leaves links and pipes what they are, and says what it cannot write", async () => {
+  it("preserves symlinks and pipes, and reports write errors", async () => {
     const [file, link, pipe] = [join(folder, "target"), join(folder, "link"), join(folder, "pipe")];
     writeFileSync(file, "an older one");
     symlinkSync(file, link);
@@ -120,7 +120,7 @@ describe("a backup", () => {
     expect([code, err]).toEqual([1, expect.stringMatching(/cannot write .*nowhere\/file: ENOENT/)]);
   });
 
-  it("is told from any other file, and from one that is damaged", async () => {
+  it("is distinguished from unrelated and corrupt files", async () => {
     const [file, broken] = [join(folder, "backup"), join(folder, "broken")];
     const bytes = readFileSync(file);
     bytes[bytes.length - 9] = (bytes[bytes.length - 9] ?? 0) ^ 1;

@@ -1,4 +1,4 @@
-// A hot key on a real node: what operators and clients are notified of it.
+// A hot key on a real node, as reported to operators and clients.
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type CacheClient, type ClientEvents, connect, text } from "../../src/sdk/index.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
@@ -32,7 +32,7 @@ async function heat(): Promise<void> {
   });
 }
 
-it("is listed, counted without its name, and told to clients that take hints", async () => {
+it("is listed, counted without its name, and hinted to clients that opt in", async () => {
   const at = ["--endpoints", node.address];
   expect((await cachectl([...at, "hotkeys"])).out).toBe("no hot keys\n");
   await heat();
@@ -60,7 +60,7 @@ it("is listed, counted without its name, and told to clients that take hints", a
   for (const { get } of plain) expect(get).toMatchObject({ hot: false, hot_ms: 0 });
 });
 
-it("is kept near for reads that allow an age, until the client changes it", async () => {
+it("is near-cached for reads that allow staleness, until the client changes it", async () => {
   const items = client.namespace("default", { codec: text });
   await heat();
   expect(events).toEqual([{ namespace: "default", key: name, isKept: true }]);
@@ -75,7 +75,7 @@ it("is kept near for reads that allow an age, until the client changes it", asyn
   expect(await items.get(name, { maxStalenessMs: 1000 })).toBeUndefined();
 });
 
-it("stays hot through what clients report of their near caches", async () => {
+it("stays hot through clients' reports of near cache hits", async () => {
   const near_reads = [
     { namespace: "default", key, reads: 5_000_000 },
     { namespace: "", key, reads: 1 },

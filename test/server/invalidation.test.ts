@@ -1,4 +1,5 @@
-// Invalidations with receipts at a real node: what `wait: all` waits for, and who has one later.
+// Invalidation receipts on a real node: what `wait: all` waits for, and tracing delivery
+// afterwards.
 import { type ClientDuplexStream, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { limits } from "../../src/model/limits.js";
@@ -29,7 +30,7 @@ async function kept(key: string): Promise<void> {
   });
 }
 
-it("is over for every near cache when all were waited for", async () => {
+it("has reached every near cache when a wait for all returns", async () => {
   const ask = { namespace: "default", tags: ["red"], wait: "ALL" };
   for (let i = 0; i < 20; i++) {
     await items().set("a", `${i}`, { tags: ["red"] });
@@ -62,7 +63,7 @@ it("gives concurrent calls one receipt, and stores only loads that follow it", a
   }
 });
 
-it("tells afterwards who has it, and after how long", async () => {
+it("reports afterwards who received it, and how quickly", async () => {
   await items().set("b", "followed");
   await kept("b");
   const receipt = await items().invalidateTags(["blue"], { wait: "all" });
@@ -88,7 +89,7 @@ it("traces near caches that the caller did not wait for", async () => {
   });
 });
 
-it("waits for a silent near cache until it may not answer any more, or names it", async () => {
+it("waits until a silent near cache can no longer serve, or reports it", async () => {
   const silent: ClientDuplexStream<Message, Message> = node.duplex("InvalidationService.Subscribe");
   silent.on("error", () => {});
   let answers = 0;
@@ -119,14 +120,14 @@ it("waits for a silent near cache until it may not answer any more, or names it"
   silent.cancel();
 });
 
-it("waits for no near cache where only a region is asked for", async () => {
+it("does not wait for near caches when waiting only for a region", async () => {
   const receipt = await items().invalidateKeys(["a"], { wait: "region" });
   expect(receipt.shards).toMatchObject([{ outcome: "DONE", missing: [] }]);
   const { status: code } = await node.refused("CacheService.Invalidate", { wait: "ALL" });
   expect(code).toBe(status.INVALID_ARGUMENT);
 });
 
-it("makes items stale where it is soft, for those who take a stale one", async () => {
+it("leaves softly invalidated items readable as stale", async () => {
   const item = { namespace: "default", key: Buffer.from("soft") };
   const set = { ...item, value: Buffer.from("old"), tags: ["soft"], grace_ms: 60_000 };
   await node.call("CacheService.Set", set);

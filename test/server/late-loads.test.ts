@@ -1,5 +1,5 @@
-// A value that was loaded before a change is never stored, and given to no later caller.
-// On a real node, by the client.
+// A value loaded before a change is never stored or given to a later caller. Uses the SDK and a
+// real node.
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type CacheClient, connect, type NamespaceClient, text } from "../../src/sdk/index.js";
@@ -40,7 +40,7 @@ function gateOf<Value>(): Gate<Value> {
   return { promise, ...(ends as Omit<Gate<Value>, "promise">) };
 }
 
-it("a write is not replaced by what was loaded before it, beside a lease", async () => {
+it("a write is not overwritten by an earlier load without the lease", async () => {
   // Two loads fail in a row; then others load without a lease of their own.
   const gates: Gate<string>[] = [];
   const load = vi.fn(() => {
@@ -67,7 +67,7 @@ it("a write is not replaced by what was loaded before it, beside a lease", async
   expect(await items(client).get("k")).toBe("new");
 });
 
-describe("who comes after an invalidation is not told 'no such thing' of before", () => {
+describe("a caller after an invalidation gets no earlier negative result", () => {
   it.each([
     ["default", "a tag", (one: NamespaceClient<string>) => one.invalidateTags(["t"])],
     ["rows", "a tag", (one: NamespaceClient<string>) => one.invalidateTags(["t"])],
@@ -89,7 +89,7 @@ describe("who comes after an invalidation is not told 'no such thing' of before"
 });
 
 it.each(["set", "delete", "invalidateTags", "invalidateKeys"] as const)(
-  "the near cache of a client forgets what its own session changed by %s",
+  "a client's near cache drops a value that its own session changed by %s",
   async (how) => {
     const session = items(near.session());
     for (let at = 0; at < 20; at++) {

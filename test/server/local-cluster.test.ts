@@ -1,4 +1,4 @@
-// `npm start` as a person meets it: real processes, their banner, deaths, signals and restarts.
+// `npm start` with real processes: banner, crashes, signals and restarts.
 import { type ChildProcess, fork, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -66,8 +66,8 @@ const isReachable = (httpPort: number): Promise<boolean> =>
     () => false,
   );
 
-describe("the starter", () => {
-  it("brings up nodes, tells of a death, and stops everything on SIGTERM", async () => {
+describe("the launcher", () => {
+  it("starts nodes, reports a crash and stops everything on SIGTERM", async () => {
     const data = scratch();
     const port = basePort();
     const cluster = startCluster(data, port);
@@ -98,7 +98,7 @@ describe("the starter", () => {
     expect(cluster.errors()).toBe("");
   });
 
-  it("keeps identities, voters and what a person changed when it starts again", async () => {
+  it("keeps identities, voters and manual edits across restarts", async () => {
     const data = scratch();
     const port = basePort();
     const first = startCluster(data, port, ["--nodes", "1"]);
@@ -160,7 +160,7 @@ describe("the starter", () => {
     other.close();
   });
 
-  it("writes nothing of a wish that is refused", async () => {
+  it("writes nothing when its options are rejected", async () => {
     const data = join(scratch(), "new");
     const cluster = startCluster(data, basePort(), ["--memory", "1gigabyte"]);
     expect(await endOf(cluster)).toBe(2);
@@ -184,7 +184,7 @@ describe("one node", () => {
     expect(node.errors()).toBe("holdfast: a data directory is required: --data DIR\n");
   });
 
-  it("waits for a leader where it joins, says so, and ends when it is asked to", async () => {
+  it("logs that it is waiting for a leader to join, and stops on request", async () => {
     const voters = ["n1", "n2", "n3"].map((id, at) => `${id}=${String(at).repeat(32)}@127.0.0.1:9`);
     const [port, other] = [basePort(), basePort()];
     const args = (id: string, listen: number) => {
@@ -201,7 +201,7 @@ describe("one node", () => {
     expect(await endOf(joining)).toBe(0);
   });
 
-  it("ends by itself when its starter died while it started", async () => {
+  it("exits if its launcher died during startup", async () => {
     const args = ["--id", "n1", "--data", scratch(), "--http", "none", "--shards", "4"];
     const listen = ["--listen", `127.0.0.1:${basePort()}`];
     const child = fork(programs.node, [...args, ...listen], {

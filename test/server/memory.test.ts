@@ -36,14 +36,14 @@ async function create(name: string, config: Record<string, string>) {
   return client.namespace(name, { codec: text });
 }
 
-it("says of an empty cluster that it knows too little, and refuses what makes no sense", async () => {
+it("reports insufficient data for an empty cluster, and rejects invalid arguments", async () => {
   expect((await memory()).out).toMatch(/^NAMESPACE.*\ndefault +0 .*Too few reads/s);
   expect((await memory("-n", "nowhere")).err).toContain('namespace "nowhere" does not exist');
   expect((await memory("--prefix", "x".repeat(200))).err).toContain("200 bytes; limit: 128");
   expect((await memory("move", "--size=200", "--from=a", "--to=b")).err).toContain("got 200 bytes");
 });
 
-it("groups keys and tags, tells what nobody reads, and names no key in metrics", async () => {
+it("groups keys and tags, reports unread data, and exposes no key in metrics", async () => {
   const shop = await create("shop", { max_bytes: "16mb" });
   await times(200, (at) => shop.set(`user:${at}:cart`, "x".repeat(500), { ttl: "1h" }));
   await times(100, (at) => shop.set(`page-${at}`, "x".repeat(2000), { tags: [`product:${at}`] }));
@@ -123,7 +123,7 @@ it("advises a move that saves loads, with the command that makes it", async () =
   await eventually(async () => expect(await loads()).toBeLessThan(before / 3));
 });
 
-it("moves memory by itself in small steps, among those that allow it and have no only copy", async () => {
+it("rebalances memory in small steps among opted-in namespaces whose data is evictable", async () => {
   const balanced = { balance: "auto", balance_min_bytes: "1kb" };
   await create("spare", { max_bytes: "200kb", ...balanced });
   await create("queue", { max_bytes: "8mb", eviction: "none", ...balanced });
@@ -147,7 +147,7 @@ it("moves memory by itself in small steps, among those that allow it and have no
   expect(driver.state.history).toContainEqual(expect.objectContaining(row));
 });
 
-it("stores compressed values beside older ones, and leaves counters countable", async () => {
+it("stores compressed values next to older ones, and keeps counters incrementable", async () => {
   await create("documents", {});
   const document = { rows: Array.from({ length: 500 }, (_, id) => ({ id, state: "shipped" })) };
   const plain = client.namespace("documents", { codec: json<unknown>() });

@@ -13,7 +13,7 @@ beforeAll(async () => {
 
 afterAll(() => node[Symbol.asyncDispose]());
 
-it("tells items, hits and evictions with their cause, of the cluster and of every shard", async () => {
+it("reports items, hits and evictions by cause, per cluster and per shard", async () => {
   const small = ["eviction=lru", "max_items=2", "--wait"];
   expect((await cachectl([...at, "namespace", "create", "small", ...small])).code).toBe(0);
   const key = (number: number) => Buffer.from(`{one place}${number}`);

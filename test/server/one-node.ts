@@ -1,5 +1,4 @@
-// A real node in this process, alone in its cluster, and a client that knows nothing but the .proto
-// files: what an outsider meets.
+// A real in-process, single-node cluster, and a client built only from the .proto files.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -8,7 +8,7 @@ import { endOf, launch, programs } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { PortBlock } from "../support/port-block.js";
 
-it("takes a new log level at once, names what needs a restart, and keeps all on a mistake", async () => {
+it("applies a new log level, lists changes that need a restart, and ignores a bad file", async () => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-reload-"));
   const ports = await PortBlock.reserve(1);
   const [address, file] = [`127.0.0.1:${ports.base}`, join(folder, "config.json")];

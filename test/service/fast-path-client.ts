@@ -1,11 +1,11 @@
-// The fast path for plain requests at a lone primary, with a lease that the test ends.
+// The fast path on a single primary, with a lease that the test can expire.
 
 import { viewOf } from "../../src/base/byte-ranges.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { NamespaceConfig } from "../../src/model/namespace-config.js";
 import { FastPath, type FastPathRoute } from "../../src/service/fast-path.js";
 import { RequestMeter } from "../../src/service/traffic/request-meter.js";
-import { primary, state } from "../driver/lone-primary.js";
+import { primary, state } from "../driver/shard/single-primary.js";
 
 export function listener() {
   const { driver } = primary();

@@ -1,9 +1,8 @@
-// The fast path for plain gets and sets: what it answers, what it declines, and when the lease
-// counts.
+// The fast path for gets and simple sets: what it serves, what it declines, and its lease checks.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { epoch } from "../../src/model/ids.js";
-import { backup, self, shard, state } from "../driver/lone-primary.js";
+import { backup, self, shard, state } from "../driver/shard/single-primary.js";
 import { listener } from "./fast-path-client.js";
 
 it("answers a batch in order, and counts it", () => {
@@ -19,7 +18,7 @@ it("answers a batch in order, and counts it", () => {
   expect(Object.fromEntries(counts)).toEqual({ get: 3, set: 3 });
 });
 
-it("lets no answer leave when the lease has ended during the batch", () => {
+it("releases no reply if the lease expired during the batch", () => {
   const { plain, node, get } = listener();
   plain.begin();
   expect(get()).toBe("miss");
@@ -33,7 +32,7 @@ it("begins no batch at the very end of a lease", () => {
   expect(plain.begin()).toBe(false);
 });
 
-it("declines a caller who knows another epoch", () => {
+it("declines a request with another epoch", () => {
   const { plain, get } = listener();
   plain.begin();
   expect([4, 5, 6].map((at) => get("loose", at))).toEqual([undefined, "miss", undefined]);
@@ -50,7 +49,7 @@ it.each(["release", "new primary", "seal"])("serves no more after a %s", (change
   expect([get(), set("b")]).toEqual([undefined, false]);
 });
 
-it("neither answers nor shows an insync set before the copies have it", () => {
+it("neither acknowledges nor exposes an insync set before it is replicated", () => {
   const { plain, driver, get, set } = listener();
   const answers: object[] = [];
   plain.begin();
@@ -75,7 +74,7 @@ it.each([
   [{ import: "returning" }, undefined, false],
   [{ writePolicy: "write_through" }, "a", false],
   [{ origin: "read_through" }, "a", true],
-] as const)("follows a namespace that becomes %j", (config, read, isWritten) => {
+] as const)("adapts when the namespace changes to %j", (config, read, isWritten) => {
   const { plain, configure, get, set } = listener();
   plain.begin();
   set("a");

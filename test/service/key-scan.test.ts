@@ -1,5 +1,5 @@
-// Listing keys while their shards are split and merged, with answers in any order: no key may be
-// missed that is there all the while.
+// Key scans during splits and merges, with responses in any order: a key that exists throughout is
+// never missed.
 import { expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { type Instant, instant } from "../../src/base/time.js";
@@ -170,7 +170,7 @@ it("returns every key while shards are merged", () => {
   }
 });
 
-it("begins anywhere in a merged shard for a caller that wants some key", () => {
+it("can start anywhere in a merged shard to find a random key", () => {
   const shards = new Shards(1, { shards: 2, keys: 500 });
   shards.merge();
   shards.learn();

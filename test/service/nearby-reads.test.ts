@@ -1,4 +1,4 @@
-// Questions to a replica on another node of the region.
+// Reads from a replica on another node in the same region.
 import { expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { instant } from "../../src/base/time.js";
@@ -10,7 +10,7 @@ import { CacheService } from "../../src/service/cache-service.js";
 import type { DataNode } from "../../src/service/data-node.js";
 import { NearbyReads } from "../../src/service/nearby-reads.js";
 import type { ReplicaReads } from "../../src/service/replica-reads.js";
-import { backup, self, shard } from "../driver/lone-primary.js";
+import { backup, self, shard } from "../driver/shard/single-primary.js";
 
 const old: GetReply = {
   kind: "get",
@@ -62,7 +62,7 @@ function region() {
   return { cutOff, ask };
 }
 
-it("gets values of any age only where the whole region is cut off", () => {
+it("accepts unbounded staleness only when the whole region is partitioned", () => {
   const { cutOff, ask } = region();
   expect(ask()).toBeUndefined();
   cutOff.asked = true;

@@ -1,5 +1,5 @@
-// Requests that wait for an owner which cannot be reached: they must not keep the node busy, and go
-// on at once when it can be.
+// Requests that wait for an unreachable owner must not busy-loop, and resume as soon as it is
+// reachable.
 import { expect, it } from "vitest";
 import { Reader, Writer } from "../../src/base/binary.js";
 import { utf8 } from "../../src/base/bytes.js";
@@ -103,7 +103,7 @@ function stand() {
   return { line, answered, get, ticks };
 }
 
-it("asks a lost owner once a tick for all that wait, and lets all go on once it answers", async () => {
+it("probes a lost owner once per tick, and resumes all waiters when it responds", async () => {
   const { line, answered, get, ticks } = stand();
   for (let i = 0; i < 1000; i++) get(`k${i}`);
   // The first found out; the others only wait.
@@ -116,7 +116,7 @@ it("asks a lost owner once a tick for all that wait, and lets all go on once it 
   expect(answered).toHaveLength(1000);
 });
 
-it("sends the owner nothing of a caller that left while there was none", async () => {
+it("does not forward a request whose caller left while there was no owner", async () => {
   const { line, answered, get, ticks } = stand();
   const caller = new Caller();
   get("k", caller);

@@ -1,4 +1,4 @@
-// What one connection has written, as replicas nearby must know it.
+// A connection's write positions, which local replicas need for read-your-writes.
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import type { DataReply, DataRequest } from "../../src/model/data-request.js";
@@ -13,8 +13,8 @@ const read = (key: string): DataRequest => {
 const reply = (sequence: number) => ({ kind: "delete", fence: { sequence } }) as DataReply;
 const slotOfKey = (key: string): Slot => slotOf(utf8(key));
 
-describe("the past of a connection", () => {
-  it("is what it wrote in a slot, and nothing of what it read there", () => {
+describe("a connection's read-your-writes state", () => {
+  it("tracks its writes per slot, but not its reads", () => {
     const readYourWrites = new ReadYourWrites();
     readYourWrites.answered(write("a"), reply(7));
     readYourWrites.answered(write("a"), reply(5));
@@ -52,7 +52,7 @@ describe("the past of a connection", () => {
     expect([readYourWrites.of(0 as Slot), readYourWrites.of(5000 as Slot)]).toEqual([13, 12]);
   });
 
-  it("is told apart by shard, however much was written", () => {
+  it("stays separate per shard, however much was written", () => {
     const readYourWrites = new ReadYourWrites();
     for (let slot = 0; slot < 8192; slot++) {
       const slots = { lo: slot as Slot, hi: slot as Slot };

@@ -1,4 +1,4 @@
-// A node without a replica remembers the primary's answers for some reads.
+// A node without a replica caches the primary's responses to some reads.
 import { beforeEach, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import type { Instant } from "../../src/base/time.js";
@@ -44,7 +44,7 @@ function note(request = read(), reply = replyOf()): void {
   reads.note(request, reply, { requestedAt: now as Instant, askedWall: wall });
 }
 
-it("answers as long as the reader's bound and the item's time to live allow", () => {
+it("serves a cached response within the staleness bound and the item's TTL", () => {
   note();
   now += 200;
   wall += 200;
@@ -56,13 +56,13 @@ it("answers as long as the reader's bound and the item's time to live allow", ()
   expect(reads.find(read(), shard, "n2")).toBeUndefined();
 });
 
-it("counts the time that the machine has slept", () => {
+it("counts time during which the machine was suspended", () => {
   note(read(), replyOf({ ttlMs: undefined }));
   wall += 600;
   expect(reads.find(read(), shard, "n2")).toBeUndefined();
 });
 
-it("answers no read that wants more: the latest value, terms, own writes, another epoch", () => {
+it("is bypassed for linearizable and near cache reads, own writes and another epoch", () => {
   note();
   expect(reads.find(read(), shard, "n2")).toBeDefined();
   expect(reads.find(read({ readMode: "linearizable" }), shard, "n2")).toBeUndefined();
@@ -72,7 +72,7 @@ it("answers no read that wants more: the latest value, terms, own writes, anothe
   expect(reads.find(read(), shard, "n1")).toBeUndefined();
 });
 
-it("remembers a bounded number of answers, and forgets the oldest", () => {
+it("is bounded and evicts the oldest response", () => {
   for (let at = 0; at <= limits.rememberedReadsMax; at++) note(read({}, `k${at}`));
   expect(reads.find(read({}, "k0"), shard, "n2")).toBeUndefined();
   expect(reads.find(read({}, "k1"), shard, "n2")).toBeDefined();

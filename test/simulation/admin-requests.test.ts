@@ -1,5 +1,5 @@
-// Requests of operators that meet another state than they began from: repeated under their id, over
-// another node, after their effect, they return their original results; overtaken, they go on.
+// Admin requests under concurrent state changes: a retry through another node gets the original
+// result, and a request that races with a change still completes.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
@@ -29,7 +29,7 @@ function staged(): Stage {
   return stage;
 }
 
-it("tells a repeated change of a namespace what it came to, not that its version moved on", () => {
+it("returns a retried namespace change's original result, not a version conflict", () => {
   const stage = staged();
   const expectVersion = stage.cluster.control.newest.namespaces.get("strict")?.version ?? 0;
   const change = { name: "strict", config: { eviction: "lfu" }, expectVersion };
@@ -39,7 +39,7 @@ it("tells a repeated change of a namespace what it came to, not that its version
   expect(request(stage, stage.node(2), ask)).toEqual(first);
 });
 
-it("tells a repeated hand-over what it came to, not that its target leads already", () => {
+it("returns a retried handover's original result although its target is now primary", () => {
   const stage = staged();
   const shard = stage.shard(0);
   const to = stage.others(stage.primary(0))[0]?.id ?? "";
@@ -50,7 +50,7 @@ it("tells a repeated hand-over what it came to, not that its target leads alread
   expect(request(stage, stage.node(2), ask)).toEqual(first);
 });
 
-it("hands a shard over although its in-sync set changes while the request is on its way", () => {
+it("hands a shard over although its in-sync set changes during the request", () => {
   const stage = staged();
   const [leader, asked, spare] = [stage.leader(), stage.node(2), stage.node(3)];
   const shard = stage.shardWhere(({ primary }) => primary?.node === leader.id);

@@ -1,5 +1,5 @@
-// The shards of a node share a budget, which is too small for a moment whenever they change one by
-// one. No item may be lost by that.
+// A node's shared budget is briefly too small while its shards change one by one. That must not
+// evict items.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { stopAll } from "../../jepsen-like/scenarios/directed/restarts.js";
@@ -78,7 +78,7 @@ it.each([
 });
 
 it.each([[shards], [shards.toReversed()]])(
-  "keeps a full shard while the shards %j are handed over, but not for ever without their room",
+  "keeps a full shard's items while shards %j are handed over, but not indefinitely",
   (order) => {
     const stage = booted(3);
     limit(stage);
@@ -109,7 +109,7 @@ function overdrawn(stage: Stage): () => number {
   return left;
 }
 
-it("takes writes meanwhile where nothing may be evicted", () => {
+it("accepts writes meanwhile in a no-eviction namespace", () => {
   const stage = booted(3);
   limit(stage, { eviction: "none" });
   const left = overdrawn(stage);
@@ -117,7 +117,7 @@ it("takes writes meanwhile where nothing may be evicted", () => {
   expect(left()).toBe(25);
 });
 
-it("takes them there while a restarted node reads its other copies, too", () => {
+it("accepts no-eviction writes while a restarted node loads its other replicas", () => {
   const { stage, left } = restarting(2000, { eviction: "none" });
   stage.until("the full shard", () => stage.serves(stage.node(1), 0));
   const action = { f: "set", value: stage.value() } as const;
@@ -126,7 +126,7 @@ it("takes them there while a restarted node reads its other copies, too", () => 
   expect(left()).toBe(25);
 });
 
-it("takes no more than the limit there, however often the full shard is handed over", () => {
+it("enforces a no-eviction limit however often the full shard is handed over", () => {
   const stage = booted(3);
   limit(stage, { eviction: "none" });
   overdrawn(stage);
@@ -142,7 +142,7 @@ it("takes no more than the limit there, however often the full shard is handed o
   expect(taken).toBe(30);
 });
 
-it("does not put off a new limit", () => {
+it("does not delay a new limit", () => {
   const stage = booted(3);
   const left = overdrawn(stage);
   limit(stage);

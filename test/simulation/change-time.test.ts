@@ -50,34 +50,31 @@ it.each([1, 2, 3])(
   },
 );
 
-it.each([1, 2, 3])(
-  "no shard of a node that ends is without a primary for long (seed %i)",
-  (seed) => {
-    const stage = whole(seed, 48);
-    const [victim] = stage.others(stage.leader());
-    if (victim === undefined) throw new Error("the cluster has three nodes");
-    const led = () => {
-      const { shards } = stage.cluster.control.newest;
-      return shards.filter(({ primary }) => primary?.node === victim.id).map(({ id }) => id);
-    };
-    const shards = led();
-    expect(shards.length).toBeGreaterThan(12);
-    const servedAt = new Map(shards.map((id) => [id, stage.now]));
-    let longestMs = 0;
-    victim.terminate();
-    while (victim.running !== undefined) {
-      stage.runFor(0.5);
-      for (const [id, since] of servedAt) {
-        const nodes = [...stage.cluster.nodes.values()];
-        if (nodes.some((node) => stage.serves(node, id))) servedAt.set(id, stage.now);
-        else longestMs = Math.max(longestMs, stage.now - since);
-      }
+it.each([1, 2, 3])("no shard of a stopping node lacks a primary for long (seed %i)", (seed) => {
+  const stage = whole(seed, 48);
+  const [victim] = stage.others(stage.leader());
+  if (victim === undefined) throw new Error("the cluster has three nodes");
+  const led = () => {
+    const { shards } = stage.cluster.control.newest;
+    return shards.filter(({ primary }) => primary?.node === victim.id).map(({ id }) => id);
+  };
+  const shards = led();
+  expect(shards.length).toBeGreaterThan(12);
+  const servedAt = new Map(shards.map((id) => [id, stage.now]));
+  let longestMs = 0;
+  victim.terminate();
+  while (victim.running !== undefined) {
+    stage.runFor(0.5);
+    for (const [id, since] of servedAt) {
+      const nodes = [...stage.cluster.nodes.values()];
+      if (nodes.some((node) => stage.serves(node, id))) servedAt.set(id, stage.now);
+      else longestMs = Math.max(longestMs, stage.now - since);
     }
-    expect(led()).toEqual([]);
-    expect(longestMs).toBeGreaterThan(0);
-    expect(longestMs).toBeLessThan(tickMs / 2);
-  },
-);
+  }
+  expect(led()).toEqual([]);
+  expect(longestMs).toBeGreaterThan(0);
+  expect(longestMs).toBeLessThan(tickMs / 2);
+});
 
 /** Gives the namespace `loose` room, and each of these shards so many items of 50 kB. */
 function fill(stage: Stage, shards: readonly ShardId[], items: number): void {

@@ -1,5 +1,5 @@
-// The checkers of the operators' history and of watched maps: forged ones that are illegal are
-// found, and legal ones are not.
+// The checkers of admin histories and watched maps reject illegal synthetic histories and accept
+// legal ones.
 import { describe, expect, it } from "vitest";
 import {
   type AdminAction,
@@ -65,7 +65,7 @@ function judge(lines: readonly Line[], end?: SeenNamespace, seen: readonly SeenN
   return broken(() => checkAdminHistory(history, { namespace: () => end, handOvers }));
 }
 
-it("demands that a hand-over which was told done was done, in the shard that was asked for", () => {
+it("requires an acknowledged handover to have happened on the requested shard", () => {
   const handOver = (shard: number, value: number): Line => {
     return { action: { f: "hand-over", shard }, at: [0, 1], replies: [12], value };
   };
@@ -74,7 +74,7 @@ it("demands that a hand-over which was told done was done, in the shard that was
   expect(judge([handOver(4, 6)]), "aborted").toContain("but it is");
 });
 
-describe("the operators' history of a namespace", () => {
+describe("a namespace's admin history", () => {
   it("is legal when the log's order explains it", () => {
     const lines: Line[] = [
       { action: create(1), at: [0, 1], replies: [10] },
@@ -89,7 +89,7 @@ describe("the operators' history of a namespace", () => {
     ).toBeUndefined();
   });
 
-  it("is illegal when two creates both succeeded, or one was refused for nothing", () => {
+  it("is illegal when two creates both succeeded, or one was refused without cause", () => {
     const twice: Line[] = [
       { action: create(1), at: [0, 1], replies: [10] },
       { action: create(2), at: [2, 3], replies: [11] },
@@ -121,7 +121,7 @@ describe("the operators' history of a namespace", () => {
     expect(judge(lines.slice(0, 2), { version: 10, generation: 1, mark: 1 })).toContain("illegal");
   });
 
-  it("lets what nobody knows have happened, or not", () => {
+  it("allows either outcome of an indeterminate request", () => {
     const lines: Line[] = [
       { action: create(1), at: [0, 1], replies: [10] },
       { action: set(2), at: [2, never] },
@@ -131,12 +131,12 @@ describe("the operators' history of a namespace", () => {
     expect(judge(lines, { version: 15, generation: 2, mark: 2 })).toContain("illegal");
   });
 
-  it("is illegal when a request was answered twice in two ways", () => {
+  it("is illegal when one request got two different results", () => {
     const lines: Line[] = [{ action: create(1), at: [0, 1], replies: [10, 11] }];
     expect(judge(lines, { version: 10, generation: 1, mark: 1 })).toContain("twice");
   });
 
-  it("is illegal when what was refused is seen, or what nobody asked for", () => {
+  it("is illegal when a refused or unrequested change is visible", () => {
     const lines: Line[] = [
       { action: create(1), at: [0, 1], replies: [10] },
       { action: set(2, 9), at: [2, 3], code: "CONFLICT", ending: "fail" },

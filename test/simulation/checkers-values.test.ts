@@ -1,5 +1,5 @@
-// The checkers of members, counters and asynchronous writes: forged histories that are illegal are
-// found, and legal ones are not.
+// The set, counter and asynchronous write checkers reject illegal synthetic histories and accept
+// legal ones.
 import { describe, expect, it } from "vitest";
 import { type Action, History, type Operation, type Result } from "../../jepsen-like/history.js";
 import {
@@ -79,7 +79,7 @@ describe("members that are added once", () => {
     broken(() => checkMember(operations(lines), { coldStarts: [], losses: undefined, ...more }));
   const added = add(1, [0, 1], { value: "1", version: 7 });
 
-  it("are there at the end, or nobody was told that they are", () => {
+  it("are present at the end unless their add was unacknowledged", () => {
     expect(judge([added, get("1", [5, 6])])).toBeUndefined();
     expect(judge([add(1, [0, never]), get(undefined, [5, 6])])).toBeUndefined();
     expect(judge([add(1, [0, never]), get("1", [5, 6])])).toBeUndefined();
@@ -113,18 +113,18 @@ describe("the bounds of a counter", () => {
     broken(() => checkCounterBounds(operations(lines), kept));
   const three = add(3, [0, 1], { value: "3" });
 
-  it("let it show whatever some of the unknown increments make of it", () => {
+  it("allow any subset of indeterminate increments", () => {
     for (const shown of ["3", "8"]) {
       expect(judge([three, add(5, [2, never]), get(shown, [3, 4])])).toBeUndefined();
     }
   });
 
-  it("find more than was ever asked for by then", () => {
+  it("detect a value above all attempted increments", () => {
     expect(judge([three, get("6", [3, 4])])).toBe("counter");
     expect(judge([three, get("8", [3, 4]), add(5, [5, never])])).toBe("counter");
   });
 
-  it("find less than was acknowledged before", () => {
+  it("detect a value below the acknowledged increments", () => {
     const five = add(5, [2, 3], { value: "8" });
     expect(judge([three, five, get("3", [4, 5])])).toBe("counter");
     expect(judge([three, five, get("3", [2.5, 5])]), "overlapping").toBeUndefined();
@@ -132,7 +132,7 @@ describe("the bounds of a counter", () => {
     expect(judge([three, get(undefined, [4, 5])])).toBe("counter");
   });
 
-  it("begin anew with an empty shard, and promise no least where losses are allowed", () => {
+  it("reset on a cold start, and have no minimum where losses are allowed", () => {
     expect(judge([three, get(undefined, [4, 5])], [2])).toBeUndefined();
     expect(judge([three, get(undefined, [4, 5])], [6])).toBe("counter");
     expect(

@@ -1,4 +1,4 @@
-// The checkers can fail: forged histories that are illegal are found, and legal ones are not.
+// The checkers reject illegal synthetic histories and accept legal ones.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Action, History, type Operation, type Result } from "../../jepsen-like/history.js";
@@ -69,8 +69,8 @@ function register(lines: readonly Line[], coldStarts: readonly number[] = []): s
   return checkLinearizable(registerModel, events).kind;
 }
 
-describe("the search for an order of a register's operations", () => {
-  it("accepts operations that follow each other", () => {
+describe("the register linearizability checker", () => {
+  it("accepts sequential operations", () => {
     const lines = [get(undefined, [0, 1]), set("a", [2, 3]), get("a", [4, 5])];
     expect(register(lines)).toBe("linearizable");
   });
@@ -95,7 +95,7 @@ describe("the search for an order of a register's operations", () => {
     expect(register(lines)).toBe("illegal");
   });
 
-  it("lets a write of unknown end take effect late, once, or never", () => {
+  it("lets an indeterminate write take effect late, once, or never", () => {
     const write = unknown({ f: "set", value: "b" }, 2);
     const base = [set("a", [0, 1]), write];
     expect(register([...base, get("a", [3, 4])])).toBe("linearizable");
@@ -144,7 +144,7 @@ describe("the search for an order of a register's operations", () => {
     expect(register(lines(2))).toBe("linearizable");
   });
 
-  it("judges conditional writes by what they were told", () => {
+  it("checks conditional writes against their results", () => {
     const add = (stored: boolean): Line => ({
       action: { f: "add", value: "b" },
       at: [2, 3],
@@ -158,7 +158,7 @@ describe("the search for an order of a register's operations", () => {
     expect(register([set("z", [0, 1]), stored])).toBe("illegal");
   });
 
-  it("judges a write in place of a version, not of a value that came back under another", () => {
+  it("checks compare-and-set by version, not by a recurring value", () => {
     const met = (version: number): Line => ({
       action: { f: "cas", from: "a", fromVersion: 7, value: "c" },
       at: [4, 5],
@@ -169,7 +169,7 @@ describe("the search for an order of a register's operations", () => {
     expect(register([set("a", [0, 1]), met(9), get("c", [6, 7])])).toBe("illegal");
   });
 
-  it("lets an attempt do again what was lost with a shard, for as long as it may lie about", () => {
+  it("lets an attempt that may still be in flight repeat a write lost with its shard", () => {
     const add = (delta: number, value: string, at: Line["at"], attempts = 1): Line => ({
       action: { f: "increment", delta },
       at,
@@ -202,13 +202,13 @@ describe("the search for an order of a register's operations", () => {
     expect(check([add(2, "2", [0, 1]), add(3, "3", [2, 3])])).toBe("illegal");
   });
 
-  it("gives up, and says so, when the search is too long", () => {
+  it("reports an inconclusive result when the search is too long", () => {
     const lines = Array.from({ length: 12 }, (_, i) => set(`v${i}`, [0, 100]));
     const events = timedEvents(historyOf([...lines, get("never", [101, 102])]).operations);
     expect(checkLinearizable(registerModel, events, 50).kind).toBe("unknown");
   });
 
-  it("agrees with trying every order", () => {
+  it("agrees with brute force", () => {
     const operation = fc.record({
       begin: fc.integer({ min: 0, max: 12 }),
       length: fc.integer({ min: 0, max: 6 }),
@@ -250,12 +250,12 @@ function bruteForce(events: readonly Timed<KeyEvent>[]): boolean {
 }
 
 describe("the order of versions", () => {
-  it("rejects a read that shows an older version than an answer that had ended", () => {
+  it("rejects a read of an older version than a completed operation returned", () => {
     const history = historyOf([set("a", [0, 1], 5), set("b", [2, 3], 9), get("a", [4, 5], 5)]);
     expect(checkVersionOrder(history.operations, () => "")).toBeDefined();
   });
 
-  it("accepts overlapping answers in any order, and groups that are apart", () => {
+  it("accepts concurrent responses in any order, and independent groups", () => {
     const overlapping = historyOf([set("a", [0, 9], 9), get("b", [1, 2], 5)]);
     expect(checkVersionOrder(overlapping.operations, () => "")).toBeUndefined();
     const apart = historyOf([set("a", [0, 1], 9), get("b", [2, 3], 5)]);
@@ -327,13 +327,13 @@ describe("the check of expiry", () => {
     checkHistory(historyOf(lines), mortal, { ...facts, coldStarts: () => cold });
   };
 
-  it("finds an item that is returned long after it died", () => {
+  it("finds an item returned long after it expired", () => {
     const set = mortalSet("a", 1000, [0, 1], 1);
     expect(() => check([set, get("a", [9000, 9001], 1)])).toThrow(/expiry/);
     expect(() => check([set, get("a", [900, 901], 1)])).not.toThrow();
   });
 
-  it("finds a miss of an item that lives, unless its shard was started empty", () => {
+  it("finds a miss on a live item, unless its shard had a cold start", () => {
     const set = mortalSet("a", 1000, [0, 1], 1);
     const miss = get(undefined, [500, 501]);
     expect(() => check([set, miss])).toThrow(/expiry/);
@@ -407,19 +407,19 @@ describe("the ledger of records", () => {
     expect(() => withTwoRecords().epochBegan(began(2, at(1, 1)))).not.toThrow();
   });
 
-  it("finds an in-sync ack of a record that a later epoch had given up", () => {
+  it("finds an in-sync ack of a record that a later epoch had discarded", () => {
     const ledger = withTwoRecords();
     ledger.epochBegan(began(2, at(1, 1)));
     expect(() => ledger.acked({ shard: 0, sequence: at(1, 2), insync: true })).toThrow(/I10/);
   });
 
-  it("forgives a shard that was started empty", () => {
+  it("permits losses in a cold start", () => {
     const ledger = withTwoRecords();
     ledger.acked({ shard: 0, sequence: at(1, 2), insync: true });
     expect(() => ledger.epochBegan(began(2, 0, "cold"))).not.toThrow();
   });
 
-  it("forgives one that was started empty by an epoch which nobody lived to begin", () => {
+  it("permits losses in a cold start whose primary died before starting its epoch", () => {
     const ledger = withTwoRecords();
     ledger.acked({ shard: 0, sequence: at(1, 2), insync: true });
     const begins = (coldAt: number) => () => ledger.epochBegan({ ...began(3, 0), coldAt });
@@ -447,7 +447,7 @@ describe("the ledger of records", () => {
     expect(() => ledger.checkLosses([loss(at(1, 1))])).not.toThrow();
   });
 
-  it("lets a record stand again that an epoch without followers had given up", () => {
+  it("lets a record survive that only an unreplicated epoch had discarded", () => {
     const ledger = withTwoRecords();
     ledger.epochBegan(began(2, at(1, 1)));
     ledger.epochBegan({ ...began(3, at(1, 2)), parent: 10 });
@@ -456,7 +456,7 @@ describe("the ledger of records", () => {
     expect(() => ledger.epochBegan({ ...began(4, at(1, 1)), parent: 10 })).toThrow(/I10/);
   });
 
-  it("knows the past of a copy that followed a primary which began too late to serve", () => {
+  it("tracks the history of a replica whose primary started too late to serve", () => {
     const past = (inherited: number) => {
       const ledger = withTwoRecords();
       ledger.acked({ shard: 0, sequence: at(1, 2), insync: true });
@@ -469,7 +469,7 @@ describe("the ledger of records", () => {
     expect(() => past(at(1, 1)).epochBegan(next)).toThrow(/I10/);
   });
 
-  it("takes what a deposed primary still logs as lost at once", () => {
+  it("treats a deposed primary's further records as lost immediately", () => {
     const ledger = withTwoRecords();
     ledger.epochBegan(began(2, at(1, 2)));
     ledger.applied(0, at(1, 3), record("z", 3), 13);

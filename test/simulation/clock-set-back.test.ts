@@ -1,5 +1,5 @@
-// A node whose wall clock is behind that of its kept replicas counts the outage as endless. The
-// checkers forgive the stale items of the shards that it then leads first, and nothing else.
+// A node whose wall clock is behind its checkpoint treats the outage as unbounded. The checkers
+// permit stale items only in shards for which it becomes the first primary.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { stopAll } from "../../jepsen-like/scenarios/directed/restarts.js";
@@ -46,7 +46,7 @@ function restartAll(stage: Stage, node: SimNode, jump: "before its start" | "aft
 }
 
 it.each(["before its start", "after its start"] as const)(
-  "forgives the shard of a primary whose clock was set back %s",
+  "exempts the shard of a primary whose clock was set back %s",
   (jump) => {
     const stage = filled();
     restartAll(stage, stage.primary(1), jump);
@@ -80,7 +80,7 @@ function restartOne(stage: Stage, meanwhile: (node: SimNode) => void): void {
   stage.until("it leads", () => stage.serves(node, 1));
 }
 
-it("forgives nothing if the others went on meanwhile, also once that node leads", () => {
+it("exempts nothing if the other nodes kept running, even once that node is primary", () => {
   const stage = filled();
   restartOne(stage, (node) => node.jumpWall(-15_000));
   forgeLoss(stage, 1, "before");
@@ -97,13 +97,13 @@ it("keeps the items of a written shard when one node alone had its clock set bac
   stage.finish();
 });
 
-it("keeps the items of an unwritten shard when one node was away for long", () => {
+it("keeps an unwritten shard's items after one node's long outage", () => {
   const stage = filled();
   restartOne(stage, () => stage.runFor(70_000));
   expect(missed(stage)).toEqual([]);
 });
 
-it("keeps them, too, if the shard changes hands before that node's report arrives", () => {
+it("keeps those items if the primary changes before that node's report arrives", () => {
   const stage = filled();
   const node = stage.primary(1);
   node.terminate();
@@ -128,7 +128,7 @@ it("keeps them, too, if the shard changes hands before that node's report arrive
   expect(missed(stage)).toEqual([]);
 });
 
-it("does not forgive stale items for a clock that was not set back", () => {
+it("does not permit stale items if the clock was not set back", () => {
   const stage = filled();
   stopAll(stage);
   stage.primary(1).jumpWall(120_000);

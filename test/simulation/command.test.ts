@@ -1,5 +1,4 @@
-// The command line: what it accepts, what it says about the rest, what it prints for programs, and
-// when it ends well.
+// The fault suite's command line: options, error messages, JSON output and exit codes.
 import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -63,7 +62,7 @@ describe("the options", () => {
     expect(readOptions(["--world", "live", "--base-port", "20000"]).basePort).toBe(20_000);
   });
 
-  it("run without a number of seeds where minutes bound the run", () => {
+  it("need no seed count when a duration is given", () => {
     expect(readOptions(["--minutes", "0.5"])).toMatchObject({
       minutes: 0.5,
       seeds: Number.POSITIVE_INFINITY,
@@ -93,12 +92,12 @@ describe("the options", () => {
     [["--sceds", "3"], "'--sceds'; allowed are --world --scenario"],
     [["--world"], "'--world"],
     [["swarm"], "'swarm'"],
-  ])("say what is wrong with %j", (args, message) => {
+  ])("explain the error in %j", (args, message) => {
     expect(() => readOptions(args)).toThrow(message);
   });
 });
 
-describe("the gate of a run", () => {
+describe("the coverage gate", () => {
   const bit = Object.fromEntries(Object.keys(noCoverage).map((key) => [key, 1]));
   const report = {
     seed: 1,
@@ -143,13 +142,13 @@ describe("the command", () => {
     expect(code).toBe(1);
   });
 
-  it("names similar mutants when there is none of the name", async () => {
+  it("suggests similar mutants for an unknown name", async () => {
     const { code, stderr } = await chaos("--mutant", "lease-la");
     expect(stderr).toContain('no mutant or marker is called "lease-la"; lease-checked-before');
     expect(code).toBe(2);
   });
 
-  it("prints one JSON object and nothing else for programs", async () => {
+  it("prints exactly one object in JSON mode", async () => {
     const { code, stdout } = await chaos("--seeds", "2", "--first-seed", "-1", "--json");
     expect(stdout.trimEnd().split("\n")).toHaveLength(1);
     const summary = JSON.parse(stdout) as Record<string, unknown>;
@@ -162,7 +161,7 @@ describe("the command", () => {
     expect(code).toBe(0);
   });
 
-  it("writes a history that its own check finds good, and a forged one bad", async () => {
+  it("writes a history that passes its own check, and rejects a forged one", async () => {
     const path = join(folder, "run.jsonl");
     const page = join(folder, "run.html");
     const args = ["--scenario", "register-insync", "--seed", "2", "--history", path];
@@ -182,7 +181,7 @@ describe("the command", () => {
     expect(JSON.parse(stdout)).toMatchObject({ failures: [{ checker: "phantom" }] });
   });
 
-  it("ends with 2 and says why when it is used badly", async () => {
+  it("exits with 2 and the reason on a usage error", async () => {
     const { code, stdout, stderr } = await chaos("--scenario", "nothing", "--json");
     expect(code).toBe(2);
     expect(stdout).toBe("");

@@ -1,4 +1,4 @@
-// Every directed scenario, once: the program as it is keeps the rule that the script drives at.
+// Runs every directed scenario once: the unmodified code satisfies the rule that each one targets.
 import { expect, it } from "vitest";
 import { simulator } from "../../jepsen-like/pool/bundled-simulator.js";
 
@@ -11,12 +11,12 @@ it.each(directedScenarios.map((directed) => [directed.name, directed] as const))
   },
 );
 
-it("has a name of its own for every directed scenario", () => {
+it("has a unique name for every directed scenario", () => {
   const names = directedScenarios.map(({ name }) => name);
   expect(new Set(names).size).toBe(names.length);
 });
 
-it("runs a script twice alike", () => {
+it("runs a scenario deterministically", () => {
   const [first] = directedScenarios;
   if (first === undefined) expect.unreachable("there are directed scenarios");
   else expect(runDirected(first, 2).traceHash).toBe(runDirected(first, 2).traceHash);

@@ -1,5 +1,5 @@
-// How long a shard answers nobody after its primary died, on the simulated cluster's clock. Tests
-// of real processes say that all of it heals; how fast does not depend on the machine here.
+// How long a shard is unavailable after its primary dies, in simulated time, so that the result
+// does not depend on the machine.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";

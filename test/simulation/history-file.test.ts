@@ -1,5 +1,5 @@
-// Histories survive their files, in lines that other checkers understand; lines that make no sense
-// are named.
+// Histories round-trip through files in a format that other checkers read, and invalid lines are
+// reported.
 import { describe, expect, it } from "vitest";
 import { type Action, History, type Operation, type Result } from "../../jepsen-like/history.js";
 import { historyText, readHistory } from "../../jepsen-like/history-file.js";
@@ -68,8 +68,8 @@ const allKinds: readonly Given[] = [
   { action: { f: "flush" }, at: [18, 19] },
 ];
 
-describe("a history's file", () => {
-  it("holds two lines an operation in the order of time, and reads back the same", () => {
+describe("a history file", () => {
+  it("has two lines per operation in time order, and round-trips", () => {
     const history = historyOf(allKinds);
     const text = historyText(history);
     const lines = linesOf(text);
@@ -113,7 +113,7 @@ describe("a history's file", () => {
   });
 });
 
-describe("what a history's file says for checkers that know nothing of the cluster", () => {
+describe("a history file for external checkers", () => {
   const registers = [{ name: "strict", kind: "register", insync: true }] as const;
   const knowingNothing = { coldStarts: () => [], clockSlackMs: 0 };
   const judge = (text: string) => () =>
@@ -125,7 +125,7 @@ describe("what a history's file says for checkers that know nothing of the clust
     { action: { f: "get" }, at: [9, 10], answer },
   ];
 
-  it("names the second effect of a delete that was sent twice", () => {
+  it("records the second effect of a delete that was sent twice", () => {
     const history = historyOf(isSetGone);
     expect(judge(historyText(history))).toThrow(/no order explains/);
     for (const one of history.operations) if (one.action.f === "delete") one.attempts = 2;
@@ -138,7 +138,7 @@ describe("what a history's file says for checkers that know nothing of the clust
     expect(judge(text)).not.toThrow();
   });
 
-  it("names what a shard forgot that was started empty", () => {
+  it("records the data lost in a cold start", () => {
     const history = historyOf(isSetGone);
     const cold = (at: number): RunEvent[] => {
       const shard = { shard: 0, slots: [0, 16_383], epoch: 9, primary: "n1" } as const;
@@ -149,7 +149,7 @@ describe("what a history's file says for checkers that know nothing of the clust
   });
 });
 
-describe("reading a history from elsewhere", () => {
+describe("reading an external history", () => {
   const invoke = '{"process":0,"type":"invoke","f":"write","key":1,"value":3,"time":1}';
 
   it("understands read and write, numbers, operations without an end, and foreign processes", () => {

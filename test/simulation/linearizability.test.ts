@@ -1,5 +1,5 @@
-// The search for an order agrees with trying every order, on thousands of small histories with
-// operations that failed and of unknown end, and takes little time for long ones.
+// The linearizability checker agrees with brute force on thousands of small histories with failed
+// and indeterminate operations, and is fast on long ones.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Action } from "../../jepsen-like/history.js";
@@ -94,20 +94,20 @@ function compare(
   return legal;
 }
 
-describe("the search for an order", () => {
-  it("agrees with trying every order of a register's operations", () => {
+describe("the linearizability checker", () => {
+  it("agrees with brute force on register histories", () => {
     const legal = compare(registerModel, eventsOf(registerAction, values, 7), 6000);
     expect(legal).toBeGreaterThan(600);
     expect(legal).toBeLessThan(5400);
   });
 
-  it("agrees with trying every order of a counter's operations", () => {
+  it("agrees with brute force on counter histories", () => {
     const legal = compare(counterModel, eventsOf(counterAction, ["1", "2", "3", "4"], 7), 4000);
     expect(legal).toBeGreaterThan(400);
     expect(legal).toBeLessThan(3600);
   });
 
-  it("agrees where nearly all operations are writes of unknown end", () => {
+  it("agrees when nearly all operations are indeterminate writes", () => {
     const write = fc.oneof(
       value.map((text): Action => ({ f: "set", value: text })),
       fc.tuple(value, value).map(([from, to]): Action => ({ f: "cas", from, value: to })),
@@ -127,7 +127,7 @@ describe("the search for an order", () => {
     expect(compare(registerModel, histories, 3000)).toBeGreaterThan(300);
   });
 
-  it("gives up after so many steps, or so long, and says so", () => {
+  it("reports an inconclusive result at its step or time limit", () => {
     const write = (text: string): Timed<KeyEvent> => ({
       operation: { action: { f: "set", value: text }, ending: "ok", answer: undefined },
       invokedAt: 0,
@@ -200,11 +200,11 @@ describe("the search in long histories", () => {
     return events.sort((a, b) => a.invokedAt - b.invokedAt);
   }
 
-  it("finds an order of 10,000 operations of ten clients on one key", () => {
+  it("linearizes 10,000 operations of ten clients on one key", () => {
     expect(checkLinearizable(registerModel, longHistory(10_000, 1)).kind).toBe("linearizable");
   });
 
-  it("finds that one stale read among 10,000 operations fits nowhere", () => {
+  it("detects one stale read among 10,000 operations", () => {
     const events = longHistory(10_000, 2);
     const reads = events.filter(({ operation }) => operation.answer?.value !== undefined);
     const [early, late] = [reads[100], reads.at(-100)];

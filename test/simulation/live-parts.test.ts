@@ -1,5 +1,5 @@
-// The parts of the live world that judge or shape, one by one: what a cut-off primary may answer,
-// how long a failover took, and what a proxy does to bytes.
+// Components of the live fault suite: the partitioned primary checker, failover timing and the
+// fault proxy.
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -25,7 +25,7 @@ function answers(...given: readonly (readonly [number, number, number])[]): Hist
   return history;
 }
 
-describe("the check of primaries that are cut off", () => {
+describe("the partitioned primary checker", () => {
   const cutOff = {
     node: "n1",
     shards: new Map([[3, 7]]),
@@ -35,12 +35,12 @@ describe("the check of primaries that are cut off", () => {
     probes: [1],
   };
 
-  it("lets answers pass within the lease, of the successor, and after the cut was undone", () => {
+  it("accepts responses within the lease, from the successor and after healing", () => {
     const history = answers([5900, 5950, 7], [6500, 6510, 8], [8990, 9010, 7], [9100, 9110, 7]);
     expect(checkCutOff(history, [cutOff])).toEqual({ answered: 1, refused: 0 });
   });
 
-  it("finds an answer at the old epoch to what was asked after the lease", () => {
+  it("detects an old-epoch response to a request sent after the lease expired", () => {
     const history = answers([5900, 5950, 7], [6100, 6110, 7]);
     expect(() => checkCutOff(history, [cutOff])).toThrow(Violation);
     expect(() => checkCutOff(history, [cutOff])).toThrow(/I7: n1 answered 30 ms after/);
@@ -48,7 +48,7 @@ describe("the check of primaries that are cut off", () => {
 });
 
 describe("availability", () => {
-  it("is the longest time without an answer, and the time to the next epoch's first", () => {
+  it("measures the longest gap in responses and the time to the next epoch's first", () => {
     const history = answers([900, 1000, 7], [1090, 1100, 7], [2400, 2500, 9], [2600, 2700, 9]);
     const episode: Episode = {
       name: "kill-primary",
@@ -84,7 +84,7 @@ describe("a proxy", () => {
     ports[Symbol.dispose]();
   });
 
-  it("has its port where the run was told to take them", async () => {
+  it("listens in the configured port range", async () => {
     using moved = await ReservedPorts.reserve(3, 14_000);
     expect(moved.base).toBeGreaterThanOrEqual(14_000);
     expect(Math.max(moved.clientLink(2), moved.node(2) + 100)).toBeLessThan(15_000);
@@ -96,7 +96,7 @@ describe("a proxy", () => {
     return socket;
   }
 
-  it("passes bytes on, holds them in a black hole, and gives them back later", async () => {
+  it("forwards bytes, holds them while blackholed and delivers them later", async () => {
     const socket = await open();
     socket.write("one");
     expect(String((await once(socket, "data"))[0])).toBe("one");
@@ -115,7 +115,7 @@ describe("a proxy", () => {
     other.destroy();
   });
 
-  it("resets what is open and refuses what is new while it is cut", async () => {
+  it("resets open connections and refuses new ones while cut", async () => {
     const socket = await open();
     socket.write("one");
     await once(socket, "data");
@@ -128,7 +128,7 @@ describe("a proxy", () => {
     (await open()).destroy();
   });
 
-  it("delays, and lets no more pass in a second than it is told", async () => {
+  it("adds latency and limits bandwidth", async () => {
     proxy.setShape({ kind: "delay", delayMs: 100 });
     const socket = await open();
     const startedAt = performance.now();

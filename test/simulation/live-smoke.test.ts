@@ -1,5 +1,5 @@
-// A minute of the live world: real processes are killed, paused and cut off under clients, and what
-// they answered is judged. Its bounds are on what is right, not on how fast it is.
+// One minute of the live fault suite: real processes are killed, paused and partitioned under load.
+// It checks correctness, not speed.
 import { expect, it } from "vitest";
 import { runLive } from "../../jepsen-like/scenarios/live/run-live.js";
 

@@ -25,7 +25,7 @@ function read(at: number, more: Partial<LoadRead> = {}): LoadRead {
 
 const fill = { client: 1, key: "k", row: 1, status: "STORED" } as const;
 
-it("lets either row be seen while the invalidation is under way, and only the new one after", () => {
+it("allows either row during an invalidation, and only the new one afterwards", () => {
   const history = changed();
   history.reads.push(read(5, { row: 1 }), read(15, { row: 1 }), read(15, { row: 2 }));
   history.reads.push(read(21, { row: 2 }), read(25, { key: "other", row: 1 }));
@@ -34,7 +34,7 @@ it("lets either row be seen while the invalidation is under way, and only the ne
   expect(() => checkLoads(history)).toThrow(/I23: c1 21.00–22.00 k was told STALE row 1/);
 });
 
-it("knows no row before it is there, nor nothing where the origin had something", () => {
+it("rejects a row read before it exists, and a miss for an existing row", () => {
   const early = changed();
   early.reads.push(read(5, { row: 2 }));
   expect(() => checkLoads(early)).toThrow(/I23/);
@@ -47,7 +47,7 @@ it("knows no row before it is there, nor nothing where the origin had something"
   checkLoads(negative);
 });
 
-it("holds a lease for void once the next one was given, not before", () => {
+it("treats a lease as void only once the next one is granted", () => {
   const history = new LoadHistory();
   history.reads.push(read(0, { status: "MISS", lease: 5 }), read(10, { status: "MISS", lease: 9 }));
   history.fills.push({ ...fill, lease: 5, invokedAt: 9 }, { ...fill, lease: 9, invokedAt: 20 });

@@ -1,4 +1,4 @@
-// The mutation gate itself: a few mutants of it, and what it says of mutants that prove nothing.
+// The mutation testing gate: a few sample mutants, and its handling of invalid ones.
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -40,7 +40,7 @@ describe("catalogue", () => {
     expect(files.filter((file) => !existsSync(join(root, file)))).toEqual([]);
   });
 
-  it("tries every mutant by a directed scenario first, and by none that is not there", () => {
+  it("tries every mutant with a directed scenario first, and names no unknown scenario", () => {
     const scenarioNames = new Set([
       swarm,
       ...[...directedScenarios, ...redisClientScenarios].map(({ name }) => name),
@@ -67,7 +67,7 @@ describe("gate", () => {
     }
   });
 
-  it("kills mutants by the checker of their rule, and nothing that breaks none", async () => {
+  it("kills mutants with their rule's checker, and lets harmless ones survive", async () => {
     // A program that merely crashes shows nothing about the suite.
     const change = followedBy("throw new TypeError('no rule');");
     const crash = { ...harmless, name: "crash", change };

@@ -1,4 +1,5 @@
-// The checker of near caches: forged answers that are too old, or dead, are found; others are not.
+// The near cache checker rejects synthetic reads that are too stale or invalidated, and accepts
+// others.
 import { describe, expect, it } from "vitest";
 import { type Action, History, type Result } from "../../jepsen-like/history.js";
 import { checkNearAnswers } from "../../jepsen-like/invariants/near-reads.js";
@@ -28,7 +29,7 @@ function judge(history: History, version: number, at: number): () => void {
   return () => checkNearAnswers([{ ...answer, version, at }], history, facts);
 }
 
-describe("an answer of a near cache", () => {
+describe("a near cache read", () => {
   it("may be as old as the bound, and no older", () => {
     const history = historyOf(put("red:1", 10, 1), put("red:2", 100, 2));
     expect(judge(history, 1, 1099)).not.toThrow();
@@ -36,12 +37,12 @@ describe("an answer of a near cache", () => {
     expect(judge(history, 2, 5000)).not.toThrow();
   });
 
-  it("may not be what was deleted longer ago", () => {
+  it("may not return a value deleted longer ago than the bound", () => {
     const history = historyOf(put("red:1", 10, 1), [{ f: "delete" }, 100, { sequence: 5 }]);
     expect(judge(history, 1, 1101)).toThrow(/I19/);
   });
 
-  it("may not be what an invalidation killed that waited for it", () => {
+  it("may not return a value after an invalidation that waited for that cache", () => {
     const killed = { parts: [{ shard: 0, sequence: 5 }] };
     const some = historyOf(put("red:1", 10, 1), [{ f: "invalidate", tag: "red" }, 100, killed]);
     expect(judge(some, 1, 1099)).not.toThrow();

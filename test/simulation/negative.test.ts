@@ -1,5 +1,5 @@
-// The suite can fail: with a rule of the protocol taken away, or its assumption on clocks broken,
-// some of a few seeds is caught, and by the right checker.
+// The fault suite can fail: with a protocol rule removed or the clock assumption violated, the
+// right checker catches one of a few seeds.
 import { afterEach, expect, it, vi } from "vitest";
 import { runDirected } from "../../jepsen-like/scenarios/directed/directed.js";
 import { splitBrainBeyondBound } from "../../jepsen-like/scenarios/directed/limits.js";
@@ -52,7 +52,7 @@ it("finds a new primary that does not wait for the lease of one that was replace
   expect((await runScenario("lease-copied-machine", 1)).failure?.by).toBe("I7");
 });
 
-it("finds an acknowledgement that did not wait for the in-sync copies", () => {
+it("finds an acknowledgement that did not wait for the in-sync replicas", () => {
   vi.spyOn(InSyncSet.prototype, "ackedByAll").mockImplementation((last) => last);
   expect(firstFailure(1, 20, { only: families.kill })?.by).toMatch(/^I1[01]$/);
 });

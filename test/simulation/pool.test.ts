@@ -13,7 +13,7 @@ async function reportsOf(...args: [jobs: Parameters<typeof runJobs>[0], workers?
   return reports;
 }
 
-it("runs a seed alike twice in one process and in another one", async () => {
+it("runs a seed identically twice in one process and in another", async () => {
   const { plan } = shortPlan(3);
   const first = runPlan(plan);
   const again = runPlan(plan);
@@ -25,14 +25,14 @@ it("runs a seed alike twice in one process and in another one", async () => {
   expect(different?.traceHash).not.toBe(first.traceHash);
 });
 
-it("takes every seed of 32 bits", async () => {
+it("accepts any 32-bit seed", async () => {
   const seeds = [-(2 ** 31), -1, 0, 2 ** 31, 2 ** 32 - 1];
   const reports = await reportsOf(seeds.map((seed) => shortPlan(seed)));
   expect(reports.map(({ seed }) => seed)).toEqual(seeds);
   expect(reports.filter(({ failure }) => failure !== undefined)).toEqual([]);
 });
 
-it("hears of seeds in their order, and fails the one whose process died", async () => {
+it("reports seeds in order and fails the one whose process died", async () => {
   const jobs = [shortPlan(1), { scenario: "no such scenario", seed: 77 }, shortPlan(2)];
   const reports = await reportsOf(jobs);
   expect(reports.map(({ seed }) => seed)).toEqual([1, 77, 2]);

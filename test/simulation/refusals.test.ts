@@ -1,5 +1,5 @@
-// The answers of nodes that are alive but may not decide: refused, by name, and in doubt
-// only where a node that says nothing was asked.
+// Nodes without a quorum refuse requests with a specific error. An outcome is indeterminate only if
+// an unresponsive node was contacted.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { getRequest, send, setRequest } from "../../jepsen-like/scenarios/directed/parts.js";
@@ -22,7 +22,7 @@ it.each([
   { timeoutMs: 5000, seed: 2 },
   { timeoutMs: 900, seed: 3 },
   { timeoutMs: 300, seed: 4 },
-])("a node of a minority refuses clearly what another living one owns: %o", (asked) => {
+])("a minority node definitely refuses keys that another live node owns: %o", (asked) => {
   const { stage, living } = minority(asked.seed);
   const [here, there] = living;
   const { id } = stage.shardWhere(({ primary }) => primary?.node === there.id);

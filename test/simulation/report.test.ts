@@ -1,5 +1,5 @@
-// The report pages: one file that loads nothing, whatever its data say; bars, bands, epochs and the
-// first illegal point stand where they should.
+// Report pages are self-contained files, whatever their data. Bars, bands, epochs and the first
+// violation are positioned correctly.
 import { readFileSync } from "node:fs";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
@@ -64,7 +64,7 @@ const illegal = {
 };
 
 describe("the page of a run", () => {
-  it("is one file that asks nobody for anything and lets no data out of their place", () => {
+  it("is self-contained and escapes its data", () => {
     const page = runPage(runOf([{ by: hostile, message: hostile }]));
     expect(page).not.toMatch(/\b(?:src|href|action)=|@import|url\(|fetch\(|XMLHttp|<link|<img/);
     expect(page).toContain("default-src 'none'");
@@ -74,7 +74,7 @@ describe("the page of a run", () => {
     expect(JSON.parse(json)).toEqual(JSON.parse(JSON.stringify(runData(runOf()))));
   });
 
-  it("has a light and a dark look, and elements for everything that its script asks for", () => {
+  it("has light and dark themes, and every element that its script references", () => {
     const page = runPage(runOf([illegal]));
     expect(page).toContain("prefers-color-scheme: dark");
     for (const id of ["run", "timeline", "shard", "earlier", "later", "whole", "illegal"]) {
@@ -95,7 +95,7 @@ describe("the page of a run", () => {
 });
 
 describe("the data of a page", () => {
-  it("put the first illegal point where the first operation that fits nowhere ends", () => {
+  it("place the first violation at the end of the first non-linearizable operation", () => {
     expect(runData(runOf()).illegalAt).toBeNull();
     expect(runData(runOf([illegal]))).toMatchObject({ illegalAt: 210, named: [3, 2] });
     const stopped = { by: "I7", message: "n1 and n2 serve shard 0", at: 777 };
@@ -116,7 +116,7 @@ describe("the data of a page", () => {
 describe("the timeline", () => {
   const view = { from: 0, to: 1000, width: 1190 };
 
-  it("shows operations by how they ended, epochs, leases and faults", () => {
+  it("shows operations by outcome, epochs, leases and faults", () => {
     const svg = draw(runData(runOf()), view);
     expect(svg.match(/<rect class="ok"/g)).toHaveLength(2);
     expect(svg.match(/<rect class="fail"/g)).toHaveLength(1);

@@ -40,7 +40,7 @@ it("finds the two faults, in their order, that a failure needs", () => {
   expect(shrunk.plan.faultsMs).toBeLessThan(20_000);
 });
 
-it("does not slip to another failure on the way", () => {
+it("does not switch to a different failure", () => {
   const plan = planWith(["kill", "pause"]);
   const run = ({ faults }: Plan): Outcome => {
     const kills = faults.filter(({ name }) => name === "kill").length;
@@ -51,7 +51,7 @@ it("does not slip to another failure on the way", () => {
   expect(shrunk.plan.faults.map(({ name }) => name)).toEqual(["kill", "kill", "kill"]);
 });
 
-it("ends after so many runs, with what it has", () => {
+it("returns its best result at the run limit", () => {
   const plan = planWith(["kill"]);
   const run = ({ faults }: Plan): Outcome => (faults.length > 20 ? failing("I1") : clean);
   const shrunk = shrinkPlan(plan, "I1", { ...limits, runsMax: 5, run });
@@ -60,7 +60,7 @@ it("ends after so many runs, with what it has", () => {
   expect(run(shrunk.plan)).toEqual(failing("I1"));
 });
 
-it("shrinks a real run, and the small plan fails alike after its way through a file", () => {
+it("shrinks a real run to a plan that fails the same way after saving and loading", () => {
   /** Objects to any failover, as if the protocol forbade them. */
   const run = (plan: Plan): Outcome => {
     const report = runPlan(plan);

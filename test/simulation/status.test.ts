@@ -1,5 +1,4 @@
-// A lonely node's report to operators: by what it can see, not by what was written
-// down while all was well.
+// An isolated node reports the status that it observes, not the last recorded one.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
@@ -21,7 +20,7 @@ function statusAt(stage: Stage, node = stage.node(1)) {
   return statusMessage(report as unknown as StatusReport, node.id, version);
 }
 
-it("is confirmed by the leader while there is one, and by nobody in a minority", () => {
+it("is confirmed by the leader, and unconfirmed in a minority", () => {
   const stage = new Stage({ seed: 1, knobs: directedKnobs(1) });
   stage.boot();
   const whole = statusAt(stage);
@@ -40,7 +39,7 @@ it("is confirmed by the leader while there is one, and by nobody in a minority",
   expect(alone.nodes?.find(({ id }) => id === survivor.id)).toMatchObject({ serving: 0 });
 });
 
-it("refuses for good by a state only that a leader confirmed", () => {
+it("refuses permanently only on leader-confirmed state", () => {
   const stage = new Stage({ seed: 1, knobs: directedKnobs(1) });
   stage.boot();
   const ask = (): Changed | undefined => {

@@ -1,4 +1,5 @@
-// Seeds of the simulated world under all faults at once, on all cores, and that they bit.
+// Simulation seeds under all faults at once, on all cores, with a check that the faults had an
+// effect.
 import { expect, it } from "vitest";
 import { runJobs } from "../../jepsen-like/pool/seed-pool.js";
 import { addCoverage, noCoverage } from "../../jepsen-like/scenarios/coverage.js";
@@ -10,7 +11,7 @@ const seeds = 150;
 /** Shorter than the command line's, milliseconds. */
 const faultsMs = 12_000;
 
-it(`keeps every invariant over ${seeds} seeds of all faults, and the faults bite`, async () => {
+it(`keeps every invariant over ${seeds} seeds of all faults, which take effect`, async () => {
   let reached = noCoverage;
   const failures: string[] = [];
   const jobs = Array.from({ length: seeds }, (_, i) => ({ plan: planOf(1 + i, { faultsMs }) }));
@@ -23,6 +24,6 @@ it(`keeps every invariant over ${seeds} seeds of all faults, and the faults bite
   expect(Object.entries(reached).filter(([, count]) => count === 0)).toEqual([]);
 });
 
-it("drops a kept copy that is being read when a merge gives its id to another shard", () => {
+it("drops a checkpoint being loaded when a merge reassigns its shard id", () => {
   expect(firstFailure(2_612_271_547, 1)).toBeUndefined();
 });

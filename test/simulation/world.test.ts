@@ -1,4 +1,4 @@
-// The simulated world itself: time, processes that stand still, links that lose, disks that forget.
+// The simulator itself: time, process pauses, lossy links and disk crashes.
 import { describe, expect, it } from "vitest";
 import { Scheduler } from "../../jepsen-like/world/sim/scheduler.js";
 import { SimClock } from "../../jepsen-like/world/sim/sim-clock.js";
@@ -61,7 +61,7 @@ describe("scheduler", () => {
     expect(scheduler.now).toBe(10);
   });
 
-  it("lets an event run the world on while it lasts", () => {
+  it("lets an event advance the simulation while it runs", () => {
     const scheduler = new Scheduler();
     const seen: string[] = [];
     scheduler.at(2, () => seen.push("inner"));
@@ -73,7 +73,7 @@ describe("scheduler", () => {
     expect(seen).toEqual(["inner", "outer ends at 3"]);
   });
 
-  it("does not run what was called off", () => {
+  it("does not run cancelled events", () => {
     const scheduler = new Scheduler();
     const event = scheduler.at(1, () => expect.unreachable());
     scheduler.cancel(event);
@@ -83,7 +83,7 @@ describe("scheduler", () => {
 });
 
 describe("process", () => {
-  it("does what it was asked to do soon when the present work is over, in order", () => {
+  it("runs deferred callbacks in order after the current task", () => {
     const { process } = world();
     const seen: string[] = [];
     process.run("signal", () => {
@@ -118,7 +118,7 @@ describe("process", () => {
     process.run("raft", () => expect.unreachable());
   });
 
-  it("stands still in mid-work while the world goes on, and may die there", () => {
+  it("can pause in mid-task while the simulation continues, and die there", () => {
     const { scheduler, process, clock } = world();
     const seen: string[] = [];
     const stall = { nth: 1, milliseconds: 50, timeIsOld: false, onStall: () => undefined };
@@ -137,7 +137,7 @@ describe("process", () => {
     expect(process.alive).toBe(false);
   });
 
-  it("may read the time just before it stands still, and act on it afterwards", () => {
+  it("can read the time just before a pause and act on it afterwards", () => {
     const { process, clock } = world();
     process.stallAtReading({ nth: 1, milliseconds: 50, timeIsOld: true, onStall: () => undefined });
     let read = 0;
@@ -156,7 +156,7 @@ describe("clock", () => {
     expect(clock.now()).toBeCloseTo(2010, 6);
   });
 
-  it("stands still while the machine sleeps, but the wall clock does not, and timers wait", () => {
+  it("stops during a suspend, as do timers, while the wall clock advances", () => {
     const { scheduler, clock, process, timers } = world();
     const seen: number[] = [];
     timers.after(10, () => seen.push(scheduler.now));
@@ -198,7 +198,7 @@ describe("network", () => {
     expect(received).toEqual(Array.from({ length: 50 }, (_, i) => String(i)));
   });
 
-  it("loses what is under way to a process that dies", () => {
+  it("loses messages in flight to a process that dies", () => {
     const { scheduler, received, processes, sender, attach, make } = pair();
     expect(sender.send(n2, "bulk", message("old"))).toBe(true);
     processes.b.kill();
@@ -259,7 +259,7 @@ describe("disk", () => {
     expect(one.read().entries.map(({ index }) => index)).toEqual([1, 2]);
   });
 
-  it("loses un-synced writes at a crash, or keeps the first of them, but never tells", () => {
+  it("keeps at most a prefix of unsynced writes after a crash, and acknowledges none", () => {
     const kept = new Set<number>();
     for (let seed = 0; seed < 40; seed++) {
       const { scheduler, process, disk: one } = disk(seed);

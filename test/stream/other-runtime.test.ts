@@ -1,4 +1,4 @@
-// Under Bun and Deno, sockets go without the short cuts that rely on the insides of Node.js.
+// Under Bun and Deno, sockets avoid optimizations that rely on Node.js internals.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";

@@ -1,4 +1,4 @@
-// However a connection cuts its bytes, the same packets come out.
+// Packets parse identically however the input is chunked.
 import { expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import {
@@ -39,7 +39,7 @@ it("reads the same packets from chunks of any size", () => {
   }
 });
 
-it("puts long packets together in the memory of earlier ones, and keeps a bounded amount", () => {
+it("reassembles long packets in a bounded pool of reused buffers", () => {
   const rooms: Buffer[] = [];
   const seen: { buffer: ArrayBufferLike; isWhole: boolean }[] = [];
   const reader = new PacketReader(
@@ -68,7 +68,7 @@ it("refuses another protocol at its first wrong byte, and a long packet at its h
   expect(reader.read(Buffer.of(0, 11))).toBe("too-large");
 });
 
-it("keeps the bytes of openings and endings, and skips fields of later releases", () => {
+it("keeps the encoding of open and close packets, and skips unknown fields", () => {
   const opening = encodeOpening({ path: "/a/B", authorization: "Bearer t" });
   expect(opening.toString("latin1")).toBe("\x12\x04/a/B\x1a\x08Bearer t");
   expect(decodeOpening(Buffer.concat([opening, Buffer.of(0x22, 1, 7)]))).toEqual({

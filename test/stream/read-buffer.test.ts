@@ -1,5 +1,5 @@
-// All sockets of a node read into one buffer. What one client has sent must not turn into what
-// another sends later, however long it waits for its turn.
+// All sockets of a node read into one buffer. A client's queued data must not be overwritten by
+// later reads from another.
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
 import { ChannelPool } from "../../src/sdk/call/channel-pool.js";

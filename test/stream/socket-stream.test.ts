@@ -1,5 +1,5 @@
-// Two ends of a stream on a connection in memory, with a clock that the test moves: when they ping,
-// when they give up, and how much a paused one holds.
+// Both ends of a stream over an in-memory connection, in virtual time: pings, timeouts and
+// backpressure.
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { status } from "@grpc/grpc-js";
@@ -92,13 +92,16 @@ it("keeps an idle connection with one ping in two seconds", async () => {
   expect([client.end.writes, server.end.writes]).toEqual([31, 31]);
 });
 
-it.each(["client", "server"] as const)("keeps one on which only the %s talks", async (name) => {
-  const sides = await pair();
-  await pass(30, () => sides[name].stream.write(Buffer.of(1), ignored));
-  expect([sides.client.ending, sides.server.ending]).toEqual([undefined, undefined]);
-});
+it.each(["client", "server"] as const)(
+  "keeps a connection on which only the %s sends",
+  async (name) => {
+    const sides = await pair();
+    await pass(30, () => sides[name].stream.write(Buffer.of(1), ignored));
+    expect([sides.client.ending, sides.server.ending]).toEqual([undefined, undefined]);
+  },
+);
 
-it("gives up a silent connection: the client after 4 seconds, the node after 8", async () => {
+it("closes a silent connection: the client after 4 seconds, the node after 8", async () => {
   const { client, server } = await pair();
   client.end.isCut = true;
   await pass(3);
@@ -124,7 +127,7 @@ it("makes the writer wait during a pause, stays alive, and then delivers all in 
   expect(server.frames.map((frame) => frame[0])).toEqual([...Array(100).keys()]);
 });
 
-it("gives up a client that only sends, and takes no answer for a minute", async () => {
+it("disconnects a client that sends but does not read for a minute", async () => {
   const { client, server } = await pair();
   client.end.removeAllListeners("data").pause();
   server.stream.write(Buffer.alloc(500_000), ignored);
@@ -136,7 +139,7 @@ it("gives up a client that only sends, and takes no answer for a minute", async 
   expect(server.ending).toMatchObject({ loss: "silent" });
 });
 
-it("delivers the ending after the last frame, and closes even if the other side does not", async () => {
+it("delivers the close after the last frame, even if the other side stays open", async () => {
   const { client, server } = await pair();
   server.stream.write(Buffer.alloc(100_000), ignored);
   server.stream.end({ code: status.ABORTED, details: "later" });
@@ -146,7 +149,7 @@ it("delivers the ending after the last frame, and closes even if the other side 
   expect(server.end.destroyed).toBe(true);
 });
 
-it("ends a stream at a frame that is too large, and says so", async () => {
+it("closes a stream with an error on an oversized frame", async () => {
   const { client, server } = await pair();
   server.stream.frameBytesMax = 10;
   client.stream.write(Buffer.alloc(11), ignored);

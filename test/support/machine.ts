@@ -1,5 +1,5 @@
-// The conditions of a figure besides the code: the machine, the versions, and where files lie.
-// Every benchmark says it beside its figures.
+// The environment that every benchmark reports with its results: machine, versions and storage
+// location.
 
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, statfsSync } from "node:fs";

@@ -1,5 +1,5 @@
-// The frames written by hand against the generated code: the same bytes one way, the same fields
-// the other.
+// The hand-written frame codecs against the generated code: the same bytes when encoding, the same
+// fields when decoding.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { leaseMessage } from "../../src/api/grpc/load-translation.js";
@@ -112,7 +112,7 @@ const fieldsOf = (fields: cache.v1.SetRequest.$Properties): Encoded =>
   encodedOf(cache.v1.SetRequest.encode(fields).finish());
 
 describe("operations", () => {
-  it("say what the generated code would say", () => {
+  it("encode like the generated code", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(gets, sets, rareFields), { maxLength: 5 }), (all) => {
         const writer = new FrameWriter(16);
@@ -140,7 +140,7 @@ describe("operations", () => {
     );
   });
 
-  it("are read as the generated code wrote them", () => {
+  it("decode the generated code's output", () => {
     fc.assert(
       fc.property(gets, sets, ({ load, ...plain }, set) => {
         const noLoad = { lease: 0, waitMs: 0, acceptStale: false, leaseMs: 0 };
@@ -198,7 +198,7 @@ describe("operations", () => {
     );
   });
 
-  it("with a field that is rare are left to the generated code", () => {
+  it("with an uncommon field fall back to the generated code", () => {
     const key = Buffer.from("k");
     const rare: cache.v1.SessionOperation.$Properties[] = [
       { get: { key, sessionToken: key } },
@@ -281,7 +281,7 @@ describe("results", () => {
 });
 
 describe("malformed bytes", () => {
-  it("are refused, wherever they are torn or changed, or read within their bounds", () => {
+  it("are rejected or read within bounds, wherever they are truncated or changed", () => {
     const operations = [
       { tag: 300, get: { namespace: "default", key: Buffer.from("k"), epoch: 9 } },
     ];

@@ -1,6 +1,6 @@
 // Runs a query after a cache miss, and decides whether and with which tags its result is cached.
 // On a standby the order is essential: load lease, watermark, replay position, query
-// (test/origin/watermark-model.test.ts).
+// (test/origin/cdc/watermark-model.test.ts).
 
 import { isDatabaseAway } from "./database-errors.js";
 import type { Ask, Rows, Statement } from "./database-session.js";

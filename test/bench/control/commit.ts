@@ -1,5 +1,5 @@
-// The cost of committing a change of the control plane: three voters that sync to disk, changes
-// one after the other, beside the same number of puts into etcd, in turns.
+// Control plane commit latency: sequential changes on three voters that sync to disk, alternating
+// with the same number of etcd puts.
 
 import { randomBytes } from "node:crypto";
 import { Client, credentials, status } from "@grpc/grpc-js";

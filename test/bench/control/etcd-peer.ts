@@ -1,5 +1,5 @@
-// etcd as the control plane's peer: three members on loopback with their defaults, data beside
-// Holdfast's, and puts over gRPC at their leader. Its two messages are written by hand.
+// etcd as the control plane's baseline: three members on loopback with default settings, data next
+// to Holdfast's, and gRPC puts to the leader. Its two messages are encoded by hand.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";

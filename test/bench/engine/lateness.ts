@@ -1,4 +1,4 @@
-// How late an event is served that arrives at any moment: the pause that a process's clients see.
+// Event loop delay: the pause that a process's clients see.
 
 import { quantile, rounded } from "../../support/samples.js";
 

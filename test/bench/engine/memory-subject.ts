@@ -1,4 +1,4 @@
-// Holders of items whose memory is measured, each in a process of its own.
+// The stores whose memory is measured, each in its own process.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { LRUCache } from "lru-cache";

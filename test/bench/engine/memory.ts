@@ -1,5 +1,5 @@
-// Bytes of resident memory for one item, all in, of every holder at several numbers of items over
-// one doubling: an index that grows by doubling is at its worst load somewhere among them.
+// Total resident bytes per item for each store, at several item counts across one doubling, so that
+// an index that doubles is also measured at its worst load factor.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { say } from "../../support/command-line.js";

@@ -1,5 +1,5 @@
-// A node's cache under mixed load at a full budget, with 10 M items or as many as it is told: what
-// the event loop's pauses are measured on. Beside it runs the same program without work.
+// The subject of the pause benchmark: a full cache (10 M items by default) under mixed load. An
+// idle instance of the same program runs next to it.
 
 import { Random } from "../../../src/base/random.js";
 import type { ShardTime } from "../../../src/model/ids.js";

@@ -1,5 +1,5 @@
-// Pauses of a node's event loop, always beside a process that does no work at the same time: what
-// that one sees is the machine's doing.
+// A node's event loop pauses, compared with a concurrent idle process that shows the machine's own
+// noise.
 
 import { say, type TimeBudget } from "../../support/command-line.js";
 import { median, rounded } from "../../support/samples.js";

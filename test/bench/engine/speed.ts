@@ -1,5 +1,5 @@
-// Requests a second of the engine alone beside Map and lru-cache: each holds the same items in a
-// process of its own, and they take turns, so that what else the machine does falls on all alike.
+// Engine throughput compared with Map and lru-cache. Each holds the same items in its own process,
+// and they alternate so that machine noise affects all equally.
 
 import { say, type TimeBudget } from "../../support/command-line.js";
 import { median } from "../../support/samples.js";

@@ -1,4 +1,4 @@
-// The program of every child process of bench:engine; its words say what it holds and how much.
+// The entry point of bench:engine's child processes. Its arguments select the store and its size.
 
 import { serve } from "../../support/subprocess.js";
 import { memorySubject } from "./memory-subject.js";

@@ -1,4 +1,4 @@
-// A program that holds connections to a Redis listener which do nothing, in a process of its own.
+// A separate process that holds idle connections to a Redis listener.
 
 import { connect, type Socket } from "node:net";
 

@@ -1,5 +1,5 @@
-// `npm run bench:mix -- --idle 10000`: what connections that do nothing cost a node, and whether
-// the others notice them.
+// `npm run bench:mix -- --idle 10000`: the cost of idle connections, and their effect on other
+// clients.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";

@@ -1,5 +1,5 @@
-// Node processes in several regions on this machine. All that crosses a border takes as long as an
-// ocean: between nodes, and from the clients of a region to the nodes of another.
+// Node processes in several regions on this machine. Cross-region traffic, from both nodes and
+// clients, has intercontinental latency.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { LinkProxy, type LinkShape } from "../../../jepsen-like/world/live/link-proxy.js";

@@ -1,5 +1,4 @@
-// An arena under random operations against a naive model that knows what was written where, also
-// when memory runs out.
+// The arena against a reference model under random operations, including out-of-memory conditions.
 import fc from "fast-check";
 import "../../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
@@ -117,7 +116,7 @@ function isAll(bytes: Uint8Array, written: number): boolean {
 }
 
 describe("an arena", () => {
-  it("keeps every slot's contents and its bound, with and without memory", () => {
+  it("preserves slot contents and its limit, even when out of memory", () => {
     const bounds = fc.integer({ min: 0, max: 200 * pageBytes });
     fc.assert(
       fc.property(bounds, fc.array(step, { maxLength: 40, size: "max" }), (bytesMax, steps) => {
@@ -133,7 +132,7 @@ describe("an arena", () => {
     );
   });
 
-  it("comes to an end of compaction with little more than what is used, whatever came before", () => {
+  it("finishes compaction with little overhead after any history", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40, size: "max" }), (steps) => {
         const world = new World(Number.POSITIVE_INFINITY);

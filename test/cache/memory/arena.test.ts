@@ -1,5 +1,4 @@
-// Promises of an arena beside keeping contents: little waste, memory that comes when it is needed
-// and goes when it is not, and its bound.
+// Arena memory use: low fragmentation, allocation on demand, release when unused, and the limit.
 import { describe, expect, it } from "vitest";
 import { Random } from "../../../src/base/random.js";
 import { Arena } from "../../../src/cache/memory/arena.js";
@@ -24,7 +23,7 @@ function compacted(arena: Arena, slots: readonly number[]): number[] {
   return moved;
 }
 
-describe("an arena with a stock", () => {
+describe("an arena with preallocated regions", () => {
   const regionBytes = 128 * pageBytes;
   const stocked = (buffersMax: number) => {
     const regions: ArrayBuffer[] = [];
@@ -38,7 +37,7 @@ describe("an arena with a stock", () => {
     return { arena, regions };
   };
 
-  it("allocates no large region while it fills, and replaces those that it gives back", () => {
+  it("allocates no large region while filling, and replaces released ones", () => {
     const { arena, regions } = stocked(100);
     expect([regions.length, arena.heldBytes]).toEqual([4, 0]);
     for (let round = 0; round < 3; round++) {
@@ -54,7 +53,7 @@ describe("an arena with a stock", () => {
     }
   });
 
-  it("works with as much as the system gives", () => {
+  it("works with as much memory as the system provides", () => {
     const { arena } = stocked(1);
     expect(allocateMany(arena, 256, (2 * regionBytes) / 256)).not.toContain(0);
     expect(arena.allocate(256)).toBe(0);
@@ -76,7 +75,7 @@ describe("an arena", () => {
     }
   });
 
-  it("makes no memory before the first slot, then a page, then as much as it has", () => {
+  it("allocates nothing at first, then one page, then doubles", () => {
     const made: number[] = [];
     const allocate = (bytes: number) => {
       made.push(bytes / pageBytes);
@@ -90,7 +89,7 @@ describe("an arena", () => {
     expect(arena.heldBytes).toBe(400 * pageBytes);
   });
 
-  it("gives every region back when all slots are free, but for a few pages", () => {
+  it("releases all but a few pages when all slots are free", () => {
     const arena = new Arena({ pageBytes });
     for (const slot of allocateMany(arena, 256, 16 * 500)) arena.free(slot);
     expect(arena.usedBytes).toBe(0);
@@ -98,7 +97,7 @@ describe("an arena", () => {
     expect(Math.max(...arena.bytes.map((region) => region.length))).toBeLessThan(5 * pageBytes);
   });
 
-  it("leaves nothing to the garbage collector of a region that it gives back", () => {
+  it("releases a region without waiting for garbage collection", () => {
     const buffers: ArrayBuffer[] = [];
     const allocate = (bytes: number) => {
       const buffer = new ArrayBuffer(bytes);
@@ -112,7 +111,7 @@ describe("an arena", () => {
     expect(bytesLeft).toBe(arena.heldBytes);
   });
 
-  it("gives memory back when slots that are left lie all over it", () => {
+  it("releases memory when the remaining slots are fragmented", () => {
     const arena = new Arena({ pageBytes });
     const random = new Random(1);
     const left = allocateMany(arena, 100, 30_000).filter((slot) => {
@@ -134,7 +133,7 @@ describe("an arena", () => {
     expect(compacted(arena, slots)).toEqual(slots);
   });
 
-  it("moves nothing out of a region whose contents have no room elsewhere", () => {
+  it("does not compact a region whose contents fit nowhere else", () => {
     const arena = new Arena({ pageBytes, bytesMax: 100 * pageBytes });
     const slots = allocateMany(arena, 256, 1600);
     for (const slot of slots.splice(0, 16 * 64)) arena.free(slot);
@@ -143,7 +142,7 @@ describe("an arena", () => {
     expect(compacted(arena, slots)).toEqual(slots);
   });
 
-  it("moves nothing when the system has no memory for the whole of it", () => {
+  it("does not compact when the system cannot provide enough memory", () => {
     let bytesMost = Number.POSITIVE_INFINITY;
     const allocate = (bytes: number) => (bytes > bytesMost ? undefined : new ArrayBuffer(bytes));
     const arena = new Arena({ pageBytes, allocate });
@@ -164,7 +163,7 @@ describe("an arena", () => {
     expect(arena.allocate(256)).toBe(slots[5]);
   });
 
-  it("holds no more while there are free pages that it holds already", () => {
+  it("reuses free pages before growing", () => {
     const arena = new Arena({ pageBytes });
     const slots = allocateMany(arena, 256, 16 * 228);
     for (const slot of slots.slice(16 * 70, 16 * 74)) arena.free(slot);
@@ -175,7 +174,7 @@ describe("an arena", () => {
   it.each([
     ["pages", (index: number) => index % 4 === 0],
     ["regions", (index: number) => (index >> 4) % 4 === 0],
-  ])("uses all of the %s that it was emptying before it says that memory is out", (_, isFreed) => {
+  ])("uses all of the %s being compacted before reporting out of memory", (_, isFreed) => {
     const arena = new Arena({ pageBytes, bytesMax: 100 * pageBytes });
     const slots = allocateMany(arena, 256, 1600);
     expect(arena.allocate(256)).toBe(0);
@@ -186,7 +185,7 @@ describe("an arena", () => {
     arena.checkInvariants();
   });
 
-  it("refuses what only a mistake can ask for", () => {
+  it("rejects invalid calls", () => {
     expect(() => new Arena({ pageBytes: 3000 })).toThrow("a page is a power of two");
     const arena = new Arena({ pageBytes });
     const slot = arena.allocate(40);

@@ -1,5 +1,4 @@
-// A week of values whose sizes change from day to day: memory must not stay with sizes that are no
-// longer used.
+// A simulated week of changing value sizes: memory must not stay assigned to unused size classes.
 import { expect, it } from "vitest";
 import { Random } from "../../../src/base/random.js";
 import { Arena } from "../../../src/cache/memory/arena.js";
@@ -57,7 +56,7 @@ class Cache {
   }
 }
 
-it("holds 5 % more than live data and a few pages through a week of changing sizes", () => {
+it("stays within 5 % of live data plus a few pages as value sizes change", () => {
   const cache = new Cache();
   let most = 0;
   for (const valueBytes of [64, 4096, 200, 1000, 64, 3000, 200]) {

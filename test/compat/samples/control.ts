@@ -1,5 +1,5 @@
-// Samples of what the control plane writes: commands, results, and words about leases. Every
-// optional field is there once and missing once, and every word of a closed set is used.
+// Samples of control plane commands, results and lease messages. Every optional field is present
+// once and absent once, and every enum value is used.
 import { defaultNamespaceConfig } from "./records.js";
 
 export const member = (node: string, incarnation: number) => ({ node, incarnation });

@@ -1,5 +1,5 @@
-// Samples of what the shards' primaries write: records of every kind, the messages that carry them
-// to copies, and the tables that copies are made with.
+// Samples of replication data: records of every kind, the messages that carry them, and exported
+// tables.
 import { utf8 } from "../../../src/base/bytes.js";
 
 export const defaultNamespaceConfig = {

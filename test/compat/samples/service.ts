@@ -1,4 +1,4 @@
-// Samples of what nodes ask each other: the envelopes, and each question and answer.
+// Samples of peer calls: the envelopes, and each request and response.
 import { utf8 } from "../../../src/base/bytes.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 

@@ -1,4 +1,4 @@
-// Samples of what clients and nodes say over their streams, and of the tokens that clients keep.
+// Samples of client stream messages and session tokens.
 import { utf8 } from "../../../src/base/bytes.js";
 
 const item = { namespace: "users", key: utf8("key") };

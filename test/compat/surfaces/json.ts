@@ -1,5 +1,5 @@
-// The output of every verb of cachectl for programs: exit codes, and the fields of the one JSON
-// value with the kinds of their values, as a fake cluster makes it answer.
+// The machine-readable output of every cachectl command against a fake cluster: exit codes, and
+// JSON fields with their types.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// The programs that run nodes as operators start them: the flags that their help names.
+// The server programs' flags, as listed in their help.
 import { spawnSync } from "node:child_process";
 
 const programs = {

@@ -1,5 +1,5 @@
-// A release ready to run, built of the repository's history with the packages that it was released
-// with, and kept for the next time.
+// Builds a release from the repository's history with its original dependencies, and caches the
+// result.
 import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";

@@ -10,7 +10,7 @@ import { type Release, releases } from "../releases.js";
 import { writeInvalidItem } from "./invalid-write.js";
 import { MixedCluster } from "./mixed-cluster.js";
 import { buildOf } from "./release-build.js";
-import { namespaces, WatchfulLoad } from "./watchful-load.js";
+import { namespaces, WatchfulLoad } from "./verifying-load.js";
 
 /** A step and whether it went as it should, for clients too. */
 type Step = { readonly name: string; readonly ok: boolean; readonly seconds: number };

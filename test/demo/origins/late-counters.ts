@@ -1,5 +1,5 @@
-// Counters that a table gets later, against the same counters written by plain transactions. One
-// worker and one node are killed meanwhile.
+// Write-behind counters, compared with the same counters written by plain transactions, while one
+// worker and one node are killed.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../../src/sdk/index.js";

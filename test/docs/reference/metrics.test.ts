@@ -1,5 +1,5 @@
 // Generates docs/reference/metrics.md, and compares its types and labels with a running node.
-// test/platform/observing.test.ts checks that `metricHelp` has every name in the source.
+// test/platform/logs-and-metrics.test.ts checks that `metricHelp` has every name in the source.
 import { expect, it } from "vitest";
 import { metricHelp } from "../../../src/platform/metric-help.js";
 import { startOneNode } from "../../server/one-node.js";

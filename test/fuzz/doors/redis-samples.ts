@@ -1,5 +1,4 @@
-// Requests of the Redis protocol that an honest client might send, in any order, with arguments
-// that mostly fit.
+// Well-formed Redis requests in any order, with mostly valid arguments.
 
 import { allCommands } from "../../../src/api/resp/all-commands.js";
 import type { Random } from "../../../src/base/random.js";

@@ -1,4 +1,4 @@
-// The first bytes of honest callers, and the same with mistakes.
+// The opening bytes of valid connections, and mutations of them.
 import type { Random } from "../../../src/base/random.js";
 import { cache } from "../../../src/gen/messages.js";
 import * as ours from "../../../src/gen/services.js";

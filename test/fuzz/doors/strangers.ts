@@ -1,5 +1,5 @@
-// Callers whom nobody knows: each connects, sends bytes that an honest caller might have sent, with
-// mistakes, and leaves. The node must go on as if nobody had come.
+// Unauthenticated clients that connect, send mutated requests and disconnect. The node must be
+// unaffected.
 import { readFileSync } from "node:fs";
 import { connect as connectPlainly } from "node:net";
 import { type ConnectionOptions, connect } from "node:tls";

@@ -1,4 +1,4 @@
-// Comparisons that cost nothing while they hold: they run some dozen times a step.
+// Assertions that are cheap when they pass, since dozens run on every step.
 
 /** @throws {Error} when a value is not the expected one */
 export function same(what: string, actual: unknown, expected: unknown): void {

@@ -1,6 +1,5 @@
-// The replicas of one shard on three nodes: a primary, a backup that applies its records, and
-// occasionally a third replica that joins by a walk while writes go on, to be dropped again or take
-// a place.
+// One shard's replicas on three nodes: a primary, a backup, and occasionally a third that catches
+// up under writes and is then dropped or replaces another.
 
 import { Reader, Writer } from "../../../src/base/binary.js";
 import type { Random } from "../../../src/base/random.js";
@@ -13,7 +12,7 @@ import {
   type ShardStore,
   walkEnd,
 } from "../../../src/model/shard-store.js";
-import { asReceived } from "../../cache/plain-forms.js";
+import { asReceived } from "../../cache/fast-path-forms.js";
 import { check, same } from "./check.js";
 import type { FuzzNode } from "./fuzz-node.js";
 

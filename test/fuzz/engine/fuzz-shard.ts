@@ -1,5 +1,5 @@
-// One shard under random steps: its replicas and the model get the same, and every answer is
-// judged.
+// One shard under random steps: its replicas and the model get the same input, and every response
+// is checked.
 
 import { recordHash } from "../../../jepsen-like/world/sim/record-tap.js";
 import type { Random } from "../../../src/base/random.js";
@@ -12,8 +12,8 @@ import {
 } from "../../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import type { MutationRequest } from "../../../src/model/shard-store.js";
+import { decidedPlainly, readPlainly } from "../../cache/fast-path-forms.js";
 import { expectedOf } from "../../cache/naive-evaluate.js";
-import { decidedPlainly, readPlainly } from "../../cache/plain-forms.js";
 import { configRecord, emptyResult } from "../../cache/requests.js";
 import { check, same } from "./check.js";
 import type { Copies } from "./copies.js";

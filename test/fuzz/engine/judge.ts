@@ -1,5 +1,5 @@
-// Whether what the store answered is what the rules ask for. Victims are judged by their effect:
-// the order in which a policy gives items up has tests of its own.
+// Checks the store's responses against the specification. Evictions are checked only by their
+// effect, since eviction order has its own tests.
 
 import type { DataRecord, SetRecord } from "../../../src/model/data-record.js";
 import type { Evaluation, MutationRequest, ShardStore } from "../../../src/model/shard-store.js";

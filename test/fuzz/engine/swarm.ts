@@ -1,5 +1,5 @@
-// The character of one episode of the fuzzer. Each seed leaves some kinds of steps out and prefers
-// others (swarm testing): what only shows without the usual traffic gets its chance, too.
+// The configuration of one fuzzer episode. Each seed disables some kinds of steps and favours
+// others (swarm testing), to expose bugs that the usual mix hides.
 
 import type { Random } from "../../../src/base/random.js";
 import {

@@ -4,7 +4,7 @@
 import { plainFootprint } from "../../../src/cache/footprint.js";
 import type { EvictionPolicy } from "../../../src/model/namespace-config.js";
 import { curveScales, presentScale } from "../../../src/model/statistics/miss-curve.js";
-import { LedShards } from "../../cache/led-shards.js";
+import { LedShards } from "../../cache/primary-shards.js";
 import type { Trace } from "./trace.js";
 
 export type Setting = {

@@ -1,4 +1,4 @@
-// Sources of requests, one for each way in which requests differ. Traces are built from them.
+// Request generators, one per access pattern, from which traces are built.
 
 import type { Random } from "../../../src/base/random.js";
 

@@ -1,5 +1,5 @@
-// Traces made by rule, one for each way in which requests differ: what a policy must cope with
-// though no trace at hand shows it. Equal names give equal traces.
+// Synthetic traces, one per access pattern, including patterns that no available real trace has.
+// The same name gives the same trace.
 
 import { Random } from "../../../src/base/random.js";
 import {

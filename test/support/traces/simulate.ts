@@ -1,4 +1,4 @@
-// One trace through one policy at one size: what the table's cells are.
+// Runs one trace through one policy at one size, for one cell of the result table.
 
 import { mix32 } from "../../../src/base/hash.js";
 import { LiveOrder } from "../../../src/cache/eviction/live-order.js";

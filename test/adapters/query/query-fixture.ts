@@ -1,0 +1,122 @@
+// The query cache fixture: PostgreSQL, a node, a worker that tracks all tables, and each query's
+// outcome.
+import { expect } from "vitest";
+import type { Explained, QueryCacheOptions } from "../../../src/adapters/query/query-types.js";
+import { logPosition } from "../../../src/changes/log-position.js";
+import { OriginWorker } from "../../../src/origin/index.js";
+import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
+import {
+  boardKey,
+  databaseIdQuery,
+  type Heartbeat,
+  heartbeatKey,
+  positionKey,
+  type QueryBoard,
+  queriesName,
+} from "../../../src/sdk/query-board.js";
+import { eventually } from "../../eventually.js";
+import { OwnPostgres } from "../../origin/own-postgres.js";
+import { type OneNode, startOneNode } from "../../server/one-node.js";
+
+export class QueryScene implements AsyncDisposable {
+  readonly postgres: OwnPostgres;
+  readonly node: OneNode;
+  readonly cache: CacheClient;
+  readonly explanations: Explained[] = [];
+  #maxStaleness = "";
+  #worker: OriginWorker | undefined;
+
+  private constructor(postgres: OwnPostgres, node: OneNode, cache: CacheClient) {
+    this.postgres = postgres;
+    this.node = node;
+    this.cache = cache;
+  }
+
+  /**
+   * @param schema creates all tables; the worker follows those of the publication
+   * @param maxStaleness by default so long that a busy machine causes no bypass
+   */
+  static async start(schema: string, maxStaleness = "1m"): Promise<QueryScene> {
+    const [postgres, node] = await Promise.all([OwnPostgres.start(), startOneNode()]);
+    const cache = await connect({ endpoints: [node.address] });
+    const scene = new QueryScene(postgres, node, cache);
+    scene.#maxStaleness = maxStaleness;
+    const all = "FOR ALL TABLES WITH (publish_via_partition_root = true)";
+    await postgres.sql(`${schema}; CREATE PUBLICATION holdfast ${all}`);
+    await scene.follow();
+    return scene;
+  }
+
+  /** Starts the worker, and waits until applications can know of it. */
+  async follow(): Promise<void> {
+    const { address } = this.node;
+    const options = { cache: address, postgres: this.postgres.url, queries: true };
+    this.#worker = await OriginWorker.start({ ...options, max_staleness: this.#maxStaleness });
+    await eventually(async () => expect(await this.board()).toBeDefined());
+  }
+
+  /** The board, if the heartbeat refers to it. */
+  async board(): Promise<QueryBoard | undefined> {
+    const board = await this.#published<QueryBoard>(boardKey);
+    return (await this.#published<Heartbeat>(heartbeatKey))?.board === board?.id
+      ? board
+      : undefined;
+  }
+
+  /** Runs SQL past the adapters, and waits until it is invalidated. */
+  async change(sql: string): Promise<void> {
+    await this.postgres.sql(sql);
+    const [end] = await this.postgres.sql<{ at: string }>("SELECT pg_current_wal_lsn() AS at");
+    await eventually(async () => {
+      const position = logPosition((await this.#published<string>(positionKey)) ?? "0/0");
+      expect(position).toBeGreaterThanOrEqual(logPosition(`${end?.at}`));
+    });
+  }
+
+  async #published<Value>(keyOf: (database: string) => string): Promise<Value | undefined> {
+    const [row] = await this.postgres.sql<Record<string, string>>(databaseIdQuery);
+    const items = this.cache.namespace(queriesName, { codec: json<Value>() });
+    return items.get(keyOf(Object.values(row ?? {})[0] ?? "")).catch(() => undefined);
+  }
+
+  async leave(): Promise<void> {
+    await this.#worker?.close();
+    this.#worker = undefined;
+  }
+
+  get options(): QueryCacheOptions {
+    return {
+      writeWait: "1m",
+      explain: (_line, explanation) => void this.explanations.push(explanation),
+    };
+  }
+
+  /** What became of the queries that `run` makes. */
+  async outcomes(run: () => Promise<unknown>): Promise<string[]> {
+    this.explanations.length = 0;
+    await run();
+    return this.explanations.map(({ outcome, reason }) =>
+      reason ? `${outcome}: ${reason}` : outcome,
+    );
+  }
+
+  /**
+   * Runs a query until it is answered from the cache, and compares that with the database's own
+   * answer.
+   */
+  async sameFromCache<Result>(cached: () => Promise<Result>, plain: () => Promise<Result>) {
+    await cached();
+    this.explanations.length = 0;
+    const result = await cached();
+    expect(this.explanations.map(({ outcome, reason }) => reason ?? outcome)).toEqual(["hit"]);
+    expect(result).toStrictEqual(await plain());
+    return result;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.leave();
+    await this.cache.close();
+    await this.node[Symbol.asyncDispose]();
+    await this.postgres[Symbol.asyncDispose]();
+  }
+}

@@ -1,0 +1,35 @@
+// A miss on a standby runs in a transaction, which must fail no worse than the query alone.
+import { drizzle } from "drizzle-orm/node-postgres";
+import pg from "pg";
+import { expect, it, onTestFinished } from "vitest";
+import { cached, holdfastCache } from "../../../src/adapters/drizzle.js";
+import { isDatabaseAway } from "../../../src/adapters/query/database-errors.js";
+import { eventually } from "../../eventually.js";
+import { postgresPrograms } from "../../origin/own-postgres.js";
+import { QueryScene } from "./query-fixture.js";
+
+it.skipIf(postgresPrograms() === undefined)("survives a lost connection in a miss", async () => {
+  await using scene = await QueryScene.start("CREATE TABLE notes (id int PRIMARY KEY)");
+  await using standby = await scene.postgres.standby();
+  let breaksAt: RegExp | undefined;
+  const config = { connectionString: standby.url, max: 1, connectionTimeoutMillis: 20_000 };
+  const pool = new pg.Pool(config).on("error", () => undefined);
+  onTestFinished(() => void pool.end());
+  pool.on("connect", (client) => {
+    const query = client.query.bind(client) as (...args: unknown[]) => unknown;
+    Reflect.set(client, "query", (sent: { text: string }, ...more: unknown[]) => {
+      if (breaksAt?.test(sent.text)) (client as unknown as pg.Client).connection.stream.destroy();
+      return query(sent, ...more);
+    });
+  });
+  const db = holdfastCache(scene.cache, drizzle(pool), scene.options);
+  const read = (tag: string) =>
+    cached(scene.cache, async () => await db.execute("SELECT id FROM notes"), { tags: [tag] });
+  await eventually(async () => expect(await scene.outcomes(() => read("warm"))).toEqual(["hit"]));
+  for (const [tag, statement] of Object.entries({ query: /FROM notes/, begin: /^begin/i })) {
+    breaksAt = statement;
+    await expect(read(tag), tag).rejects.toSatisfy(isDatabaseAway);
+    breaksAt = undefined;
+    expect((await read(tag)).rows).toEqual([]);
+  }
+});

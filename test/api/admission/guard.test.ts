@@ -1,0 +1,143 @@
+// Authentication on a node's listeners: credentials, expiry and throttling of failed logins.
+import { createHash } from "node:crypto";
+import { beforeEach, describe, expect, it } from "vitest";
+import { type AuthRequirement, type Credentials, Guard } from "../../../src/api/admission/guard.js";
+import { instant } from "../../../src/base/time.js";
+import { newUser, type User } from "../../../src/model/user.js";
+
+const tokenOf = (digit: string) => `hf_${digit.repeat(12)}_${digit.repeat(43)}`;
+const record = (digit: string, expiresAt?: number) => ({
+  id: digit.repeat(12),
+  hash: createHash("sha256").update(tokenOf(digit)).digest("hex"),
+  expiresAt,
+  createdAt: 0,
+});
+const ana: User = {
+  ...newUser("ana"),
+  grants: [{ role: "writer", namespaces: "orders" }],
+  tokens: [record("a"), record("b", 5000)],
+};
+
+let now = 0;
+let users = new Map<string, User>();
+let counts: string[] = [];
+let logged: string[] = [];
+
+beforeEach(() => {
+  now = 1000;
+  users = new Map([["ana", ana]]);
+  [counts, logged] = [[], []];
+});
+
+function guardOf(demand: AuthRequirement = "all"): Guard {
+  const note = (message: string, fields: unknown) => logged.push(message + JSON.stringify(fields));
+  return new Guard({
+    demand,
+    users: () => users,
+    clock: { now: () => instant(now), wall: () => now },
+    logger: { debug: note, info: note, warn: note, error: note } as never,
+    metrics: {
+      count: (_: string, __: number, labels: { reason: string }) => counts.push(labels.reason),
+    } as never,
+  });
+}
+
+const from = (more: Partial<Credentials>): Credentials => ({ address: "10.0.0.1", ...more });
+const codeOf = (work: () => unknown): string => {
+  try {
+    work();
+    return "accepted";
+  } catch (error) {
+    return (error as { code: string }).code;
+  }
+};
+
+describe("a guard that demands credentials", () => {
+  it("accepts a valid token and applies the user's roles", () => {
+    const guard = guardOf();
+    const caller = guard.authenticate(from({ token: tokenOf("a") }));
+    expect(caller.name).toBe("ana");
+    expect(guard.mayDo(caller, "write", "orders")).toBeUndefined();
+    expect(guard.mayDo(caller, "write", "orders")).toBeUndefined();
+    expect(guard.mayDo(caller, "read", "other")?.code).toBe("PERMISSION_DENIED");
+  });
+
+  it("rejects missing, wrong, expired and mismatched tokens without leaking secrets", () => {
+    const guard = guardOf();
+    const wrong = `hf_${"a".repeat(12)}_${"x".repeat(43)}`;
+    const attempts = [{}, { token: wrong }, { token: "secret" }, { token: "" }];
+    for (const attempt of [...attempts, { token: tokenOf("a"), user: "ben" }]) {
+      expect(codeOf(() => guard.authenticate(from(attempt)))).toBe("UNAUTHENTICATED");
+    }
+    now = 5000;
+    expect(codeOf(() => guard.authenticate(from({ token: tokenOf("b") })))).toBe("UNAUTHENTICATED");
+    expect(counts).toEqual(["token", "token", "token", "token", "token"]);
+    expect(logged).toHaveLength(1);
+    expect(logged.join()).not.toMatch(/secret|xxx/);
+  });
+
+  it("applies revocation, role changes and expiry to authenticated callers immediately", () => {
+    const guard = guardOf();
+    const [first, second] = ["a", "b"].map((digit) => {
+      return guard.authenticate(from({ token: tokenOf(digit) }));
+    });
+    if (!first || !second) throw new Error();
+    const may = (caller: typeof first) => guard.mayDo(caller, "read", "orders")?.code;
+    expect([may(first), may(second)]).toEqual([undefined, undefined]);
+    now = 5000;
+    expect([may(first), may(second)]).toEqual([undefined, "UNAUTHENTICATED"]);
+    users = new Map([["ana", { ...ana, grants: [] }]]);
+    expect(may(first)).toBe("PERMISSION_DENIED");
+    users = new Map([["ana", { ...ana, tokens: [] }]]);
+    expect(may(first)).toBe("UNAUTHENTICATED");
+  });
+
+  it("maps a certificate's name to a user, unless it was revoked", () => {
+    const guard = guardOf();
+    const certificate = { kind: "user", name: "ana", issuedAt: 7 } as const;
+    const caller = guard.authenticate(from({ certificate }));
+    expect(guard.mayDo(caller, "write", "orders")).toBeUndefined();
+    users = new Map([["ana", { ...ana, certificatesSince: 8 }]]);
+    expect(guard.mayDo(caller, "write", "orders")?.code).toBe("UNAUTHENTICATED");
+    const admin = guard.authenticate(from({ certificate: { ...certificate, name: "admin" } }));
+    expect(guard.mayDo(admin, "administer")).toBeUndefined();
+    const nobody = from({ certificate: { ...certificate, name: "ben" } });
+    expect(codeOf(() => guard.authenticate(nobody))).toBe("UNAUTHENTICATED");
+  });
+
+  it("throttles an address that guesses tokens, but not previously accepted callers", () => {
+    const guard = guardOf();
+    guard.authenticate(from({ token: tokenOf("a") }));
+    const attempt = (address: string, digit: string) =>
+      codeOf(() => guard.authenticate({ address, token: tokenOf(digit) }));
+    for (let n = 0; n < 100; n++) attempt("10.0.0.1", "c");
+    expect(counts).not.toContain("too-many");
+    for (let n = 1; n < 100; n++) {
+      codeOf(() => guard.authenticate({ address: "10.0.0.1", token: `guess ${n}` }));
+    }
+    expect(counts.filter((reason) => reason === "too-many")).toHaveLength(50);
+    expect(attempt("10.0.0.1", "b")).toBe("UNAUTHENTICATED");
+    expect(attempt("10.0.0.1", "a")).toBe("accepted");
+    expect(attempt("10.0.0.2", "b")).toBe("accepted");
+    users = new Map([["ana", { ...ana, tokens: [record("b")] }]]);
+    now += 10_000;
+    expect(attempt("10.0.0.1", "b")).toBe("accepted");
+  });
+});
+
+describe("while a cluster migrates to authentication", () => {
+  it("admits anonymous callers and enforces the roles of the others", () => {
+    const guard = guardOf("willing");
+    const bare = guard.authenticate(from({}));
+    expect(guard.mayDo(bare, "administer")).toBeUndefined();
+    const caller = guard.authenticate(from({ token: tokenOf("a") }));
+    expect(guard.mayDo(caller, "administer")?.code).toBe("PERMISSION_DENIED");
+    expect(codeOf(() => guard.authenticate(from({ token: "wrong" })))).toBe("UNAUTHENTICATED");
+  });
+});
+
+it("ignores credentials when security is off", () => {
+  const guard = guardOf("nobody");
+  const caller = guard.authenticate(from({ token: "wrong" }));
+  expect(guard.mayDo(caller, "administer")).toBeUndefined();
+});

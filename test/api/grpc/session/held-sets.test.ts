@@ -1,0 +1,67 @@
+// Sets that await replication, tracked in both the stream's and the shard's table.
+import { expect, it } from "vitest";
+import { HeldSets } from "../../../../src/api/grpc/session/held-sets.js";
+import { instant } from "../../../../src/base/time.js";
+import { HeldReplies } from "../../../../src/driver/shard/held-replies.js";
+import { MeteredRequests } from "../../../../src/service/traffic/request-meter.js";
+
+function waiting() {
+  const answers: unknown[] = [];
+  const meter = new MeteredRequests("session", "set", "default");
+  const replies = new HeldReplies();
+  const sets = new HeldSets({
+    soon: process.nextTick,
+    now: () => instant(10),
+    stored: (tag, version) => answers.push([tag, version]),
+    failed: (tag, { code }) => answers.push([tag, code]),
+  });
+  const row = { shard: 3, replica: { achieved: () => 2 } } as never;
+  const hold = (tag: number, need: number, { since = 0, deadline = 100 } = {}): void => {
+    const ticket = sets.add(tag, row, meter, instant(since));
+    const promise = { insync: true, minInSync: 1 };
+    replies.push({ need, deadline: instant(deadline), promise, waiter: sets, ticket });
+  };
+  const acknowledge = (acked: number): void => {
+    while (replies.isDue(acked)) {
+      const { waiter, need, ticket } = replies.take();
+      waiter.release(need, ticket);
+    }
+  };
+  return { answers, meter, replies, sets, hold, acknowledge };
+}
+
+it("does not complete a set on the ack of a cancelled one with the same tag", () => {
+  const { answers, sets, hold, acknowledge } = waiting();
+  hold(0, 5);
+  expect([sets.cancel(0), sets.cancel(0), sets.open]).toEqual([true, false, 0]);
+  hold(0, 6);
+  acknowledge(5);
+  expect([answers, sets.open]).toEqual([[], 1]);
+  acknowledge(6);
+  expect([answers, sets.open, sets.cancel(0)]).toEqual([[[0, 6]], 0, false]);
+});
+
+it("times out only expired sets and keeps the others in order", () => {
+  const { answers, replies, hold, acknowledge } = waiting();
+  for (const [tag, deadline] of [100, 20, 100].entries()) hold(tag, 5 + tag, { deadline });
+  expect([replies.ticksWaited(), replies.ticksWaited()]).toEqual([0, 1]);
+  replies.expire(instant(20));
+  expect(replies.ticksWaited()).toBe(2);
+  acknowledge(5);
+  expect(replies.ticksWaited()).toBe(0);
+  acknowledge(7);
+  expect(answers).toEqual([
+    [1, "INDETERMINATE"],
+    [0, 5],
+    [2, 7],
+  ]);
+});
+
+it("times each set from its own start, even if its caller has left", async () => {
+  const { answers, meter, sets, hold, acknowledge } = waiting();
+  for (const [tag, since] of [1, 1, 4].entries()) hold(tag, 5 + tag, { since });
+  sets.abandon();
+  acknowledge(7);
+  await new Promise((resolve) => process.nextTick(resolve));
+  expect([answers, sets.open, meter.latencies.totalMs]).toEqual([[], 0, 9 + 9 + 6]);
+});

@@ -1,0 +1,145 @@
+// The invalidation stream through a stub generated from the .proto files: key, tag and namespace
+// changes in shard order, resumed without a gap or with a reported one.
+import { type ClientDuplexStream, status } from "@grpc/grpc-js";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { eventually } from "../../eventually.js";
+import { type Message, type OneNode, startOneNode } from "../../server/one-node.js";
+
+let node: OneNode;
+beforeAll(async () => {
+  node = await startOneNode();
+});
+afterAll(async () => {
+  await node[Symbol.asyncDispose]();
+});
+
+type Event = Message & { readonly sequence: number };
+type Update = Message & {
+  readonly shard: number;
+  readonly epoch: number;
+  readonly sequence: number;
+  readonly events: readonly Event[];
+  readonly gap: boolean;
+};
+
+/** One stream, and what it received for one shard. */
+class Follower {
+  readonly responses: Message[] = [];
+  readonly #call: ClientDuplexStream<Message, Message>;
+  readonly #shard: number;
+  ended: Message | undefined;
+
+  constructor(shard: number, first: Message) {
+    this.#shard = shard;
+    this.#call = node.duplex("InvalidationService.Subscribe");
+    this.#call.on("data", (response: Message) => this.responses.push(response));
+    this.#call.on("error", () => {});
+    this.#call.on("status", (ended: Message) => {
+      this.ended = ended;
+    });
+    this.#call.write(first);
+  }
+
+  get news(): Update[] {
+    const all = this.responses.flatMap(({ shards }) => shards as Update[]);
+    return all.filter(({ shard }) => shard === this.#shard);
+  }
+
+  get events(): Event[] {
+    return this.news.flatMap(({ events }) => events);
+  }
+
+  /** Asks for a proof that everything was delivered, and waits for it. */
+  async probe(number: number): Promise<void> {
+    this.#call.write({ probe: number });
+    await this.until(() => this.responses.some(({ answers }) => answers === number));
+  }
+
+  async until(holds: () => boolean): Promise<void> {
+    await eventually(() => expect(holds()).toBe(true));
+  }
+
+  close(): void {
+    this.#call.cancel();
+  }
+}
+
+const item = (text: string): Message => ({ namespace: "default", key: Buffer.from(text) });
+const start = (shard: number): Message => ({ positions: [{ shard }], client_id: "test" });
+
+/** Writes a key and tells its shard. */
+async function written(text: string, more: Message = {}): Promise<number> {
+  const reply = await node.call("CacheService.Set", {
+    ...item(text),
+    value: Buffer.from("v"),
+    ...more,
+  });
+  return (reply["fence"] as { shard: number }).shard;
+}
+
+it("delivers every change in shard order and signals when it has caught up", async () => {
+  const shard = await written("{a}1");
+  const follower = new Follower(shard, start(shard));
+  await follower.probe(7);
+  expect(follower.events).toEqual([]);
+  expect(follower.news[0]).toMatchObject({ gap: false, slots: { lo: expect.any(Number) } });
+  await written("{a}1", { tags: ["red"] });
+  await node.call("CacheService.Increment", item("{a}n"));
+  await node.call("CacheService.Touch", { ...item("{a}1"), ttl_ms: 5000 });
+  await node.call("CacheService.Delete", item("{a}1"));
+  await node.call("CacheService.Invalidate", { namespace: "default", tags: ["red"] });
+  await node.call("CacheService.Invalidate", { namespace: "default" });
+  await follower.probe(8);
+  expect(
+    follower.events.map(({ key, tag, whole_namespace: whole }) => whole || tag || `${key}`),
+  ).toEqual(["{a}1", "{a}n", "{a}1", "{a}1", "red", true]);
+  const sequences = follower.events.map(({ sequence }) => sequence);
+  expect(sequences).toEqual([...sequences].sort((a, b) => a - b));
+  expect(follower.news.at(-1)?.sequence).toBeGreaterThanOrEqual(sequences.at(-1) ?? 0);
+  follower.close();
+});
+
+it("resumes after a position or reports a gap", async () => {
+  const shard = await written("{b}1");
+  const first = new Follower(shard, start(shard));
+  await written("{b}2");
+  await first.until(() => first.events.length > 0);
+  const { epoch, sequence } = first.news.at(-1) as Update;
+  first.close();
+  await written("{b}3");
+  const next = new Follower(shard, { positions: [{ shard, epoch, sequence }] });
+  await next.until(() => next.events.length > 0);
+  expect(next.events.map(({ key }) => `${key}`)).toEqual(["{b}3"]);
+  expect(next.news.every(({ gap }) => !gap)).toBe(true);
+  next.close();
+  const stranger = new Follower(shard, { positions: [{ shard, epoch: epoch + 1, sequence }] });
+  await stranger.until(() => stranger.news.length > 0);
+  expect(stranger.news[0]).toMatchObject({ gap: true, events: [] });
+  stranger.close();
+});
+
+it("filters by the requested namespaces", async () => {
+  await node.call("AdminService.CreateNamespace", { name: "other" });
+  const shard = await written("{c}1");
+  const follower = new Follower(shard, { ...start(shard), namespaces: ["other"] });
+  await follower.probe(1);
+  await written("{c}1");
+  await eventually(() => written("{c}2", { namespace: "other" }));
+  await follower.until(() => follower.events.some(({ key }) => `${key}` === "{c}2"));
+  expect(follower.events.every(({ namespace }) => namespace === "other")).toBe(true);
+  follower.close();
+});
+
+it("sends heartbeats while idle", async () => {
+  const follower = new Follower(0, start(0));
+  await follower.until(() => follower.responses.length > 0);
+  const before = follower.responses.length;
+  await follower.until(() => follower.responses.length > before + 1);
+  follower.close();
+});
+
+it("refuses invalid requests with a specific error", async () => {
+  const follower = new Follower(0, { positions: [{ shard: 70_000 }] });
+  await follower.until(() => follower.ended !== undefined);
+  expect(follower.ended).toMatchObject({ code: status.INVALID_ARGUMENT });
+});

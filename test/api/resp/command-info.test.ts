@@ -1,0 +1,41 @@
+// COMMAND INFO against Redis 8, for everything that clients route by.
+import { expect, it } from "vitest";
+import { allCommands } from "../../../src/api/resp/all-commands.js";
+import { redis8 } from "../../redis/differential/servers.js";
+import { startRedisNode } from "../../redis/redis-node.js";
+import { RedisProcess } from "../../support/redis-server.js";
+
+type Info = [string, number, string[], number, number, number] | null;
+/** Redis describes their keys for each subcommand, and Holdfast once, as Redis 6 did. */
+const subcommands: Record<string, string> = {
+  object: "object|freq",
+  memory: "memory|usage",
+  xgroup: "xgroup|create",
+  xinfo: "xinfo|stream",
+};
+const routing = ["write", "readonly", "pubsub", "blocking", "movablekeys"];
+
+it.skipIf(redis8 === undefined)("reports the arity, flags and keys that Redis does", async () => {
+  await using node = await startRedisNode();
+  await using redis = await RedisProcess.start({ program: redis8 });
+  const names = allCommands
+    .map(({ name }) => name)
+    .filter((name) => !/^holdfast\.|^delifeq$/.test(name));
+  const [ours, theirs] = await Promise.all(
+    [node, redis].map(async (server) => {
+      const infos = (await server
+        .client()
+        .call(
+          "COMMAND",
+          "INFO",
+          ...names.map((name) => (server === redis && subcommands[name]) || name),
+        )) as Info[];
+      return infos.map((info) => {
+        const [name, arity, flags, ...keys] = info ?? expect.unreachable();
+        const head = name.includes("|") ? `${name.split("|")[0]} -2` : `${name} ${arity}`;
+        return `${head} ${routing.filter((flag) => flags.includes(flag))} ${keys.slice(0, 3)}`;
+      });
+    }),
+  );
+  expect(ours).toEqual(theirs);
+});

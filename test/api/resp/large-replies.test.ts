@@ -1,0 +1,53 @@
+// Large multi-key requests and replies take several turns, and keep their order and contents.
+
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { expect, it } from "vitest";
+import { RepliesDue } from "../../../src/api/resp/replies-due.js";
+import { forSlots } from "../../../src/api/resp/slot-rounds.js";
+import { ReplyWriter } from "../../../src/resp/reply-writer.js";
+import { startRedisNode } from "../../redis/redis-node.js";
+
+const mib = 1024 * 1024;
+
+it("limits the reads in flight by the size of their values", async () => {
+  const slots = Array.from({ length: 100 }, (_, at) => at);
+  const inFlight: number[] = [];
+  let done = 0;
+  const read = async (slot: number): Promise<number> => {
+    inFlight.push(slot + 1 - done);
+    await nextTurn();
+    done++;
+    return slot;
+  };
+  expect(await forSlots(slots, read, { bytes: () => done * mib, isRead: true })).toEqual(slots);
+  expect([Math.max(...inFlight), Math.max(...inFlight.slice(64))]).toEqual([64, 8]);
+});
+
+it("writes one part of a long reply in each turn, while the client reads", async () => {
+  const writer = new ReplyWriter();
+  const due = new RepliesDue(() => undefined);
+  due.push({ kind: "encoded", bytes: new Uint8Array(9 * mib) }, 2);
+  const written = (portion: "all" | "part" | "none"): number => {
+    due.write(writer, portion);
+    return writer.take().length / mib;
+  };
+  expect([written("part"), written("part")]).toEqual([2, 0]);
+  await nextTurn();
+  expect([written("none"), written("part"), written("all"), due.length]).toEqual([0, 2, 5, 0]);
+});
+
+it("keeps a pipeline in order around a large MSET and MGET", async () => {
+  await using node = await startRedisNode();
+  const keys = Array.from({ length: 20 }, (_, at) => `page:${at}`);
+  const values = keys.map((key) => key.padEnd(300_000, key));
+  const replies = await node
+    .client()
+    .pipeline()
+    .mset(keys.flatMap((key, at) => [key, values[at] ?? ""]))
+    .strlen("page:19")
+    .mget(keys)
+    .set("page:19", "new")
+    .get("page:19")
+    .exec();
+  expect(replies?.map(([, reply]) => reply)).toEqual(["OK", 300_000, values, "OK", "new"]);
+});

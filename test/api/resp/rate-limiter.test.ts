@@ -1,0 +1,30 @@
+// Per-client rate limits on the Redis listener.
+import type { Redis } from "ioredis";
+import { expect, it } from "vitest";
+import { startRedisNode } from "../../redis/redis-node.js";
+
+const flags = { "client-rate": "20" };
+
+/** The errors of so many requests in one pipeline. */
+async function flood(client: Redis, requests: number): Promise<string[]> {
+  const pipeline = client.pipeline();
+  for (let request = 0; request < requests; request++) pipeline.get("k");
+  const replies = (await pipeline.exec()) ?? [];
+  return replies.flatMap(([error]) => (error === null ? [] : [error.message]));
+}
+
+it("rejects one client's requests above its rate limit and serves the others", async () => {
+  await using listener = await startRedisNode(flags);
+  const options = { enableReadyCheck: false, disableClientInfo: true };
+  const [greedy, modest] = [listener.client(options), listener.client(options)];
+  const refused = await flood(greedy, 2000);
+  expect(refused.length).toBeGreaterThan(0);
+  expect(new Set(refused.map((text) => text.replace(/\d+/, "N")))).toEqual(
+    new Set(["BUSY request rate limit exceeded for this client or its user; retry in N ms"]),
+  );
+  expect(await modest.set("k", "v")).toBe("OK");
+  // One request with many keys counts like as many requests.
+  const keys = Array.from({ length: 2000 }, (_, at) => `${at}`);
+  expect(await modest.mget(keys)).toHaveLength(keys.length);
+  await expect(modest.get("k")).rejects.toThrow("BUSY");
+});

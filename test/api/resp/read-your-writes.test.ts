@@ -1,0 +1,41 @@
+// The read-your-writes state that an HTTP client carries to its next connection: all writes and, in
+// a session, reads, including those on the fast path.
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { connect } from "../../../src/sdk/index.js";
+import { eventually } from "../../eventually.js";
+import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
+
+let listener: RedisNode;
+beforeAll(async () => {
+  listener = await startRedisNode();
+});
+afterAll(async () => listener[Symbol.asyncDispose]());
+
+/** Runs a command on a connection of its own; returns what the next one is to know. */
+async function pastAfter(...args: readonly string[]): Promise<string | null> {
+  const headers = { authorization: "Bearer any" };
+  const response = await fetch(listener.url, {
+    method: "POST",
+    headers,
+    body: JSON.stringify(args),
+  });
+  expect(await response.json()).toHaveProperty("result");
+  return response.headers.get("upstash-sync-token");
+}
+
+it("tracks fast-path writes and session reads wherever replicas may serve reads", async () => {
+  expect(await pastAfter("SET", "key", "value")).toBeNull();
+  await using client = await connect({ endpoints: [listener.endpoint] });
+  const follow = async (mode: string): Promise<void> => {
+    await client.admin.setNamespace("default", { read_mode: mode });
+    const isThere = () => expect(listener.running.node.state.namespaces.get("default")?.config);
+    await eventually(() => isThere().toMatchObject({ readMode: mode }));
+  };
+  await follow("bounded");
+  const written = await pastAfter("SET", "key", "value");
+  expect(written).toMatch(/\w+/);
+  expect(await pastAfter("GET", "key")).toBeNull();
+  await follow("session");
+  expect(await pastAfter("GET", "key")).toBe(written);
+  expect(await pastAfter("STRLEN", "key")).toBe(written);
+});

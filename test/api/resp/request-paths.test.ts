@@ -1,0 +1,394 @@
+// A command has the same reply and effects however it reaches its shard: locally or forwarded, and
+// alone, pipelined, in a transaction or in a script.
+
+import { connect as dial } from "node:net";
+import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { TurnShare } from "../../../src/api/admission/turn-share.js";
+import { Data } from "../../../src/api/resp/data.js";
+import { utf8 } from "../../../src/base/bytes.js";
+import { Random } from "../../../src/base/random.js";
+import { ShardResponses } from "../../../src/driver/shard/shard-responses.js";
+import { slotOf } from "../../../src/model/slot.js";
+import { allItemCommands } from "../../../src/redis/commands/item-commands.js";
+import { type CacheClient, connect } from "../../../src/sdk/index.js";
+import { eventually } from "../../eventually.js";
+import { Connection } from "../../redis/differential/connection.js";
+import { execute } from "../../redis/differential/execute.js";
+import { families, generators } from "../../redis/differential/generators.js";
+import { type Command, isError, type Reply } from "../../redis/differential/messages.js";
+import { normalize } from "../../redis/differential/normalize.js";
+import { expand } from "../../redis/differential/syntax.js";
+import { placeholders } from "../../redis/differential/values.js";
+import { PlainClient } from "../../redis/plain-client.js";
+import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
+
+const nodes: RedisNode[] = [];
+let cache: CacheClient;
+beforeAll(async () => {
+  const first = await startRedisNode();
+  cache = await connect({ endpoints: [first.endpoint] });
+  await cache.admin.setCluster({ auto_balance: "off" });
+  await cache.admin.setNamespace("default", { keyspace_events: "KA" });
+  nodes.push(first, await startRedisNode({ id: "n2", join: first.endpoint }));
+  await eventually(() => {
+    for (const { inSync } of first.running.node.state.shards) expect(inSync).toHaveLength(2);
+  });
+});
+afterEach(() => void vi.restoreAllMocks());
+afterAll(async () => {
+  await cache.close();
+  for (const node of nodes.toReversed()) await node[Symbol.asyncDispose]();
+});
+
+const open = (node: RedisNode) => new PlainClient(dial(node.proxy, "127.0.0.1"));
+const modes = ["alone", "pipelined", "transaction", "script"] as const;
+type Mode = (typeof modes)[number];
+const epoch = Date.now();
+
+/** The primary of a key, and the other node. */
+function nodesOf(key: string): [RedisNode, RedisNode] {
+  const [first, second] = nodes as [RedisNode, RedisNode];
+  const { shards, slotTable } = first.running.node.map();
+  const isFirst = shards[slotTable[slotOf(utf8(key))] ?? 0]?.primary?.node === "n1";
+  return isFirst ? [first, second] : [second, first];
+}
+
+/** Every command of a family. Those for all types run with the strings. */
+function commandsOf(group: string): Command[] {
+  const { kind, fills } = families[group] ?? expect.unreachable();
+  const random = new Random(1);
+  const values = placeholders(random, kind, epoch);
+  const fill = () => fills.map((one) => expand(one, random, values));
+  const own = allItemCommands
+    .filter((one) => (one.group in families ? one.group : "string") === group)
+    // What it leaves is random.
+    .toSorted((a, b) => Number(a.name === "spop") - Number(b.name === "spop"));
+  return own.flatMap(({ name }, at) => [
+    ...(at % 6 === 0 ? fill() : []),
+    [name.toUpperCase(), ...expand(generators[name] ?? "", random, values)],
+  ]);
+}
+
+async function run(node: RedisNode, mode: Mode, commands: readonly Command[]): Promise<Reply[]> {
+  const connection = new Connection(node.proxy);
+  const form = mode === "alone" || mode === "pipelined" ? "direct" : mode;
+  const replies: Reply[] = [];
+  for (const some of mode === "alone" ? commands.map((one) => [one]) : [commands]) {
+    replies.push(...(await execute(connection, { mode: form, commands: some }, 2)));
+  }
+  connection.close();
+  return replies.map((reply, at) => {
+    // Lua has one kind of null, and only doubles.
+    const text = JSON.stringify(
+      isError(reply) ? reply : normalize(reply, commands[at] ?? [], epoch),
+    );
+    const common = text.replace(/null \w+/g, "null").replace(/":-?\d{16,}"/g, "large");
+    return `${commands[at]?.[0]} ${common}`;
+  });
+}
+
+async function lookups(): Promise<number[]> {
+  let text = "";
+  for (const node of nodes) {
+    using client = open(node);
+    text += await client.call("INFO", "stats");
+  }
+  const sum = (name: RegExp) => [...text.matchAll(name)].reduce((all, [, n]) => all + Number(n), 0);
+  return [sum(/keyspace_hits:(\d+)/g), sum(/keyspace_misses:(\d+)/g)];
+}
+
+it.each(Object.keys(families))("%s commands have equal replies and hit counts", async (group) => {
+  const commands = commandsOf(group);
+  let expected: unknown;
+  for (const node of nodes) {
+    using client = open(node);
+    for (const mode of modes) {
+      await client.call("FLUSHDB");
+      const before = await lookups();
+      const replies = await run(node, mode, commands);
+      const counts = (await lookups()).map((count, at) => count - (before[at] ?? 0));
+      expected ??= { replies, counts };
+      expect({ replies, counts }, `${mode} on ${node.running.node.self}`).toEqual(expected);
+    }
+  }
+});
+
+it.each(Object.keys(families))("%s commands cause equal keyspace events", async (group) => {
+  const commands = commandsOf(group);
+  let expected: unknown;
+  for (const node of nodes) {
+    using client = open(node);
+    for (const mode of modes) {
+      await client.call("FLUSHDB");
+      using subscriber = open(nodes[0] as RedisNode);
+      await subscriber.call("PSUBSCRIBE", "__keyspace@0__:*");
+      await run(node, mode, commands);
+      await client.call("SET", "last", 1);
+      await eventually(() => expect(subscriber.pushed.at(-1)).toContain("__keyspace@0__:last"));
+      const events = subscriber.pushed.map(String).sort();
+      expected ??= events;
+      expect(events, `${mode} on ${node.running.node.self}`).toEqual(expected);
+    }
+  }
+});
+
+it.each(Object.keys(families))("%s commands invalidate the same tracked keys", async (group) => {
+  const commands = commandsOf(group);
+  let expected: unknown;
+  for (const node of nodes) {
+    using client = open(node);
+    for (const mode of modes) {
+      await client.call("FLUSHDB");
+      using tracker = open(nodes[0] as RedisNode);
+      await tracker.pipeline([
+        ["HELLO", 3],
+        ["CLIENT", "TRACKING", "ON", "BCAST"],
+      ]);
+      await run(node, mode, commands);
+      // It returns once all earlier changes have been delivered.
+      using barrier = open(nodes[0] as RedisNode);
+      await barrier.pipeline([
+        ["HELLO", 3],
+        ["CLIENT", "TRACKING", "ON"],
+      ]);
+      await tracker.call("ECHO", "done");
+      const keys = new Set(tracker.pushed.flatMap((push) => (push as unknown[])[1]));
+      // A stalled machine makes the node invalidate everything.
+      if (keys.has(null)) continue;
+      expected ??= keys;
+      expect(keys, `${mode} on ${node.running.node.self}`).toEqual(expected);
+    }
+  }
+  expect(expected).not.toEqual(new Set());
+});
+
+it.each(Object.keys(families))("%s commands have equal command statistics", async (group) => {
+  const commands = commandsOf(group);
+  let expected: unknown;
+  for (const node of nodes) {
+    using client = open(node);
+    for (const mode of ["alone", "pipelined"] as const) {
+      await client.pipeline([["FLUSHDB"], ["CONFIG", "RESETSTAT"]]);
+      await run(node, mode, commands);
+      const text = String(await client.call("INFO", "commandstats", "errorstats"));
+      const counters = text
+        .replace(/usec\w*=[\d.]+/g, "")
+        .split("\r\n")
+        .sort();
+      expected ??= counters;
+      expect(counters, `${mode} on ${node.running.node.self}`).toEqual(expected);
+    }
+  }
+  expect(String(expected)).toContain("cmdstat_");
+});
+
+it("runs writes in batches while nobody subscribes to keyspace events", async () => {
+  using client = open(nodesOf("quiet")[0]);
+  const steps = vi.spyOn(Data.prototype, "step");
+  await eventually(async () => {
+    steps.mockClear();
+    expect(await client.call("SET", "quiet", 1)).toBe("OK");
+    expect(steps).not.toHaveBeenCalled();
+  });
+});
+
+it("returns pipelined reads of one remote slot whole, whatever their size", async () => {
+  using client = open(nodesOf("{big}")[1]);
+  const elements = Array.from({ length: 2500 }, (_, at) => `${at}`);
+  const value = "v".repeat(400_000);
+  await client.pipeline([
+    ["RPUSH", "{big}list", ...elements],
+    ["SET", "{big}text", value],
+  ]);
+  const reads = [
+    ["LRANGE", "{big}list", 0, -1],
+    ...new Array(4).fill(["GET", "{big}text"]),
+    ["MGET", "{big}none", "elsewhere", "{big}text"],
+  ];
+  const replies = [elements, value, value, value, value, [null, null, value]];
+  expect(await client.pipeline([...reads, ...reads])).toEqual([...replies, ...replies]);
+});
+
+it("publishes only after the connection's earlier writes are acknowledged", async () => {
+  const [primary] = nodesOf("price");
+  using writer = open(primary);
+  using subscriber = open(primary);
+  using observer = open(primary);
+  await subscriber.call("SUBSCRIBE", "changes");
+  const held = vi.spyOn(ShardResponses.prototype, "hold");
+  const settle = vi.spyOn(ShardResponses.prototype, "settle").mockReturnValue();
+  const replies = writer.pipeline([
+    ["DEL", "price"],
+    ["PUBLISH", "changes", "deleted"],
+  ]);
+  await eventually(() => expect(held).toHaveBeenCalled());
+  await observer.call("PUBLISH", "changes", "first");
+  settle.mockRestore();
+  await replies;
+  await eventually(() => expect(subscriber.pushed).toHaveLength(2));
+  expect(subscriber.pushed.map(String)).toEqual([
+    "message,changes,first",
+    "message,changes,deleted",
+  ]);
+});
+
+it("does not let a repeated read see a later write", async () => {
+  using client = open(nodesOf("token")[0]);
+  const held = vi.spyOn(ShardResponses.prototype, "hold");
+  const settle = vi.spyOn(ShardResponses.prototype, "settle").mockReturnValue();
+  vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+  const replies = client.pipeline([
+    ["DEL", "token"],
+    ["GET", "token"],
+    ["SET", "token", "later"],
+  ]);
+  await eventually(() => expect(held).toHaveBeenCalledTimes(2));
+  // As when the shard gets a new epoch.
+  (held.mock.contexts[0] as ShardResponses).demote();
+  settle.mockRestore();
+  expect(await replies).toEqual([expect.stringMatching(/^-INDETERMINATE/), null, "OK"]);
+});
+
+it("invalidates a cached field although the client has read the changed key since", async () => {
+  using reader = open(nodesOf("fields")[0]);
+  using writer = open(nodesOf("fields")[0]);
+  await writer.call("HSET", "fields", "a", 1, "b", 1);
+  await reader.pipeline([
+    ["HELLO", 3],
+    ["CLIENT", "TRACKING", "ON"],
+    ["HGET", "fields", "a"],
+  ]);
+  // The feed pauses after an event, so the second read comes before the next one.
+  await writer.call("SET", "{fields}other", 1);
+  await writer.call("HSET", "fields", "a", 2);
+  await reader.call("HGET", "fields", "b");
+  await eventually(() => expect(reader.pushed).toContainEqual(["invalidate", ["fields"]]));
+});
+
+it("renames across slots, and keeps the source until the destination is replicated", async () => {
+  using client = open(nodes[0] as RedisNode);
+  using observer = open(nodes[1] as RedisNode);
+  await client.pipeline([
+    ["HSET", "from", "a", 1],
+    ["EXPIRE", "from", 1000],
+  ]);
+  await observer.call("SUBSCRIBE", "__keyspace@0__:to");
+  const held = vi.spyOn(ShardResponses.prototype, "hold");
+  const settle = vi.spyOn(ShardResponses.prototype, "settle").mockReturnValue();
+  const steps = vi.spyOn(Data.prototype, "step");
+  const replies = client.pipeline([
+    ["RENAME", "from", "to"],
+    ["EXISTS", "from"],
+    ["HGET", "to", "a"],
+    ["TTL", "to"],
+  ]);
+  await eventually(() => expect(held).toHaveBeenCalled());
+  expect(steps.mock.lastCall?.[2].work).toMatchObject({ event: "rename_to" });
+  settle.mockRestore();
+  expect(await replies).toEqual(["OK", 0, "1", expect.closeTo(1000, -2)]);
+  await eventually(() =>
+    expect(observer.pushed.map(String)).toEqual(["message,__keyspace@0__:to,rename_to"]),
+  );
+  const more = [
+    ["COPY", "to", "from"],
+    ["COPY", "to", "from"],
+    ["RENAMENX", "to", "from"],
+    ["RENAME", "absent", "to"],
+  ];
+  expect(await client.pipeline(more)).toEqual([1, 0, 0, "-ERR no such key"]);
+});
+
+it.each([
+  ["RENAMENX", "LLEN", 1, [], ["1", "2"]],
+  ["RENAME", "LPOP", expect.stringContaining("changed both keys"), ["1", "2"], []],
+])("repeats %s of a changed source only over its own value", async (name, use, ...expected) => {
+  using client = open(nodes[0] as RedisNode);
+  using other = open(nodes[1] as RedisNode);
+  await client.pipeline([
+    ["DEL", "from", "to"],
+    ["RPUSH", "from", 1],
+  ]);
+  const { step } = Data.prototype;
+  const steps = vi.spyOn(Data.prototype, "step").mockImplementation(function (this: Data, ...args) {
+    const { work } = args[2];
+    if (work.kind !== "move-end" || work.event !== "rename_from") return step.apply(this, args);
+    steps.mockRestore();
+    return other
+      .pipeline([
+        [use, "to"],
+        ["RPUSH", "from", 2],
+      ])
+      .then(() => step.apply(this, args));
+  });
+  const reads = ["from", "to"].map((key) => ["LRANGE", key, 0, -1]);
+  expect(await client.pipeline([[name, "from", "to"], ...reads])).toEqual(expected);
+});
+
+it("emits events only for local keys on the cluster port with redis_events=node", async () => {
+  await cache.admin.setCluster({ redis_events: "node" });
+  for (const { running } of nodes)
+    await eventually(() => expect(running.node.state.settings.redisEvents).toBe("node"));
+  const [primary, other] = nodesOf("own");
+  const subscribers = [primary.cluster, other.cluster, other.proxy].map(
+    (port) => new PlainClient(dial(port, "127.0.0.1")),
+  );
+  for (const one of subscribers)
+    await one.pipeline([
+      ["CLUSTER", "SLOTS"],
+      ["SUBSCRIBE", "__keyspace@0__:own"],
+    ]);
+  using client = open(other);
+  await client.call("SET", "own", 1);
+  await eventually(() => expect(subscribers.map(({ pushed }) => pushed.length)).toEqual([1, 0, 1]));
+  for (const one of subscribers) one[Symbol.dispose]();
+});
+
+it("shows local and forwarded commands to MONITOR, without credentials", async () => {
+  for (const node of nodes) {
+    using monitor = open(node);
+    using client = open(node);
+    expect(await monitor.call("MONITOR")).toBe("OK");
+    await client.pipeline([
+      ["SET", "shown", 'a"\r\né'],
+      ["AUTH", "user", "secret"],
+    ]);
+    await eventually(() => expect(monitor.pushed).toHaveLength(2));
+    expect(
+      monitor.pushed.map((line) => String(line).replace(/^[\d.]+ \[0 127[\d.:]+\] /, "")),
+    ).toEqual([String.raw`"SET" "shown" "a\"\r\n\xc3\xa9"`, '"AUTH" "(redacted)" "(redacted)"']);
+  }
+});
+
+it("confirms writes to WAITAOF only where acknowledgements follow a sync", async () => {
+  await cache.admin.createNamespace("synced", {
+    redis_db: "4",
+    durable: "true",
+    eviction: "none",
+    write_concern: "insync",
+  });
+  await cache.admin.setCluster({ journal: "synced" });
+  using client = open(nodes[0] as RedisNode);
+  expect(await client.call("WAITAOF", 1, 0, 0)).toMatch(/^-ERR WAITAOF cannot be used/);
+  await client.call("SELECT", 4);
+  await eventually(async () => expect(await client.call("SET", "job", 1)).toBe("OK"));
+  expect(await client.call("WAITAOF", 1, 1, 0)).toEqual([1, 1]);
+});
+
+it("accepts removals and shorter TTLs with fewer replicas than min_in_sync", async () => {
+  await cache.admin.setCluster({ copies: "3" });
+  const config = { redis_db: "3", min_in_sync: "3" };
+  await cache.admin.waitEffective("few", (await cache.admin.createNamespace("few", config)).index);
+  for (const node of nodes) {
+    using client = open(node);
+    await eventually(() => expect(node.running.node.state.namespaces.has("few")).toBe(true));
+    const key = `on:${node.proxy}`;
+    await client.pipeline([
+      ["SELECT", 3],
+      ["SADD", key, "a", "b"],
+    ]);
+    expect(await client.call("SREM", key, "a")).toBe(1);
+    expect(await client.call("SREM", key, "a")).toBe(0);
+    expect(await client.call("EXPIRE", key, 100)).toBe(1);
+    expect(await client.call("DEL", key)).toMatch(/not enough in-sync replicas/);
+  }
+});

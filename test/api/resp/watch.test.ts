@@ -1,0 +1,73 @@
+// WATCH fails closed: a transaction either checks and writes atomically, or has no effect.
+import { connect as dial } from "node:net";
+import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { Data } from "../../../src/api/resp/data.js";
+import { errorReply } from "../../../src/resp/reply.js";
+import { PlainClient, type Request } from "../../redis/plain-client.js";
+import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
+
+let node: RedisNode;
+beforeAll(async () => {
+  node = await startRedisNode();
+});
+afterEach(() => void vi.restoreAllMocks());
+afterAll(() => node[Symbol.asyncDispose]());
+
+const open = () => new PlainClient(dial(node.proxy, "127.0.0.1"));
+const key = "{a}watched";
+const write = ["SET", key, "new"];
+const other = ["SET", "{a}other", 1];
+const invalidate = ["HOLDFAST.INVALIDATE", "TAG", "t"];
+const keyless = (name: string) => ["EVAL", "return redis.call('SET', ARGV[1], 'new')", 0, name];
+
+it.each<[string, Request[]]>([
+  ["a read of the database before the write", [["DBSIZE"], write]],
+  ["an invalidation after the write", [write, invalidate]],
+  ["another write after a barrier", [write, ["DBSIZE"], other]],
+  ["a script without keys", [keyless(key)]],
+  ["a command and a script without keys", [other, keyless(key)]],
+  ["a script on another slot after the write", [write, ["EVAL", "return 1", 1, "{b}"]]],
+])("commits exactly one of two racing transactions with %s", async (_name, commands) => {
+  using first = open();
+  using second = open();
+  await first.call("SET", key, "old");
+  await Promise.all([first, second].map((client) => client.call("WATCH", key)));
+  const results = await Promise.all([first, second].map((client) => client.transaction(commands)));
+  expect(results.filter((result) => result === null)).toHaveLength(1);
+  expect(results.filter(Array.isArray)).toHaveLength(1);
+  expect(await first.call("GET", key)).toBe("new");
+});
+
+it.each<[string, Request[]]>([
+  ["an invalidation before the write", [invalidate, write]],
+  ["a barrier between two writes", [other, ["DBSIZE"], write]],
+  ["a stored result after a barrier", [other, ["DBSIZE"], ["SORT", "{a}none", "STORE", key]]],
+  ["only a script on another slot", [["EVAL", "return redis.call('SET', KEYS[1], 1)", 1, "{b}"]]],
+  ["a script without keys that leaves the slot", [other, keyless("{b}")]],
+  ["more scripts than one operation holds", new Array(300).fill(keyless(key))],
+])("rejects a transaction with %s, without effect", async (_name, commands) => {
+  using client = open();
+  await client.pipeline([
+    ["DEL", "{a}other", "{b}"],
+    ["SET", key, "old"],
+    ["WATCH", key],
+  ]);
+  expect(await client.transaction(commands)).toMatch(/^-(EXECABORT|CROSSSLOT)/);
+  expect(await client.call("MGET", key, "{a}other", "{b}")).toEqual(["old", null, null]);
+});
+
+it.each<[string, Request[], Request, RegExp]>([
+  ["CLUSTERDOWN no primary", [], write, /^-EXECABORT .*WATCH failed: CLUSTERDOWN/],
+  ["CLUSTERDOWN no primary", [["WATCH", key]], write, /^OK$/],
+  ["CLUSTERDOWN no primary", [["UNWATCH"]], write, /^OK$/],
+  ["MOVED 15495 host:1", [], write, /^-MOVED/],
+  ["MOVED 15495 host:1", [], ["SET", "{b}", 1], /^OK$/],
+])(
+  "after WATCH fails with %s, and %j, EXEC of %j returns %s",
+  async (error, next, command, reply) => {
+    using client = open();
+    vi.spyOn(Data.prototype, "step").mockReturnValueOnce(errorReply(error));
+    await client.pipeline([["WATCH", key], ...next]);
+    expect(String(await client.transaction([command]))).toMatch(reply);
+  },
+);

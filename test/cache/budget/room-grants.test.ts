@@ -1,0 +1,90 @@
+// Reports and grants between primaries and a node, over links of several latencies.
+import { expect, it } from "vitest";
+import { instant } from "../../../src/base/time.js";
+import { RoomAccounts } from "../../../src/driver/memory/room-accounts.js";
+import { RoomGrants } from "../../../src/driver/memory/room-grants.js";
+import { incarnation, type NodeId, nodeId, shardId } from "../../../src/model/ids.js";
+import type { RoomAccount } from "../../../src/model/memory/room.js";
+import type { Shard } from "../../../src/model/shard-map.js";
+
+const capacity = 1_000_000;
+const stepMs = 25;
+const memberOf = (name: string) => ({ node: nodeId(name), incarnation: incarnation(1) });
+const far = memberOf("far");
+
+/** Three primaries with a backup on one node. The first uses all the room that it is granted. */
+function fill(roundTripMs: number): { readonly bytes: number; readonly wasSilent: boolean } {
+  let now = instant(0);
+  const inFlight: { readonly at: number; readonly deliver: () => void }[] = [];
+  const post = (deliver: () => void) => inFlight.push({ at: now + roundTripMs / 2, deliver });
+  const receivers = new Map<NodeId, RoomAccounts>();
+  const grants = new RoomGrants(far, (to, grant) => {
+    post(() => receivers.get(to)?.receive(far.node, grant));
+  });
+  const primaries = ["a", "b", "c"].map((name, at) => {
+    const [self, shard] = [memberOf(name), shardId(at)];
+    const accounts = new RoomAccounts(self, (to, report) => {
+      if (to === far.node) post(() => grants.receive(self.node, report, now));
+    });
+    receivers.set(self.node, accounts);
+    const charged: RoomAccount[] = [];
+    const usage = () => {
+      const bytes = charged[0]?.grown ?? 0;
+      return { bytes, pool: { bytes, hot: 0 }, fixed: { bytes: 0, hot: 0 }, poolPinned: 0 };
+    };
+    const record = { primary: self, backups: [far], joining: [] } as unknown as Shard;
+    const chargeTo = (given: readonly RoomAccount[]) => void charged.push(...given);
+    accounts.configure([{ record, store: { shard, usage, chargeTo } }]);
+    return { self, shard, accounts, usage, account: charged[0] as RoomAccount };
+  });
+  const writer = primaries[0]?.account as RoomAccount;
+  let wasSilent = false;
+  for (; now < 30_000; now = instant(now + stepMs)) {
+    while ((inFlight[0]?.at ?? Number.POSITIVE_INFINITY) <= now) inFlight.shift()?.deliver();
+    if (now > 2000) writer.grown += Math.max(0, Math.min(2000, writer.room));
+    for (const { accounts, account } of primaries) {
+      accounts.tick(now);
+      accounts.settle(now);
+      wasSilent ||= account.isSilent;
+    }
+    const replicas = primaries.map(({ self, shard, usage }) => {
+      const state = { usage: usage(), isComplete: true };
+      return { shard, primary: self.node, ...state, slots: 100, reserved: 0 };
+    });
+    grants.settle({ capacity, bytesHere: writer.grown, replicas }, now);
+  }
+  return { bytes: writer.grown, wasSilent };
+}
+
+it.each([50, 300, 450])(
+  "reassigns idle primaries' memory to a busy one at %i ms round-trip time",
+  (ms) => {
+    const { bytes, wasSilent } = fill(ms);
+    expect(wasSilent).toBe(false);
+    expect(bytes).toBeGreaterThan(0.85 * capacity);
+    expect(bytes).toBeLessThanOrEqual(0.9 * capacity);
+  },
+);
+
+it.each([
+  ["a waiting write that finds no victims", capacity, { wanted: 50_000 }],
+  ["fragmented memory", 0, { shortBy: 50_000 }],
+])("stops exchanging messages about memory that cannot be freed: %s", (_, bytes, problem) => {
+  const [now, shard] = [instant(0), shardId(0)];
+  const usage = { bytes, pool: { bytes, hot: 0 }, fixed: { bytes: 0, hot: 0 }, poolPinned: 0 };
+  const replicas = [{ shard, primary: far.node, usage, isComplete: true, slots: 1, reserved: 0 }];
+  const accounts = new RoomAccounts(far, (_to, report) => grants.receive(far.node, report, now));
+  const grants: RoomGrants = new RoomGrants(far, (_to, grant) => accounts.receive(far.node, grant));
+  const record = { primary: far, backups: [], joining: [] } as unknown as Shard;
+  const charged: RoomAccount[] = [];
+  const chargeTo = (given: readonly RoomAccount[]) => void charged.push(...given);
+  accounts.configure([{ record, store: { shard, usage: () => usage, chargeTo } }]);
+  const account = Object.assign(charged[0] as RoomAccount, problem);
+  for (let turn = 0; turn < 5; turn++) {
+    grants.settle({ capacity, bytesHere: bytes, replicas }, now);
+    account.evicted += account.wanted;
+    accounts.settle(now);
+  }
+  expect(account.debt).toBeGreaterThan(0);
+  expect(grants.isStale).toBe(false);
+});

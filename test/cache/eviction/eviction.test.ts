@@ -1,0 +1,419 @@
+// Eviction: exact LRU, LFU with aging, no-eviction, live policy changes and budget reductions.
+import fc from "fast-check";
+import "../../model/fixed-seed.js";
+import { describe, expect, it } from "vitest";
+import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import { Random } from "../../../src/base/random.js";
+import { epoch, namespaceId, sequence, shardId, shardTime } from "../../../src/model/ids.js";
+import type { EvictionPolicy } from "../../../src/model/namespace-config.js";
+import {
+  configRecord,
+  emptyResult,
+  incrementRequest,
+  invalidateRequest,
+  setRequest,
+} from "../requests.js";
+import { LoneShard } from "../single-shard.js";
+
+function shard(eviction: EvictionPolicy, maxItems: number) {
+  return new LoneShard({ config: { config: { eviction, maxItems } } });
+}
+
+function put(lone: LoneShard, ...keys: string[]) {
+  for (const key of keys) lone.send(setRequest(key, "v"));
+}
+
+/** The keys that were evicted so far, in order. */
+function evicted(lone: LoneShard): string {
+  return lone.records
+    .flatMap(({ record }) => (record.kind === "evict" ? [String.fromCharCode(...record.key)] : []))
+    .join("");
+}
+
+describe("lru", () => {
+  it("evicts the same keys as a reference LRU list", () => {
+    const accesses = fc.array(fc.constantFrom(..."abcdefghij"), { maxLength: 200, size: "max" });
+    fc.assert(
+      fc.property(accesses, fc.integer({ min: 1, max: 6 }), (keys, capacity) => {
+        const lone = shard("lru", capacity);
+        let naive: string[] = [];
+        let gone = "";
+        for (const key of keys) {
+          const hit = lone.read(key) !== undefined;
+          expect(hit).toBe(naive.includes(key));
+          if (!hit) put(lone, key);
+          naive = [...naive.filter((one) => one !== key), key];
+          if (naive.length > capacity) gone += naive.shift();
+          expect(evicted(lone)).toBe(gone);
+        }
+      }),
+      { numRuns: 30 },
+    );
+  });
+
+  it("evicts only as much as the item needs", () => {
+    const lone = new LoneShard({ config: { shareBytes: 400, config: { eviction: "lru" } } });
+    put(lone, "a", "b", "c", "d", "e");
+    expect(lone.stats()).toMatchObject({ items: 5, bytes: 220 });
+    lone.send(setRequest("f", "v".repeat(170)));
+    expect(evicted(lone)).toBe("a");
+    lone.send(setRequest("g", "v".repeat(300)));
+    expect(evicted(lone)).toBe("abcdef");
+    lone.send(setRequest("g", "v".repeat(350)));
+    expect(evicted(lone)).toBe("abcdef");
+    expect(lone.stats()).toMatchObject({ evictedForBytes: 6, evictedForItems: 0 });
+  });
+
+  it("evicts incrementally for one large item", () => {
+    const lone = new LoneShard({ config: { shareBytes: 120_000, config: { eviction: "lru" } } });
+    lone.recordsPerCheck = 50;
+    for (let i = 0; i < 2700; i++) put(lone, `k${i}`);
+    const large = setRequest("large", "v".repeat(100_000));
+    expect(lone.refusal(large)).toMatch(/^OVERLOADED: the write needs many evictions/);
+    let steps = 0;
+    for (let left = lone.store.overflow(900); left.length > 0; left = lone.store.overflow(900)) {
+      expect(left.length).toBeLessThanOrEqual(900);
+      for (const record of left) lone.log(record);
+      steps++;
+    }
+    expect(steps).toBe(3);
+    lone.send(large);
+    expect(lone.read("large")?.value).toHaveLength(100_000);
+    put(lone, "after");
+    expect(lone.read("large")).toBeDefined();
+    expect(lone.store.overflow(900), "the room is not made twice").toEqual([]);
+  });
+
+  it("reuses memory freed for a large item that was never retried", () => {
+    const lone = new LoneShard({ config: { shareBytes: 120_000, config: { eviction: "lru" } } });
+    lone.recordsPerCheck = 50;
+    for (let i = 0; i < 2700; i++) put(lone, `k${i}`);
+    expect(lone.refusal(setRequest("large", "v".repeat(100_000)))).toMatch(/^OVERLOADED/);
+    const tick = () => {
+      for (const record of lone.store.overflow(900)) lone.log(record);
+    };
+    for (let i = 0; i < 4; i++) tick();
+    for (let i = 0; i < 2700; i++) put(lone, `new${i}`);
+    tick();
+    expect(lone.stats()?.bytes).toBeGreaterThan(119_000);
+  });
+
+  it("counts evictions by cause and records the age of live victims", () => {
+    const lone = shard("lru", 2);
+    put(lone, "a", "b");
+    lone.now += 700;
+    put(lone, "c");
+    expect(lone.stats()).toMatchObject({ evictedForItems: 1, evictedAgeMs: 700 });
+    lone.send(setRequest("short", "v", { ttl: 10 }));
+    expect(lone.stats()).toMatchObject({ evictedForItems: 2, evictedAgeMs: 1400 });
+    lone.now += 60_000;
+    put(lone, "d");
+    expect(lone.stats()).toMatchObject({ evictedForItems: 2, evictedDead: 1, evictedAgeMs: 1400 });
+  });
+
+  it("evicts for an increment that grows its item, but never that item", () => {
+    const lone = new LoneShard({ config: { shareBytes: 100 } });
+    lone.send(setRequest("n", "999999999999999"));
+    put(lone, "a");
+    expect(lone.stats()?.bytes).toBe(100);
+    lone.send(incrementRequest("n", { delta: 1 }));
+    expect(lone.read("n")?.value).toBe("1000000000000000");
+    expect(evicted(lone)).toBe("a");
+  });
+
+  it("evicts expired items before live ones", () => {
+    const lone = shard("lru", 3);
+    put(lone, "a", "b");
+    lone.send(setRequest("c", "v", { ttl: 10 }));
+    // It is noticed about a second later.
+    lone.now += 2000;
+    put(lone, "d");
+    expect(evicted(lone)).toBe("c");
+  });
+
+  it("counts an expired victim once and continues in eviction order", () => {
+    const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    lone.send(setRequest("a", "v", { ttl: 10 }));
+    put(lone, "b", "c");
+    lone.now += 10;
+    lone.send(setRequest("d", "v".repeat(30)));
+    expect(evicted(lone)).toBe("ab");
+    expect(lone.stats()?.bytes).toBe(44 + 72);
+  });
+
+  it("never evicts the expired item that is being overwritten", () => {
+    const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    lone.send(setRequest("a", "v", { ttl: 10 }));
+    put(lone, "b", "c");
+    lone.now += 10;
+    lone.send(setRequest("a", "v".repeat(30)));
+    expect(evicted(lone)).toBe("b");
+    expect(lone.stats()?.bytes).toBe(44 + 72);
+  });
+});
+
+describe("lfu", () => {
+  it("evicts the least frequent, the least recent among equals", () => {
+    const lone = shard("lfu", 3);
+    put(lone, "a", "b", "c");
+    for (const key of ["a", "a", "b"]) lone.read(key);
+    put(lone, "d", "e");
+    expect(evicted(lone)).toBe("cd");
+    lone.read("e");
+    put(lone, "f");
+    expect(evicted(lone)).toBe("cdb");
+  });
+
+  it("eventually evicts formerly hot items", () => {
+    const lone = shard("lfu", 4);
+    put(lone, "h");
+    for (let i = 0; i < 40; i++) lone.read("h");
+    for (let i = 0; i < 30; i++) put(lone, "x", "y", "z", "u", "v", "w");
+    expect(lone.present(["h"])).toEqual(["h"]);
+    // Others are used more than once between evictions: the age rises with them.
+    for (let round = 0; round < 200 && lone.present(["h"]).length > 0; round++) {
+      const key = `k${round}`;
+      put(lone, key);
+      for (let i = 0; i < 3; i++)
+        for (let back = 0; back < 3; back++) lone.read(`k${round - back}`);
+    }
+    expect(lone.present(["h"])).toEqual([]);
+  });
+
+  it("ages out many formerly hot items even if new items only evict each other", () => {
+    const lone = shard("lfu", 100);
+    const old = Array.from({ length: 90 }, (_, i) => `old${i}`);
+    put(lone, ...old, ...old, ...old);
+    const fresh = Array.from({ length: 50 }, (_, i) => `new${i}`);
+    for (let round = 0; round < 30; round++) {
+      for (const key of fresh) if (lone.read(key) === undefined) put(lone, key);
+    }
+    expect(lone.present(fresh)).toEqual(fresh);
+  });
+
+  it("caps the frequency counter so that the hottest items can age out", () => {
+    const lone = shard("lfu", 2);
+    put(lone, "h");
+    for (let i = 0; i < 2000; i++) lone.read("h");
+    for (let i = 0; i < 400 && lone.present(["h"]).length > 0; i++) {
+      put(lone, `k${i}`);
+      for (let use = 0; use < 300; use++) lone.read(`k${i}`);
+    }
+    expect(lone.present(["h"])).toEqual([]);
+  });
+});
+
+describe("no eviction", () => {
+  it("rejects writes that do not fit, keeps existing items and allows overwrites", () => {
+    const lone = shard("none", 2);
+    put(lone, "a", "b");
+    expect(lone.refusal(setRequest("c", "v"))).toMatch(/^OUT_OF_MEMORY: namespace n is full/);
+    expect(lone.refusal(incrementRequest("c"))).toContain("OUT_OF_MEMORY");
+    expect(lone.send(setRequest("a", "w")).kind).toBe("apply");
+    expect(lone.present(["a", "b", "c"])).toEqual(["a", "b"]);
+  });
+
+  it("reclaims expired and invalidated items", () => {
+    const lone = shard("none", 2);
+    lone.send(setRequest("a", "v", { ttl: 10 }));
+    lone.send(setRequest("b", "v", { tags: ["t"] }));
+    lone.now += 10;
+    put(lone, "c");
+    expect(evicted(lone)).toBe("a");
+    expect(lone.refusal(setRequest("d", "v"))).toContain("OUT_OF_MEMORY");
+    lone.send(invalidateRequest(["t"]));
+    put(lone, "d");
+    expect(evicted(lone)).toBe("ab");
+  });
+});
+
+describe("a configuration change", () => {
+  it("switches the policy live and keeps items and their order", () => {
+    const lone = shard("lru", 3);
+    put(lone, "a", "b", "c");
+    lone.read("a");
+    let version = 11;
+    for (const eviction of ["lfu", "none", "lfu", "lru", "none", "lru"] as const) {
+      lone.configure({ version: version++, config: { eviction, maxItems: 3 } });
+      expect(lone.present(["a", "b", "c"])).toEqual(["a", "b", "c"]);
+    }
+    put(lone, "d");
+    expect(evicted(lone)).toBe("b");
+    lone.read("c");
+    put(lone, "e");
+    expect(evicted(lone)).toBe("ba");
+  });
+
+  it("that lowers the budget evicts incrementally until the items fit", () => {
+    const lone = shard("lru", 10);
+    put(lone, ..."abcdefghij");
+    expect(lone.store.overflow(100)).toEqual([]);
+    lone.configure({ version: 11, config: { maxItems: 4 } });
+    expect(lone.store.overflow(2)).toHaveLength(2);
+    for (let left = lone.store.overflow(2); left.length > 0; left = lone.store.overflow(2)) {
+      for (const record of left) lone.log(record);
+    }
+    expect(evicted(lone)).toBe("abcdef");
+    lone.configure({ version: 12, config: { maxItems: 4 }, shareBytes: 100 });
+    for (const record of lone.store.overflow(100)) lone.log(record);
+    expect(lone.stats()).toMatchObject({ items: 2, bytes: 88, evictedByShrinking: 8 });
+  });
+
+  it("that lowers the item limit is enforced by the next set", () => {
+    const lone = shard("lru", 10);
+    put(lone, ..."abcdefghij");
+    lone.configure({ version: 11, config: { maxItems: 3 } });
+    put(lone, "z");
+    expect(lone.present([..."abcdefghijz"])).toEqual(["i", "j", "z"]);
+  });
+
+  it("to no eviction keeps items above the budget", () => {
+    const lone = shard("none", 10);
+    put(lone, "a", "b");
+    lone.configure({ version: 11, config: { eviction: "none", maxItems: 1 } });
+    expect(lone.store.overflow(100)).toEqual([]);
+    expect(lone.refusal(setRequest("a", "w".repeat(50)))).toContain("OUT_OF_MEMORY");
+    expect(lone.refusal(setRequest("a", "w")), "which takes no more than before").toBe("apply");
+    lone.store.sweep(sequence(lone.last), 100);
+    expect(lone.present(["a", "b"])).toEqual(["a", "b"]);
+  });
+});
+
+describe("a replica filled by a catch-up scan", () => {
+  const itemsAt = (store: LoneShard["store"], hashes: readonly number[]) => {
+    const { items, taken } = store.pick(hashes, 1e9);
+    expect(taken).toBe(hashes.length);
+    return items;
+  };
+  const copyInto = (from: LoneShard, eviction: EvictionPolicy, hottest = 1000) => {
+    const copy = shard(eviction, 100);
+    copy.store.importTables(from.store.exportTables());
+    copy.last = from.last;
+    copy.now = from.now;
+    copy.store.seed(itemsAt(from.store, from.store.hottest(hottest)));
+    copy.store.seed(from.store.walk(0, 1e9).items);
+    copy.store.checkInvariants();
+    return copy;
+  };
+
+  it("evicts by the source's access order, then its own", () => {
+    const original = shard("lru", 10);
+    put(original, ..."cabdjgfhie");
+    original.read("b");
+    const copy = copyInto(original, "lru");
+    expect(copy.read("a")?.value).toBe("v");
+    put(copy, ..."klmnopqrst".repeat(10));
+    expect(evicted(copy).slice(0, 10)).toBe("cdjgfhieba");
+  });
+
+  it("first evicts items that were not in the hot set", () => {
+    const original = shard("lru", 10);
+    put(original, ..."cabdjgfhie");
+    const copy = copyInto(original, "lru", 4);
+    copy.configure({ version: 11, config: { eviction: "lru", maxItems: 4 } });
+    for (const record of copy.store.overflow(100)) copy.log(record);
+    expect(copy.present([..."cabdjgfhie"])).toEqual([..."fhie"]);
+  });
+
+  it.each(["adaptive", "lru", "tinylfu", "s3fifo", "lfu"] as const)(
+    "receives the hottest of many items first (%s)",
+    (eviction) => {
+      const original = shard(eviction, 50_000);
+      for (let i = 0; i < 20_000; i++) {
+        const evaluation = original.evaluate(setRequest(`k${i}`, "v"));
+        if (evaluation.kind !== "apply") throw new Error("there is room");
+        for (const record of evaluation.records) {
+          original.store.apply(sequence(++original.last), record, shardTime(original.now));
+        }
+      }
+      const used = Array.from({ length: 500 }, (_, i) => `k${i * 37}`);
+      for (let round = 0; round < 5; round++) for (const key of used) original.read(key);
+      const first = [...itemsAt(original.store, original.store.hottest(500))];
+      expect(first.map(({ key }) => fromUtf8(key)).sort()).toEqual(used.sort());
+    },
+  );
+
+  it("ranks a few refetched items as recently used", () => {
+    const lone = shard("lru", 6);
+    put(lone, ..."abcdef");
+    const name = { namespace: namespaceId(7), key: utf8("a") };
+    const item = lone.store.copyOf(name);
+    if (item === undefined) throw new Error("a is there");
+    lone.store.remove(name);
+    lone.store.remove(name);
+    lone.store.install({ ...item, version: sequence(lone.last) });
+    put(lone, "g");
+    expect(evicted(lone)).toBe("b");
+  });
+
+  it("accepts deletes and overwrites of items that are not ranked yet", () => {
+    const original = shard("lru", 300);
+    const keys = Array.from({ length: 200 }, (_, i) => `k${i}`);
+    put(original, ...keys);
+    const copy = copyInto(original, "lru");
+    for (const key of keys.slice(0, 150)) {
+      copy.store.remove({ namespace: namespaceId(7), key: utf8(key) });
+    }
+    put(copy, "k170");
+    copy.store.checkInvariants();
+    copy.configure({ version: 11, config: { eviction: "lfu", maxItems: 300 } });
+    expect(copy.stats()?.items).toBe(50);
+  });
+});
+
+describe("a node's counters", () => {
+  it("survive the removal of a replica", () => {
+    const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    put(lone, "a", "b", "c", "d");
+    lone.read("d");
+    const past = () => lone.engine.retiredCounters().flatMap(({ stats }) => stats);
+    expect(past()).toEqual([]);
+    lone.engine.drop(lone.store.shard);
+    expect(past()).toMatchObject([{ name: "n", items: 0, evictedForBytes: 1, hits: 1 }]);
+  });
+
+  it("are dropped with their namespace, whichever shard applies the deletion", () => {
+    const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    const other = lone.engine.open(shardId(1));
+    other.apply(sequence(1), { kind: "epoch", epoch: epoch(1) }, shardTime(0));
+    other.apply(sequence(2), configRecord(), shardTime(0));
+    other.read(namespaceId(7), utf8("missing"), shardTime(0), emptyResult());
+    lone.engine.drop(other.shard);
+    expect(lone.engine.retiredCounters()).toHaveLength(1);
+    lone.log({ kind: "drop", namespace: namespaceId(7), version: 2 });
+    expect(lone.engine.retiredCounters()).toEqual([]);
+  });
+
+  it("exclude evictions that the primary counts for all replicas", () => {
+    const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    lone.store.countFor(false);
+    put(lone, "a", "b", "c", "d");
+    lone.read("d");
+    expect(lone.stats()).toMatchObject({ items: 3, evictedForBytes: 0, hits: 1 });
+  });
+});
+
+it("evicts the chosen victims even if allocation relocates items", () => {
+  const bytesMax = 65_536;
+  const config = { shareBytes: 0.9 * bytesMax, config: { eviction: "lru" } } as const;
+  const lone = new LoneShard({ memory: { bytesMax, pageBytes: 1024 }, config });
+  const random = new Random(4);
+  const held = new Set<string>();
+  const set = (key: string, size: number) => {
+    const evaluation = lone.evaluate(setRequest(key, "v".repeat(size)));
+    if (evaluation.kind !== "apply") return;
+    for (const record of evaluation.records) {
+      if (record.kind === "evict") expect(held.delete(fromUtf8(record.key))).toBe(true);
+      lone.log(record);
+    }
+    held.add(key);
+  };
+  for (let i = 0; i < 400; i++) set(`k${i}`, random.between(1, 60));
+  // Holes between small items, which are too small for the larger ones that follow.
+  for (const key of [...held].filter(() => random.chance(0.6))) {
+    lone.log({ kind: "delete", namespace: namespaceId(7), key: utf8(key) });
+    held.delete(key);
+  }
+  for (let i = 0; i < 400; i++) set(`larger${i}`.padEnd(60, "x"), random.between(200, 900));
+  expect(held.size).toBeGreaterThan(20);
+});

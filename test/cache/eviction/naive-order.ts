@@ -1,0 +1,142 @@
+// The reference model of eviction orders: arrays of scored keys, sorted on demand.
+import type { EvictionPolicy } from "../../../src/model/namespace-config.js";
+
+/** `uses` are those since it came; `priority` is what `lfu` sorts by. */
+type Row = { readonly key: string; used: number; uses: number; priority: number };
+
+/** Uses that `lru` counts, and how far `lfu` lets a priority rise above the age. */
+const usesMax = 3;
+const aboveMax = 126;
+/** Keys that go over to a new policy with every change. */
+const movedAtOnce = 8;
+
+/** One policy's ranking: `lru`, `lfu` with aging, or `none` (as lru, for dead items). */
+class Ranking {
+  readonly #isLfu: boolean;
+  #rows: Row[] = [];
+  #newest = 0;
+  #oldest = 0;
+  #age = 0;
+
+  constructor(policy: EvictionPolicy) {
+    this.#isLfu = policy === "lfu";
+  }
+
+  /** The keys, first to leave first. */
+  keys(): string[] {
+    const byUse = (a: Row, b: Row) => a.used - b.used;
+    const byPriority = (a: Row, b: Row) => a.priority - b.priority || byUse(a, b);
+    return [...this.#rows].sort(this.#isLfu ? byPriority : byUse).map(({ key }) => key);
+  }
+
+  has(key: string): boolean {
+    return this.#find(key) !== undefined;
+  }
+
+  /** How often a key was used, as a new policy sees it. */
+  frequency(key: string): number {
+    const { uses = 0, priority = 0 } = this.#find(key) ?? {};
+    return this.#isLfu ? Math.min(15, priority - this.#age + 1) : uses;
+  }
+
+  add(key: string, frequency = 0): void {
+    this.#put(key, ++this.#newest, { uses: 0, frequency });
+  }
+
+  /** Behind all others, as far as the policy goes by time. */
+  addColdest(key: string, frequency: number): void {
+    this.#put(key, --this.#oldest, { uses: Math.min(1, frequency), frequency });
+  }
+
+  hit(key: string): void {
+    const row = this.#find(key);
+    if (row === undefined) return;
+    row.used = ++this.#newest;
+    row.uses = Math.min(usesMax, row.uses + 1);
+    // One more than before, not than ever: what was hot long ago has cooled down.
+    row.priority = Math.min(row.priority + 1, this.#age + aboveMax);
+  }
+
+  remove(key: string, evicted: boolean): void {
+    const row = this.#find(key);
+    this.#rows = this.#rows.filter((one) => one !== row);
+    if (row === undefined || !evicted) return;
+    // The age follows the victim, but never passes an item that stays.
+    this.#age = Math.min(row.priority, ...this.#rows.map((one) => one.priority));
+  }
+
+  #find(key: string): Row | undefined {
+    return this.#rows.find((one) => one.key === key);
+  }
+
+  #put(key: string, used: number, from: { uses: number; frequency: number }): void {
+    const priority = this.#age + Math.max(1, from.frequency) - 1;
+    this.#rows.push({ key, used, uses: from.uses, priority });
+  }
+}
+
+/** Which key leaves first, also while a namespace goes over to another policy. */
+export class NaiveOrder {
+  #policy: EvictionPolicy;
+  #reached: EvictionPolicy;
+  #ranking: Ranking;
+  /** That of the policy before: what is left of it is colder than all that went over. */
+  #before: Ranking | undefined;
+
+  constructor(policy: EvictionPolicy) {
+    this.#policy = policy;
+    this.#reached = policy;
+    this.#ranking = new Ranking(policy);
+  }
+
+  insert(key: string): void {
+    this.#ranking.add(key);
+    this.#goOver();
+  }
+
+  hit(key: string): void {
+    if (this.#before?.has(key)) {
+      const frequency = this.#before.frequency(key);
+      this.#before.remove(key, false);
+      this.#ranking.add(key, frequency);
+    }
+    this.#ranking.hit(key);
+    this.#goOver();
+  }
+
+  remove(key: string, evicted: boolean): void {
+    const ranking = this.#before?.has(key) ? this.#before : this.#ranking;
+    ranking.remove(key, evicted);
+    this.#goOver();
+  }
+
+  /** The keys, first to leave first. */
+  keys(): string[] {
+    return [...(this.#before?.keys() ?? []), ...this.#ranking.keys()];
+  }
+
+  switchTo(policy: EvictionPolicy): void {
+    this.#policy = policy;
+    if (this.#before === undefined) this.#begin();
+  }
+
+  #begin(): void {
+    if (this.#policy === this.#reached) return;
+    this.#reached = this.#policy;
+    if (this.#ranking.keys().length > 0) this.#before = this.#ranking;
+    this.#ranking = new Ranking(this.#policy);
+  }
+
+  #goOver(): void {
+    const before = this.#before;
+    if (before === undefined) return;
+    for (const key of before.keys().toReversed().slice(0, movedAtOnce)) {
+      const frequency = before.frequency(key);
+      before.remove(key, false);
+      this.#ranking.addColdest(key, frequency);
+    }
+    if (before.keys().length > 0) return;
+    this.#before = undefined;
+    this.#begin();
+  }
+}

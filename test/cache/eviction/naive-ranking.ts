@@ -1,0 +1,49 @@
+// The reference model of exact eviction orders: scored rows, sorted on demand.
+
+type Row = { key: number; used: number; priority: number };
+
+/** Which key leaves first: by last use, or by priority above an age that follows the victims. */
+export class NaiveRanking {
+  readonly #byPriority: boolean;
+  #rows: Row[] = [];
+  #clock = 0;
+  #age = 0;
+  /** Evictions since the age last rose: after many, newcomers begin above it. */
+  #left = 0;
+
+  constructor(byPriority: boolean) {
+    this.#byPriority = byPriority;
+  }
+
+  request(key: number): void {
+    const row = this.#rows.find((one) => one.key === key);
+    if (row === undefined) {
+      this.#rows.push({ key, used: ++this.#clock, priority: this.#age + this.#lift });
+    } else {
+      row.used = ++this.#clock;
+      row.priority = Math.min(row.priority + 1, this.#age + 126);
+    }
+  }
+
+  remove(key: number, evicted: boolean): void {
+    const row = this.#rows.find((one) => one.key === key);
+    if (row === undefined) return;
+    this.#rows = this.#rows.filter((one) => one !== row);
+    if (!evicted) return;
+    // The age follows the victim, but never passes an item that stays.
+    const age = Math.min(row.priority, ...this.#rows.map((one) => one.priority));
+    this.#left = age === this.#age ? this.#left + 1 : 0;
+    this.#age = age;
+  }
+
+  get #lift(): number {
+    return this.#left > Math.max(64, this.#rows.length) ? 1 : 0;
+  }
+
+  /** The keys, first to leave first. */
+  keys(): number[] {
+    const byUse = (a: Row, b: Row) => a.used - b.used;
+    const byPriority = (a: Row, b: Row) => a.priority - b.priority || byUse(a, b);
+    return [...this.#rows].sort(this.#byPriority ? byPriority : byUse).map((row) => row.key);
+  }
+}

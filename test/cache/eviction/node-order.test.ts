@@ -1,0 +1,267 @@
+// One eviction order for all primary shards of a node, while shards are added, removed and split.
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { Random } from "../../../src/base/random.js";
+import { DirtyItems } from "../../../src/cache/dirty-items.js";
+import { NodeOrder } from "../../../src/cache/eviction/node-order.js";
+import { ShardOrder } from "../../../src/cache/eviction/shard-order.js";
+import { epoch, shardId } from "../../../src/model/ids.js";
+import { ItemArrays } from "../../support/traces/order-cache.js";
+import { World } from "../budget/budget-world.js";
+
+const mib = 1024 * 1024;
+const policies = ["adaptive", "lru", "lfu", "tinylfu", "s3fifo"] as const;
+const keys = (prefix: string, count: number, from = 0) =>
+  Array.from({ length: count }, (_, i) => `${prefix}${from + i}`);
+
+/** Reads a key, and writes it after a miss. */
+function request(world: World, at: number, key: string): boolean {
+  const isHit = world.has(at, key);
+  if (!isHit) expect(world.set(at, key, 10)).toBe("apply");
+  return isHit;
+}
+
+describe("the node-wide eviction order", () => {
+  it("is exactly LRU over all shards", () => {
+    const world = new World(16, { maxItems: 48, eviction: "lru" });
+    const random = new Random(1);
+    const recent = new Set<string>();
+    for (let i = 0; i < 5000; i++) {
+      const number = random.between(0, 99);
+      const key = `k${number}`;
+      expect(request(world, number, key)).toBe(recent.delete(key));
+      recent.add(key);
+      if (recent.size > 48) recent.delete([...recent][0] as string);
+    }
+  });
+
+  it.each(policies)("lets a busy shard evict other shards' unused items, under %s", (eviction) => {
+    const world = new World(16, { maxItems: 1600, eviction });
+    for (const [at, key] of keys("old", 1600).entries()) world.set(at, key, 10);
+    // Three times the shard's part, as when all keys of a customer have one hash tag.
+    const random = new Random(2);
+    const run = () => keys("", 6000).filter(() => request(world, 0, `k${random.between(1, 300)}`));
+    run();
+    expect(run().length).toBeGreaterThan(0.98 * 6000);
+    expect(world.held().items).toBe(1600);
+  });
+
+  it("stores an item larger than the node's share and keeps its shard's few others", () => {
+    const world = new World(20, { maxBytes: 12 * mib }, 1 / 3);
+    for (const key of keys("k", 100)) world.set(5, key, 4000);
+    expect(world.set(5, "large", 8 * mib)).toBe("apply");
+    expect(world.held().items).toBe(101);
+  });
+
+  it.each(["released", "backup"] as const)("evicts nothing from a %s replica", (role) => {
+    const world = new World(4, { maxItems: 40, eviction: "lru" });
+    for (const [at, key] of keys("k", 40).entries()) world.set(at, key, 10);
+    world.become(0, role);
+    for (const key of keys("new", 100)) expect(world.set(1, key, 10)).toBe("apply");
+    expect([world.held(0).items, world.held().items]).toEqual([10, 40]);
+  });
+
+  it.each(["released", "backup"] as const)("lets no write wait for a cold %s replica", (role) => {
+    const world = new World(2, { maxItems: 20_000, eviction: "lru" });
+    for (const at of [0, 1]) for (const key of keys(`${at}:`, 10_000)) world.set(at, key, 10);
+    world.become(0, role);
+    for (const key of keys("new", 200)) {
+      expect(world.set(1, key, 10)).toBe("apply");
+      expect(world.stores[1]?.stats()[0]?.items).toBeLessThanOrEqual(10_000 + 20_000 / 32);
+    }
+    expect([world.waits, world.evicted]).toEqual([0, keys("1:", 200)]);
+  });
+
+  it.each(policies)("skips dirty items once, not on every write, under %s", (eviction) => {
+    const world = new World(4, { maxItems: 12_000, eviction });
+    world.become(0, "backup");
+    for (const [at, key] of keys("dirty", 4000).entries()) world.dirty(at, key);
+    for (const [at, key] of keys("k", 8000).entries()) world.copy(at, key, 10);
+    world.become(0, "primary");
+    const looks = vi.spyOn(DirtyItems.prototype, "has");
+    onTestFinished(() => looks.mockRestore());
+    const costs = keys("new", 2000).map((key, at) => {
+      looks.mockClear();
+      expect(world.set(at, key, 10)).toBe("apply");
+      return looks.mock.calls.length;
+    });
+    expect(Math.max(...costs)).toBeLessThan(1000);
+    expect(costs.reduce((sum, cost) => sum + cost)).toBeLessThan(25_000);
+    expect(world.evicted.filter((key) => key.startsWith("dirty"))).toEqual([]);
+    expect(world.held().items).toBe(12_000);
+  });
+
+  it("skips dirty items across two policy changes", () => {
+    for (let dirty = 20; dirty <= 200; dirty += 20) {
+      const world = new World(1, { maxItems: 1000, eviction: "lru" });
+      for (const key of keys("dirty", dirty)) world.dirty(0, key);
+      for (const key of keys("k", 1000 - dirty)) world.set(0, key, 10);
+      for (const eviction of ["lfu", "s3fifo"] as const) {
+        for (const store of world.stores) world.configure(store, { maxItems: 1000, eviction });
+      }
+      for (const key of keys("new", 150)) world.set(0, key, 10);
+      expect(world.held().items).toBe(1000);
+    }
+  });
+
+  it("shrinks although thousands of the coldest items are dirty, and again once they are clean", () => {
+    const world = new World(2, { maxItems: 20_000, eviction: "lru" });
+    for (const [at, key] of keys("dirty", 8000).entries()) world.dirty(at, key);
+    for (const [at, key] of keys("k", 8000).entries()) world.set(at, key, 10);
+    for (const store of world.stores) world.configure(store, { maxItems: 1000, eviction: "lru" });
+    for (let turn = 0; turn < 30; turn++) world.settle();
+    expect([world.held().items, world.engine.isCrowded]).toEqual([8000, false]);
+    world.clean();
+    world.settle();
+    expect(world.held().items).toBe(1000);
+  });
+
+  it.each(["lru", "adaptive"] as const)(
+    "spares hot items for a large one, under %s",
+    (eviction) => {
+      const world = new World(4, { maxBytes: 1_000_000, eviction });
+      for (let at = 0; at < 4; at++) world.become(at, "backup");
+      for (const [at, key] of keys("k", 20_000).entries()) world.copy(at, key, 10);
+      for (let at = 0; at < 4; at++) world.become(at, "primary");
+      world.settle();
+      const hot = [...keys("k", 200, 19_000).entries()];
+      const held = () => hot.filter(([at, key]) => world.has(at, key)).length;
+      const before = [held(), held(), held()];
+      expect(world.set(1, "large", 80_000)).toBe("apply");
+      expect([...before, held()]).toEqual([200, 200, 200, 200]);
+    },
+  );
+
+  it("interleaves a promoted replica's items with the others, coldest first", () => {
+    const world = new World(4, { maxItems: 400, eviction: "lru" });
+    world.become(3, "backup");
+    for (const key of keys("copied", 100)) world.copy(3, key, 10);
+    for (const [at, key] of keys("k", 300).entries()) world.set(at % 3, key, 10);
+    world.become(3, "primary");
+    expect(world.has(3, "copied0")).toBe(true);
+    for (const [at, key] of keys("new", 200).entries()) world.set(at, key, 10);
+    const copied = world.evicted.filter((key) => key.startsWith("copied"));
+    expect(copied.length).toBeGreaterThanOrEqual(49);
+    expect(copied.length).toBeLessThanOrEqual(51);
+    expect(copied).toEqual(keys("copied", copied.length, 1));
+  });
+
+  it("evicts no new item right after a promotion", () => {
+    const world = new World(8, { maxItems: 400, eviction: "lru" });
+    for (let at = 0; at < 8; at++) world.become(at, "backup");
+    for (const [at, key] of keys("copied", 400).entries()) world.copy(at, key, 10);
+    for (let at = 0; at < 8; at++) world.become(at, "primary");
+    for (const [at, key] of keys("new", 390).entries()) world.set(at, key, 10);
+    expect(world.evicted.filter((key) => key.startsWith("new"))).toEqual([]);
+    expect(world.held().items).toBe(400);
+  });
+
+  it.each([1, 17, 43])("does the same when %i bytes of the budget stay unused", (unused) => {
+    const probe = new World(1, {});
+    probe.set(0, "k1000", 10);
+    const world = new World(1, { maxBytes: 400 * probe.held().bytes + unused, eviction: "lru" });
+    world.become(0, "backup");
+    for (const key of keys("c", 400, 1000)) world.copy(0, key, 10);
+    world.become(0, "primary");
+    for (const key of keys("n", 390, 1000)) world.set(0, key, 10);
+    expect(world.evicted).toEqual(keys("c", 390, 1000));
+  });
+
+  it("evicts nothing while one shard has nearly all of the budget", () => {
+    const world = new World(64, { maxBytes: 128 * mib, eviction: "lru" });
+    for (const [at, key] of keys("other", 6300).entries()) world.set(1 + (at % 63), key, 10);
+    for (const key of keys("k", 2000)) expect(world.set(0, key, 60_000)).toBe("apply");
+    expect(world.evicted).toEqual([]);
+  });
+
+  it("frees a promoted replica's eviction tables with its last item", () => {
+    const shared = new Set<number>();
+    const items = Object.assign(new ItemArrays(5000, undefined), {
+      owner: () => 1,
+      isShared: (item: number) => shared.has(item),
+      setShared: (item: number, is: boolean) => void (is ? shared.add(item) : shared.delete(item)),
+    });
+    const order = new ShardOrder(items, "adaptive");
+    order.attach(new NodeOrder(items), 1);
+    for (let item = 1; item <= 5000; item++) order.seed(item, 1);
+    expect(order.tableBytes).toBeGreaterThan(10_000);
+    order.setRole(true, true);
+    for (let item = 1; item <= 5000; item++) order.hit(item);
+    expect([order.shared, order.tableBytes]).toEqual([5000, 0]);
+  });
+
+  it("does not evict a shard's hot items just because it is the largest", () => {
+    const world = new World(16, { maxBytes: 64 * mib, eviction: "lru" });
+    for (const key of keys("k", 700)) world.set(0, key, 60_000);
+    const hot = keys("k", 400, 300);
+    for (let round = 0; round < 15; round++) {
+      expect(hot.filter((key) => !world.has(0, key))).toEqual([]);
+      for (const [at, key] of keys(`${round}:`, 100).entries())
+        world.set(1 + (at % 15), key, 60_000);
+    }
+    // Unused, it gives way like any other.
+    for (const [at, key] of keys("late", 2500).entries()) world.set(1 + (at % 15), key, 60_000);
+    expect(world.held(0).items).toBe(0);
+  });
+
+  it.each([0, 1, 100])("keeps every item's rank after %i steps of a split", (steps) => {
+    const world = new World(2, { maxItems: 3000, eviction: "lru" });
+    const [cold, warm] = [keys("cold", 1200), keys("warm", 1800)];
+    for (const key of cold) world.set(1, key, 10);
+    for (const key of warm) world.set(0, key, 10);
+    const at = world.split(0);
+    for (let step = 0; step < steps; step++) world.engine.tidy();
+    for (const key of keys("new", 2000)) world.set(at(key), key, 10);
+    // The halves' parts of the items that wait are rounded down.
+    expect(world.evicted.length).toBeGreaterThanOrEqual(1999);
+    expect(world.evicted).toEqual([...cold, ...warm].slice(0, world.evicted.length));
+  });
+
+  it.each([1, 2, 3, 4, 5, 6])("stays consistent and within budget, with seed %i", (seed) => {
+    const random = new Random(seed);
+    const count = 6;
+    const config = () => ({
+      maxBytes: random.between(30, 300) * 1000,
+      maxItems: random.pick([0, 300]),
+      eviction: random.pick(policies),
+    });
+    let present = config();
+    const world = new World(count, present);
+    const changes: ((at: number) => void)[] = [
+      (at) => world.become(at, random.pick(["primary", "primary", "backup", "released"] as const)),
+      () => world.engine.tidy(),
+      () => {
+        present = config();
+        for (const store of world.stores) {
+          // A released replica logs nothing.
+          if (!world.leads(store.shard)) world.become(store.shard, "backup");
+          world.configure(store, present);
+        }
+      },
+      (at) => {
+        world.engine.drop(shardId(at));
+        const store = world.engine.open(shardId(at));
+        world.stores[at] = store;
+        world.become(at, "backup");
+        world.log(store, { kind: "epoch", epoch: epoch(1) });
+        world.configure(store, present);
+      },
+    ];
+    for (let step = 0; step < 20_000; step++) {
+      const at = random.between(0, count - 1);
+      const [key, bytes] = [`${at}:${random.between(0, 200)}`, random.pick([5, 50, 700, 3000])];
+      if (random.between(0, 40) === 0) random.pick(changes)(at);
+      else if (world.roles[at] === "released") continue;
+      else if (!world.leads(at)) world.copy(at, key, bytes);
+      else if (random.between(0, 2) === 0) world.has(at, key);
+      else expect(world.set(at, key, bytes)).toBe("apply");
+      if (step % 200 !== 0) continue;
+      world.settle();
+      world.held();
+      const led = world.stores.filter(({ shard }) => world.leads(shard));
+      // A released replica still leaves the others what it lacks of its share.
+      const lenders = world.stores.filter(({ shard }) => world.roles[shard] !== "backup").length;
+      const held = led.reduce((sum, { shard }) => sum + world.held(shard).bytes, 0);
+      expect(held).toBeLessThanOrEqual((present.maxBytes * lenders * (1 + 1 / 32)) / count);
+    }
+  });
+});

@@ -1,0 +1,216 @@
+// Splitting a store: at every step the halves together equal the original, stay within budget, and
+// retain invalidations and deduplication state.
+import fc from "fast-check";
+import "../model/fixed-seed.js";
+import { describe, expect, it } from "vitest";
+import { fromUtf8, toHex, utf8 } from "../../src/base/bytes.js";
+import type { DataRecord } from "../../src/model/data-record.js";
+import { namespaceId, sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
+import type { Evaluation, MutationRequest, ShardStore } from "../../src/model/shard-store.js";
+import { walkEnd } from "../../src/model/shard-store.js";
+import { slotOfText } from "../../src/model/slot.js";
+import {
+  type ConfigOptions,
+  configRecord,
+  deleteRequest,
+  identityOf,
+  incrementRequest,
+  invalidateRequest,
+  setRequest,
+  touchRequest,
+} from "./requests.js";
+import { LoneShard } from "./single-shard.js";
+
+const middle = 8192;
+const lower = { lo: slot(0), hi: slot(middle - 1) };
+const upper = { lo: slot(middle), hi: slot(16_383) };
+
+/** A shard, and after `fork` the two that it became; one line of sequences serves both. */
+class Halves {
+  readonly lone: LoneShard;
+  #upper: ShardStore | undefined;
+
+  constructor(config: ConfigOptions = {}) {
+    this.lone = new LoneShard({ config });
+  }
+
+  fork(): this {
+    const parts = [{ shard: shardId(1), slots: upper }];
+    this.#upper = this.lone.engine.fork(shardId(0), lower, parts)[0];
+    return this;
+  }
+
+  of(key: string): ShardStore {
+    const isUpper = this.#upper !== undefined && slotOfText(key) >= middle;
+    return isUpper ? (this.#upper as ShardStore) : this.lone.store;
+  }
+
+  get stores(): ShardStore[] {
+    return this.#upper === undefined ? [this.lone.store] : [this.lone.store, this.#upper];
+  }
+
+  /** Logs into the half of the key, or into both. */
+  log(record: DataRecord): void {
+    this.lone.last++;
+    const stores = "key" in record ? [this.of(new TextDecoder().decode(record.key))] : this.stores;
+    for (const store of stores) {
+      store.apply(sequence(this.lone.last), record, shardTime(this.lone.now));
+    }
+  }
+
+  send(request: MutationRequest): Evaluation {
+    const context = { now: shardTime(this.lone.now), last: sequence(this.lone.last) };
+    const key = "key" in request ? new TextDecoder().decode(request.key) : "";
+    const evaluation = this.of(key).evaluate(request, context);
+    if (evaluation.kind === "apply") for (const record of evaluation.records) this.log(record);
+    return evaluation;
+  }
+
+  /** The item under a key as another replica would get it, but for how often it was asked for. */
+  item(key: string) {
+    const item = this.of(key).copyOf({ namespace: namespaceId(7), key: utf8(key) });
+    return item && { ...item, frequency: 0 };
+  }
+
+  /** Σ items and footprints, as accounted. */
+  held(): { items: number; bytes: number } {
+    const all = this.stores.flatMap((store) => store.stats());
+    const sum = (of: "items" | "bytes") => all.reduce((total, one) => total + one[of], 0);
+    return { items: sum("items"), bytes: sum("bytes") };
+  }
+}
+
+const keys = Array.from({ length: 24 }, (_, at) => `key-${at}`);
+const anyStep = fc.record({
+  op: fc.constantFrom("set", "set", "delete", "touch", "increment", "tag", "time", "tidy", "walk"),
+  key: fc.constantFrom(...keys),
+  size: fc.nat(80),
+});
+
+describe("a store that is split", () => {
+  it("matches an unsplit store at every step", () => {
+    fc.assert(
+      fc.property(fc.array(anyStep, { minLength: 20, maxLength: 120 }), fc.nat(60), (steps, at) => {
+        const [whole, halves] = [new Halves(), new Halves()];
+        for (const key of keys) for (const one of [whole, halves]) one.send(setRequest(key, "old"));
+        for (const [index, { op, key, size }] of steps.entries()) {
+          if (index === Math.min(at, steps.length - 1)) halves.fork();
+          if (op === "tidy") halves.lone.engine.tidy();
+          if (op === "walk") for (const store of halves.stores) store.walk(size * 2 ** 25, 200);
+          for (const one of [whole, halves]) one.lone.now += 7;
+          const more = { ttl: size % 3 === 0 ? 50 : ("none" as const), tags: ["red"] };
+          const requests: Record<string, MutationRequest> = {
+            set: setRequest(key, "x".repeat(size), {
+              ...more,
+              identity: identityOf("c", index + 1),
+            }),
+            delete: deleteRequest(key),
+            touch: touchRequest(key, { ttl: 40 }),
+            increment: incrementRequest(key, { delta: size }),
+            tag: invalidateRequest(["red"]),
+          };
+          const request = requests[op];
+          if (request !== undefined) {
+            const { existed: _, ...answer } = { existed: false, ...halves.send(request) };
+            expect(whole.send(request)).toMatchObject(answer);
+          }
+          if (op === "time") {
+            for (const one of [whole, halves])
+              one.log({ kind: "time", now: shardTime(one.lone.now) });
+          }
+          expect(halves.item(key)).toEqual(whole.item(key));
+        }
+        for (const store of halves.stores) store.checkInvariants();
+        const items = (one: Halves) =>
+          one.stores
+            .flatMap((store) => [...store.walk(0, Number.MAX_SAFE_INTEGER).items])
+            .map(({ key, version, expiresAt }) => `${key} ${version} ${expiresAt}`)
+            .sort();
+        expect(items(halves)).toEqual(items(whole));
+      }),
+      { numRuns: 60, interruptAfterTimeLimit: 20_000 },
+    );
+  });
+
+  it("keeps deduplication and invalidation state in both halves", () => {
+    const halves = new Halves();
+    const request = (key: string) => setRequest(key, "v", { identity: identityOf("c", 1) });
+    const one = keys.find((key) => slotOfText(key) < middle) ?? "";
+    const other = keys.find((key) => slotOfText(key) >= middle) ?? "";
+    halves.send(request(other));
+    const began = halves.lone.last;
+    halves.send(invalidateRequest(["red"]));
+    const tables = toHex(halves.lone.store.exportTables());
+    halves.fork();
+    for (const store of halves.stores) expect(toHex(store.exportTables())).toBe(tables);
+    expect(halves.send(request(other))).toMatchObject({ kind: "answer", status: "REPEATED" });
+    for (const key of [one, other]) {
+      const late = setRequest(key, "late", { tags: ["red"], loadStamp: sequence(began) });
+      expect(halves.send(late)).toMatchObject({ kind: "answer", status: "CONDITION_NOT_MET" });
+    }
+  });
+
+  it("never holds more than its budget, and in the end each half no more than its share", () => {
+    const shareBytes = 200_000;
+    const config = { maxBytes: shareBytes, eviction: "lru" } as const;
+    const halves = new Halves({ config, shareBytes });
+    for (let at = 0; at < 3000; at++) halves.send(setRequest(`old-${at}`, "x".repeat(40)));
+    const before = halves.held();
+    halves.fork();
+    const half = configRecord({ config, shareBytes: shareBytes / 2 });
+    for (const store of halves.stores)
+      store.apply(sequence(++halves.lone.last), half, shardTime(1));
+    for (let at = 0; at < 400; at++) {
+      halves.send(setRequest(`new-${at}`, "x".repeat(40)));
+      // The halves' shares of undivided amounts are rounded.
+      expect(halves.held().bytes).toBeLessThanOrEqual(shareBytes + 1000);
+      if (at % 100 === 99) halves.lone.engine.tidy();
+    }
+    while (halves.lone.engine.tidy());
+    for (const store of halves.stores) {
+      for (const record of store.overflow(1000)) halves.log(record);
+      const [stats] = store.stats();
+      expect(stats?.bytes).toBeLessThanOrEqual(shareBytes / 2);
+      store.checkInvariants();
+    }
+    expect(halves.held().items).toBeGreaterThan(before.items * 0.95);
+    // The oldest went, nothing of what came last.
+    for (let at = 0; at < 400; at++) expect(halves.item(`new-${at}`), `new-${at}`).toBeDefined();
+    expect(halves.item("old-2999")).toBeDefined();
+  });
+
+  it("lists every key once, even during the split", () => {
+    const halves = new Halves();
+    const names = Array.from({ length: 3000 }, (_, at) => `key-${at}`);
+    for (const name of names) halves.send(setRequest(name, "v"));
+    const query = { prefix: utf8("key-"), pattern: utf8(""), looks: 70, headBytes: 0 };
+    const listed: string[] = [];
+    /** Lists some keys of a store, and returns where to go on. */
+    const list = (store: ShardStore, from: number): number => {
+      const { entries, to } = store.keys(namespaceId(7), from, query, shardTime(halves.lone.now));
+      listed.push(...entries.map(({ key }) => fromUtf8(key)));
+      return to;
+    };
+    let begun = 0;
+    while (begun < walkEnd / 3) begun = list(halves.lone.store, begun);
+    halves.fork();
+    const cursors = halves.stores.map(() => begun);
+    while (cursors.some((cursor) => cursor < walkEnd)) {
+      for (const [at, store] of halves.stores.entries()) {
+        cursors[at] = list(store, cursors[at] ?? walkEnd);
+      }
+      halves.lone.engine.tidy();
+    }
+    expect(listed.sort()).toEqual(names.sort());
+  });
+
+  it("hands its items to the remaining halves when one is dropped", () => {
+    const halves = new Halves();
+    for (const key of keys) halves.send(setRequest(key, "v"));
+    halves.fork().lone.engine.drop(shardId(1));
+    const mine = keys.filter((key) => slotOfText(key) < middle);
+    while (halves.lone.engine.tidy());
+    expect(halves.lone.store.walk(0, walkEnd).items).toHaveLength(mine.length);
+    expect(halves.lone.engine.bytesUsed()).toBe(halves.lone.store.stats()[0]?.bytes);
+  });
+});

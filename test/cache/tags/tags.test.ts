@@ -1,0 +1,189 @@
+// A replica retains tag invalidations only as long as an item or load may need them.
+import { describe, expect, it } from "vitest";
+import { utf8 } from "../../../src/base/bytes.js";
+import { sequence, shardId, shardTime, slot } from "../../../src/model/ids.js";
+import { limits } from "../../../src/model/limits.js";
+import { firstEpoch, invalidateRequest, setRequest } from "../requests.js";
+import { type LoneOptions, LoneShard } from "../single-shard.js";
+
+const tagged = (key: string, ...tags: string[]) => setRequest(key, "v", { tags });
+
+/** Remembers three tags, unless it has to know more. */
+class Shard extends LoneShard {
+  constructor(options: LoneOptions = {}) {
+    super({ limits: { tagsRememberedMax: 3 }, ...options });
+  }
+
+  /** Invalidates tags one by one; everything is acknowledged at once. */
+  invalidate(...tags: string[]): void {
+    for (const tag of tags) {
+      this.send(invalidateRequest([tag]));
+      this.sweep();
+    }
+  }
+
+  /** Looks at so many items for what is dead. */
+  sweep(max = 100): void {
+    this.store.sweep(sequence(this.last), max);
+  }
+
+  /** How a load ends that began at a sequence. */
+  load(key: string, begun: number, ...tags: string[]): string {
+    const evaluation = this.send(setRequest(key, "late", { loadStamp: begun, tags }));
+    return evaluation.kind === "refuse" ? evaluation.code : evaluation.outcome.status;
+  }
+}
+
+const many = (count: number, prefix = "other") =>
+  Array.from({ length: count }, (_, at) => `${prefix}-${at}`);
+
+describe("after many tags were invalidated", () => {
+  it("exactly the items without an invalidated tag remain", () => {
+    const shard = new Shard();
+    shard.send(tagged("kept", "catalog"));
+    shard.send(tagged("killed", "catalog", "user"));
+    shard.invalidate("user", ...many(100));
+    expect(shard.present(["kept", "killed"])).toEqual(["kept"]);
+  });
+
+  it("a replica's tag table stays within its memory limit", () => {
+    const shard = new Shard({ limits: {}, memory: { bytesMax: 2 ** 20 } });
+    for (let round = 0; round < 20; round++) {
+      shard.send(invalidateRequest(many(200, `${round}`)));
+      shard.sweep();
+    }
+    expect(shard.engine.bytesHeld()).toBeLessThan(2 ** 20 / 8);
+    shard.engine.drop(shardId(0));
+    expect(shard.engine.bytesHeld()).toBe(0);
+  });
+
+  it("the tag table reduces the memory available to items", () => {
+    const lone = new LoneShard({ memory: { bytesMax: 2 ** 20 } });
+    const room = () => {
+      lone.engine.allowance(false);
+      return 2 ** 20 - lone.engine.bytesHeld();
+    };
+    const before = room();
+    lone.send(invalidateRequest(many(500)));
+    expect(room()).toBeLessThan(before - 500 * 16);
+  });
+});
+
+describe("an invalidated item", () => {
+  it("stays invalid until it is freed, however many other tags follow", () => {
+    const shard = new Shard();
+    for (const key of many(50, "key")) shard.send(tagged(key, "user"));
+    shard.send(invalidateRequest(["user"]));
+    for (const tag of many(40)) {
+      shard.send(invalidateRequest([tag]));
+      shard.sweep(1);
+      expect(shard.present(many(50, "key"))).toEqual([]);
+    }
+  });
+
+  it("is restored when the record is rolled back, unless it was already invalid", () => {
+    const shard = new Shard();
+    shard.send(tagged("old", "user"));
+    shard.send(invalidateRequest(["user"]));
+    shard.send(tagged("new", "user"));
+    const common = sequence(shard.last);
+    shard.send(invalidateRequest(["user"]));
+    expect(shard.present(["old", "new"])).toEqual([]);
+    shard.store.giveUpAfter(common);
+    expect(shard.present(["old", "new"])).toEqual(["new"]);
+  });
+
+  it("is invalid after a rewind even if it survived the rolled-back records", () => {
+    const shard = new Shard();
+    shard.send(tagged("a", "user"));
+    const common = sequence(shard.last);
+    // This replica led an epoch that nobody else knows, then follows one that began before it.
+    shard.last = 2 * firstEpoch;
+    shard.send(invalidateRequest(["other"]));
+    expect(shard.present(["a"])).toEqual(["a"]);
+    shard.store.giveUpAfter(common);
+    shard.last = common;
+    shard.send(invalidateRequest(["user"]));
+    expect(shard.present(["a"])).toEqual([]);
+  });
+});
+
+describe("a load", () => {
+  it("is accepted unless one of its tags was invalidated", () => {
+    const shard = new Shard({ limits: {} });
+    const begun = shard.last;
+    shard.invalidate("user", ...many(500));
+    expect(shard.load("a", begun, "catalog")).toBe("STORED");
+    expect(shard.load("a", begun, "user")).toBe("CONDITION_NOT_MET");
+  });
+
+  it("is rejected if it started before a discarded invalidation", () => {
+    const shard = new Shard();
+    const begun = shard.last;
+    shard.invalidate("user", ...many(10));
+    expect(shard.load("a", begun, "user")).toBe("CONDITION_NOT_MET");
+    expect(shard.load("a", begun, "catalog")).toBe("CONDITION_NOT_MET");
+    expect(shard.load("a", begun)).toBe("STORED");
+    expect(shard.load("a", shard.last, "user")).toBe("STORED");
+  });
+
+  it("may take ten minutes", () => {
+    const shard = new Shard({ limits: {} });
+    const begun = shard.last;
+    shard.invalidate("user");
+    const end = shard.now + limits.loadMsMax;
+    shard.now = end - 1;
+    shard.invalidate("other");
+    expect(shard.load("a", begun, "catalog")).toBe("STORED");
+    shard.now = end;
+    shard.invalidate("another");
+    expect(shard.load("a", begun, "catalog")).toBe("CONDITION_NOT_MET");
+  });
+});
+
+describe("other replicas", () => {
+  it("learn invalidations and their retention horizon from exported tables", () => {
+    const shard = new Shard();
+    const begun = shard.last;
+    shard.invalidate("user", ...many(10));
+    const later = shard.last;
+    shard.invalidate("late");
+    const copy = new Shard();
+    copy.store.clear();
+    copy.store.importTables(shard.store.exportTables());
+    [copy.last, copy.now] = [shard.last, shard.now];
+    expect(copy.load("a", begun, "user")).toBe("CONDITION_NOT_MET");
+    expect(copy.load("a", later, "late")).toBe("CONDITION_NOT_MET");
+    expect(copy.load("a", later, "user")).toBe("STORED");
+  });
+
+  it("stay equal although each discards invalidations at a different time", () => {
+    const [quick, slow] = [new Shard(), new Shard({ limits: {} })];
+    for (const shard of [quick, slow]) {
+      shard.send(tagged("a", "catalog"));
+      shard.invalidate(...many(20));
+    }
+    expect(slow.digest()).toBe(quick.digest());
+  });
+
+  it("created by a split have the same invalidations", () => {
+    const pageBytes = 1024;
+    const shard = new Shard({ limits: {}, memory: { pageBytes } });
+    const begun = shard.last;
+    shard.send(tagged("a", "user"));
+    shard.send(invalidateRequest(["user"]));
+    const slots = { lo: slot(8192), hi: slot(16_383) };
+    const kept = { lo: slot(0), hi: slot(8191) };
+    const [upper] = shard.engine.fork(shardId(0), kept, [{ shard: shardId(1), slots }]);
+    const late = setRequest("b", "late", { loadStamp: begun, tags: ["user"] });
+    const context = { now: shardTime(shard.now), last: sequence(shard.last) };
+    for (const store of [shard.store, upper]) {
+      expect(store?.copyOf({ namespace: 7 as never, key: utf8("a") })).toBeUndefined();
+      expect(store?.evaluate(late, context)).toMatchObject({ status: "CONDITION_NOT_MET" });
+      store?.checkInvariants();
+    }
+    for (const id of [0, 1]) shard.engine.drop(shardId(id));
+    while (shard.engine.tidy());
+    expect(shard.engine.bytesHeld()).toBeLessThanOrEqual(4 * pageBytes);
+  });
+});

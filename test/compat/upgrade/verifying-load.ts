@@ -1,0 +1,151 @@
+// A steady load through any release's SDK. It records acknowledged results, and detects errors and
+// lost or changed data.
+import { setTimeout as delay } from "node:timers/promises";
+import type * as Library from "../../../src/sdk/index.js";
+
+/** The part of the library that every release has. */
+type Sdk = Pick<typeof Library, "connect" | "text">;
+type Items = Library.NamespaceClient<string>;
+
+const workers = 4;
+const keysPerWorker = 25;
+/** Milliseconds between two rounds of a worker: the load leaves room on a small machine. */
+const pauseMs = 20;
+/** No verdict may depend on how busy the machine is. */
+const timeoutMs = 30_000;
+const findingsMax = 20;
+
+/** The namespaces that it uses. */
+export const namespaces = {
+  /** Every acknowledged write outlives a crash. */
+  ledger: { write_concern: "insync", eviction: "none", max_bytes: "16mb" },
+  /** Acknowledged writes outlive every planned change. */
+  notes: { write_concern: "async", max_bytes: "16mb" },
+  /** Read from near caches. */
+  catalogue: { max_bytes: "16mb" },
+} as const;
+
+/** One application. */
+export class WatchfulLoad {
+  /** Errors that the library did not overcome, and things that were not as acknowledged. */
+  readonly errors: string[] = [];
+  readonly lost: string[] = [];
+  /** How many operations were done. */
+  operations = 0;
+  readonly #name: string;
+  readonly #client: Library.CacheClient;
+  readonly #sdk: Sdk;
+  readonly #ledger = new Map<string, string>();
+  readonly #notes = new Map<string, string>();
+  #keepsNotes = true;
+  #running: Promise<unknown> = Promise.resolve();
+  #isStopping = false;
+
+  private constructor(name: string, sdk: Sdk, client: Library.CacheClient) {
+    this.#name = name;
+    this.#sdk = sdk;
+    this.#client = client;
+  }
+
+  /** Connects and begins. */
+  static async start(name: string, sdk: Sdk, endpoints: readonly string[]): Promise<WatchfulLoad> {
+    const near = { maxBytes: "8mb", namespaces: ["catalogue"] };
+    const load = new WatchfulLoad(name, sdk, await sdk.connect({ endpoints, timeoutMs, near }));
+    const all = Array.from({ length: workers }, (_, worker) => load.#work(worker));
+    load.#running = Promise.all(all);
+    return load;
+  }
+
+  /** Whether an acknowledged note must be there: not while the process that has it is killed. */
+  set keepsNotes(keeps: boolean) {
+    this.#keepsNotes = keeps;
+    this.#notes.clear();
+  }
+
+  /** Ends the load and reads everything once more. */
+  async stop(): Promise<void> {
+    this.#isStopping = true;
+    await this.#running;
+    for (const [key, value] of this.#ledger) await this.#expect("ledger", key, value);
+    for (const [key, value] of this.#notes) await this.#expect("notes", key, value);
+    await this.#client.close();
+  }
+
+  async #work(worker: number): Promise<void> {
+    const [ledger, notes, catalogue] = [
+      this.#items("ledger"),
+      this.#items("notes"),
+      this.#items("catalogue"),
+    ];
+    for (let round = 0; !this.#isStopping; round++) {
+      const key = `${this.#name}-${worker}-${round % keysPerWorker}`;
+      await this.#write("ledger", key, String(round));
+      await this.#write("notes", key, String(round));
+      await this.#count(`${this.#name}-${worker}-count`, round + 1);
+      await this.#try("getOrLoad", () => catalogue.getOrLoad(key, () => key, { ttl: "10s" }));
+      if (round % 5 === 4) await this.#invalidate(ledger, key);
+      if (round % 7 === 6) {
+        await this.#try("delete", () => notes.delete(key));
+        this.#notes.delete(key);
+      }
+      await delay(pauseMs);
+    }
+  }
+
+  #items(namespace: keyof typeof namespaces): Items {
+    return this.#client.namespace(namespace, { codec: this.#sdk.text });
+  }
+
+  async #write(namespace: "ledger" | "notes", key: string, value: string): Promise<void> {
+    const records = namespace === "ledger" ? this.#ledger : this.#notes;
+    // Until it is acknowledged, both the old value and the new one are right.
+    records.delete(key);
+    const done = await this.#try("set", () => this.#items(namespace).set(key, value));
+    if (done === undefined || (namespace === "notes" && !this.#keepsNotes)) return;
+    records.set(key, value);
+    await this.#expect(namespace, key, value);
+  }
+
+  /** Adds one: a retry that took effect twice would show, and so would one that did not at all. */
+  async #count(key: string, wanted: number): Promise<void> {
+    const counted = await this.#try("increment", () => this.#items("ledger").increment(key, 1));
+    if (counted !== undefined && counted.value !== wanted) {
+      this.#note(this.lost, `${key} counts ${counted.value} of ${wanted}`);
+    }
+  }
+
+  /** Invalidated items are gone. */
+  async #invalidate(ledger: Items, key: string): Promise<void> {
+    const tagged = `${key}-tagged`;
+    await this.#try("set", () => ledger.set(tagged, "old", { tags: [key] }));
+    const receipt = await this.#try("invalidateTags", () => ledger.invalidateTags([key]));
+    if (receipt === undefined) return;
+    const left = await this.#try("get", () => ledger.get(tagged));
+    if (left !== undefined) this.#note(this.lost, `the invalidation of ${tagged}`);
+  }
+
+  async #expect(namespace: "ledger" | "notes", key: string, value: string): Promise<void> {
+    const records = namespace === "ledger" ? this.#ledger : this.#notes;
+    const answer = await this.#try("get", async () => ({
+      value: await this.#items(namespace).get(key),
+    }));
+    // It may have been forgotten meanwhile.
+    if (answer === undefined || answer.value === value || records.get(key) !== value) return;
+    this.#note(this.lost, `${namespace} ${key} holds ${answer.value}, acknowledged was ${value}`);
+  }
+
+  async #try<Result>(what: string, work: () => Promise<Result>): Promise<Result | undefined> {
+    this.operations++;
+    try {
+      return await work();
+    } catch (error) {
+      const { code = "" } = error as { readonly code?: string };
+      this.#note(this.errors, `${what}: ${code} ${(error as Error).message}`);
+      return undefined;
+    }
+  }
+
+  #note(findings: string[], text: string): void {
+    findings.push(findings.length < findingsMax ? `${this.#name}: ${text}` : "…");
+  }
+}

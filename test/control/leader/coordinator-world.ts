@@ -1,0 +1,336 @@
+// A small world for the coordinator's tests: one leader, an instant log, and nodes that heartbeat,
+// catch up, shrink, release and answer as the real ones do, until a test tells them not to.
+import { type Instant, instant } from "../../../src/base/time.js";
+import { applyCommand, initialControlState } from "../../../src/control/commands/apply.js";
+import type {
+  Command,
+  CommandResult,
+  SealedReplicas,
+} from "../../../src/control/commands/command.js";
+import {
+  Coordinator,
+  type CoordinatorOptions,
+  type CoordinatorReady,
+} from "../../../src/control/leader/coordinator.js";
+import type { IndirectProbeQuery, LeaseMessage } from "../../../src/control/lease/message.js";
+import type { ControlState } from "../../../src/control/state/control-state.js";
+import { stateHash } from "../../../src/control/state/state-hash.js";
+import { spokenVersions } from "../../../src/model/cluster-version.js";
+import {
+  clusterId,
+  type LogIndex,
+  type NodeId,
+  nodeId,
+  type Term,
+} from "../../../src/model/ids.js";
+import { firstSequence } from "../../../src/model/sequence.js";
+import { type Settings, settingsForLease } from "../../../src/model/settings.js";
+import {
+  expectationOf,
+  hasMember,
+  type Member,
+  replicasOf,
+  type Shard,
+} from "../../../src/model/shard-map.js";
+import { FakeNode } from "./coordinator-fake-node.js";
+
+const stepMs = 25;
+
+export type WorldOptions = {
+  readonly nodes?: number;
+  readonly shards?: number;
+  readonly expectedNodes?: number;
+  readonly settings?: Partial<Settings>;
+  /** Memory of each node. */
+  readonly memoryMb?: number;
+  /** The regions of n1, n2, …; the first is home. */
+  readonly regions?: readonly string[];
+  /** The leader plans at every turn, even when nothing has changed. */
+  readonly plansAlways?: boolean;
+};
+
+export class World {
+  now: Instant = instant(10_000);
+  state: ControlState = initialControlState;
+  readonly nodes = new Map<NodeId, FakeNode>();
+  coordinator: Coordinator;
+  readonly #leader: CoordinatorOptions;
+  readonly #memoryMb: number;
+  readonly #regions: readonly string[];
+  /** Everything the leader sent and proposed, in order, with the time. */
+  readonly sent: { readonly at: Instant; readonly to: NodeId; readonly message: LeaseMessage }[] =
+    [];
+  readonly proposed: { readonly at: Instant; readonly command: Command }[] = [];
+  readonly divergences: CoordinatorReady["divergences"][number][] = [];
+  /** The voters that the leader would hand the lead to. */
+  readonly successors: NodeId[] = [];
+  /** Which nodes vote, the leader first. */
+  voters: readonly string[] = [];
+  /** While set, proposals and rounds of the leader wait here instead of ending at once. */
+  holdProposals = false;
+  holdReads = false;
+  heldProposals: { readonly token: number; readonly command: Command }[] = [];
+  heldReads: number[] = [];
+  /** Whether a message of the leader is lost. */
+  loses: (to: NodeId, message: LeaseMessage) => boolean = () => false;
+  /** Whether a node's answer arrives a step later. */
+  isLate: () => boolean = () => false;
+  #late: (() => void)[] = [];
+  /** Whether a node reaches another one, which the leader may not; by default none does. */
+  reaches: (node: FakeNode, other: FakeNode) => boolean = (node, other) =>
+    node === other || (node.speaks && other.speaks);
+  /** Whether replicas catch up by themselves. */
+  catchesUp = true;
+  #term = 0;
+  #leads = false;
+
+  constructor(options: WorldOptions = {}) {
+    this.#regions = options.regions ?? [];
+    const count = options.nodes ?? options.regions?.length ?? 3;
+    const { expectedNodes = count, plansAlways = false } = options;
+    this.#leader = { expectedNodes, plansAlways };
+    this.#memoryMb = options.memoryMb ?? 1024;
+    this.coordinator = new Coordinator(this.#leader);
+    const [home = ""] = this.#regions;
+    const settings = { ...settingsForLease(1000), home, ...options.settings };
+    this.commit({
+      kind: "bootstrap",
+      clusterId: clusterId("c1"),
+      settings,
+      shardCount: options.shards ?? 6,
+    });
+    for (let k = 1; k <= count; k++) this.start(`n${k}`);
+  }
+
+  /** Lets the cluster have all features of this release. */
+  upgrade(): void {
+    while (this.state.clusterVersion < spokenVersions.newest) {
+      this.commit({ kind: "raise-version", to: this.state.clusterVersion + 1, reason: "" });
+    }
+  }
+
+  /** A world whose shards all serve with all replicas in sync. */
+  static serving(options: WorldOptions = {}): World {
+    const world = new World(options);
+    world.lead();
+    world.run(3000);
+    return world;
+  }
+
+  /** Starts a process of a node; a node that was there before is restarted. */
+  start(name: string, storeId = `store-${name}`, sealed?: SealedReplicas): FakeNode {
+    const id = nodeId(name);
+    const node = new FakeNode({
+      id,
+      storeId,
+      boot: this.state.appliedIndex,
+      memoryMb: this.#memoryMb,
+      region: this.#regions[Number(name.slice(1)) - 1] ?? "",
+    });
+    this.nodes.set(id, node);
+    const result = this.commit({ ...node.registration(), sealed }, this.state.appliedIndex);
+    if (!result.ok) throw new Error(result.message);
+    node.registered(this.state, result.value, this.now);
+    return node;
+  }
+
+  /** Ends a node as SIGTERM does; returns the replicas that it keeps. */
+  leave(name: string): SealedReplicas {
+    const node = this.node(name);
+    node.leaving = true;
+    node.holder.expedite();
+    const isNeeded = () => {
+      const { shards } = this.state;
+      return shards.some(({ inSync }) => hasMember(inSync, node.member));
+    };
+    this.run(3000, () => !isNeeded());
+    node.alive = false;
+    const copies = this.state.shards
+      .filter((shard) => hasMember(replicasOf(shard), node.member))
+      .map(({ id: shard, slots, ordinal }) => {
+        return { shard, ...slots, last: firstSequence(ordinal), alone: false };
+      });
+    return { incarnation: node.member.incarnation, copies };
+  }
+
+  node(name: string): FakeNode {
+    const node = this.nodes.get(nodeId(name));
+    if (node === undefined) throw new Error(`no node ${name}`);
+    return node;
+  }
+
+  member(name: string): Member {
+    return this.node(name).member;
+  }
+
+  shard(id: number): Shard {
+    const shard = this.state.shards[id];
+    if (shard === undefined) throw new Error(`no shard ${id}`);
+    return shard;
+  }
+
+  /** The leader begins, or a new one does: one that has just started, unless it has followed. */
+  lead({ hasFollowed = false } = {}): void {
+    this.#term++;
+    this.#leads = true;
+    if (!hasFollowed) this.coordinator = new Coordinator(this.#leader);
+    this.coordinator.applied(this.state, this.now);
+    this.coordinator.becomeLeader(this.#term as Term, this.now);
+    this.heldProposals = [];
+    this.heldReads = [];
+    this.pump();
+  }
+
+  /** Puts a command into the log and applies it everywhere. */
+  commit(command: Command, basisIndex = 0): CommandResult {
+    const { state, result } = applyCommand(this.state, this.state.appliedIndex + 1, {
+      requestId: undefined,
+      basisIndex,
+      at: this.now,
+      command,
+    });
+    this.state = state;
+    for (const node of this.nodes.values()) node.applied(state, this.now);
+    if (this.#leads) this.coordinator.applied(state, this.now);
+    return result;
+  }
+
+  /** Lets time pass in steps; every step ticks the leader and lets the nodes act. */
+  run(milliseconds: number, until: () => boolean = () => false): void {
+    const end = this.now + milliseconds;
+    while (this.now < end && !until()) {
+      this.now = instant(this.now + stepMs);
+      const ids = this.voters.map(nodeId);
+      const [self] = ids;
+      if (this.#leads) this.coordinator.tick(this.now, self && { self, ids });
+      this.pump();
+      for (const deliver of this.#late.splice(0)) deliver();
+      this.pump();
+      this.beat();
+      this.#careForReplicas();
+      this.pump();
+    }
+  }
+
+  /** Every node that is due sends its heartbeat. */
+  beat(): void {
+    for (const node of this.nodes.values()) {
+      const heartbeat = node.heartbeat(this.now, this.state, stateHash);
+      if (heartbeat !== undefined) this.coordinator.receive(node.id, heartbeat, this.now);
+      this.pump();
+    }
+  }
+
+  /** Does what the leader has ready, until it has nothing more. */
+  pump(): void {
+    for (;;) {
+      const ready = this.coordinator.ready();
+      if (ready === undefined) return;
+      this.divergences.push(...ready.divergences);
+      if (ready.successor !== undefined) this.successors.push(ready.successor);
+      for (const { to, message } of ready.messages) this.#deliver(to, message);
+      for (const proposal of ready.proposals) {
+        this.proposed.push({ at: this.now, command: proposal.command });
+        if (this.holdProposals) this.heldProposals.push(proposal);
+        else this.endProposal(proposal);
+      }
+      for (const token of ready.readIndex) {
+        if (this.holdReads) this.heldReads.push(token);
+        else this.coordinator.readIndexDone(token, this.#readIndex(), this.now);
+      }
+    }
+  }
+
+  endProposal({ token, command }: { token: number; command: Command }): CommandResult {
+    const result = this.commit(command);
+    this.coordinator.proposalDone(token, result, this.now);
+    return result;
+  }
+
+  endHeldReads(how: LogIndex | "aborted" = this.#readIndex()): void {
+    const held = this.heldReads;
+    this.heldReads = [];
+    for (const token of held) this.coordinator.readIndexDone(token, how, this.now);
+    this.pump();
+  }
+
+  /** Commands of one kind that were proposed since `from`. */
+  commands<Kind extends Command["kind"]>(kind: Kind, from = 0): Extract<Command, { kind: Kind }>[] {
+    return this.proposed
+      .filter(({ at, command }) => at >= from && command.kind === kind)
+      .map(({ command }) => command as Extract<Command, { kind: Kind }>);
+  }
+
+  /** Messages of one kind that were sent since `from`. */
+  messages<Kind extends LeaseMessage["kind"]>(kind: Kind, from = 0) {
+    return this.sent
+      .filter(({ at, message }) => at >= from && message.kind === kind)
+      .map(({ at, to, message }) => ({
+        at,
+        to,
+        message: message as Extract<LeaseMessage, { kind: Kind }>,
+      }));
+  }
+
+  /** Nodes that would answer for the shard now. */
+  servers(shard: number): string[] {
+    return [...this.nodes.values()]
+      .filter((node) => node.serves(this.shard(shard), this.state, this.now))
+      .map(({ id }) => id);
+  }
+
+  allServe(): boolean {
+    return this.state.shards.every((shard) => this.servers(shard.id).length === 1);
+  }
+
+  #readIndex(): LogIndex {
+    return this.state.appliedIndex as LogIndex;
+  }
+
+  #deliver(to: NodeId, message: LeaseMessage): void {
+    this.sent.push({ at: this.now, to, message });
+    const node = this.nodes.get(to);
+    if (node === undefined || !node.hears || this.loses(to, message)) return;
+    const answer =
+      message.kind === "hearing-query" && node.alive && node.speaks
+        ? this.#heardBy(node, message)
+        : node.receive(message, this.state, this.now);
+    if (answer === undefined) return;
+    const deliver = (): void => this.coordinator.receive(to, answer, this.now);
+    if (this.isLate()) this.#late.push(deliver);
+    else deliver();
+  }
+
+  #heardBy(node: FakeNode, { term, round, nodes }: IndirectProbeQuery): LeaseMessage {
+    const heard = nodes.flatMap((id) => {
+      const other = this.nodes.get(id);
+      return other?.alive === true && this.reaches(node, other) ? [other.member] : [];
+    });
+    return { kind: "hearing-answer", term, round, incarnation: node.member.incarnation, heard };
+  }
+
+  /** Primaries add replicas that caught up, and shrink out the silent and the superfluous. */
+  #careForReplicas(): void {
+    if (!this.catchesUp) return;
+    for (const { id } of this.state.shards) {
+      const shard = this.shard(id);
+      const primary = shard.primary && this.nodes.get(shard.primary.node);
+      if (primary === undefined || !primary.serves(shard, this.state, this.now)) continue;
+      const replicas = [primary.member, ...shard.backups, ...shard.joining];
+      const inSync = replicas.filter((member) => {
+        const node = this.nodes.get(member.node);
+        const alive = node?.alive === true && node.member.incarnation === member.incarnation;
+        const fenced = this.state.nodes.get(member.node)?.state === "FENCED";
+        return alive && !fenced && !primary.wasToldToDrop(shard, member);
+      });
+      const same = inSync.length === shard.inSync.length;
+      if (same && inSync.every((member) => hasMember(shard.inSync, member))) continue;
+      this.commit({
+        kind: "change-in-sync",
+        expect: expectationOf(shard),
+        by: primary.member,
+        inSync,
+      });
+    }
+  }
+}

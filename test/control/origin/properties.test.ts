@@ -1,0 +1,118 @@
+// Invariant I27 under message loss, delays, pauses, restarts and elections: concurrent loads never
+// exceed twice their origin's budget, and without faults they stay within it.
+import { expect, it } from "vitest";
+import { Random } from "../../../src/base/random.js";
+import { after } from "../../../src/base/time.js";
+import { type KeyAddress, keyAddress } from "../../../src/control/origin/key-address.js";
+import type { Origin } from "../../../src/control/origin/origin.js";
+import { shardId } from "../../../src/model/ids.js";
+import { defaultNamespaceName, firstNamespaceConfig } from "../../../src/model/namespace-config.js";
+import type { FakeNode } from "../leader/coordinator-fake-node.js";
+import { HostileWorld, stepMs } from "../lease/lease-world.js";
+
+const timeoutMs = 300;
+/** Longer than any loads, leases and elections of before can have an effect. */
+const calmMs = 2500;
+
+type Running = { readonly node: FakeNode; readonly load: string; readonly endsAt: number };
+
+/** Callers that want more than the origin may give, at whichever processes serve. */
+class Callers {
+  readonly #world: HostileWorld;
+  readonly #random: Random;
+  running: Running[] = [];
+  /** Loads that began at each process, and how long it served. */
+  readonly begun = new Map<FakeNode, number>();
+  readonly servedMs = new Map<FakeNode, number>();
+  #loads = 0;
+
+  constructor(world: HostileWorld, seed: number) {
+    this.#world = world;
+    this.#random = new Random(seed);
+  }
+
+  step(): void {
+    const { t, processes } = this.#world;
+    const serving = this.#world.serving();
+    for (const process of processes) {
+      if (process.pausedUntil <= t) process.node.origins.tick(this.#world.now(process));
+    }
+    for (const { node, load, endsAt } of this.running) {
+      if (endsAt > t) continue;
+      // The caller's answer may find nobody.
+      const reached = serving.find((one) => one.node === node);
+      if (reached !== undefined) originOf(node)?.end(load, "worked", reached.now);
+    }
+    this.running = this.running.filter(({ endsAt }) => endsAt > t);
+    for (const { node, now } of serving) {
+      const origin = originOf(node);
+      if (origin === undefined) continue;
+      this.servedMs.set(node, (this.servedMs.get(node) ?? 0) + stepMs);
+      if (node.origins.hasUpdates()) node.holder.expedite();
+      for (const address of [...node.origins.admit(now)]) this.#load(node, origin, address, now);
+      const address = keyAddress(shardId(0), this.#random.u32());
+      if (origin.mayLoad(address, now)) this.#load(node, origin, address, now);
+      else if (origin.waiting < 50) origin.await(address, now);
+    }
+  }
+
+  #load(
+    node: FakeNode,
+    origin: Origin,
+    address: KeyAddress,
+    now: Parameters<Origin["tick"]>[0],
+  ): void {
+    const load = `${++this.#loads}`;
+    // By the node's clock, which may be the faster one.
+    origin.begin(load, address, after(now, timeoutMs * 2), now);
+    const lasts = this.#random.pick([5, 20, 20, 100, timeoutMs]);
+    this.running.push({ node, load, endsAt: this.#world.t + lasts });
+    this.begun.set(node, (this.begun.get(node) ?? 0) + 1);
+  }
+}
+
+function originOf(node: FakeNode): Origin | undefined {
+  return node.origins.all()[0]?.[1];
+}
+
+function hostile(seed: number, originConcurrency: number) {
+  const world = new HostileWorld(new Random(seed));
+  const config = { ...firstNamespaceConfig, originConcurrency, originTimeoutMs: timeoutMs };
+  const name = defaultNamespaceName;
+  world.command({ kind: "set-namespace", name, config, expectVersion: undefined });
+  return { world, callers: new Callers(world, seed) };
+}
+
+it.each([1, 2, 3, 4, 5, 6])("loads never exceed twice the budget (seed %d)", (seed) => {
+  const budget = seed % 2 === 0 ? 2 : 9;
+  const { world, callers } = hostile(seed, budget);
+  let most = 0;
+  while (world.t < 10_000) {
+    world.step();
+    if (world.t > 1500 && world.random.chance(0.008)) world.fault();
+    callers.step();
+    most = Math.max(most, callers.running.length);
+    if (most <= 2 * budget) continue;
+    const story = world.history.slice(-12).join("\n");
+    expect.fail(`seed ${seed}, t ${world.t}: ${most} loads, the budget is ${budget}\n${story}`);
+  }
+  expect(most).toBeGreaterThanOrEqual(budget);
+  world.heal();
+  callers.begun.clear();
+  callers.servedMs.clear();
+  let { nodes } = world.state;
+  let calmFrom = world.t + calmMs;
+  for (const end = world.t + 6000; world.t < end; ) {
+    world.step();
+    callers.step();
+    // Messages are still lost, and occasionally a process is given up for that.
+    if (nodes !== world.state.nodes) calmFrom = world.t + calmMs;
+    nodes = world.state.nodes;
+    if (world.t > calmFrom) expect(callers.running.length).toBeLessThanOrEqual(budget);
+  }
+  // Nobody starves, although there may be fewer permits than nodes.
+  for (const [node, servedMs] of callers.servedMs) {
+    if (servedMs > 3500) expect(callers.begun.get(node) ?? 0).toBeGreaterThan(0);
+  }
+  expect(callers.begun.size).toBeGreaterThan(0);
+});

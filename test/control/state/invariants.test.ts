@@ -1,0 +1,162 @@
+// Each invariant detects a state that violates it, and accepts valid states.
+import { describe, expect, it } from "vitest";
+import type { ControlState, NamespaceRecord } from "../../../src/control/state/control-state.js";
+import { brokenInvariant, brokenState } from "../../../src/control/state/invariants.js";
+import type { Shard } from "../../../src/model/shard-map.js";
+import { Machine, threeNodes } from "../machine.js";
+
+const served = (): Machine => threeNodes(2).serve(0, "n1", "n2").serve(1, "n2", "n3");
+
+/** The complaint when the next state differs by these fields, as if the next entry made it so. */
+function output(machine: Machine, change: Partial<ControlState>): string | undefined {
+  const before = machine.state;
+  const index = before.appliedIndex + 1;
+  const after = { ...before, appliedIndex: index, mapVersion: index as never, ...change };
+  return brokenInvariant(before, after);
+}
+
+/** The same when shard 0 differs. */
+function saidOfShard(machine: Machine, change: Partial<Shard>): string | undefined {
+  const configVersion = (machine.state.appliedIndex + 1) as never;
+  const shard = { ...machine.shard(0), configVersion, ...change };
+  return output(machine, { shards: [shard, machine.shard(1)] });
+}
+
+describe("brokenInvariant", () => {
+  it("accepts unchanged states", () => {
+    const { state } = served();
+    expect(brokenInvariant(state, state)).toBeUndefined();
+    expect(brokenInvariant(state, { ...state, appliedIndex: 99 })).toBeUndefined();
+    expect(saidOfShard(served(), {})).toBeUndefined();
+  });
+
+  it("detects decreasing counters", () => {
+    const machine = served();
+    const { appliedIndex, mapVersion } = machine.state;
+    expect(output(machine, { appliedIndex: appliedIndex - 1, mapVersion })).toContain("I5");
+    expect(output(machine, { mapVersion: 1 as never })).toContain("mapVersion fell");
+    expect(output(machine, { mapVersion: 999 as never })).toContain("ahead");
+    expect(output(machine, {})).toContain("mapVersion does not reflect");
+    expect(output(machine, { mapVersion, shards: [...machine.state.shards] })).toContain(
+      "mapVersion",
+    );
+    expect(output(machine, { mapVersion, clusterId: "x" as never })).toContain("clusterId");
+    expect(output(machine, { mapVersion, requestFloor: -1 })).toContain("requestFloor");
+    expect(output(machine, { mapVersion, operationsBegun: -1 })).toContain("operationsBegun");
+  });
+
+  it("detects an epoch that decreases, jumps, lacks an ordinal or has two primaries (I6)", () => {
+    const machine = served();
+    machine.must(machine.begin(0, "n2"));
+    machine.must(machine.abort(0));
+    machine.must({ kind: "flush-namespace", name: "default" });
+    const { epoch, ordinal } = machine.shard(0);
+    const primary = machine.member("n2");
+    const backups = [machine.member("n1")];
+    const next = (machine.state.appliedIndex + 1) as never;
+    expect(saidOfShard(machine, { epoch: (epoch - 1) as never })).toContain("I6");
+    expect(saidOfShard(machine, { epoch: (epoch + 1) as never, ordinal: 3 })).toContain("I6");
+    expect(saidOfShard(machine, { epoch: next, ordinal })).toContain("I6");
+    expect(saidOfShard(machine, { ordinal: ordinal + 1 })).toContain("I6");
+    expect(saidOfShard(machine, { primary, backups })).toContain("second primary");
+    const kept = { epoch: next, ordinal: 3, beginning: "kept" } as const;
+    expect(saidOfShard(machine, { ...kept, primary, backups })).toBeUndefined();
+    expect(saidOfShard(machine, { ...kept, beginning: "cold" })).toContain("coldEpoch");
+    expect(saidOfShard(machine, { ...kept, coldEpoch: next })).toContain("coldEpoch");
+    expect(saidOfShard(machine, { ...kept, coldEpoch: 1 as never })).toContain(
+      "coldEpoch decreased",
+    );
+  });
+
+  it("detects a change without a new configVersion", () => {
+    const machine = served();
+    const { configVersion } = machine.shard(0);
+    expect(saidOfShard(machine, { configVersion })).toContain("configVersion");
+  });
+
+  it("detects ranges that do not partition the slots (I12)", () => {
+    const machine = served();
+    const { lo, hi } = machine.shard(0).slots;
+    expect(saidOfShard(machine, { slots: { lo, hi: (hi - 1) as never } })).toContain("I12");
+    expect(saidOfShard(machine, { slots: { lo, hi: (hi + 1) as never } })).toContain("I12");
+    expect(saidOfShard(machine, { slots: { lo: 1 as never, hi } })).toContain("I12");
+    expect(output(machine, { shards: [machine.shard(0)] })).toContain("vanished");
+  });
+
+  it("detects a stale or removed member anywhere in a shard (I15)", () => {
+    const machine = served();
+    const stale = { ...machine.member("n3"), incarnation: 1 as never };
+    const { backups, inSync } = machine.shard(0);
+    expect(saidOfShard(machine, { backups: [...backups, stale] })).toContain("I15");
+    expect(saidOfShard(machine, { joining: [stale] })).toContain("I15");
+    const node = machine.state.nodes.get("n2" as never);
+    if (node === undefined) throw new Error("no node");
+    const nodes = new Map([...machine.state.nodes, [node.id, { ...node, state: "GONE" as const }]]);
+    expect(output(machine, { nodes })).toContain("I15");
+    expect(saidOfShard(machine, { inSync: [...inSync, stale] })).toContain(
+      "has no complete replica",
+    );
+  });
+
+  it("detects member sets that are not nested", () => {
+    const machine = served();
+    const [n1, n2, n3] = ["n1", "n2", "n3"].map((name) => machine.member(name));
+    if (!(n1 && n2 && n3)) throw new Error("no members");
+    expect(saidOfShard(machine, { inSync: [n2] })).toContain("primary is not in");
+    expect(saidOfShard(machine, { inSync: [n1, n3] })).toContain("complete replica");
+    expect(saidOfShard(machine, { inSync: [n1, n3], joining: [n3] })).toContain("complete replica");
+    expect(saidOfShard(machine, { inSync: [n1, n1] })).toContain("duplicate");
+    expect(saidOfShard(machine, { backups: [n2, n2] })).toContain("two replicas");
+    expect(saidOfShard(machine, { joining: [n2] })).toContain("two replicas");
+  });
+
+  it("detects operations and shards that do not reference each other", () => {
+    const machine = served();
+    machine.must(machine.begin(0, "n2"));
+    expect(saidOfShard(machine, { pendingOp: undefined })).toContain("no shard refers");
+    expect(saidOfShard(machine, { pendingOp: 7 })).toContain("not running");
+    const pendingOp = 1;
+    const configVersion = (machine.index + 1) as never;
+    const other = { ...machine.shard(1), pendingOp, configVersion };
+    expect(output(machine, { shards: [machine.shard(0), other] })).toContain("another shard");
+  });
+
+  it("detects namespace versions that decrease or run ahead", () => {
+    const machine = served();
+    const record = machine.state.namespaces.get("default");
+    if (record === undefined) throw new Error("no default");
+    const { mapVersion } = machine.state;
+    const with_ = (change: Partial<NamespaceRecord>) =>
+      output(machine, { mapVersion, namespaces: new Map([["default", { ...record, ...change }]]) });
+    expect(with_({ version: 0 })).toContain("decreased");
+    expect(with_({ generation: 0 })).toContain("decreased");
+    expect(with_({ effectiveVersion: 99 })).toContain("before it is committed");
+    expect(with_({ id: 0 as never })).toContain("older id");
+    expect(with_({ name: "other" })).toContain("is called");
+    expect(with_({ version: 9 })).toBeUndefined();
+  });
+
+  it("detects vanished nodes and decreasing incarnations", () => {
+    const machine = new Machine().bootstrap(1);
+    machine.register("n1");
+    const node = machine.state.nodes.get("n1" as never);
+    if (node === undefined) throw new Error("no node");
+    expect(output(machine, { nodes: new Map() })).toContain("vanished");
+    const fallen = new Map([[node.id, { ...node, incarnation: 1 as never }]]);
+    expect(output(machine, { nodes: fallen })).toContain("incarnation decreased");
+  });
+});
+
+describe("brokenState", () => {
+  it("checks a single state", () => {
+    const { state } = served();
+    expect(brokenState(state)).toBeUndefined();
+    expect(brokenState({ ...state, shards: state.shards.slice(1) })).toContain("I12");
+    expect(brokenState({ ...state, requests: hugeMap() })).toContain("remembered requests");
+  });
+});
+
+function hugeMap(): ControlState["requests"] {
+  const row = { index: 1, result: { ok: true, index: 1, conflicts: [], value: 0 } } as const;
+  return new Map(Array.from({ length: 10_001 }, (_, at) => [`r${at}`, row]));
+}

@@ -1,0 +1,61 @@
+// Persistence of Raft bootstrap state: a node's promises must survive its restart.
+import { expect, it } from "vitest";
+import { instant } from "../../../src/base/time.js";
+import { BootstrapDriver } from "../../../src/driver/raft/bootstrap-driver.js";
+import { nodeId, storeId } from "../../../src/model/ids.js";
+import type { StoreBatch } from "../../../src/ports/log-store.js";
+import type { BootstrapStatus } from "../../../src/raft/bootstrap.js";
+import { decodeHardState } from "../../../src/raft/record-codec.js";
+
+const member = (id: string, store = id) => ({ id: nodeId(id), storeId: storeId(store) });
+const voters = ["n1", "n2"].map((id) => member(id));
+
+function initialVoter() {
+  const writes: { batch: StoreBatch; done: () => void }[] = [];
+  const world = { begun: 0, word: undefined as BootstrapStatus | undefined };
+  const ports = {
+    logStore: {
+      write: (batch: StoreBatch, done: () => void) => writes.push({ batch, done }),
+    },
+    logger: { info: () => undefined, warn: () => undefined },
+    clock: { now: () => instant(0) },
+  };
+  const names = { founders: voters.map(({ id }) => id), firstAddresses: new Map() };
+  const driver = new BootstrapDriver({
+    node: { self: voters[0], address: "n1:1", ports, onFatal: () => undefined, ...names },
+    raft: {
+      membership: () => ({ voters: [], learners: [] }),
+      status: () => ({ lastIndex: 0 }),
+      begin: () => world.begun++,
+    },
+    calls: {
+      serve: () => undefined,
+      call: (_: unknown, done: (outcome: unknown) => void) =>
+        done({ kind: "answered", answer: world.word }),
+    },
+    state: () => ({}),
+    recovered: { agreed: voters, gone: [] },
+    onFatal: () => undefined,
+  } as unknown as ConstructorParameters<typeof BootstrapDriver>[0]);
+  return { driver, world, writes };
+}
+
+it("joins Raft only after the bootstrap is durable", () => {
+  const { driver, world, writes } = initialVoter();
+  world.word = { kind: "agreed", voters };
+  driver.tick(instant(1));
+  expect([writes.length, world.begun]).toEqual([1, 0]);
+  // A node with a term belongs to a group permanently.
+  expect(decodeHardState(writes[0]?.batch.hardState ?? new Uint8Array()).term).toBe(1);
+  writes[0]?.done();
+  expect([driver.isOpen, world.begun]).toEqual([false, 1]);
+});
+
+it("keeps waiting, without a second write, when another initial voter has lost its disk", () => {
+  const { driver, world, writes } = initialVoter();
+  world.word = { kind: "new", self: member("n2", "empty"), names: voters.map(({ id }) => id) };
+  driver.tick(instant(1));
+  expect(writes).toHaveLength(1);
+  writes[0]?.done();
+  expect([driver.isOpen, world.begun]).toEqual([true, 0]);
+});

@@ -1,0 +1,83 @@
+// A namespace change costs a primary work proportional to the change, not to the number of
+// namespaces.
+import { expect, it } from "vitest";
+import { instant } from "../../../src/base/time.js";
+import type { ControlState, NamespaceRecord } from "../../../src/control/state/control-state.js";
+import { namespaceUpdate } from "../../../src/driver/shard/config-records.js";
+import { namespaceId } from "../../../src/model/ids.js";
+import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
+import { backup, primary, self, shard, state } from "./single-primary.js";
+
+function namespace(number: number, version = number): NamespaceRecord {
+  const id = namespaceId(number);
+  const name = `n${number}`;
+  const config = defaultNamespaceConfig;
+  return { id, name, version, effectiveVersion: 0, generation: 1, config };
+}
+
+/** A primary that runs so many namespaces, and counts what it asks its store about configs. */
+function running(count: number) {
+  const names = Array.from({ length: count }, (_, at) => namespace(100 + at));
+  let present: ControlState = {
+    ...state,
+    appliedIndex: 5000,
+    namespaces: new Map(names.map((one) => [one.name, one])),
+  };
+  const { driver } = primary();
+  driver.logConfigs(present, instant(1));
+  const asked = { configs: 0, lists: 0 };
+  const { store } = driver;
+  const { configOf, namespaces } = store;
+  store.configOf = (id) => {
+    asked.configs++;
+    return configOf.call(store, id);
+  };
+  store.namespaces = () => {
+    asked.lists++;
+    return namespaces.call(store);
+  };
+  /** Applies a change as the table of shards does. Returns how many records it took. */
+  const change = (edit: (namespaces: Map<string, NamespaceRecord>) => void): number => {
+    const before = present.namespaces;
+    const after = new Map(before);
+    edit(after);
+    present = { ...present, appliedIndex: present.appliedIndex + 1, namespaces: after };
+    const logged = driver.replica.last();
+    const latest = { before, update: namespaceUpdate(after, before) };
+    driver.logConfigs(present, instant(1), latest);
+    return driver.replica.last() - logged;
+  };
+  return { driver, change, asked, present: () => present };
+}
+
+it.each([10, 100])("visits only the changed ones of %i namespaces", (count) => {
+  const { driver, change, asked } = running(count);
+  expect(driver.store.namespaces()).toHaveLength(count);
+  asked.lists = 0;
+  expect(change((all) => all.set("n7", namespace(7)))).toBe(1);
+  expect(change((all) => all.set("n7", namespace(7, 8)))).toBe(1);
+  expect(change((all) => all.set("n7", { ...namespace(7, 8), effectiveVersion: 8 }))).toBe(0);
+  expect(change((all) => all.delete("n7"))).toBe(1);
+  expect(asked.lists).toBe(0);
+  expect(asked.configs).toBeLessThan(10);
+  expect(driver.store.namespaces()).toHaveLength(count);
+});
+
+it("visits all namespaces after missing a change", () => {
+  const { driver, change, present } = running(3);
+  const missed = new Map(present().namespaces).set("n7", namespace(7));
+  driver.logConfigs({ ...present(), namespaces: missed }, instant(1));
+  expect(change((all) => all.delete("n100"))).toBe(2);
+  expect(driver.store.namespaces().map(({ name }) => name)).toEqual(["n101", "n102"]);
+});
+
+it("logs missing configurations at a new epoch, and reduced budgets after a split", () => {
+  const { driver, present } = running(3);
+  const halves = shard(6, [self, backup], {
+    slots: { lo: shard(6, []).slots.lo, hi: 8191 as never },
+  });
+  const before = driver.store.namespaces().map(({ shareBytes }) => shareBytes);
+  driver.configure({ ...halves, epoch: 6 as never, ordinal: 2 }, present(), instant(2));
+  const after = driver.store.namespaces().map(({ shareBytes }) => shareBytes);
+  expect(after).toEqual(before.map((bytes) => bytes / 2));
+});

@@ -1,0 +1,21 @@
+// The order in which a node evicts, replicates and retries the writes that wait for memory.
+import { expect, it } from "vitest";
+import { instant } from "../../../src/base/time.js";
+import { Evictor } from "../../../src/driver/shard/evictor.js";
+import { CacheError } from "../../../src/model/cache-error.js";
+import { shardId } from "../../../src/model/ids.js";
+
+it("sends evictions to the backups before the write that has waited for them", () => {
+  const events: string[] = [];
+  const note = (event: string): boolean => events.push(event) > 0;
+  const ignore = (): void => undefined;
+  const engine = { isCrowded: true, endCrowding: ignore };
+  const victim = { trim: () => events.length === 0 && note("evict") };
+  const memory = { settle: ignore, accounts: { forgetRequests: ignore } };
+  const drivers = new Map([[shardId(0), victim as never]]);
+  const evictor = new Evictor(engine as never, drivers, memory as never, () => note("replicate"));
+  const error = new CacheError("OVERLOADED", "no room");
+  evictor.waits.add({ call: {} as never, bytes: 1, error, again: () => note("write") });
+  evictor.settle(instant(0));
+  expect(events).toEqual(["evict", "replicate", "write"]);
+});

@@ -1,0 +1,142 @@
+// Reclaiming expired and invalidated items promptly, in every shard, in small batches.
+import { expect, it } from "vitest";
+import { utf8 } from "../../../src/base/bytes.js";
+import { Random } from "../../../src/base/random.js";
+import { instant } from "../../../src/base/time.js";
+import { createCacheEngine } from "../../../src/cache/cache-engine.js";
+import { Reclaimer } from "../../../src/driver/shard/reclaimer.js";
+import type { DataRecord } from "../../../src/model/data-record.js";
+import {
+  epoch,
+  namespaceId,
+  type ShardId,
+  sequence,
+  shardId,
+  shardTime,
+} from "../../../src/model/ids.js";
+import { configRecord, emptyResult, setRequest } from "../../cache/requests.js";
+
+/**
+ * Shards with so many dead items each, and a clock that runs in milliseconds.
+ * @param costMs what freeing one item takes, by how many were freed before
+ * @param share of the items that are looked at, how many are dead
+ */
+function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share = 1) {
+  let now = 0;
+  let worked = 0;
+  let freedInAll = 0;
+  let mostAtOnce = 0;
+  let longestMs = 0;
+  const due: { at: number; work: () => void }[] = [];
+  const reclaimer = new Reclaimer({
+    shards: () => dead.keys(),
+    reclaim: (shard, max) => {
+      const freed = Math.min(max * share, dead.get(shard) ?? 0);
+      mostAtOnce = Math.max(mostAtOnce, freed);
+      dead.set(shard, (dead.get(shard) ?? 0) - freed);
+      const began = worked;
+      for (let one = 0; one < freed; one++) worked += costMs(freedInAll++);
+      longestMs = Math.max(longestMs, worked - began);
+      return freed;
+    },
+    tidy: () => false,
+    clock: { now: () => instant(now + worked), wall: () => now },
+    timers: {
+      after: (delay, work) => {
+        due.push({ at: now + delay, work });
+        return { cancel: () => undefined };
+      },
+      soon: (work) => work(),
+    },
+  });
+  /** @param ticks how many ticks each call of the reclaimer stands for */
+  const run = (ms: number, ticks = 1) => {
+    for (const end = now + ms; now < end; now++) {
+      if (now % (25 * ticks) === 0) reclaimer.tick(ticks);
+      const ready = due.filter(({ at }) => at <= now);
+      for (const one of ready) due.splice(due.indexOf(one), 1);
+      for (const { work } of ready) work();
+    }
+  };
+  const left = () => [...dead.values()].reduce((a, b) => a + b, 0);
+  return { run, left, most: () => mostAtOnce, longestMs: () => longestMs };
+}
+
+it("keeps its pace when one call covers several ticks", () => {
+  const dead = new Map(Array.from({ length: 64 }, (_, id) => [shardId(id), 1]));
+  const { run, left } = node(dead);
+  run(750, 5);
+  expect(left()).toBe(0);
+});
+
+it("incrementally frees a million items that expire together within five seconds", () => {
+  const dead = new Map(Array.from({ length: 64 }, (_, id) => [shardId(id), 15_625]));
+  const { run, left, most } = node(dead);
+  run(5000);
+  expect(left()).toBe(0);
+  expect(most()).toBeLessThanOrEqual(1024);
+});
+
+it("uses smaller batches while they are slow, as on the first run", () => {
+  const dead = new Map(Array.from({ length: 64 }, (_, id) => [shardId(id), 4000]));
+  const { run, left, longestMs } = node(dead, (freed) => (freed < 5000 ? 0.02 : 0.001));
+  run(5000);
+  expect(left()).toBe(0);
+  expect(longestMs()).toBeLessThan(3);
+});
+
+it("finds sparse dead items in any shard, and tolerates a dropped shard", () => {
+  const dead = new Map(Array.from({ length: 40 }, (_, id) => [shardId(id), 1]));
+  dead.set(shardId(3), 5000);
+  const { run, left } = node(dead);
+  run(2);
+  dead.delete(shardId(3));
+  run(400);
+  expect(left()).toBe(0);
+});
+
+it("scans more slowly where few items are dead", () => {
+  const lookedAt = (share: number): number => {
+    const { run, left } = node(new Map([[shardId(0), 1_000_000]]), undefined, share);
+    run(200);
+    return (1_000_000 - left()) / share;
+  };
+  expect(lookedAt(1 / 4)).toBeLessThan(lookedAt(1) / 4);
+});
+
+it("keeps up with eight thousand sets a second whose sizes change", () => {
+  const bytesMax = 30_000_000;
+  const engine = createCacheEngine({});
+  const store = engine.open(shardId(0));
+  const now = shardTime(1000);
+  let last = 2 ** 32 - 1;
+  const log = (record: DataRecord) => store.apply(sequence(++last), record, now);
+  log({ kind: "epoch", epoch: epoch(1) });
+  const config = { eviction: "lru", maxBytes: bytesMax } as const;
+  log(configRecord({ config, shareBytes: bytesMax }));
+  const reclaimer = new Reclaimer({
+    shards: () => [],
+    reclaim: () => 0,
+    tidy: engine.tidy,
+    clock: { now: () => instant(0), wall: () => 0 },
+    timers: { after: () => ({ cancel: () => undefined }), soon: () => undefined },
+  });
+  const [random, read, namespace] = [new Random(4), emptyResult(), namespaceId(7)];
+  let worst = 0;
+  let sets = 0;
+  for (const bytes of [64, 4096, 200]) {
+    for (let written = 0; written < 1.5 * bytesMax; written += bytes) {
+      const request = setRequest(`key-${sets}`, new Uint8Array(bytes));
+      const decided = store.evaluate(request, { now, last: sequence(last) });
+      if (decided.kind === "apply") for (const record of decided.records) log(record);
+      // An item that is read stays longer than one that was written beside it.
+      const past = Math.floor((random.float() * bytesMax) / (bytes + 48));
+      if (random.chance(0.2)) store.read(namespace, utf8(`key-${sets - past}`), now, read);
+      if (++sets % 200 !== 0) continue;
+      reclaimer.tick();
+      const isFull = engine.bytesUsed() > 0.9 * bytesMax;
+      if (isFull) worst = Math.max(worst, engine.bytesHeld() / engine.bytesUsed() - 1);
+    }
+  }
+  expect(worst).toBeLessThan(0.1);
+});

@@ -1,0 +1,285 @@
+// Loads on a shard's primary: lease grants, waiters and wake-ups.
+import { expect, it } from "vitest";
+import { viewOf } from "../../../src/base/byte-ranges.js";
+import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import { instant } from "../../../src/base/time.js";
+import type { Executed } from "../../../src/driver/shard/shard-call.js";
+import type { DataRequest, FillRequest, LoadRequest } from "../../../src/model/data-request.js";
+import { epoch, namespaceId } from "../../../src/model/ids.js";
+import { limits } from "../../../src/model/limits.js";
+import { PlainItem } from "../../../src/model/plain-item.js";
+import { ReadResult } from "../../../src/model/shard-store.js";
+import { backup, primary, self, shard, state } from "./single-primary.js";
+
+function load(more: Partial<LoadRequest> = {}): LoadRequest {
+  return {
+    kind: "load",
+    namespace: "loose",
+    key: utf8("k"),
+    lease: "if-miss-or-stale",
+    leaseMs: 500,
+    waitMs: 400,
+    acceptStale: false,
+    near: false,
+    ...more,
+  };
+}
+
+function fill(lease: number, more: Partial<FillRequest> = {}): FillRequest {
+  return {
+    kind: "fill",
+    namespace: "loose",
+    key: utf8("k"),
+    lease,
+    loaded: { kind: "value", value: utf8("v") },
+    ttl: "none",
+    ttlJitterPct: 0,
+    tags: [],
+    graceMs: undefined,
+    writeConcern: undefined,
+    identity: undefined,
+    ...more,
+  };
+}
+
+/** An answer in a few words: status, value and whether it came with a lease. */
+function outcomeOf(executed: Executed | undefined): string {
+  if (executed === undefined) return "nothing";
+  if (!executed.ok) return executed.error.code;
+  const { reply } = executed;
+  if (reply.kind === "fill") return reply.status;
+  if (reply.kind !== "get") return reply.kind;
+  const value = reply.value.length > 0 ? ` ${fromUtf8(reply.value)}` : "";
+  return `${reply.status}${value}${reply.lease === undefined ? "" : " lease"}`;
+}
+
+function leaseOf(executed: Executed | undefined): number {
+  const reply = executed?.ok === true && executed.reply.kind === "get" ? executed.reply : undefined;
+  return reply?.lease?.stamp ?? Number.NaN;
+}
+
+/** A primary without backups, whose turns end by themselves. */
+function alone() {
+  const world = primary();
+  world.driver.configure(shard(6, [self], { backups: [] }), state, instant(5));
+  const send = (request: DataRequest, now?: number, deadline?: number): void => {
+    world.send(request, now, deadline);
+    world.driver.settleReplies();
+  };
+  const tick = (now: number): void => {
+    world.driver.tick(instant(now));
+    world.driver.settleReplies();
+  };
+  return { ...world, send, tick, all: () => world.answers.map(outcomeOf) };
+}
+
+it("grants one lease and serves all waiters from its fill, sharing one buffer", () => {
+  const { send, answers, all } = alone();
+  for (let i = 0; i < 4; i++) send(load());
+  expect(all()).toEqual(["MISS lease"]);
+  send(fill(leaseOf(answers[0])));
+  expect(all()).toEqual(["MISS lease", "STORED", "HIT v", "HIT v", "HIT v"]);
+  const values = answers.slice(2).map((one) => one.ok && one.reply.kind === "get" && one.reply);
+  expect(new Set(values).size).toBe(1);
+});
+
+it("serves a fresh hit immediately and counts each read once", () => {
+  const { driver, send, answers, all } = alone();
+  const seen: string[] = [];
+  const [item, out] = [new PlainItem(), new ReadResult()];
+  item.namespace = namespaceId(2);
+  item.point(viewOf(utf8("k")), 0, 1);
+  const at = (now: number) => {
+    const isAnswered = driver.fastPath.read(item, out, instant(now), true);
+    if (isAnswered) seen.push(out.isHit ? fromUtf8(out.value) : "miss");
+    return isAnswered;
+  };
+  expect(at(10)).toBe(false);
+  send(load(), 10);
+  // Loads take 100 ms from now on, so the end of a second is near.
+  send(fill(leaseOf(answers[0]), { ttl: 60_000 }), 110);
+  expect([at(120), at(59_900)]).toEqual([true, false]);
+  send(load(), 59_900);
+  expect(seen).toEqual(["v"]);
+  expect(all()[0]).toBe("MISS lease");
+  const [counts] = driver.store.stats().filter(({ namespace }) => namespace === 2);
+  expect(counts).toMatchObject({ hits: 2, misses: 1 });
+});
+
+it("keeps ticking while a caller waits, to enforce its deadline", () => {
+  const { driver, send, marks, all } = alone();
+  send(load());
+  driver.tick(instant(20));
+  const before = marks.count;
+  send(load({ waitMs: 60 }), 30);
+  expect(marks.count).toBeGreaterThan(before);
+  expect(driver.isIdle).toBe(false);
+  driver.tick(instant(91));
+  expect(all()).toEqual(["MISS lease", "LOADING"]);
+});
+
+it("grants the next waiter a lease after a failure, expiry or delete", () => {
+  const { send, answers, all, tick } = alone();
+  for (let i = 0; i < 4; i++) send(load({ waitMs: 5000 }), 10, 10_000);
+  send(fill(leaseOf(answers[0]), { loaded: { kind: "failed" } }));
+  expect(all()).toEqual(["MISS lease", "ENDED", "MISS lease"]);
+  tick(511);
+  expect(all().slice(3)).toEqual(["MISS lease"]);
+  send({ kind: "delete", namespace: "loose", key: utf8("k") }, 520);
+  expect(all().slice(4)).toEqual(["delete", "MISS lease"]);
+  expect(new Set([0, 2, 3, 5].map((at) => leaseOf(answers[at]))).size).toBe(4);
+});
+
+it("serves waiters from any write, and a late load only to its own caller", () => {
+  const { send, answers, all } = alone();
+  send(load());
+  send(load());
+  const set = {
+    ...fill(0),
+    kind: "set",
+    value: utf8("newer"),
+    condition: { kind: "none" },
+  } as const;
+  send({ ...set, loadStamp: undefined });
+  expect(all()).toEqual(["MISS lease", "set", "HIT newer"]);
+  send(fill(leaseOf(answers[0])));
+  send(load());
+  expect(all().slice(3)).toEqual(["SUPERSEDED", "HIT newer"]);
+});
+
+it("tells a waiter before its deadline that the load is still running", () => {
+  const { send, tick, all } = alone();
+  send(load());
+  send(load({ waitMs: 0 }));
+  expect(all()).toEqual(["MISS lease", "LOADING"]);
+  send(load({ waitMs: 100 }), 10);
+  send(load({ waitMs: 400 }), 10, 200);
+  tick(109);
+  expect(all()).toHaveLength(2);
+  tick(110);
+  tick(150);
+  expect(all().slice(2)).toEqual(["LOADING", "LOADING"]);
+});
+
+it("serves a stale value during a reload to callers that accept one", () => {
+  const { send, answers, all, tick } = alone();
+  send(load());
+  send(fill(leaseOf(answers[0]), { ttl: 100, graceMs: 10_000 }));
+  tick(200);
+  const stale = { acceptStale: true } as const;
+  send(load({ ...stale, lease: "none", waitMs: 0 }), 200);
+  send(load(stale), 200);
+  send(load(stale), 200);
+  send(load(), 200);
+  expect(all().slice(2)).toEqual(["STALE v", "STALE v lease", "STALE v"]);
+  send(fill(leaseOf(answers[3]), { loaded: { kind: "value", value: utf8("w") } }), 210);
+  expect(all().slice(5)).toEqual(["STORED", "HIT w"]);
+});
+
+it("caches a negative result for loading reads only", () => {
+  const { send, answers, all } = alone();
+  send(load());
+  send(load());
+  send(fill(leaseOf(answers[0]), { loaded: { kind: "not-found" } }));
+  send({ kind: "get", namespace: "loose", key: utf8("k"), readMode: undefined });
+  expect(all()).toEqual(["MISS lease", "STORED", "NEGATIVE", "MISS"]);
+});
+
+it("serves no waiter from a fill that replicas have not acknowledged (I11)", () => {
+  const { driver, send, answers } = primary();
+  const strict = { namespace: "strict", writeConcern: "insync" } as const;
+  send(load({ namespace: "strict" }));
+  send(load({ namespace: "strict" }));
+  send(fill(leaseOf(answers[0]), strict));
+  driver.settleReplies();
+  expect(answers.map(outcomeOf)).toEqual(["MISS lease"]);
+  driver.configure(shard(6, [self]), state, instant(20));
+  driver.settleReplies();
+  expect(answers.map(outcomeOf)).toEqual(["MISS lease", "INDETERMINATE", "HIT v"]);
+});
+
+it("rejects all waiters when the primary changes", () => {
+  const { driver, send, all } = alone();
+  send(load());
+  send(load());
+  const taken = { epoch: epoch(9), ordinal: 2, primary: backup, beginning: "kept" } as const;
+  driver.configure(shard(9, [backup], { ...taken, backups: [self] }), state, instant(30));
+  expect(all()).toEqual(["MISS lease", "STALE_EPOCH"]);
+});
+
+it.each([
+  ["clean", "STORED"],
+  ["fenced", "SUPERSEDED"],
+] as const)("honours the previous epoch's leases after a %s takeover: %s", (takeover, end) => {
+  const { driver, send, answers, all } = alone();
+  send(load());
+  const next = { epoch: epoch(9), ordinal: 2, takeover, beginning: "kept", backups: [] } as const;
+  driver.configure(shard(9, [self], next), state, instant(30));
+  send(fill(leaseOf(answers[0])), 40);
+  expect(all()[1]).toBe(end);
+});
+
+it("grants no lease to a caller that has left", () => {
+  const { driver, send, answers, all } = alone();
+  send(load());
+  const gone: Executed[] = [];
+  const call = { deadline: instant(1000), now: instant(10), isWanted: () => false };
+  driver.execute(load(), { ...call, respond: (executed) => gone.push(executed) });
+  send(load());
+  send(fill(leaseOf(answers[0]), { loaded: { kind: "failed" } }));
+  expect(all()).toEqual(["MISS lease", "ENDED", "MISS lease"]);
+  expect(gone).toEqual([]);
+});
+
+it("revokes a load lease that was not delivered because the node's lease expired", () => {
+  const { driver, send, tick, lease, answers, all } = alone();
+  for (let i = 0; i < 3; i++) send(load({ waitMs: 5000, leaseMs: 5000 }), 10, 10_000);
+  const before = driver.replica.last();
+  // It ends once the next caller has got the load, and before the answer.
+  const held = () => driver.replica.last() < before + 2;
+  Object.defineProperty(lease, "held", { get: held, configurable: true });
+  send(fill(leaseOf(answers[0]), { loaded: { kind: "failed" } }), 20);
+  expect(all()).toEqual(["MISS lease", "ENDED", "STALE_EPOCH"]);
+  Object.defineProperty(lease, "held", { value: true });
+  tick(30);
+  expect(all().slice(3)).toEqual(["MISS lease"]);
+});
+
+it("keeps the queue of one key bounded", () => {
+  const { send, answers } = alone();
+  send(load());
+  for (let i = 0; i < limits.loadWaitersPerKeyMax; i++) send(load());
+  expect(answers).toHaveLength(1);
+  send(load());
+  expect(outcomeOf(answers[1])).toBe("LOADING");
+});
+
+it("raises concurrency while loads store nothing, so that no waiter starves", () => {
+  const { send, answers, all } = alone();
+  const callers = 15;
+  for (let i = 0; i < callers; i++) send(load());
+  const rounds: number[] = [];
+  for (let heard = 0; heard < callers; ) {
+    const gets = answers.filter((one) => one.ok && one.reply.kind === "get");
+    rounds.push(gets.length - heard);
+    heard = gets.length;
+    const holder = gets.findLast((one) => !Number.isNaN(leaseOf(one)));
+    send(fill(leaseOf(holder), { loaded: { kind: "failed" } }));
+  }
+  expect(rounds).toEqual([1, 1, 2, 4, 7]);
+  expect(all()).not.toContain("LOADING");
+});
+
+it("returns to one loader once a load is stored", () => {
+  const { send, answers, all } = alone();
+  const fail = () => send(fill(leaseOf(answers.at(-1)), { loaded: { kind: "failed" } }));
+  for (let i = 0; i < 9; i++) send(load());
+  fail();
+  send(fill(leaseOf(answers.at(-1))));
+  expect(all().slice(-7)).toEqual(Array(7).fill("HIT v"));
+  send({ kind: "delete", namespace: "loose", key: utf8("k") });
+  const before = answers.length;
+  for (let i = 0; i < 9; i++) send(load());
+  fail();
+  expect(all().slice(before)).toEqual(["MISS lease", "ENDED", "MISS lease"]);
+});

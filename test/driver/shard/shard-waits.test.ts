@@ -1,0 +1,105 @@
+// Blocking operations that wait for a key to change: order and cancellation.
+import { expect, it } from "vitest";
+import { instant } from "../../../src/base/time.js";
+import type { ShardCall } from "../../../src/driver/shard/shard-call.js";
+import { LoadWaiters } from "../../../src/driver/shard/shard-loads.js";
+import { ShardWaits } from "../../../src/driver/shard/shard-waits.js";
+import type { DataRecord } from "../../../src/model/data-record.js";
+import type { StepRequest } from "../../../src/model/data-request.js";
+import { clientId, namespaceId } from "../../../src/model/ids.js";
+
+const key = Uint8Array.of(1);
+const wait = { keys: [key], line: "list" };
+const written = { kind: "set", namespace: namespaceId(1), key } as unknown as DataRecord;
+
+/** A shard with a list of so many elements, and callers who take one each. */
+function shard(stepMs = 0) {
+  const list = { length: 0 };
+  const responses: string[] = [];
+  const gone = new Set<string>();
+  const tries = { count: 0 };
+  const run = (request: StepRequest, call: ShardCall): boolean => {
+    tries.count++;
+    if (list.length === 0 && (request.waitMs ?? 0) > 0) waits.add(request, call, wait);
+    else if (list.length === 0) responses.push(`${request.identity?.clientId} nothing`);
+    else {
+      list.length--;
+      responses.push(`${request.identity?.clientId} takes`);
+    }
+    return true;
+  };
+  const store = { hashOf: () => 7, resolve: () => ({ id: namespaceId(1) }) as never };
+  const clock = { now: () => instant(tries.count * stepMs) };
+  const waits = new ShardWaits({
+    store,
+    waiters: new LoadWaiters(),
+    mayServe: () => true,
+    run,
+    clock,
+  });
+  const ask = (name: string, waitedMs = 0): void => {
+    const identity = { clientId: clientId(name), requestSeq: 1, ackedUpTo: 0 };
+    const rest = { isRead: false, writeConcern: undefined, call: key, waitMs: 100, waitedMs };
+    const respond: ShardCall["respond"] = (executed) => {
+      if (!executed.ok) responses.push(`${name} ${executed.error.code}`);
+    };
+    const call = { now: instant(10), deadline: instant(500), isWanted: () => !gone.has(name) };
+    run({ kind: "step", namespace: "n", key, identity, ...rest }, { ...call, respond });
+  };
+  const push = (count: number): void => {
+    list.length += count;
+    waits.noted([written], instant(20));
+    waits.serve();
+  };
+  return { waits, ask, push, responses, gone, tries };
+}
+
+it("serves the longest waiters first, counting time waited on other nodes", () => {
+  const { ask, push, responses, tries } = shard();
+  ask("new");
+  ask("newer");
+  ask("moved", 50);
+  tries.count = 0;
+  push(1);
+  expect(responses).toEqual(["moved takes"]);
+  // The first one that finds nothing answers for all behind it.
+  expect(tries.count).toBe(2);
+  push(5);
+  expect(responses).toEqual(["moved takes", "new takes", "newer takes"]);
+});
+
+it("gives nothing to callers that have left", () => {
+  const { waits, ask, push, responses, gone } = shard();
+  for (const name of ["gone", "ended", "last"]) ask(name);
+  gone.add("gone");
+  waits.end({ clientId: clientId("ended"), requestSeq: 1 });
+  push(1);
+  expect(responses.filter((text) => text.endsWith("takes"))).toEqual(["last takes"]);
+});
+
+it("returns on timeout, and immediately when the shard moves", () => {
+  const { waits, ask, responses } = shard();
+  ask("a");
+  waits.tick(instant(109));
+  expect(responses).toEqual([]);
+  waits.tick(instant(110));
+  expect(responses).toEqual(["a nothing"]);
+  ask("b");
+  waits.demote();
+  expect(responses.at(-1)).toBe("b STALE_EPOCH");
+  expect(waits.isAwaited).toBe(false);
+});
+
+it("wakes many callers in slices, in their order", () => {
+  const { waits, ask, push, responses } = shard(1);
+  const names = Array.from({ length: 500 }, (_, at) => `c${at}`);
+  for (const name of names) ask(name);
+  push(250);
+  push(250);
+  expect(responses).toHaveLength(25);
+  // Their own timeouts have passed by then.
+  waits.tick(instant(200));
+  expect(responses).toHaveLength(50);
+  for (let tick = 0; tick < 18; tick++) waits.tick(instant(200));
+  expect(responses).toEqual(names.map((name) => `${name} takes`));
+});

@@ -1,0 +1,137 @@
+// Locks and rate limits against a model, with many callers and random timing.
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import {
+  type CoordinationRequest,
+  coordinate,
+  decodeResponse,
+  encodeRequest,
+} from "../../../src/model/coordination/coordinate.js";
+import { decide, free, type LockState } from "../../../src/model/coordination/lock-queue.js";
+import { type PassedMarks, take } from "../../../src/model/coordination/sliding-window.js";
+import type { NamespaceConfig } from "../../../src/model/namespace-config.js";
+import type { StepItems } from "../../../src/model/step.js";
+
+const periodMs = 1000;
+
+describe("a rate limit", () => {
+  it("allows at most max events in any period and discards older ones", () => {
+    const event = fc.record({ after: fc.nat(60), cost: fc.integer({ min: 1, max: 3 }) });
+    const events = fc.array(event, { maxLength: 300 });
+    fc.assert(
+      fc.property(events, fc.integer({ min: 3, max: 80 }), (all, max) => {
+        let marks: PassedMarks = [];
+        let now = 5000;
+        const passed: { readonly at: number; readonly cost: number }[] = [];
+        for (const { after, cost } of all) {
+          now += after;
+          const taken = take(marks, { max, periodMs, cost }, now);
+          if (taken.allowed) passed.push({ at: now, cost });
+          marks = taken.marks ?? marks;
+          const within = passed.filter(({ at }) => at > now - periodMs);
+          const sum = within.reduce((total, one) => total + one.cost, 0);
+          expect(sum).toBeLessThanOrEqual(max);
+          expect(marks.length).toBeLessThanOrEqual(34);
+          // A place is free 1/32 of a period late at most.
+          const older = passed.filter(({ at }) => at > now - periodMs * (1 + 1 / 32) - 2);
+          const counted = older.reduce((total, one) => total + one.cost, 0);
+          if (!taken.allowed) expect(counted + cost).toBeGreaterThan(max);
+        }
+      }),
+      { seed: 46, numRuns: 200 },
+    );
+  });
+
+  it("counts events that were close together until the last is a period old", () => {
+    const limit = { max: 40, periodMs, cost: 1 };
+    let marks: PassedMarks = [];
+    for (let at = 0; at < 40; at++) marks = take(marks, limit, 1000 + at).marks ?? marks;
+    expect(take(marks, { ...limit, cost: 0 }, 2010).remaining).toBeLessThanOrEqual(11);
+    expect(take(marks, limit, 2040 + periodMs / 32).remaining).toBe(39);
+  });
+
+  it("reports an accurate retry time", () => {
+    const limit = { max: 3, periodMs, cost: 1 };
+    let marks: PassedMarks = [];
+    for (const now of [0, 100, 250]) marks = take(marks, limit, now).marks ?? marks;
+    const refused = take(marks, limit, 300);
+    expect(refused).toMatchObject({ allowed: false, remaining: 0, retryAfterMs: 700 });
+    expect(take(marks, limit, 300 + refused.retryAfterMs - 1).allowed).toBe(false);
+    expect(take(marks, limit, 300 + refused.retryAfterMs).allowed).toBe(true);
+    expect(take(marks, { ...limit, cost: 2 }, 300).retryAfterMs).toBe(800);
+    expect(() => take(marks, { ...limit, cost: 4 }, 300)).toThrow(
+      "exceeds the rate limit's max of 3",
+    );
+  });
+});
+
+const request = { ttlMs: 1000, placeMs: 500, want: "take" } as const;
+
+describe("a lock", () => {
+  it("has one holder at a time, in FIFO order, with increasing tokens", () => {
+    let state: LockState = free;
+    let fence = 0;
+    const ask = (owner: string, now: number, want: "take" | "renew" | "leave" = "take") => {
+      const answer = decide(state, { ...request, owner, want }, { now, nextFence: ++fence });
+      state = answer.state ?? state;
+      return answer;
+    };
+    expect(ask("a", 0).fence).toBe(1);
+    expect(ask("b", 1)).toMatchObject({ fence: 0, ahead: 1, heldMs: 999 });
+    expect(ask("c", 2)).toMatchObject({ fence: 0, ahead: 2 });
+    expect(ask("a", 3).fence).toBe(1);
+    ask("a", 4, "leave");
+    // An attempt that took a detour arrives when its caller has left.
+    expect(ask("a", 4)).toMatchObject({ fence: 0 });
+    expect(ask("c", 5)).toMatchObject({ fence: 0, ahead: 1 });
+    expect(ask("b", 6).fence).toBeGreaterThan(1);
+    // The third caller has stopped asking, and loses its place.
+    ask("d", 400);
+    ask("b", 500, "leave");
+    expect(ask("d", 501).fence).toBe(0);
+    expect(ask("d", 600).fence).toBeGreaterThan(0);
+    // A holder whose time is over has lost the lock, also if nobody else came.
+    expect(ask("d", 1600, "renew").fence).toBe(0);
+    expect(ask("e", 1601).fence).toBeGreaterThan(0);
+    expect(ask("d", 1602, "renew")).toMatchObject({ fence: 0 });
+    ask("e", 1603, "leave");
+    expect(ask("e", 1604).fence).toBe(0);
+  });
+
+  it("is refused in a namespace that could lose it, naming the required settings", () => {
+    const right = {
+      eviction: "none",
+      writeConcern: "insync",
+      minInSync: 2,
+      ttlMaxMs: 0,
+      ttlJitterPct: 0,
+    } as const;
+    let kept: unknown;
+    const outcomeOf = (config: Partial<NamespaceConfig>): string => {
+      const items = {
+        namespace: { name: "jobs", config: { ...right, ...config } },
+        key: new Uint8Array(1),
+        now: 5,
+        last: 77,
+        get: () => undefined,
+        set: (_key: unknown, _value: unknown, how: unknown) => {
+          kept = how;
+        },
+      } as unknown as StepItems;
+      const query: CoordinationRequest = { kind: "lock", owner: "a", ...request };
+      try {
+        return JSON.stringify(decodeResponse(coordinate(encodeRequest(query), items)));
+      } catch (error) {
+        return String(error);
+      }
+    };
+    expect(outcomeOf({})).toContain('"fenceToken":78');
+    const fix = "cachectl namespace set jobs eviction=none write_concern=insync min_in_sync=2";
+    expect(outcomeOf({ eviction: "lru" })).toContain(`may evict a lock; run: ${fix}`);
+    expect(outcomeOf({ writeConcern: "async" })).toContain("could lose a lock");
+    expect(outcomeOf({ minInSync: 1 })).toContain(fix);
+    expect(outcomeOf({ ttlMaxMs: 500 })).toContain("expire too early; run: cachectl namespace set");
+    expect(outcomeOf({ ttlJitterPct: 50 })).toContain('"fenceToken":78');
+    expect(kept).toMatchObject({ ttl: 2 * request.ttlMs });
+  });
+});

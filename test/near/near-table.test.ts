@@ -1,0 +1,178 @@
+// The near cache table with synthetic invalidation events: an invalidation wins whether it arrives
+// before or after the value.
+import { beforeEach, expect, it } from "vitest";
+import { utf8 } from "../../src/base/bytes.js";
+import { epoch, sequence, shardId, slot } from "../../src/model/ids.js";
+import { firstSequence } from "../../src/model/sequence.js";
+import { slotOf } from "../../src/model/slot.js";
+import type { NearNamespace } from "../../src/near/near-namespace.js";
+import type { NearShard } from "../../src/near/near-shard.js";
+import { type NearRead, NearTable, type NearUpdate } from "../../src/near/near-table.js";
+
+const allSlots = { lo: slot(0), hi: slot(16_383) };
+const codec = {};
+let table: NearTable;
+let users: NearNamespace;
+let shard: NearShard;
+
+/** Lets the shard's stream tell something. */
+function notify(
+  at: number,
+  events: NearUpdate["events"] = [],
+  more: Partial<NearUpdate> = {},
+): void {
+  const position = { epoch: epoch(5), sequence: sequence(at), slots: undefined, gap: false };
+  table.apply(shard, { ...position, events, ...more });
+}
+
+beforeEach(() => {
+  table = new NearTable(100_000);
+  users = table.namespace("users");
+  shard = table.shard(shardId(0), allSlots);
+  notify(10, [], { slots: allSlots });
+  shard.freshUntil = 1000;
+});
+
+const begin = (key: string): NearRead | undefined => table.beginRead(users, key, slotOf(utf8(key)));
+
+function end(read: NearRead | undefined, version: number, tags: string[] = [], length = 1): void {
+  const times = { expiresAt: Number.POSITIVE_INFINITY, keepUntil: 5000, writtenAt: 0 };
+  if (read === undefined) return;
+  table.endRead(read, { codec, value: version, length, version, tags, ...times, node: "n1" });
+}
+
+const keep = (key: string, version: number, tags?: string[]): void =>
+  end(begin(key), version, tags);
+const valueAt = (key: string, now = 0): unknown => table.find(users, key, codec, now)?.fields.value;
+const keyEvent = (key: string, at: number) =>
+  ({ kind: "key", namespace: "users", key: utf8(key), sequence: at }) as const;
+const tagEvent = (tag: string, at: number) =>
+  ({ kind: "tag", namespace: "users", tag, sequence: at }) as const;
+
+it("drops a key on its event, unless the cached value is from that write", () => {
+  keep("a", 9);
+  keep("b", 12);
+  notify(12, [keyEvent("a", 11), keyEvent("b", 12)]);
+  expect(valueAt("a")).toBeUndefined();
+  expect(valueAt("b")).toBe(12);
+});
+
+it("does not cache a value older than a received event", () => {
+  const [byKey, newer, byTag, byAll] = ["a", "b", "c", "d"].map(begin);
+  notify(12, [keyEvent("a", 11), keyEvent("b", 12), tagEvent("red", 12)]);
+  end(byKey, 9);
+  end(newer, 12);
+  end(byTag, 9, ["red"]);
+  expect([valueAt("a"), valueAt("b"), valueAt("c")]).toEqual([undefined, 12, undefined]);
+  notify(13, [{ kind: "namespace", namespace: "users", sequence: 13 }]);
+  end(byAll, 9);
+  expect([valueAt("b"), valueAt("d")]).toEqual([undefined, undefined]);
+  keep("d", 9);
+  expect(valueAt("d")).toBe(9);
+});
+
+it("drops only the entries with an invalidated tag", () => {
+  keep("a", 9, ["red", "blue"]);
+  keep("b", 9, ["blue"]);
+  keep("c", 9);
+  notify(11, [tagEvent("red", 11)]);
+  expect([valueAt("a"), valueAt("b"), valueAt("c")]).toEqual([undefined, 9, 9]);
+  for (let i = 0; i < 20_000; i++) notify(12 + i, [tagEvent(`t${i}`, 12 + i)]);
+  expect([valueAt("b"), valueAt("c")]).toEqual([undefined, 9]);
+});
+
+it("serves nothing from a silent shard until contact resumes", () => {
+  keep("a", 9);
+  expect(valueAt("a", 1000)).toBeUndefined();
+  shard.freshUntil = 2000;
+  expect(valueAt("a", 1000)).toBe(9);
+  expect(valueAt("a", 5000)).toBeUndefined();
+});
+
+it("treats everything as stale after a gap, including in-flight reads", () => {
+  keep("a", 9);
+  const late = begin("b");
+  notify(50, [], { gap: true });
+  end(late, 9);
+  expect([valueAt("a"), valueAt("b")]).toEqual([undefined, undefined]);
+  keep("a", 9);
+  expect(valueAt("a")).toBe(9);
+});
+
+it("drops values whose writes were lost in a failover", () => {
+  keep("kept", 9);
+  keep("lost", 15);
+  const late = begin("late");
+  notify(100, [{ kind: "lost", after: 10, sequence: 100 }], { epoch: epoch(8) });
+  end(late, 14);
+  expect([valueAt("kept"), valueAt("lost"), valueAt("late")]).toEqual([9, undefined, undefined]);
+});
+
+it("tracks slots that move to another shard", () => {
+  const high = Array.from({ length: 100 }, (_, i) => `k${i}`).find(
+    (key) => slotOf(utf8(key)) > 10_000,
+  );
+  keep(high ?? "", 9);
+  notify(20, [], { slots: { lo: slot(0), hi: slot(9999) }, epoch: epoch(8) });
+  expect(valueAt(high ?? "")).toBeUndefined();
+  const slots = { lo: slot(10_000), hi: slot(16_383) };
+  const child = table.shard(shardId(1), slots);
+  expect(child).toMatchObject({ epoch: 5, sequence: 10 });
+  const updates = { epoch: epoch(8), sequence: sequence(20), slots, gap: false, events: [] };
+  table.apply(child, updates);
+  child.freshUntil = 1000;
+  expect(valueAt(high ?? "")).toBe(9);
+});
+
+it("evicts entries that were not read", () => {
+  for (let i = 0; i < 10; i++) end(begin(`k${i}`), 9, [], 9000);
+  for (let i = 0; i < 5; i++) valueAt(`k${i}`);
+  for (let i = 10; i < 15; i++) end(begin(`k${i}`), 9, [], 9000);
+  expect(table.size.bytes).toBeLessThanOrEqual(100_000);
+  const left = Array.from({ length: 15 }, (_, i) => i).filter(
+    (i) => valueAt(`k${i}`) !== undefined,
+  );
+  expect(left).toEqual([0, 1, 2, 3, 4, 10, 11, 12, 13, 14].filter((i) => left.includes(i)));
+  expect(left.length).toBeGreaterThanOrEqual(9);
+});
+
+it("caches nothing under an ambiguously encoded key", () => {
+  expect(begin("a\uFFFD")).toBeUndefined();
+  expect(begin("a\uD800")).toBeUndefined();
+  expect(begin("ä\u{1F600}")).toBeDefined();
+});
+
+it("caches values from a cluster recreated at the same addresses", () => {
+  const old = firstSequence(3) + 10;
+  notify(old, [keyEvent("a", old)]);
+  keep("a", old);
+  expect(valueAt("a")).toBe(old);
+  table.forgetAll();
+  // The new one's shard has been through fewer epochs: all of its sequences are lower.
+  const again = firstSequence(1) + 1000;
+  notify(again, [], { slots: allSlots });
+  shard.freshUntil = 1000;
+  expect(valueAt("a")).toBeUndefined();
+  keep("a", again - 5);
+  expect(valueAt("a")).toBe(again - 5);
+});
+
+it("serves the slots of a shard that is split off, merged, and split off again", () => {
+  const middle = slotOf(utf8("k"));
+  const [lower, upper] = [
+    { lo: slot(0), hi: slot(middle - 1) },
+    { lo: middle, hi: slot(16_383) },
+  ];
+  const half = table.shard(shardId(1), upper);
+  const split = (at: number): void => {
+    notify(at, [], { slots: lower });
+    const updates = { epoch: epoch(at), sequence: sequence(at), gap: true, events: [] };
+    table.apply(half, { ...updates, slots: upper });
+  };
+  split(20);
+  notify(30, [], { slots: allSlots, gap: true });
+  split(40);
+  half.freshUntil = 1000;
+  keep("k", 40);
+  expect(valueAt("k")).toBe(40);
+});

@@ -1,0 +1,54 @@
+// When the table watcher invalidates changes that are not in the replication stream. No database is
+// used.
+import { expect, it } from "vitest";
+import type { LogPosition } from "../../../src/changes/log-position.js";
+import { snapshotOf } from "../../../src/changes/log-position.js";
+import { TableWatcher } from "../../../src/origin/cdc/table-watcher.js";
+import type { Database } from "../../../src/postgres/database.js";
+
+it("also waits for replicas to replay commits made after the schema snapshot", async () => {
+  const over = new AbortController();
+  // A transaction is open at first. Its commit ends at 200, and the replica has the log up to 150.
+  const snapshots = ["7:8:7", "7:8:7", "8:8:"];
+  let end = 100n;
+  const asked: LogPosition[] = [];
+  const database = {
+    snapshot: async () => {
+      const [text = "8:8:"] = snapshots.splice(0, 1);
+      if (text === "8:8:") end = 200n;
+      return snapshotOf(text);
+    },
+    logEnd: async () => end,
+    rows: async () => [{ text: "picture" }],
+  };
+  const cleared: string[][] = [];
+  const watcher = new TableWatcher({
+    database: database as unknown as Database,
+    settings: { publication: "holdfast", tables: [{ ...mapped, mappings: [mapping] }] },
+    slot: {
+      ...{ name: "s", from: 1n, isTemporary: true, tables: undefined },
+      ...{ nameFor: () => undefined, leftName: () => "" },
+    },
+    catalogue: { text: "picture", tables: [] },
+    before: undefined,
+    read: () => undefined,
+    isReplayed: async (position) => {
+      asked.push(position);
+      return asked.length > 3;
+    },
+    clear: async (suspect) => void cleared.push([...suspect.entries()].map(([name]) => name)),
+    queried: () => [],
+    onSettled: () => undefined,
+    onFollowing: () => {
+      if (asked.length > 3) over.abort();
+    },
+    onWaiting: () => undefined,
+    signal: over.signal,
+  });
+  await watcher.run().catch(() => undefined);
+  expect(new Set(asked)).toEqual(new Set([200n]));
+  expect(cleared.at(-1)).toEqual(["users"]);
+});
+
+const mapped = { schema: "public", table: "users" };
+const mapping = { namespace: "users", key: undefined, value: undefined, tags: [], follows: true };

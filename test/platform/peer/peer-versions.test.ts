@@ -1,0 +1,57 @@
+// The peer handshake between different releases, and its rejections.
+import { describe, expect, it } from "vitest";
+import { cache } from "../../../src/gen/messages.js";
+import { type NodeId, nodeId } from "../../../src/model/ids.js";
+import { factsOf, Greeter } from "../../../src/platform/peer/peer-hello.js";
+
+const n1 = nodeId("n1");
+const n2 = nodeId("n2");
+const speaking = (oldest: number, newest: number) => ({
+  versions: { oldest, newest },
+  holdsVersion: false,
+});
+
+function greeter(self: NodeId, oldest: number, newest: number, version = oldest): Greeter {
+  const made = new Greeter(self, speaking(oldest, newest));
+  made.version = version;
+  return made;
+}
+
+const onResponse = (from: Greeter, to: NodeId) =>
+  factsOf(cache.v1.PeerHello.decode(cache.v1.PeerHello.encode(from.to(to)).finish()));
+
+/** The message of commit 646d712. */
+const firstHello = cache.v1.PeerHello.create({ protocol: 1, from: "n2", to: "n1", lane: 1 });
+
+describe("a node of the first release", () => {
+  it("is assumed to support only version 1", () => {
+    expect(factsOf(firstHello)).toMatchObject({ version: 1, versions: { oldest: 1, newest: 1 } });
+  });
+
+  it("is sent its own protocol number until the version is raised", () => {
+    const own = greeter(n1, 1, 2);
+    expect(own.to(n2).protocol).toBe(1);
+    expect(own.blocker(n2, factsOf(firstHello))).toBeUndefined();
+    own.version = 2;
+    expect(own.to(n2).protocol).toBe(2);
+    expect(own.blocker(n2, factsOf(firstHello))).toBe(
+      "the cluster has version 2, but the release on n2 supports only 1: install a compatible release",
+    );
+  });
+});
+
+describe("releases that share a version", () => {
+  it("connect regardless of what each knows about the cluster", () => {
+    const raised = greeter(n1, 1, 2, 2);
+    const fresh = greeter(n2, 2, 3);
+    expect(raised.blocker(n2, onResponse(fresh, n1))).toBeUndefined();
+    expect(fresh.blocker(n1, onResponse(raised, n2))).toBeUndefined();
+  });
+
+  it("disconnect when one does not support the cluster version", () => {
+    const raised = greeter(n1, 2, 3, 3);
+    const older = greeter(n2, 1, 2, 2);
+    expect(raised.blocker(n2, onResponse(older, n1))).toContain("on n2 supports 1 to 2");
+    expect(older.blocker(n1, onResponse(raised, n2))).toContain("on n2 supports 1 to 2");
+  });
+});

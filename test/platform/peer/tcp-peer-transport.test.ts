@@ -1,0 +1,550 @@
+// Two nodes' transports on loopback: what is sent arrives in order, a restarted peer is found
+// again, and a peer that does not read costs bounded memory.
+import { hash, randomBytes } from "node:crypto";
+import { connect as connectHttp2 } from "node:http2";
+import { connect as connectTcp, createServer, type Socket } from "node:net";
+import { setTimeout as delay } from "node:timers/promises";
+import { afterEach, expect, it, vi } from "vitest";
+import { LinkProxy } from "../../../jepsen-like/world/live/link-proxy.js";
+import { peerServiceDefinition } from "../../../src/gen/services.js";
+import { type ClusterId, type NodeId, nodeId } from "../../../src/model/ids.js";
+import type { Logger } from "../../../src/ports/logger.js";
+import { eventually } from "../../eventually.js";
+import { freePort } from "../../support/port-block.js";
+import {
+  carriers,
+  connect,
+  listening,
+  type Node,
+  n1,
+  n2,
+  raft,
+  running,
+  settled,
+  silent,
+  startNode,
+  stopAll,
+  text,
+} from "./peer-nodes.js";
+import { stuckableProxy } from "./stalling-proxy.js";
+
+afterEach(stopAll);
+
+it("reports a broken connection on both nodes, but not one that was retired", async () => {
+  const [a, b] = [await startNode(n1), await startNode(n2)];
+  const lost: NodeId[] = [];
+  for (const { transport } of [a, b]) transport.onLoss((peer) => lost.push(peer));
+  connect(a, b);
+  await settled(a, b);
+  expect(lost).toEqual([]);
+  for (const stream of b.accepted) stream.end();
+  await eventually(() => expect(new Set(lost)).toEqual(new Set([n1, n2])));
+});
+
+it("reports messages that were queued for a connection that never opened", async () => {
+  const { transport } = await startNode(n1);
+  const lost = new Promise((resolve) => transport.onLoss(resolve));
+  transport.setAddress(n2, `127.0.0.1:${await freePort()}`);
+  expect(transport.send(n2, "bulk", { kind: "call", payload: Buffer.from("x") })).toBe(true);
+  expect(await lost).toBe(n2);
+});
+
+it.each(["n1", "n2", "both"])(
+  "settles on one connection without losing or reordering a message (%s first)",
+  async (first) => {
+    const a = await startNode(n1);
+    const b = await startNode(n2);
+    const nowhere = "127.0.0.1:1";
+    if (first !== "both") {
+      a.transport.setAddress(n2, first === "n1" ? `127.0.0.1:${b.port}` : nowhere);
+      b.transport.setAddress(n1, first === "n2" ? `127.0.0.1:${a.port}` : nowhere);
+      await eventually(() => {
+        expect([a.transport.isConnected(n2), b.transport.isConnected(n1)]).toEqual([true, true]);
+      });
+    }
+    connect(a, b);
+    const sent: string[] = [];
+    const sending = setInterval(() => {
+      const body = String(sent.length);
+      sent.push(body);
+      // Some need parts.
+      const payload = Buffer.from(body.padEnd(sent.length % 8 === 0 ? 600_000 : 10));
+      a.transport.send(n2, "bulk", { kind: "replication", payload });
+      b.transport.send(n1, "bulk", { kind: "replication", payload });
+    }, 1);
+    try {
+      await settled(a, b);
+    } finally {
+      clearInterval(sending);
+    }
+    await eventually(() => {
+      for (const { received } of [a, b]) {
+        expect(received.map(({ message }) => text(message).trim())).toEqual(sent);
+      }
+    });
+  },
+);
+
+it("talks both ways where only one side can dial, but does not count the other as reached", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  a.transport.setAddress(n2, "127.0.0.1:1");
+  b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  a.transport.send(n2, "control", raft("to the caller"));
+  b.transport.send(n1, "control", raft("from the caller"));
+  await eventually(() => expect([a.received.length, b.received.length]).toEqual([1, 1]));
+  expect(a.transport.factsOf(n2)?.address).toBeUndefined();
+});
+
+it("sends nothing to an unverified caller that claims the peer's id", async () => {
+  const a = await startNode(n1);
+  const stranger = await startNode(n2);
+  a.transport.onMeeting(() => "beside");
+  a.transport.setAddress(n2, "127.0.0.1:1");
+  stranger.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+  stranger.transport.send(n1, "control", raft("it is me"));
+  await eventually(() => expect(a.received).toHaveLength(1));
+  expect(a.transport.isConnected(n2)).toBe(false);
+});
+
+it("delivers a dialed peer's messages only after the node accepts that process", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  let meetings = 0;
+  a.transport.onMeeting(() => (++meetings < 4 ? "later" : "welcome"));
+  a.transport.setAddress(n2, `127.0.0.1:${b.port}`);
+  b.transport.setAddress(n1, "127.0.0.1:1");
+  await eventually(() => {
+    b.transport.send(n1, "control", raft(String(meetings)));
+    expect(a.received.length).toBeGreaterThan(0);
+  });
+  expect(a.received.map(({ message }) => text(message))).not.toContain("3");
+  expect(meetings).toBe(4);
+});
+
+it("lets a control message overtake megabytes of bulk data on a slow link", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  const probe = createServer();
+  const port = await listening(probe);
+  await new Promise((resolve) => probe.close(resolve));
+  const line = await LinkProxy.listen(port, b.port);
+  running.push({ stop: () => line.close() });
+  line.setShape({ kind: "throttle", bytesPerSecond: 2_000_000 });
+  a.transport.setAddress(n2, `127.0.0.1:${port}`);
+  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  const kib = 1024;
+  for (const size of [100, 3000, 100]) {
+    a.transport.send(n2, "bulk", { kind: "replication", payload: new Uint8Array(size * kib) });
+  }
+  await eventually(() => expect(b.received).toHaveLength(1));
+  a.transport.send(n2, "control", raft("urgent"));
+  await eventually(() => expect(b.received).toHaveLength(4));
+  const sizes = b.received.map(({ message }) => message.payload.length);
+  expect(sizes).toEqual([100 * kib, "urgent".length, 3000 * kib, 100 * kib]);
+});
+
+it("lets cross-region calls overtake replication on a slow link", async () => {
+  const [a, b] = [await startNode(n1), await startNode(n2)];
+  const port = await freePort();
+  const line = await LinkProxy.listen(port, b.port);
+  running.push({ stop: () => line.close() });
+  line.setShape({ kind: "throttle", bytesPerSecond: 2_000_000 });
+  a.transport.setAddress(n2, `127.0.0.1:${port}`);
+  a.transport.setFar(n2, true);
+  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  const [one, two, three] = [1, 2, 3].map(() => randomBytes(500_000));
+  const [small, large] = [randomBytes(10), randomBytes(300_000)];
+  for (const payload of [one, two, three] as Buffer[]) {
+    a.transport.send(n2, "bulk", { kind: "replication", payload });
+  }
+  for (const payload of [small, large]) a.transport.send(n2, "bulk", { kind: "call", payload });
+  await eventually(() => expect(b.received).toHaveLength(5));
+  const hashOf = (bytes: Uint8Array | undefined) => hash("md5", bytes ?? "");
+  const order = b.received.map(({ message }) => hashOf(message.payload));
+  expect(order.slice(0, 3).sort()).toEqual([small, one, large].map(hashOf).sort());
+  expect(order.slice(3)).toEqual([two, three].map(hashOf));
+});
+
+it("detects a half-open connection and converges on a new one", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  const proxy = await stuckableProxy(b.port, running);
+  a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
+  b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+  await settled(a, b);
+  proxy.stuck = true;
+  await eventually(() => {
+    b.transport.send(n1, "control", raft("is anybody there?"));
+    expect(a.received.length).toBeGreaterThan(0);
+  });
+  proxy.stuck = false;
+  await settled(a, b);
+});
+
+it("drops the connection immediately when the accepting side redials", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  const proxy = await stuckableProxy(b.port, running);
+  a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
+  b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+  await settled(a, b);
+  proxy.stuck = true;
+  // Another address makes n2 end the connection, of which n1 hears nothing.
+  b.transport.setAddress(n1, `[::ffff:127.0.0.1]:${a.port}`);
+  b.transport.send(n1, "control", raft("here again"));
+  await eventually(() => expect(a.received).toHaveLength(1));
+  a.transport.send(n2, "control", raft("on the new connection"));
+  await eventually(() => expect(b.received).toHaveLength(1));
+});
+
+it.each(carriers)(
+  "delivers both ways, in order within a lane, with kind and sender (%s)",
+  async (carrier) => {
+    const a = await startNode(n1);
+    const b = await startNode(n2, 0, { carrier });
+    connect(a, b);
+    for (let i = 0; i < 1000; i++) a.transport.send(n2, "bulk", raft(`a${i}`));
+    b.transport.send(n1, "control", { kind: "lease", payload: Buffer.from("b") });
+    await eventually(() => expect(b.received.length).toBe(1000));
+    await eventually(() => expect(a.received.length).toBe(1));
+    expect(b.received.map((one) => text(one.message))).toEqual(
+      Array.from({ length: 1000 }, (_, i) => `a${i}`),
+    );
+    expect(b.received[0]).toMatchObject({ from: n1, message: { kind: "raft" } });
+    expect(a.received[0]).toMatchObject({ from: n2, message: { kind: "lease" } });
+  },
+);
+
+it("compresses cross-region messages where it helps, and keeps their order", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  a.transport.setFar(n2, true);
+  connect(a, b);
+  const pages = Buffer.from("a page of text, again and again; ".repeat(4000));
+  const noise = randomBytes(pages.length);
+  const sent = [pages, noise, Buffer.from("short"), pages, noise];
+  for (const payload of sent) {
+    a.transport.send(n2, "bulk", { kind: "replication", payload });
+    // A frame of its own for each.
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  await eventually(() => expect(b.received.length).toBe(sent.length));
+  for (const [at, { message }] of b.received.entries()) {
+    expect(Buffer.compare(message.payload, sent[at] ?? noise)).toBe(0);
+  }
+  const all = sent.reduce((sum, { length }) => sum + length, 0);
+  expect(a.transport.sentBytesTo(n2)).toBeLessThan(all - 0.8 * pages.length);
+});
+
+it.each(carriers)("bypasses the proxy configured in the environment (%s)", async (carrier) => {
+  // Nobody listens there: what went that way would never arrive.
+  for (const name of ["grpc_proxy", "http_proxy"]) vi.stubEnv(name, "http://127.0.0.1:1");
+  for (const name of ["no_grpc_proxy", "no_proxy"]) vi.stubEnv(name, "");
+  try {
+    const a = await startNode(n1);
+    const b = await startNode(n2, 0, { carrier });
+    connect(a, b);
+    a.transport.send(n2, "control", raft("a"));
+    await eventually(() => expect(b.received.length).toBe(1));
+  } finally {
+    vi.unstubAllEnvs();
+  }
+});
+
+it("lets a distant peer of an earlier release send megabytes unacknowledged", async () => {
+  const { port } = await startNode(n1, 0, { carrier: "grpc" });
+  const session = connectHttp2(`http://127.0.0.1:${port}`);
+  running.push({ stop: () => session.destroy() });
+  session.request({
+    ":method": "POST",
+    ":path": peerServiceDefinition.exchange.path,
+    "content-type": "application/grpc",
+    te: "trailers",
+  });
+  const mib = 1024 * 1024;
+  await eventually(() => {
+    expect(session.remoteSettings.initialWindowSize).toBeGreaterThanOrEqual(4 * mib);
+    expect(session.state.remoteWindowSize).toBeGreaterThanOrEqual(4 * mib);
+  });
+});
+
+it.each(carriers)(
+  "delivers a message of the largest value, and refuses a larger one (%s)",
+  async (carrier) => {
+    const a = await startNode(n1);
+    const b = await startNode(n2, 0, { carrier });
+    connect(a, b);
+    const payload = new Uint8Array(9 * 1024 * 1024).fill(7);
+    expect(a.transport.send(n2, "bulk", { kind: "replication", payload })).toBe(true);
+    await eventually(() => expect(b.received.length).toBe(1));
+    expect(b.received[0]?.message.payload.length).toBe(payload.length);
+    const huge = new Uint8Array(17 * 1024 * 1024);
+    expect(a.transport.send(n2, "bulk", { kind: "replication", payload: huge })).toBe(false);
+  },
+);
+
+it("drops what is sent to an unknown or unreachable node, and says so", async () => {
+  const a = await startNode(n1);
+  expect(a.transport.send(n2, "control", raft("x"))).toBe(false);
+  a.transport.setAddress(n2, "127.0.0.1:1");
+  await eventually(() => {
+    expect(a.transport.send(n2, "control", raft("x"))).toBe(false);
+    expect(a.metrics.dropped.get("disconnected")).toBeGreaterThan(0);
+  });
+});
+
+it("finds a peer again that restarts on the same address, whichever release it runs then", async () => {
+  const used: unknown[] = [];
+  const debug: Logger["debug"] = (_text, fields) => void used.push(fields?.["carrier"]);
+  const a = await startNode(n1, 0, { logger: { ...silent, debug } });
+  let port = 0;
+  for (const carrier of ["socket", "grpc", "socket"] as const) {
+    const b = await startNode(n2, port, { carrier });
+    port = b.port;
+    connect(a, b);
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+    await eventually(() => expect(used.at(-1)).toBe(carrier));
+    a.transport.send(n2, "control", raft("hello again"));
+    await eventually(() => expect(b.received.length).toBe(1));
+    b.stop();
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(false));
+  }
+});
+
+it("connects at once to a peer that came back and connects here", async () => {
+  // The longest pause after an attempt, so that one cannot be due by chance.
+  const random = vi.spyOn(Math, "random").mockReturnValue(0.999);
+  try {
+    const a = await startNode(n1);
+    const attempts: number[] = [];
+    const refusing = createServer((socket) => {
+      attempts.push(performance.now());
+      socket.destroy();
+    });
+    const port = await new Promise<number>((resolve) => {
+      refusing.listen(0, "127.0.0.1", () => {
+        const address = refusing.address();
+        resolve(typeof address === "object" && address !== null ? address.port : 0);
+      });
+    });
+    a.transport.setAddress(n2, `127.0.0.1:${port}`);
+    const isPausing = (): void => {
+      const pauses = attempts.map((at, number) => at - (attempts[number - 1] ?? at));
+      expect(Math.max(...pauses)).toBeGreaterThan(900);
+    };
+    await eventually(isPausing);
+    await new Promise((resolve) => refusing.close(resolve));
+    const b = await startNode(n2, port);
+    b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  } finally {
+    random.mockRestore();
+  }
+});
+
+it("leaks nothing from attempts to reach a peer that is not up yet", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2, 0, { carrier: "grpc" });
+  const open = new Set<Socket>();
+  const later = createServer((inner) => {
+    const outer = connectTcp(b.port, "127.0.0.1");
+    inner.pipe(outer).pipe(inner);
+    for (const socket of [inner, outer]) socket.on("error", () => {});
+    open.add(inner);
+    outer.on("close", () => inner.destroy());
+    inner.on("close", () => open.delete(inner));
+  });
+  const port = await listening(later);
+  await new Promise((resolve) => later.close(resolve));
+  a.transport.setAddress(n2, `127.0.0.1:${port}`);
+  // Several attempts.
+  await delay(2000);
+  await listening(later, port);
+  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  // Longer than the first pause of grpc-js by default.
+  await delay(1500);
+  const connections = open.size;
+  for (const socket of open) socket.destroy();
+  later.close();
+  expect(connections).toBe(1);
+});
+
+it("follows a peer to a new address", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  connect(a, b);
+  await settled(a, b);
+  const moved = await startNode(n2);
+  // The process that was left still dials.
+  a.transport.onMeeting(() => "beside");
+  a.transport.setAddress(n2, `127.0.0.1:${moved.port}`);
+  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  await a.transport.send(n2, "control", raft("there"));
+  await eventually(() => expect(moved.received.length).toBe(1));
+  expect(b.received.length).toBe(0);
+});
+
+it("tries every candidate address of a peer and learns the right one", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  const received: string[] = [];
+  b.transport.onMeeting(({ node, address }) => {
+    received.push(`${node} ${address}`);
+    return "welcome";
+  });
+  a.transport.setAddress(n2, "127.0.0.1:1", `127.0.0.1:${b.port}`);
+  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  expect(new Set(received)).toEqual(new Set(["n1 n1.example:7401"]));
+  // Another place to look at is no reason to leave the peer.
+  a.transport.setAddress(n2, "127.0.0.1:1", "127.0.0.1:2", `127.0.0.1:${b.port}`);
+  expect(a.transport.isConnected(n2)).toBe(true);
+});
+
+it("warns when a peer can connect but cannot be dialed back", async () => {
+  const warnings: unknown[] = [];
+  const logger = {
+    ...silent,
+    warn: (text: string, fields?: object) => warnings.push({ text, ...fields }),
+  };
+  const a = await startNode(n1, 0, { logger });
+  const b = await startNode(n2);
+  b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+  a.transport.setAddress(n2, "127.0.0.1:1");
+  const text = "one-way connectivity: cannot reach a peer that reaches this node";
+  await eventually(() => {
+    expect(warnings).toEqual([
+      expect.objectContaining({ text, peer: "n2", address: "127.0.0.1:1" }),
+    ]);
+  });
+});
+
+it.each(carriers)(
+  "rejects a node of another cluster, even at a former peer's address (%s)",
+  async (carrier) => {
+    const a = await startNode(n1);
+    const stranger = await startNode(n2, 0, { carrier });
+    const peer = await startNode(n2, 0, { carrier });
+    for (const { transport } of [a, peer]) transport.setCluster("ours" as ClusterId);
+    a.transport.setAddress(n2, `127.0.0.1:${stranger.port}`, `127.0.0.1:${peer.port}`);
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+    // A node that does not know its cluster yet may be one of ours.
+    a.transport.send(n2, "control", raft("one"));
+    await eventually(() => expect(stranger.received).toHaveLength(1));
+    stranger.transport.setCluster("theirs" as ClusterId);
+    await eventually(() => {
+      a.transport.send(n2, "control", raft("two"));
+      expect(peer.received.length).toBeGreaterThan(0);
+    });
+    expect(stranger.received).toHaveLength(1);
+    expect(stranger.transport.successor()).toBeUndefined();
+  },
+);
+
+it("learns from a new cluster's node that its own cluster was replaced", async () => {
+  const next = await startNode(n1);
+  const old = await startNode(n2);
+  next.transport.setCluster("lost.next" as ClusterId);
+  old.transport.setCluster("lost" as ClusterId);
+  next.transport.setAddress(n2, `127.0.0.1:${old.port}`);
+  await eventually(() => expect(old.transport.successor()).toBe("lost.next"));
+  expect(next.transport.successor()).toBeUndefined();
+});
+
+it("does not talk to another node that answers on the address", async () => {
+  const a = await startNode(n1);
+  const other = await startNode(nodeId("n3"));
+  a.transport.setAddress(n2, `127.0.0.1:${other.port}`);
+  await eventually(() => {
+    a.transport.send(n2, "control", raft("x"));
+    expect(a.metrics.dropped.get("disconnected")).toBeGreaterThan(0);
+  });
+  expect(a.transport.isConnected(n2)).toBe(false);
+  expect(other.received.length).toBe(0);
+});
+
+it.each(carriers)(
+  "tracks a peer's supported versions, and disconnects when the cluster exceeds them (%s)",
+  async (carrier) => {
+    const a = await startNode(n1);
+    const facts = { versions: { oldest: 1, newest: 1 }, holdsVersion: true };
+    const b = await startNode(n2, 0, { facts, carrier });
+    connect(a, b);
+    await eventually(() => expect(a.transport.factsOf(n2)).toMatchObject(facts));
+    await eventually(() => expect(b.transport.isConnected(n1)).toBe(true));
+    a.transport.setVersion(2);
+    expect(a.transport.factsOf(n2)).toBeUndefined();
+    expect(a.transport.send(n2, "control", raft("x"))).toBe(false);
+    await eventually(() => expect(b.transport.isConnected(n1)).toBe(false));
+    const refused = () => expect(b.metrics.dropped.get("disconnected") ?? 0).toBeGreaterThan(2);
+    await eventually(() => {
+      b.transport.send(n1, "control", raft("y"));
+      refused();
+    });
+    expect(a.received).toEqual([]);
+  },
+);
+
+it.each(carriers)(
+  "bounds the queue for a stuck peer, detects it and reconnects elsewhere (%s)",
+  async (carrier) => {
+    const queueBytesMax = 1024 * 1024;
+    const a = await startNode(n1, 0, { queueBytesMax });
+    const b = await startNode(n2, 0, { carrier });
+    const proxy = await stuckableProxy(b.port, running);
+    a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+    proxy.stuck = true;
+    const payload = new Uint8Array(64 * 1024);
+    let accepted = 0;
+    await eventually(() => {
+      for (let i = 0; i < 100; i++) {
+        if (a.transport.send(n2, "bulk", { kind: "replication", payload })) accepted++;
+      }
+      expect(a.metrics.dropped.get("full")).toBeGreaterThan(100);
+    });
+    expect(accepted * payload.length).toBeLessThan(queueBytesMax + 16 * 1024 * 1024);
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(false));
+    proxy.stuck = false;
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  },
+);
+
+it("closes an unresponsive connection, but not an idle one", async () => {
+  const a = await startNode(n1);
+  const b = await startNode(n2);
+  const proxy = await stuckableProxy(b.port, running);
+  a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
+  b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+  await settled(a, b);
+  vi.useFakeTimers({ toFake: ["performance"] });
+  try {
+    const talk = async (from: Node, to: Node, name: NodeId) => {
+      const before = to.received.length;
+      from.transport.send(name, "control", raft("hello"));
+      await eventually(() => expect(to.received.length).toBe(before + 1));
+    };
+    for (let second = 0; second < 5; second++) {
+      vi.advanceTimersByTime(900);
+      await talk(a, b, n2);
+      await talk(b, a, n1);
+    }
+    vi.advanceTimersByTime(60_000);
+    await talk(a, b, n2);
+    vi.advanceTimersByTime(900);
+    await talk(a, b, n2);
+    a.transport.setLease(3000);
+    for (let second = 0; second < 2; second++) {
+      vi.advanceTimersByTime(900);
+      await talk(a, b, n2);
+    }
+    expect(a.transport.isConnected(n2)).toBe(true);
+    vi.advanceTimersByTime(900);
+    a.transport.send(n2, "control", raft("is anybody there?"));
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(false));
+    await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
+  } finally {
+    vi.useRealTimers();
+  }
+});

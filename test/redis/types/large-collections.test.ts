@@ -1,0 +1,146 @@
+// Collections that grow from one value into pages: older formats, renames and full reads.
+
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
+import { sequence, shardTime } from "../../../src/model/ids.js";
+import { isPageKey } from "../../../src/model/page-key.js";
+import { createStepProgram } from "../../../src/redis/executor.js";
+import { decodeResult, PreparedCall } from "../../../src/redis/steps.js";
+import { LoneShard } from "../../cache/single-shard.js";
+import { type RedisNode, startRedisNode } from "../redis-node.js";
+import { stillWorld } from "../step-world.js";
+
+const steps = createStepProgram(stillWorld());
+
+/** Runs one command as a shard's primary does; returns the reply as the client gets it. */
+function run(shard: LoneShard, ...args: readonly string[]): string {
+  const work = { kind: "commands", commands: [args.map(utf8)] } as const;
+  const call = new PreparedCall({ version: 2, watched: [], isKept: false, work }, 3);
+  const rest = { isRead: false, writeConcern: undefined, identity: undefined } as const;
+  const evaluation = shard.send({ kind: "step", namespace: "n", key: utf8("{k}"), call, ...rest });
+  if (evaluation.kind === "refuse") return evaluation.message;
+  const result = evaluation.kind === "apply" ? evaluation.step?.result : evaluation.result;
+  const { replies } = decodeResult(result ?? new Uint8Array(0));
+  return fromUtf8(replies[0] ?? new Uint8Array(0))
+    .replaceAll("\r\n", " ")
+    .trim();
+}
+
+const pagesIn = ({ store }: LoneShard) =>
+  [...store.walkAll(0, Number.POSITIVE_INFINITY).items].filter(({ key }) => isPageKey(key)).length;
+
+const members = Array.from({ length: 500 }, (_, at) => `member:${at}`);
+
+describe("a collection", () => {
+  it("from an older release is read as is, and converted to pages on write", () => {
+    const shard = new LoneShard({ steps, clusterVersion: 2 });
+    run(shard, "HSET", "{k}h", ...members.flatMap((one) => [one, "v"]));
+    run(shard, "SADD", "{k}s", ...members);
+    run(shard, "RPUSH", "{k}l", ...members);
+    run(shard, "ZADD", "{k}z", ...members.flatMap((one, at) => [`${at % 7}`, one]));
+    expect(pagesIn(shard)).toBe(0);
+    shard.engine.speak(3);
+    expect(run(shard, "HGET", "{k}h", "member:7")).toBe("$1 v");
+    expect(run(shard, "ZRANK", "{k}z", "member:7")).toBe(":66");
+    expect(pagesIn(shard)).toBe(0);
+    expect(run(shard, "HSET", "{k}h", "new", "v")).toBe(":1");
+    expect(run(shard, "SADD", "{k}s", "new")).toBe(":1");
+    expect(run(shard, "LPUSH", "{k}l", "new")).toBe(":501");
+    expect(run(shard, "ZADD", "{k}z", "0", "new")).toBe(":1");
+    expect(pagesIn(shard)).toBeGreaterThan(12);
+    expect(run(shard, "HLEN", "{k}h")).toBe(":501");
+    expect(run(shard, "SISMEMBER", "{k}s", "member:499")).toBe(":1");
+    expect(run(shard, "LINDEX", "{k}l", "-1")).toBe("$10 member:499");
+    expect(run(shard, "ZRANGE", "{k}z", "71", "72")).toBe("*2 $9 member:98 $3 new");
+    expect(shard.stats()?.items).toBe(4);
+  });
+
+  it("keeps its pages when renamed, and shares none with a COPY", () => {
+    const shard = new LoneShard({ steps });
+    run(shard, "SADD", "{k}s", ...members);
+    run(shard, "COPY", "{k}s", "{k}copy");
+    run(shard, "RENAME", "{k}s", "{k}moved");
+    run(shard, "SREM", "{k}moved", ...members.slice(0, 100));
+    for (let i = 0; i < 3; i++) shard.store.sweep(sequence(shard.last), 1000);
+    expect(run(shard, "SCARD", "{k}moved")).toBe(":400");
+    expect(run(shard, "SDIFF", "{k}copy", "{k}moved").split("$")).toHaveLength(101);
+    expect(run(shard, "EXISTS", "{k}s")).toBe(":0");
+    run(shard, "SET", "{k}copy", "text", "KEEPTTL");
+    run(shard, "DEL", "{k}moved");
+    for (let i = 0; i < 3; i++) shard.store.sweep(sequence(shard.last), 1000);
+    expect(pagesIn(shard)).toBe(0);
+    expect(shard.stats()?.items).toBe(1);
+  });
+
+  it("replicates a change in a small record, and is identical on replicas", () => {
+    const shard = new LoneShard({ steps });
+    const copy = new LoneShard({ steps });
+    run(shard, "ZADD", "{k}z", ...members.flatMap((one, at) => [`${at}`, one]));
+    for (let round = 0; round < 300; round++) {
+      run(shard, "ZINCRBY", "{k}z", `${(round * 31) % 99}`, `member:${(round * 7) % 600}`);
+    }
+    for (const { record } of shard.records.slice(copy.records.length)) copy.log(record);
+    expect(copy.digest()).toBe(shard.digest());
+    const edits = shard.records.slice(-200).flatMap(({ record }) => {
+      return record.kind === "paged-group" ? record.pages : [];
+    });
+    const whole = edits.filter(({ kind }) => kind === "write");
+    expect(edits.length).toBeGreaterThan(400);
+    expect(whole.length).toBeLessThan(20);
+    expect(shardTime(copy.now)).toBe(shardTime(shard.now));
+  });
+});
+
+describe("a full read of a collection", () => {
+  let listener: RedisNode;
+  beforeAll(async () => {
+    listener = await startRedisNode();
+  });
+  afterAll(() => listener[Symbol.asyncDispose]());
+
+  it("is chunked transparently, even under concurrent writes", async () => {
+    const redis = listener.client();
+    const all = Array.from({ length: 12_000 }, (_, at) => `member:${at}`);
+    for (let from = 0; from < all.length; from += 1000) {
+      const part = all.slice(from, from + 1000);
+      await redis.sadd("s", ...part);
+      await redis.rpush("l", ...part);
+      await redis.zadd("z", ...part.flatMap((one, at) => [from + at, one]));
+      await redis.hset("h", ...part.flatMap((one) => [one, "v"]));
+    }
+    expect(new Set(await redis.smembers("s"))).toEqual(new Set(all));
+    expect(await redis.lrange("l", 0, -1)).toEqual(all);
+    expect(await redis.zrange("z", 0, -1)).toEqual(all);
+    expect(await redis.zrevrange("z", 1, -1)).toEqual(all.slice(0, -1).reverse());
+    const scored = await redis.zrange("z", 5000, 10_500, "WITHSCORES");
+    expect(scored.slice(-2)).toEqual(["member:10500", "10500"]);
+    expect(scored).toHaveLength(11_002);
+    expect(Object.keys(await redis.hgetall("h"))).toHaveLength(12_000);
+    let isOver = false;
+    const writer = listener.client();
+    const writing = (async () => {
+      for (let at = 0; !isOver; at++) await writer.rpush("l", `more:${at}`);
+    })();
+    const read = await redis.lrange("l", 0, -1);
+    isOver = true;
+    await writing;
+    expect(read.slice(0, 12_000)).toEqual(all);
+    expect(read.slice(12_000)).toEqual(read.slice(12_000).map((_, at) => `more:${at}`));
+    const [, list] = (await redis.multi().llen("l").lrange("l", 0, 6000).exec()) ?? [];
+    expect(list?.[1]).toHaveLength(6001);
+  });
+
+  it("scans page by page and misses no element that remains", async () => {
+    const redis = listener.client();
+    const scanned = new Set<string>();
+    let cursor = "0";
+    do {
+      const [next, fields] = await redis.hscan("h", cursor, "COUNT", 200);
+      for (let at = 0; at < fields.length; at += 2) scanned.add(fields[at] ?? "");
+      // What was there from the start stays, and pages before and behind are changed.
+      await redis.hset("h", `new:${next}`, "v", `a:${next}`, "v".repeat(900));
+      cursor = next;
+    } while (cursor !== "0");
+    for (let at = 0; at < 12_000; at++) expect(scanned.has(`member:${at}`)).toBe(true);
+  });
+});

@@ -1,0 +1,181 @@
+// A request stream over a scripted connection, which can block like one to a paused process.
+import { Duplex } from "node:stream";
+import { expect, it } from "vitest";
+import { cache } from "../../../src/gen/messages.js";
+import { slot } from "../../../src/model/ids.js";
+import { Attempt } from "../../../src/sdk/call/attempt.js";
+import { NodeHealth } from "../../../src/sdk/call/node-health.js";
+import { NodeStream } from "../../../src/sdk/call/node-stream.js";
+import { Turn } from "../../../src/sdk/call/turn.js";
+import { openCall } from "../../../src/stream/grpc-stream.js";
+import { eventually } from "../../eventually.js";
+
+/** A clock that the test sets: how slow the machine is makes no difference. */
+class SetTurn extends Turn {
+  time = 0;
+  override now(): number {
+    super.now();
+    return this.time;
+  }
+}
+
+function streamOver(connection: Duplex, turn = new SetTurn()): NodeStream {
+  const channel = { makeBidiStreamRequest: () => connection };
+  return new NodeStream("a:1", {
+    pool: { requestStream: () => openCall(channel as never, "") },
+    health: new NodeHealth(),
+    turn,
+    tryTimeoutMs: 600,
+    ackedUpTo: () => 0,
+    onMapVersion: () => undefined,
+  });
+}
+
+/** A stream whose connection takes everything, and the tags of what was written to it. */
+function taking() {
+  const connection = new Duplex({
+    objectMode: true,
+    read: () => undefined,
+    write: (_frame, _encoding, done) => done(),
+  });
+  const tags: number[] = [];
+  const write = (
+    frame: { bytes(key: number, value: Uint8Array): void },
+    { tag }: { tag: number },
+  ): void => {
+    tags.push(tag);
+    frame.bytes(0x0a, Buffer.alloc(1));
+  };
+  return { connection, stream: streamOver(connection), tags, write };
+}
+
+it("stops encoding under backpressure and resumes on drain", () => {
+  const taken: (() => void)[] = [];
+  let bytes = 0;
+  const connection = new Duplex({
+    objectMode: true,
+    highWaterMark: 10_000,
+    read: () => undefined,
+    write: (frame: Buffer, _encoding, done) => {
+      bytes += frame.length;
+      taken.push(done);
+    },
+  });
+  const stream = streamOver(connection);
+  const value = Buffer.alloc(2 ** 20);
+  let encoded = 0;
+  const operation = {
+    kind: "set",
+    slot: slot(1),
+    requestSeq: 1,
+    anyReplica: false,
+    write: (frame: { bytes(key: number, value: Uint8Array): void }) => {
+      encoded++;
+      frame.bytes(0x0a, value);
+    },
+    read: () => undefined,
+  } as const;
+  const owner = { deadline: 1e12, over: false } as Attempt["owner"];
+  const route = { address: "a:1", epoch: 1, settled: true };
+  for (let n = 0; n < 100; n++) stream.submit(new Attempt(owner, operation, route, 0, 1e12));
+  expect(encoded).toBeLessThanOrEqual(16);
+  while (taken.length > 0) taken.shift()?.();
+  expect(encoded).toBe(100);
+  expect(bytes).toBeGreaterThan(100 * value.length);
+});
+
+it("allows a large operation time for the data ahead of it, then retries elsewhere", async () => {
+  const connection = new Duplex({
+    objectMode: true,
+    read: () => undefined,
+    write: (_frame, _encoding, done) => done(),
+  });
+  const turn = new SetTurn();
+  const stream = streamOver(connection, turn);
+  const value = Buffer.alloc(1_500_000);
+  const operation = {
+    kind: "set",
+    slot: slot(1),
+    requestSeq: 1,
+    anyReplica: false,
+    isLarge: true,
+    write: (frame: { bytes(key: number, value: Uint8Array): void }) => {
+      written++;
+      frame.bytes(0x0a, value);
+    },
+    read: () => undefined,
+  } as const;
+  let written = 0;
+  const overdue: number[] = [];
+  const route = { address: "a:1", epoch: 1, settled: true };
+  for (let n = 0; n < 10; n++) {
+    const reaches = { overdue: () => void overdue.push(n), isOvertaken: () => false };
+    const owner = { deadline: 1e12, over: false, ...reaches } as unknown as Attempt["owner"];
+    stream.submit(new Attempt(owner, operation, route, 0, 600));
+  }
+  await eventually(() => expect(written).toBe(10));
+  const at = (time: number): readonly number[] => {
+    turn.time = time;
+    stream.sweep(time);
+    return overdue;
+  };
+  // 183 ms for each of them, on the slowest link that counts.
+  expect(at(780)).toEqual([]);
+  expect(at(1000)).toEqual([0, 1]);
+  expect(at(2400)).toHaveLength(9);
+  expect(at(2500)).toHaveLength(10);
+});
+
+it("starts with a small window that grows with responses, and sends retries immediately", async () => {
+  const { connection, stream, tags, write } = taking();
+  const operation = {
+    kind: "delete",
+    slot: slot(1),
+    requestSeq: 1,
+    anyReplica: false,
+    write,
+    read: () => undefined,
+  } as const;
+  const reaches = { answered: () => {}, failed: () => {} };
+  const owner = { deadline: 1e12, over: false, ...reaches } as unknown as Attempt["owner"];
+  const route = { address: "a:1", epoch: 1, settled: true };
+  const attempt = () => new Attempt(owner, operation, route, 0, 1e12);
+  for (let n = 0; n < 5000; n++) stream.submit(attempt());
+  const atFirst = tags.length;
+  expect(atFirst).toBeLessThan(1000);
+  const repeated = attempt();
+  repeated.isRepetition = true;
+  stream.submit(repeated);
+  expect(tags.length).toBe(atFirst + 1);
+  const results = tags.map((tag) => ({ tag, delete: { existed: true } }));
+  connection.push(Buffer.from(cache.v1.SessionResponse.encode({ results }).finish()));
+  await expect.poll(() => tags.length).toBeGreaterThan(2.9 * atFirst);
+});
+
+it("counts load waiters against the window until the node has accepted them", async () => {
+  const { connection, stream, tags, write } = taking();
+  const operation = {
+    kind: "get",
+    slot: slot(1),
+    requestSeq: 0,
+    anyReplica: false,
+    waitMs: 10_000,
+    write,
+    read: () => undefined,
+  } as const;
+  const owner = { deadline: 1e12, over: false } as Attempt["owner"];
+  const route = { address: "a:1", epoch: 1, settled: true };
+  for (let n = 0; n < 2000; n++) {
+    const attempt = new Attempt(owner, operation, route, performance.now(), 1e12);
+    // As a storm of callers asks again who was refused: that must not flood the node, either.
+    attempt.isRepetition = n % 2 === 0;
+    stream.submit(attempt);
+  }
+  const atFirst = tags.length;
+  expect(atFirst).toBeLessThan(1000);
+  // The question behind them, whether the node is there, is answered; none of them is.
+  const results = [{ tag: atFirst, get: {} }];
+  connection.push(Buffer.from(cache.v1.SessionResponse.encode({ results }).finish()));
+  await expect.poll(() => tags.length).toBeGreaterThan(1.9 * atFirst);
+  expect(tags.length).toBeLessThan(2000);
+});

@@ -1,0 +1,124 @@
+// A request stream to a node that serves 200 requests a second, in virtual time.
+import { expect, it } from "vitest";
+import { cache } from "../../../src/gen/messages.js";
+import { slot } from "../../../src/model/ids.js";
+import { Attempt, type AttemptOwner } from "../../../src/sdk/call/attempt.js";
+import { NodeHealth } from "../../../src/sdk/call/node-health.js";
+import { NodeStream } from "../../../src/sdk/call/node-stream.js";
+import { type Operation, writeWhole } from "../../../src/sdk/call/operation.js";
+import { RetryBudget } from "../../../src/sdk/call/retry-policy.js";
+import type { Turn } from "../../../src/sdk/call/turn.js";
+import type { FrameListener, FrameStream } from "../../../src/stream/frame-stream.js";
+
+const stepMs = 5;
+
+class SlowNode {
+  now = 0;
+  /** How many calls of each kind have ended in each way. */
+  ends: Record<string, number> = {};
+  hasHeardOfShedding = false;
+  readonly #queue: { readonly tag: number }[] = [];
+  readonly #atEnd: (() => void)[] = [];
+  #listener: FrameListener | undefined;
+  readonly #connection: Pick<FrameStream, "listen" | "write"> = {
+    listen: (listener) => {
+      this.#listener = listener;
+    },
+    write: (frame, taken) => {
+      const { operations, hasShed } = cache.v1.SessionRequest.decode(frame);
+      // Touches stand for operations on a stalled shard.
+      this.#queue.push(...operations.filter(({ touch }) => !touch));
+      this.hasHeardOfShedding ||= hasShed;
+      this.#atEnd.push(taken);
+    },
+  };
+  readonly #stream = new NodeStream("a:1", {
+    pool: { requestStream: () => this.#connection as FrameStream },
+    health: new NodeHealth(),
+    turn: { now: () => this.now, atEnd: (then): void => void this.#atEnd.push(then) } as Turn,
+    tryTimeoutMs: 600,
+    ackedUpTo: () => 0,
+    onMapVersion: () => undefined,
+  });
+
+  call(kind: Operation["kind"], count: number, timeoutMs: number): void {
+    const operation: Operation = {
+      kind,
+      slot: slot(1),
+      requestSeq: 0,
+      anyReplica: false,
+      write: (to, { tag }) => writeWhole(to, { tag, [kind]: {} }),
+      read: () => undefined,
+    };
+    for (let left = count; left > 0; left--) {
+      const end = (how: string): void => {
+        owner.over = true;
+        this.ends[`${kind} ${how}`] = (this.ends[`${kind} ${how}`] ?? 0) + 1;
+      };
+      const owner: AttemptOwner & { over: boolean } = {
+        deadline: this.now + timeoutMs,
+        over: false,
+        answered: () => end("ok"),
+        failed: (_, { code }) => end(code),
+        expired: () => end("late"),
+        overdue: () => undefined,
+        isOvertaken: () => false,
+      };
+      const route = { address: "a:1", epoch: 1, settled: true };
+      this.#stream.submit(new Attempt(owner, operation, route, this.now, this.now + 600));
+    }
+  }
+
+  /** @param load reads that arrive meanwhile, as a multiple of the capacity */
+  run(ms: number, load = 0): void {
+    for (const end = this.now + ms; this.now < end; ) {
+      this.call("get", load, 1000);
+      while (this.#atEnd.length > 0) this.#atEnd.shift()?.();
+      this.now += stepMs;
+      const results = this.#queue.splice(0, 1).map(({ tag }) => ({ tag, get: {} }));
+      const frame = Buffer.from(cache.v1.SessionResponse.encode({ results }).finish());
+      if (results.length > 0) this.#listener?.frame(frame);
+      if (this.now % 20 === 0) this.#stream.sweep(this.now);
+    }
+  }
+}
+
+it.each([2, 5])("uses the whole capacity at %i times the load, and sheds no delete", (load) => {
+  const node = new SlowNode();
+  node.run(4000, load);
+  node.ends = {};
+  node.call("delete", 10, 1000);
+  node.call("set", 100, 5000);
+  node.run(5000, load);
+  expect(node.ends).toEqual({
+    "get ok": 890,
+    "get OVERLOADED": expect.any(Number),
+    "delete ok": 10,
+    "set ok": 100,
+  });
+  expect(node.hasHeardOfShedding).toBe(true);
+});
+
+it("sheds nothing of a burst that just meets its deadline", () => {
+  const node = new SlowNode();
+  node.call("set", 990, 5000);
+  node.run(5000);
+  expect(node.ends).toEqual({ "set ok": 990 });
+});
+
+it("does not let operations that the node holds fill a narrow window", () => {
+  const node = new SlowNode();
+  node.run(3000, 2);
+  node.run(2000);
+  node.call("touch", 60, 5000);
+  node.call("set", 1, 1000);
+  node.run(200);
+  expect(node.ends["set ok"]).toBe(1);
+});
+
+it("retries one shed request for every ten that succeed", () => {
+  const budget = new RetryBudget();
+  while (budget.spendOnShed());
+  for (let count = 0; count < 15; count++) budget.earn();
+  expect([budget.spendOnShed(), budget.spendOnShed()]).toEqual([true, false]);
+});

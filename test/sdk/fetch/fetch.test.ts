@@ -1,0 +1,170 @@
+// The client for `fetch` against a real node: the same answers as from the SDK, and what it does
+// when nodes or loaders fail.
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { CacheError, connect, type FetchOptions, json, text } from "../../../src/sdk/fetch.js";
+import { connect as connectFully } from "../../../src/sdk/index.js";
+import { clientConformance } from "../../conformance/client.js";
+import { eventually } from "../../eventually.js";
+import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
+import { freePort } from "../../support/port-block.js";
+
+let listener: RedisNode;
+beforeAll(async () => {
+  listener = await startRedisNode();
+});
+afterAll(async () => listener[Symbol.asyncDispose]());
+
+const here = (more: Partial<FetchOptions> = {}) => connect({ endpoints: [listener.url], ...more });
+
+describe("conformance", () => clientConformance(() => here({ timeoutMs: 60_000 }), { json, text }));
+
+it("reads and writes what the SDK does", async () => {
+  const items = here().namespace("default", { codec: text });
+  const first = await items.set("a", "grüße", { ttl: "10m", tags: ["t"] });
+  expect(first).toMatchObject({ stored: true, achieved: 1 });
+  expect(await items.get("a")).toBe("grüße");
+  expect(await items.set("a", "b", { ifAbsent: true })).toMatchObject({ stored: false });
+  expect(await items.set("a", "c", { ifVersion: first.version })).toMatchObject({ stored: true });
+  await using full = await connectFully({ endpoints: [listener.endpoint], shared: false });
+  expect(await full.namespace("default", { codec: text }).lookup("a")).toMatchObject({
+    value: "c",
+    version: expect.any(Number),
+  });
+  expect([await items.delete("a"), await items.delete("a")]).toEqual([true, false]);
+  expect(await items.get("a")).toBeUndefined();
+  const large = "v".repeat(5_000_000);
+  await items.set("large", large);
+  expect((await items.get("large"))?.length).toBe(large.length);
+  const receipt = await items.invalidateTags(["t"]);
+  expect(receipt.shards).toHaveLength(8);
+  expect(receipt.shards[0]).toMatchObject({ outcome: "DONE", slots: { lo: 0 } });
+});
+
+it("coalesces loads, caches negative results and invalidates by tag", async () => {
+  const items = here().namespace("default", { codec: json<string>() });
+  const others = here().namespace("default", { codec: json<string>() });
+  let loads = 0;
+  const load = async () => {
+    await new Promise((resolve) => setTimeout(resolve, 30));
+    return `loaded ${++loads}`;
+  };
+  const all = [items, others, items].map((one) => one.getOrLoad("k", load, { tags: ["x"] }));
+  expect(await Promise.all(all)).toEqual(["loaded 1", "loaded 1", "loaded 1"]);
+  await items.invalidateTags(["x"]);
+  expect(await others.getOrLoad("k", load)).toBe("loaded 2");
+  let asked = 0;
+  const nothing = () => {
+    asked++;
+    return undefined;
+  };
+  expect(await items.getOrLoad("none", nothing)).toBeUndefined();
+  expect(await others.getOrLoad("none", nothing)).toBeUndefined();
+  expect(asked).toBe(1);
+  const failing = items.getOrLoad("bad", () => Promise.reject(new Error("no database")));
+  await expect(failing).rejects.toThrow("no database");
+  // The next caller may load at once.
+  expect(await others.getOrLoad("bad", () => "good")).toBe("good");
+});
+
+it("serves the stale value while reloading in the background", async () => {
+  const behind: Promise<unknown>[] = [];
+  const waitUntil = (work: Promise<unknown>) => void behind.push(work);
+  const items = here({ waitUntil }).namespace("default", { codec: text });
+  const options = { ttl: 50, grace: "10m", ttlJitterPct: 0 };
+  expect(await items.getOrLoad("old", () => "1", options)).toBe("1");
+  await Promise.all(behind);
+  await new Promise((resolve) => setTimeout(resolve, 80));
+  expect(await items.getOrLoad("old", () => "2", { ...options, ttl: "10m" })).toBe("1");
+  await Promise.all(behind);
+  await eventually(async () => expect(await items.get("old")).toBe("2"));
+});
+
+it("fails over to the next node, and to the origin when all are down", async () => {
+  const gone = `http://127.0.0.1:${await freePort()}`;
+  const items = connect({ endpoints: [gone, listener.url] }).namespace("default", { codec: text });
+  await items.set("b", "1");
+  expect(await items.get("b")).toBe("1");
+  const lost = connect({ endpoints: [gone], timeoutMs: 100 }).namespace("default", { codec: text });
+  const refused = await lost.get("b").catch((error: unknown) => error);
+  expect(refused).toBeInstanceOf(CacheError);
+  expect(refused).toMatchObject({ code: "NO_PRIMARY", retryable: true });
+  expect(await lost.getOrLoad("b", () => "from the origin")).toBe("from the origin");
+  await expect(lost.getOrLoad("b", () => "x", { strict: true })).rejects.toThrow(gone);
+});
+
+it("gives nobody the value of a load that began before an invalidation", async () => {
+  const items = here().namespace("default", { codec: text });
+  let finish: ((value: string) => void) | undefined;
+  const slow = () =>
+    new Promise<string>((resolve) => {
+      finish = resolve;
+    });
+  const early = items.getOrLoad("raced", slow, { tags: ["raced"], hardTimeout: "1m" });
+  await eventually(() => expect(finish).toBeDefined());
+  await items.invalidateTags(["raced"]);
+  const late = items.getOrLoad("raced", () => "new", { tags: ["raced"], hardTimeout: "1m" });
+  finish?.("old");
+  expect([await early, await late]).toEqual(["old", "new"]);
+});
+
+it("fails over from an endpoint that does not respond, and later clients avoid it", async () => {
+  const hung: (() => void)[] = [];
+  const send: typeof fetch = (url, request) =>
+    `${url}`.startsWith(listener.url)
+      ? fetch(url, request)
+      : new Promise((_, reject) => hung.push(reject));
+  const options = { endpoints: ["http://127.0.0.1/silent", listener.url], fetch: send };
+  const items = () =>
+    connect({ ...options, timeoutMs: 60_000 }).namespace("default", { codec: text });
+  await Promise.all([items().set("s1", "1"), items().getOrLoad("s2", () => "2", { strict: true })]);
+  const attempts = hung.length;
+  const reading = Promise.all([items().get("s1"), items().get("s2")]);
+  expect(hung).toHaveLength(attempts);
+  expect(await reading).toEqual(["1", "2"]);
+  for (const fail of hung) fail();
+});
+
+it("loads once while the cache is unavailable, and gives each caller its own value", async () => {
+  const options = { fetch: () => Promise.reject(new Error("down")), timeoutMs: 10 };
+  const load = vi.fn(async () => ({ id: 1 }));
+  const visit = () => here(options).namespace("default", { codec: json() }).getOrLoad("k", load);
+  const values = await Promise.all(Array.from({ length: 20 }, visit));
+  expect([...new Set(values)]).toEqual(Array(20).fill({ id: 1 }));
+  expect(load).toHaveBeenCalledTimes(1);
+});
+
+it("releases the lease when the node rejects the loaded value", async () => {
+  const items = here({ timeoutMs: 60_000 }).namespace("default");
+  const huge = new Uint8Array(9 * 1024 * 1024);
+  expect((await items.getOrLoad("huge", () => huge, { hardTimeout: "1m" }))?.length).toBe(
+    huge.length,
+  );
+  expect(await items.getOrLoad("huge", () => Uint8Array.of(1))).toEqual(Uint8Array.of(1));
+});
+
+it("fails over from a proxy whose node is down, and rejects unrelated responses", async () => {
+  const behind = (status: number): typeof fetch => {
+    return async (url, request) =>
+      `${url}`.startsWith(listener.url) ? fetch(url, request) : new Response("<html>", { status });
+  };
+  const endpoints = ["http://127.0.0.1/proxy", listener.url];
+  const get = (status: number) =>
+    connect({ endpoints, fetch: behind(status) })
+      .namespace("default")
+      .get("absent");
+  expect(await get(502)).toBeUndefined();
+  await expect(get(200)).rejects.toThrow("not from Holdfast (HTTP 200)");
+});
+
+it("describes an invalid argument", async () => {
+  const items = here().namespace("default", { codec: text });
+  await expect(items.get("")).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
+  await expect(items.set("a", 1 as never)).rejects.toThrow("expected a string, not number");
+  await expect(items.set("a", "b", { ttl: "soon" })).rejects.toThrow(/^ttl must .*, not "soon"/);
+  await expect(items.set("a", "b", { tags: "t" as never })).rejects.toThrow("an array of strings");
+  await expect(here().namespace("nowhere").get("a")).rejects.toMatchObject({
+    code: "UNKNOWN_NAMESPACE",
+    outcome: "refused",
+  });
+  expect(() => connect({ endpoints: ["127.0.0.1:7501"] })).toThrow("endpoints must be HTTP URLs");
+});

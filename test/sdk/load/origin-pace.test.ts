@@ -1,0 +1,42 @@
+// How fast clients load while they cannot reach the cache.
+import { expect, it } from "vitest";
+import { Random } from "../../../src/base/random.js";
+import { OriginPace } from "../../../src/sdk/load/origin-pace.js";
+
+it("sums the nodes' reports and expires old ones", () => {
+  const pace = new OriginPace(() => 0.5);
+  expect([pace.perSecond, pace.take(0, 0)]).toEqual([undefined, 0]);
+  pace.learn("n1", 2, 0);
+  pace.learn("n2", 3, 10_000);
+  pace.learn("n1", 4, 10_000);
+  expect(pace.perSecond).toBe(7);
+  pace.learn("n2", 1, 80_000);
+  expect(pace.perSecond).toBe(1);
+  pace.learn("n2", 0, 80_000);
+  expect(pace.perSecond).toBeUndefined();
+});
+
+it("spreads the loads of many clients over time, from the first moment on", () => {
+  const random = new Random(7);
+  const loads: number[] = [];
+  for (let client = 0; client < 1000; client++) {
+    const pace = new OriginPace(() => random.float());
+    pace.learn("n1", 0.3, 0);
+    for (let at = pace.take(0, 10_000); at !== undefined; at = pace.take(0, 10_000)) loads.push(at);
+  }
+  for (let second = 0; second < 10; second++) {
+    const begun = loads.filter((at) => Math.floor(at / 1000) === second).length;
+    expect(begun).toBeGreaterThan(200);
+    expect(begun).toBeLessThan(400);
+  }
+});
+
+it("refuses a load that would start too late, and leaves its slot to others", () => {
+  const pace = new OriginPace(() => 0.5);
+  pace.learn("n1", 1, 0);
+  expect([pace.take(0, 600), pace.take(0, 600), pace.take(0, 2000)]).toEqual([
+    500,
+    undefined,
+    1500,
+  ]);
+});

@@ -1,0 +1,269 @@
+// Each program starts with every documented flag and field set, works, stops cleanly and prints
+// nothing on standard error. A flag or field that has no value here fails the test.
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { stringify } from "yaml";
+import { type ConnectOptions, connect, text } from "../../../src/sdk/index.js";
+import { endOf, launch, programs, type Said } from "../../built-programs.js";
+import { eventually } from "../../eventually.js";
+import { home } from "../../house/scratch.js";
+import { OwnPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { PortBlock } from "../../support/port-block.js";
+import { RedisProcess, redisVersion } from "../../support/redis-server.js";
+
+/** By flag; `true` is a flag without a value. */
+type Flags = Readonly<Record<string, string | true>>;
+
+const folder = mkdtempSync(join(tmpdir(), "holdfast-fields-"));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+const local = (port: number): string => `127.0.0.1:${port}`;
+const argsOf = (flags: Flags): string[] =>
+  Object.entries(flags).map(([name, value]) =>
+    value === true ? `--${name}` : `--${name}=${value}`,
+  );
+
+function start(...args: string[]): Said {
+  const program = launch(programs.node, args, folder);
+  onTestFinished(() => void program.child.kill("SIGKILL"));
+  return program;
+}
+
+/** Standard error, without the warning that one of the flags is meant to cause. */
+const errorsOf = (program: Said): string =>
+  program.errors().replace(/^holdfast: --tls-optional: .*\n/m, "");
+
+/** The output of a program that ends without an error. */
+async function outputOf(program: Said): Promise<string> {
+  expect({ code: await endOf(program), stderr: errorsOf(program) }).toEqual({
+    code: 0,
+    stderr: "",
+  });
+  return program.output();
+}
+
+async function stop(program: Said): Promise<void> {
+  program.child.kill("SIGTERM");
+  await outputOf(program);
+}
+
+/** Waits for a check to pass, but not for a program that has ended. */
+async function running(program: Said, check: () => unknown): Promise<void> {
+  await eventually(async () => void (program.isOver() || (await check())));
+  expect({ isOver: program.isOver(), stderr: errorsOf(program) }).toEqual({
+    isOver: false,
+    stderr: "",
+  });
+}
+
+async function setAndGet(options: ConnectOptions): Promise<void> {
+  await using client = await connect(options);
+  const items = client.namespace("default", { codec: text });
+  await items.set("key", "value");
+  expect(await items.get("key")).toBe("value");
+}
+
+async function expectAllFlags(command: string[], ...used: Flags[]): Promise<void> {
+  const help = await outputOf(start(...command, "--help"));
+  const documented = Array.from(help.matchAll(/^ {2}--([\w-]+)/gm), ([, name]) => name);
+  expect(new Set(["help", ...used.flatMap(Object.keys)])).toEqual(new Set(documented));
+}
+
+/** The names of all fields at any depth. */
+function namesIn(value: unknown): string[] {
+  if (typeof value !== "object" || value === null) return [];
+  return Object.entries(value).flatMap(([name, field]) => [name, ...namesIn(field)]);
+}
+
+function expectAllFields(config: object, documentation: string, pattern: RegExp): void {
+  const documented = Array.from(documentation.matchAll(pattern), ([, name = ""]) => name);
+  expect(documented.length).toBeGreaterThan(10);
+  expect(documented.filter((name) => !namesIn(config).includes(name))).toEqual([]);
+}
+
+const page = (name: string): string => readFileSync(join(home, "docs", name), "utf8");
+
+/** Runs a worker until it is ready. */
+async function runWorker(command: string, config: { readonly http: string }): Promise<void> {
+  const file = join(folder, `${command}.yaml`);
+  writeFileSync(file, stringify(config));
+  const worker = start(command, "--config", file);
+  await running(worker, async () => {
+    const response = await fetch(`http://${config.http}/readyz`);
+    expect(response.ok, await response.text()).toBe(true);
+  });
+  await stop(worker);
+}
+
+function nodeFlagsOf(data: string, base: number) {
+  const certificate = (id: string): Flags => ({
+    "tls-cert": join(data, `node-${id}.pem`),
+    "tls-key": join(data, `node-${id}.key`),
+    "tls-ca": join(data, "ca.pem"),
+    "tls-optional": true,
+  });
+  const initialVoter: Flags = {
+    ...{ id: "n1", data: join(data, "n1"), listen: local(base), advertise: local(base) },
+    ...{ http: local(base + 100), redis: local(base + 50), "redis-proxy": local(base + 150) },
+    ...{ voters: `n1@${local(base)}`, peers: `n2=${local(base + 1)}`, nodes: "1", shards: "4" },
+    ...{ memory: "64mb", processes: "1", "lease-ms": "10000", region: "eu", zone: "a" },
+    ...{ "split-above": "4", "auto-upgrade": "on", "stop-timeout": "3s", "trust-outages": "on" },
+    ...{ "client-rate": "1000", "user-rate": "1000", "namespace-metrics": "off" },
+    ...{ log: join(data, "n1.log"), "log-level": "debug", ...certificate("n1") },
+  };
+  const joiner: Flags = {
+    ...{ id: "n2", data: join(data, "n2"), listen: local(base + 1), http: "none" },
+    ...{ join: local(base), rejoin: true, witness: true, "stop-timeout": "3s" },
+    ...{ insecure: true, "insecure-listen": true, ...certificate("n2") },
+  };
+  return { founder: initialVoter, joiner };
+}
+
+/** The same settings in a configuration file. */
+function inFile(flags: Flags): Flags {
+  const fields = Object.entries(flags).map(([name, value]) => {
+    const field = name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+    const [id = "", address] = String(value).split(/[@=]/);
+    if (name === "voters") return [field, [{ id, address }]];
+    return [field, name === "peers" ? { [id]: address } : value];
+  });
+  const config = `${flags["data"]}.json`;
+  writeFileSync(config, JSON.stringify(Object.fromEntries(fields)));
+  return { config };
+}
+
+it.each(["flags", "a file"])("a node takes every setting from %s", async (form) => {
+  await using ports = await PortBlock.reserve(2);
+  const data = mkdtempSync(join(folder, "nodes-"));
+  await outputOf(start("cert", "init", "--dir", data));
+  const ids = ["n1", "n2"];
+  await Promise.all(ids.map((id) => outputOf(start("cert", "node", id, "--dir", data))));
+  const { founder, joiner } = nodeFlagsOf(data, ports.base);
+  const startNode = (flags: Flags) => start(...argsOf(form === "flags" ? flags : inFile(flags)));
+  const endpoints = [local(ports.base)];
+  const first = startNode(founder);
+  await running(first, () => setAndGet({ endpoints }));
+  const second = startNode(joiner);
+  await running(second, async () => {
+    await using client = await connect({ endpoints });
+    expect((await client.admin.status()).nodes.map(({ id }) => id)).toEqual(ids);
+  });
+  await stop(second);
+  await stop(first);
+  if (form !== "flags") return;
+  const once: Flags[] = [
+    { version: true },
+    { id: "n3", data: join(data, "n3"), format: true },
+    { id: "n1", data: join(data, "recovered"), "recover-from": join(data, "n1") },
+  ];
+  await Promise.all(once.map((flags) => outputOf(start(...argsOf(flags)))));
+  await expectAllFlags([], founder, joiner, inFile(founder), ...once);
+});
+
+const linkedFlags = { linked: "eu,us", shards: "4", memory: "256mb", "lease-ms": "10000" };
+
+it("holdfast dev links the clusters of several regions", async () => {
+  await using ports = await PortBlock.reserve(11);
+  const place = { data: join(folder, "linked"), "base-port": `${ports.base}` };
+  const regions = start("dev", ...argsOf({ ...linkedFlags, ...place }));
+  await running(regions, () => expect(regions.output()).toContain("2 linked clusters"));
+  {
+    await using eu = await connect({ endpoints: [local(ports.base)] });
+    await using us = await connect({ endpoints: [local(ports.base + 10)] });
+    const remote = us.namespace("default", { codec: text });
+    await remote.set("key", "value");
+    expect(await remote.get("key")).toBe("value");
+    await eu.namespace("default").invalidateKeys(["key"], { wait: "all", timeoutMs: 30_000 });
+    expect(await remote.get("key")).toBeUndefined();
+  }
+  await stop(regions);
+});
+
+describe("with a local cluster", () => {
+  const data = join(folder, "cluster");
+  let ports: PortBlock;
+  let cluster: Said;
+  let flags: Flags;
+  const credentials = () => ({
+    token: readFileSync(join(data, "credentials", "admin.token"), "utf8").trim(),
+    tls: { ca: join(data, "credentials", "ca.pem") },
+  });
+
+  beforeAll(async () => {
+    ports = await PortBlock.reserve(2);
+    flags = {
+      ...{ nodes: "2", regions: "eu:2", shards: "4", data, "base-port": `${ports.base}` },
+      ...{ memory: "1gb", "lease-ms": "10000", secure: true },
+    };
+    cluster = launch(programs.node, ["dev", ...argsOf(flags)], folder);
+    await running(cluster, () => setAndGet({ endpoints: [local(ports.base)], ...credentials() }));
+  });
+  afterAll(async () => {
+    await stop(cluster);
+    await ports[Symbol.asyncDispose]();
+  });
+
+  it("holdfast dev has taken every flag, and its nodes print nothing", async () => {
+    await expectAllFlags(["dev"], flags, linkedFlags);
+    for (const id of ["n1", "n2"])
+      expect(readFileSync(join(data, id, "node.out"), "utf8")).toBe("");
+  });
+
+  it("a purge worker takes every field", async () => {
+    // The HTTP server of Node.js rejects the methods that Varnish takes.
+    const success = 'HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{"success":true}';
+    const front = createServer((socket) => {
+      socket.on("error", () => undefined).once("data", () => socket.end(success));
+    });
+    const port = ports.base + 180;
+    await once(front.listen(port, "127.0.0.1"), "listening");
+    onTestFinished(() => void front.close());
+    const api = `http://${local(port)}`;
+    mkdirSync(join(folder, "nginx"));
+    const config = {
+      ...{ cache: local(ports.base), ...credentials(), http: local(ports.base + 181) },
+      endpoints_only: true,
+      ...{ name: "edge", namespaces: ["default"], state: join(folder, "state.json"), again: "1s" },
+      purge: [
+        { varnish: api, by: "xkey" },
+        { nginx: join(folder, "nginx") },
+        { fastly: "service", token: "token", soft: true, api },
+        { cloudflare: "zone", token: "token", per_second: 5, api },
+      ],
+    };
+    // As `name: value` in the text, or at the start of a line of the example.
+    const documentation = page("guides/cdn-purge.md").replace(/```ts.*?```/gs, "");
+    expectAllFields(config, documentation, /(?:`|^[ -]*)(\w+): /gm);
+    await runWorker("purge", config);
+  });
+
+  const lacksServers = postgresPrograms() === undefined || redisVersion() === undefined;
+  it.skipIf(lacksServers)("an origin worker takes every field", async () => {
+    await using postgres = await OwnPostgres.start();
+    await postgres.sql("CREATE TABLE users (id int PRIMARY KEY, name text)");
+    await postgres.sql("CREATE PUBLICATION cached FOR ALL TABLES");
+    await using redis = await RedisProcess.start({ port: ports.base + 190 });
+    const users = { namespace: "users", key: "{id}", tags: ["{id}"], value: "name", follow: true };
+    const service = { url: `http://${local(ports.base + 182)}/{key}`, headers: { accept: "*/*" } };
+    const config = {
+      ...{ cache: local(ports.base), ...credentials(), http: local(ports.base + 183) },
+      endpoints_only: true,
+      ...{ postgres: postgres.url, replicas: [], publication: "cached", slot: "cache" },
+      ...{ tables: { users }, queries: true, max_staleness: "2s", services: { prices: service } },
+      ...{ connections: 2, inspect: true, name: "worker" },
+      import: { url: `redis://${local(redis.port)}`, databases: [0] },
+    };
+    await using client = await connect({ endpoints: [config.cache], ...credentials() });
+    for (const name of ["users", "prices"]) {
+      await client.admin.createNamespace(name, { max_bytes: "1mb", origin: "read_through" });
+    }
+    // In the first column of the table.
+    const [table = ""] = /^\| Field \|.*?\n\n/ms.exec(page("guides/postgres-cdc.md")) ?? [];
+    expectAllFields(config, table, /(?<=^\| [^|]*)`(\w+)`/gm);
+    await runWorker("origin", config);
+  });
+});

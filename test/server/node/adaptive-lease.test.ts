@@ -1,0 +1,65 @@
+// When a node watches its event loop closely, and that it still lengthens leases when it must.
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import type { Duration, Instant } from "../../../src/base/time.js";
+import { defaultSettings } from "../../../src/model/settings.js";
+import { adaptLeases } from "../../../src/server/node/adaptive-lease.js";
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+/** An idle leader, whose clock the test moves. */
+function leader(settings = defaultSettings) {
+  let now = 1000;
+  let receive = (_now: Instant, _lateMs: Duration): void => undefined;
+  const onTick = (listener: typeof receive): void => {
+    receive = listener;
+  };
+  const node = { self: "n1", leader: "n1", state: { settings, clusterVersion: 3 }, onTick };
+  const change = vi.fn();
+  const clock = { now: () => now as Instant, wall: () => now };
+  const end = adaptLeases(node as never, { change }, clock as never);
+  /** The time between two ticks passes, and then the process stands still for `lateMs`. */
+  const tick = (lateMs = 0): void => {
+    now += 50;
+    vi.advanceTimersByTime(50);
+    now += 50 + lateMs;
+    vi.advanceTimersByTime(50);
+    receive(now as Instant, lateMs);
+  };
+  const rest = (ms: number): void => {
+    for (let passed = 0; passed < ms; passed += 100) tick();
+  };
+  const wishes = () => change.mock.calls.map(([command]) => command.change);
+  return { tick, rest, wishes, end };
+}
+
+it("needs no timer while ticks are on time, and only for a while after a late one", () => {
+  const { tick, rest, wishes } = leader();
+  rest(5000);
+  expect(vi.getTimerCount()).toBe(0);
+  tick(40);
+  expect(vi.getTimerCount()).toBe(1);
+  rest(10_100);
+  expect([vi.getTimerCount(), wishes()]).toEqual([0, []]);
+});
+
+it("lengthens leases after two long pauses, the first while idle", () => {
+  const { tick, rest, wishes, end } = leader();
+  tick(300);
+  rest(2000);
+  expect(wishes()).toEqual([]);
+  tick(300);
+  expect(wishes()).toMatchObject([{ leaseMs: 4000, leaseUsualMs: 1000 }]);
+  end();
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+it("returns to the default lease after a quiet minute", () => {
+  const { rest, wishes } = leader({ ...defaultSettings, leaseMs: 4000, leaseUsualMs: 1000 });
+  rest(61_000);
+  expect(wishes()).toMatchObject([{ leaseMs: 1000, leaseUsualMs: undefined }]);
+});

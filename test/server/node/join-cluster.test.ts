@@ -1,0 +1,77 @@
+// A node that joins a cluster which it knows by one address alone.
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { openLogStore } from "../../../src/platform/level-log-store.js";
+import { type NodeConfig, readNodeConfig } from "../../../src/server/config/node-config.js";
+import { joined } from "../../../src/server/node/join-cluster.js";
+import { startNode } from "../../../src/server/node/start-node.js";
+import { eventually } from "../../eventually.js";
+import { freePort } from "../../support/port-block.js";
+import { type OneNode, startOneNode } from "../one-node.js";
+
+let first: OneNode;
+let data: string;
+
+beforeAll(async () => {
+  first = await startOneNode();
+  data = mkdtempSync(join(tmpdir(), "holdfast-join-"));
+});
+
+afterAll(async () => {
+  await first[Symbol.asyncDispose]();
+  rmSync(data, { recursive: true, force: true });
+});
+
+async function configOf(id: string, address: string): Promise<NodeConfig> {
+  const flags = {
+    id,
+    data: join(data, id),
+    listen: `127.0.0.1:${await freePort()}`,
+    http: "none",
+    join: address,
+  };
+  return readNodeConfig(new Map(Object.entries({ ...flags, log: join(data, "log") })), "/");
+}
+
+describe("--join", () => {
+  it("brings a node into the cluster, which gets replicas of the shards", async () => {
+    const config = await joined(await configOf("n2", first.address));
+    expect(config.voters).toMatchObject([{ id: "n1", address: first.address }]);
+    const second = await startNode(config, (reason) => expect.unreachable(reason));
+    const copies = () =>
+      [...second.node.copies()].filter(({ replica }) => replica.position().complete);
+    await eventually(() => expect(copies()).toHaveLength(8));
+    await second.leave(3000);
+    await second.stop();
+  });
+
+  it("rejects a live node's id, and restarts without the join address", async () => {
+    await expect(joined(await configOf("n1", first.address))).rejects.toThrow(
+      /n1 is in use at 127/,
+    );
+    const again = await joined(await configOf("n2", "127.0.0.1:1"));
+    expect(again.voters).toMatchObject([{ id: "n1", address: first.address }]);
+  });
+
+  it("logs what it waits for, and leaves a directory in use unchanged", async () => {
+    const config = await configOf("n3", `127.0.0.1:${await freePort()}`);
+    const output: string[] = [];
+    // The wait ends once it has been reported, however slow the machine is.
+    const timeoutMs = { silent: Number.POSITIVE_INFINITY, leaderless: 0 };
+    const print = (line: string): void => {
+      output.push(line);
+      timeoutMs.silent = 0;
+    };
+    await expect(joined(config, print, timeoutMs)).rejects.toThrow(
+      /^cannot join a cluster at --join 127.0.0.1:\d+: .*ECONNREFUSED/,
+    );
+    expect(output).toEqual([expect.stringMatching(/^n3 is waiting to join: 127.0.0.1:\d+: /)]);
+    const running = await openLogStore(config.data);
+    const there = { ...config, join: first.address };
+    await expect(joined(there)).rejects.toThrow(/is in use by another process/);
+    expect(existsSync(join(config.data, "cluster.json"))).toBe(false);
+    await running.close();
+  });
+});

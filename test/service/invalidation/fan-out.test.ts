@@ -1,0 +1,144 @@
+// One invalidation across the shards of two other nodes: one call per node, then per-shard retries.
+import { expect, it } from "vitest";
+import { type Instant, instant } from "../../../src/base/time.js";
+import { initialControlState } from "../../../src/control/state/control-state.js";
+import { shardMapOf } from "../../../src/control/state/shard-map-view.js";
+import { PeerCalls } from "../../../src/driver/peer-calls.js";
+import type { Executed } from "../../../src/driver/shard/shard-call.js";
+import { CacheError } from "../../../src/model/cache-error.js";
+import type { DataRequest } from "../../../src/model/data-request.js";
+import {
+  configVersion,
+  epoch,
+  incarnation,
+  mapVersion,
+  nodeId,
+  shardId,
+  slot,
+} from "../../../src/model/ids.js";
+import type { Shard } from "../../../src/model/shard-map.js";
+import type { DataNode } from "../../../src/service/data-node.js";
+import { FanOut } from "../../../src/service/invalidation/fan-out.js";
+
+const shardCount = 8;
+const slotsEach = 16_384 / shardCount;
+const [requester, ...others] = ["n1", "n2", "n3"].map(nodeId);
+
+/** Shards of n2 and n3 in turns. */
+const shards = Array.from({ length: shardCount }, (_, at): Shard => {
+  const primary = { node: nodeId(`n${2 + (at % 2)}`), incarnation: incarnation(1) };
+  return {
+    id: shardId(at),
+    slots: { lo: slot(at * slotsEach), hi: slot((at + 1) * slotsEach - 1) },
+    epoch: epoch(5),
+    coldEpoch: epoch(5),
+    ordinal: 1,
+    configVersion: configVersion(5),
+    primary,
+    takeover: "clean",
+    beginning: "cold",
+    backups: [],
+    joining: [],
+    inSync: [primary],
+    pendingOp: undefined,
+  };
+});
+const map = shardMapOf({ ...initialControlState, shards, mapVersion: mapVersion(5) });
+const shared = { kind: "invalidate", namespace: "n", tags: ["t"], wait: "PRIMARY" } as const;
+
+function invalidated(request: DataRequest): Executed {
+  if (request.kind !== "invalidate") throw new Error(`a ${request.kind} comes here`);
+  const shard = shardId(request.slots.lo / slotsEach);
+  const fence = { shard, epoch: epoch(5), mapVersion: mapVersion(5), sequence: 7 };
+  const { slots } = request;
+  return {
+    ok: true,
+    reply: { kind: "invalidate", slots, sequence: 7, achieved: 1, fence },
+  };
+}
+
+/** Three nodes; n3 hears nothing, and `refused` is what n2 will not do when asked for all. */
+function stand(refused: number, clusterVersion: number) {
+  let now: Instant = instant(0);
+  const sent: string[] = [];
+  const alone: number[] = [];
+  const all = new Map<string, PeerCalls>();
+  for (const self of [requester, ...others]) {
+    if (self === undefined) continue;
+    const calls: PeerCalls = new PeerCalls({
+      clock: { now: () => now, wall: () => 0 },
+      identity: { unique: () => "0".repeat(32) },
+      transport: {
+        onLoss: () => undefined,
+        factsOf: () => undefined,
+        send: (to, _lane, { kind, payload }) => {
+          if (kind === "call") sent.push(to);
+          const peer = all.get(to);
+          if (to === "n3") return true;
+          queueMicrotask(() => {
+            if (kind === "call") peer?.receiveCall(self, payload);
+            else peer?.receiveAnswer(self, payload);
+          });
+          return true;
+        },
+      },
+    });
+    all.set(self, calls);
+  }
+  const fanOutOf = (self: string, execute: (request: DataRequest) => Executed): FanOut => {
+    const clock = { now: () => now };
+    const isCutOffFrom = (): boolean => false;
+    const node = { self, clock, calls: all.get(self), map: () => map, isCutOffFrom };
+    const idle = { state: { clusterVersion }, shard: () => undefined, onStop: () => undefined };
+    return new FanOut(
+      { ...node, ...idle } as unknown as DataNode,
+      { execute: (request, _options, respond) => respond(execute(request)) },
+      { concernsOthers: () => false, isDelivered: () => true },
+    );
+  };
+  fanOutOf("n2", (request) => {
+    const executed = invalidated(request);
+    const isRefused = executed.ok && executed.reply.fence.shard === refused;
+    const error = new CacheError("STALE_EPOCH", "the shard has moved on");
+    return isRefused ? { ok: false, error } : executed;
+  });
+  const fanOut = fanOutOf("n1", (request) => {
+    const executed = invalidated(request);
+    if (executed.ok) alone.push(executed.reply.fence.shard);
+    return executed;
+  });
+  const pass = async (ms: number): Promise<void> => {
+    for (let turn = 0; turn < 5; turn++) await Promise.resolve();
+    now = instant(now + ms);
+    for (const calls of all.values()) calls.tick(now);
+  };
+  return { fanOut, sent, alone, pass };
+}
+
+it.each([3, 4, 5])(
+  "asks each node once, and retries failed shards (version %i)",
+  async (version) => {
+    const { fanOut, sent, alone, pass } = stand(4, version);
+    const received: number[] = [];
+    fanOut.execute(shared, { deadline: instant(5000), maySkip: false }, (parts) => {
+      for (const { shard, ...part } of parts) {
+        const { slots } = shards[shard] ?? {};
+        expect(part).toMatchObject({
+          slots,
+          epoch: 5,
+          sequence: 7,
+          achieved: 1,
+          isDelivered: false,
+        });
+        received.push(shard);
+      }
+    });
+    expect(sent).toEqual(["n2", "n3"]);
+    await pass(10);
+    // n2 has answered for three of its four; what it refused was tried again.
+    expect(alone).toEqual([4]);
+    await pass(version < 5 ? 1000 : 5000);
+    expect(alone).toEqual([4, 1, 3, 5, 7]);
+    expect(received.toSorted()).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
+  },
+);

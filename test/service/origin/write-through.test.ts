@@ -1,0 +1,52 @@
+// The parts of write-through that need no cluster.
+import { expect, it } from "vitest";
+import { after, type Instant, instant } from "../../../src/base/time.js";
+import type { DataRequest, SetRequest } from "../../../src/model/data-request.js";
+import { OriginWorkers } from "../../../src/service/origin/origin-workers.js";
+import { WriteThrough } from "../../../src/service/origin/write-through.js";
+
+/** A node's listener for writes, on a clock that the test moves. */
+function listenerWith() {
+  let now = instant(1000);
+  let tick = (_now: Instant): void => undefined;
+  const clock = { now: () => now } as ConstructorParameters<typeof OriginWorkers>[0];
+  const workers = new OriginWorkers(clock, (receive) => {
+    tick = receive;
+  });
+  const asked: DataRequest["kind"][] = [];
+  const answers: unknown[] = [];
+  const cache = {
+    execute: ({ kind }: DataRequest) => void asked.push(kind),
+  };
+  const writes = new WriteThrough({ cache, clock, workers });
+  const request = { kind: "set", namespace: "users", condition: { kind: "none" } } as SetRequest;
+  const options = { deadline: after(now, 5000), mayForward: true, epoch: 0 };
+  writes.write(request, options, (executed) => answers.push(executed));
+  const pass = (ms: number) => {
+    now = after(now, ms);
+    tick(now);
+  };
+  return { workers, asked, answers, pass };
+}
+
+it("refuses a write that no worker can handle, and leaves the item unchanged", () => {
+  const { asked, answers, pass } = listenerWith();
+  pass(300);
+  expect(answers).toEqual([]);
+  pass(200);
+  const error = { code: "ORIGIN_FAILED", outcome: "refused" };
+  expect(answers).toMatchObject([{ ok: false, error }]);
+  expect(asked).toEqual([]);
+});
+
+it("starts a write once a suitable worker connects", () => {
+  const { workers, asked, answers, pass } = listenerWith();
+  const worker = workers.join(() => undefined);
+  worker.show({ name: "starting", loadsFor: ["users"], writesFor: [], flushesFor: [] });
+  pass(300);
+  expect(asked).toEqual([]);
+  worker.show({ name: "following", loadsFor: ["users"], writesFor: ["users"], flushesFor: [] });
+  pass(5000);
+  expect(asked).toEqual(["delete"]);
+  expect(answers).toEqual([]);
+});
