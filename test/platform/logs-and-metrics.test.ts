@@ -58,11 +58,14 @@ it("initializes unlabelled counters to 0 so that alerts see the first increment"
 });
 
 it("has help text and a conventional Prometheus name for every metric", () => {
+  // A metric is named by a string or by a property.
   const used = new Set(
-    sourcesOfMetrics().match(/(?<=")holdfast_[a-z_]+(?=")|\bholdfast_[a-z_]+(?=: \()/g),
+    sourcesOfMetrics().match(/(?<=")holdfast_[a-z_]+(?=")|\bholdfast_[a-z_]+(?=: )/g),
   );
   // Its former name, with a help of its own.
   used.delete("holdfast_namespace_evictions");
+  // A field of INFO.
+  used.delete("holdfast_version");
   expect(Object.keys(metricHelp).toSorted()).toEqual([...used].toSorted());
   expect(used.size).toBeGreaterThan(25);
   for (const name of used) expect(name).not.toMatch(/_(ms|milliseconds|count|sum|bucket)$/);
@@ -71,6 +74,7 @@ it("has help text and a conventional Prometheus name for every metric", () => {
 function sourcesOfMetrics(): string {
   return readdirSync("src", { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".ts") && !name.startsWith("gen"))
+    .filter((name) => !name.endsWith("metric-help.ts"))
     .map((name) => readFileSync(join("src", name), "utf8"))
     .join("");
 }
