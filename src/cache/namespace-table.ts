@@ -13,7 +13,7 @@ type Idle = {
   /** The last invalidation of the whole namespace, which may be its first config. */
   readonly all: Sequence;
   /** See {@link InvalidationStamps.createdAt}. */
-  readonly createdAt?: Sequence;
+  readonly createdAt?: Sequence | undefined;
   /** The number of counted invalidations. */
   readonly invalidations: number;
 };
@@ -124,7 +124,9 @@ export class NamespaceTable {
     if (used === undefined) {
       const first = { all: at.sequence, createdAt: at.sequence, invalidations: 0 };
       if (this.#idle.has(id)) this.#countIdle(id, -1);
-      this.#idle.set(id, { ...(this.#idle.get(id) ?? first), view });
+      // A property after a spread would give each object its own hidden class.
+      const { all, createdAt, invalidations } = this.#idle.get(id) ?? first;
+      this.#idle.set(id, { view, all, createdAt, invalidations });
       this.#countIdle(id, 1);
     } else used.configure(view);
     if (isNewGeneration) this.invalidate(id, at);
