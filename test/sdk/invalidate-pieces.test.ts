@@ -27,7 +27,8 @@ it("does not report a refusal once some keys were invalidated", async () => {
 
 it("lists all unconfirmed recipients across primaries", async () => {
   await using cluster = await FakeCluster.start();
-  await using client = await connect({ endpoints: cluster.endpoints });
+  // Retries go to any node, so the last attempts of all parts could meet at one.
+  await using client = await connect({ endpoints: cluster.endpoints, attemptsMax: 1 });
   const items = client.namespace("default", { codec: text });
   for (const node of cluster.nodes) {
     node.intercept = (kind) =>
@@ -38,5 +39,5 @@ it("lists all unconfirmed recipients across primaries", async () => {
   // So many are sent to each of their primaries.
   const keys = Array.from({ length: 300 }, (_, at) => `key-${at}`);
   const error: unknown = await items.invalidateKeys(keys, { timeoutMs: 5000 }).catch((e) => e);
-  expect(new Set(String(error).match(/what \S+ asked/g)).size).toBeGreaterThan(1);
+  expect(new Set(String(error).match(/what \S+ asked/g)).size).toBe(3);
 });

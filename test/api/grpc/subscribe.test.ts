@@ -86,13 +86,13 @@ it("delivers every change in shard order and signals when it has caught up", asy
   await written("{a}1", { tags: ["red"] });
   await node.call("CacheService.Increment", item("{a}n"));
   await node.call("CacheService.Touch", { ...item("{a}1"), ttl_ms: 5000 });
-  await node.call("CacheService.Delete", item("{a}1"));
   await node.call("CacheService.Invalidate", { namespace: "default", tags: ["red"] });
+  await node.call("CacheService.Delete", item("{a}1"));
   await node.call("CacheService.Invalidate", { namespace: "default" });
   await follower.probe(8);
   expect(
     follower.events.map(({ key, tag, whole_namespace: whole }) => whole || tag || `${key}`),
-  ).toEqual(["{a}1", "{a}n", "{a}1", "{a}1", "red", true]);
+  ).toEqual(["{a}1", "{a}n", "{a}1", "red", "{a}1", true]);
   const sequences = follower.events.map(({ sequence }) => sequence);
   expect(sequences).toEqual([...sequences].sort((a, b) => a - b));
   expect(follower.news.at(-1)?.sequence).toBeGreaterThanOrEqual(sequences.at(-1) ?? 0);
