@@ -54,10 +54,10 @@ export class Context implements AsyncDisposable {
   #client: CacheClient | undefined;
   /** The steps that the command is waiting for, the innermost last. */
   readonly #waits = new Set<ProgressBar>();
-  /** Stops the verb's work early, so that it ends by itself. */
+  /** Interrupts the running command, so that it exits cleanly. */
   #stop: (() => void) | undefined;
   #endedBy: TerminationSignal | undefined;
-  /** How current the last response about the cluster is. */
+  /** The freshness of the last response about the cluster. */
   #asOf: AsOf | undefined;
 
   constructor(terminal: Terminal, options: GlobalOptions) {
@@ -135,7 +135,7 @@ export class Context implements AsyncDisposable {
   }
 
   /**
-   * Writes the command's one result: `value` for programs, or the text for people.
+   * Prints the command's result: `value` as machine-readable output, or the formatted text.
    * @returns ok, as the verb's exit code
    */
   emit(value: unknown, text: () => string): ExitCode {

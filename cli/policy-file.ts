@@ -29,7 +29,7 @@ export class PolicyFile {
   readonly policy: Policy;
   readonly #name: string;
   readonly #counter = new LineCounter();
-  /** By path, such as "namespaces.orders.max_bytes". */
+  /** Line numbers by path, such as "namespaces.orders.max_bytes". */
   readonly #lines = new Map<string, number>();
   readonly #aliasTargets = new Map<unknown, unknown>();
   /** Each mapping is merged once, so nested aliases cannot multiply the work. */

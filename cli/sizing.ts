@@ -19,14 +19,14 @@ export type Workload = {
   readonly copies: number;
   readonly regions: number;
   readonly survive: "zone" | "region";
-  /** The most memory for items that a node is to have. */
+  /** The maximum item memory per node. */
   readonly memoryBytesMax: number;
 };
 
 /** The nodes of one region. All are alike, and use one core each. */
 export type RegionSize = {
   readonly role: "home" | "other";
-  /** Replicas of each shard there, followers included. */
+  /** The number of replicas per shard there, including read replicas. */
   readonly copies: number;
   readonly nodes: number;
   /** The constraint that determines the node count. */

@@ -24,7 +24,10 @@ export type Terminal = {
    * signal is caught. A second one ends the process at once.
    */
   readonly onInterrupt: (interrupted: (signal: TerminationSignal) => void) => () => void;
-  /** The raw command line, each word ended by a 0 byte. Not available on every system. */
+  /**
+   * The raw command line, with each argument terminated by a NUL byte. Not available on every
+   * system.
+   */
   readonly commandLine?: () => Buffer | undefined;
 };
 

@@ -40,7 +40,7 @@ export function addLosses(program: Command, register: RegisterVerb): void {
       if (lost === "unknown") return yellow(lost);
       return lost === 0 ? green("0") : red(`${lost}`);
     };
-    // It is no loss yet, so JSON does not have it.
+    // This is not a loss yet, so the JSON output omits it.
     const isText = context.options.output === "table";
     const regions = isText ? (await context.client.admin.status()).regions : null;
     const leftOut = regions?.leftOut ?? [];

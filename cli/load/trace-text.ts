@@ -15,7 +15,7 @@ const textChunkBytes = 64 * 1024;
 /** The first bytes, which identify the kind of file. */
 const headBytes = 8;
 
-/** How packed files begin, and the tool that unpacks them. */
+/** Magic bytes of compressed files, and the tool that decompresses each format. */
 const packed = [
   { by: "zstd", tool: "zstdcat", head: "28b52ffd" },
   { by: "xz", tool: "xzcat", head: "fd377a585a" },

@@ -10,7 +10,7 @@ export type ProgressOptions = {
   readonly what: string;
   /** The amount of work; undefined = unknown. */
   readonly total: number | undefined;
-  /** Shown if the user interrupts the command: what continues without it. */
+  /** Describes the work that continues in the background if the user interrupts the command. */
   readonly goesOn?: string | undefined;
   readonly onEnd?: () => void;
 };
@@ -40,7 +40,7 @@ export class ProgressBar implements Disposable {
     this.#timer.unref();
   }
 
-  /** Sets the finished amount, and a few words about it. */
+  /** Sets the completed amount and a short description. */
   update(done: number, detail = ""): void {
     this.#done = done;
     this.#detail = detail;

@@ -66,7 +66,7 @@ export function holdfastCache(
   return db;
 }
 
-/** Returns what `db.$cache.invalidate` does. */
+/** Returns the implementation of `db.$cache.invalidate`. */
 function wrap(
   cache: CacheSource,
   { session, dialect, $client }: Database,

@@ -159,7 +159,7 @@ class CachedDriver implements Driver, Savepoints {
   }
 }
 
-/** The real connection, for a transaction: what it reads comes from the database. */
+/** Returns the underlying connection for a transaction, whose reads bypass the cache. */
 function begun(connection: Connection): Promise<Connection> {
   return (connection as CachedConnection).begin();
 }

@@ -33,7 +33,7 @@ export type {
 } from "./query/query-types.js";
 export { queryStats } from "./query/statement-stats.js";
 
-/** What an extension may know of a client, as Prisma 5 to 7 have it. */
+/** The client fields that an extension can inspect in Prisma 5 to 7. */
 type Client = {
   $extends(extension: object): unknown;
   $queryRawUnsafe(sql: string, ...values: readonly unknown[]): Promise<unknown>;
@@ -75,7 +75,7 @@ type Operation = {
 
 const cachedBy = Symbol("holdfast");
 const wrapped = new WeakSet<Executor>();
-/** By cache: the only client that uses it, or null if several do, as replicas would. */
+/** Maps each cache to its only client, or to null if it has several, as with read replicas. */
 const soleClients = new WeakMap<CacheSource, Executor | null>();
 
 const divertedReads =

@@ -186,7 +186,7 @@ export function sessionStore<Store>(
     }
 
     #run<Result>(id: string, done: Done<Result>, run: Promise<Result>): void {
-      // Next tick: what the callback throws is not an error of the store.
+      // Deferred to the next tick, so that an exception in the callback is not a store error.
       run.then(
         (result) => nextTick(done, null, result),
         (error: unknown) => {
@@ -232,7 +232,7 @@ function sessionIn(lookup: Lookup<StoredSession> | undefined): StoredSession | u
   return { ...value, cookie: { ...value.cookie, expires } };
 }
 
-/** How long to keep a session: as long as its cookie. undefined = it is over. */
+/** Returns a session's TTL, which matches its cookie's, or undefined if it has expired. */
 function lifeOf(session: StoredSession, otherwise: Ttl): Ttl | undefined {
   const expiresAt = expiryOf(session);
   if (expiresAt === undefined) return otherwise;

@@ -13,7 +13,7 @@ export class DecodeError extends Error {
 
 /** Buffers of this size are reused. Larger ones belong to a single writer. */
 const scratchBytes = 4096;
-/** As many as writers may be nested. */
+/** The maximum nesting depth of writers. */
 const scratchMax = 8;
 const scratches: Uint8Array[] = [];
 
@@ -152,7 +152,7 @@ export class Writer {
     return this.varint(value.length).raw(value);
   }
 
-  /** As {@link bytes}, of a part of an array. */
+  /** Like {@link bytes}, for a range of an array. */
   part(from: Uint8Array, start: number, length: number): this {
     this.varint(length).#room(length);
     const bytes = this.#bytes;

@@ -7,7 +7,7 @@ const slabBytes = 16 * 1024;
 const pooledBytesMax = slabBytes / 4;
 /** Up to this many bytes, a loop copies faster than the platform. */
 const loopBytesMax = 48;
-/** The same if all of the source is copied, which needs no view. */
+/** The threshold when the whole source is copied, which needs no view. */
 const wholeLoopBytesMax = 12;
 
 let slab = new ArrayBuffer(0);

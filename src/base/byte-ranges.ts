@@ -10,7 +10,7 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** The same memory as an array, from `at` up to `end`. */
+/** Returns a byte array over the range from `at` to `end`, without copying. */
 export function bytesIn(view: DataView, at: number, end: number): Uint8Array {
   return new Uint8Array(view.buffer, view.byteOffset + at, end - at);
 }

@@ -9,7 +9,7 @@ export class DelayWindow {
   /** In the caller's unit, such as requests or bytes. */
   size: number;
   readonly #sizeMin: number;
-  /** What a round trip takes while nothing queues. */
+  /** The round-trip time without queueing. */
   #baseMs: Duration = Number.POSITIVE_INFINITY;
 
   constructor(sizeMin: number, size = Number.POSITIVE_INFINITY) {

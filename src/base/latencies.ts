@@ -1,16 +1,16 @@
 // A latency histogram with exponentially growing buckets. Unlike percentiles, the histograms of
 // several nodes can be summed.
 
-/** From 1 µs to about 33 s; what is beyond counts in the first or last. */
+/** Covers 1 µs to about 33 s. Values out of range fall into the first or last bucket. */
 export const latencyBuckets = 50;
 
-/** How many things took how long. */
+/** A latency histogram. */
 export class Latencies {
-  /** By bucket; see {@link latencyBucketOf}. */
+  /** Counts per bucket; see {@link latencyBucketOf}. */
   readonly counts = new Float64Array(latencyBuckets);
   totalMs = 0;
 
-  /** @param count of the things that each took so long */
+  /** @param count the number of samples with this latency */
   add(milliseconds: number, count = 1): void {
     const bucket = latencyBucketOf(milliseconds);
     this.totalMs += count * milliseconds;

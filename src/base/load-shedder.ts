@@ -6,7 +6,7 @@ import type { Duration } from "./time.js";
 
 /** Misses that are closer together may all be the result of one pause. */
 const confirmMs: Duration = 100;
-/** The overload is over when nothing was missed or shed for so long. */
+/** An overload ends after this long without a missed deadline or a shed request. */
 const calmMs: Duration = 1000;
 /** During an overload, the part of its timeout that a request may wait. */
 const waitedPart = 1 / 4;
@@ -35,7 +35,7 @@ export class LoadShedder {
     return isAtRisk ? timeoutMs * waitedPart : Number.POSITIVE_INFINITY;
   }
 
-  /** Whether to reject a request that has waited so long. */
+  /** Whether to reject a request that has waited for `waitedMs`. */
   sheds(waitedMs: Duration, timeoutMs: Duration, now: number): boolean {
     if (waitedMs <= this.waitMsMax(timeoutMs, now)) return false;
     this.#calmAt = now + calmMs;

@@ -9,7 +9,7 @@ export class RateBucket {
   #at: Instant = longAgo;
 
   /**
-   * Changes the rate. What was saved up stays, as far as it fits.
+   * Changes the rate. Accumulated tokens are kept, up to the new burst size.
    * @param perSecond may be a fraction
    * @param burst the most that may happen at once, at least 1
    */

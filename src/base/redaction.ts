@@ -2,7 +2,7 @@
 // one that gets quoted, so nothing here relies on a URL parser, and in doubt more is hidden.
 
 const mask = "***";
-/** Also with a missing colon or slash, or behind a flag or field name. */
+/** Also matches with a missing colon or slash, or after a flag or field name. */
 const scheme = /^(?:--[\w-]+=|\w+:(?=[a-z]+:\/))?\s*[a-z][a-z0-9+.-]*(?::[/\\]+|;?\/\/+)/i;
 const secretParameter = /(pass(?:word|wd)?|pwd|secret|token|api[-_]?key)(\s*=).*/is;
 

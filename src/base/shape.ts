@@ -40,7 +40,7 @@ type StructOf<F extends Fields> = Flat<
     readonly [Name in OmittableOf<F>]?: ValueOf<F[Name]> | undefined;
   }
 >;
-/** The same type as a single object, which is easier to read in an editor. */
+/** Flattens a type into a single object, which is easier to read in an editor. */
 type Flat<T> = { [Name in keyof T]: T[Name] };
 
 /** A whole number from 0 on, with the field's brand. */
@@ -145,7 +145,7 @@ export function sized<T extends { readonly length: number }>(
   return { ...shape, read, wrong: (value) => wrong(value) ?? wrongInside?.(value) };
 }
 
-/** One of several words, as one byte: its position in the list. Append new words. */
+/** A string enum, encoded as its one-byte index in the list. Add new values at the end. */
 export function word<const W extends string>(words: readonly W[]): Shape<W> {
   const wrong = (value: W) =>
     words.includes(value) ? undefined : `is "${value}"; expected ${words.join(", ")}`;

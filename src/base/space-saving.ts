@@ -24,8 +24,8 @@ export class SpaceSaving {
   }
 
   /**
-   * Gives a place to an item that {@link find} does not know. If all are in use, it takes that of
-   * the lightest item, with its weight: a heavy item that comes late is not pushed out again.
+   * Assigns a counter to an item that {@link find} missed. If none is free, it inherits the
+   * lightest item's counter and weight, so that a heavy item that arrives late is not displaced.
    */
   take(hash: number): number {
     let at = this.#used;

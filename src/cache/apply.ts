@@ -165,7 +165,7 @@ function applyDistrust(
   for (const id of namespaces) {
     // ⚑ distrust-ends-fences
     state.dirty.unfence(id);
-    // One that was deleted meanwhile has nothing to distrust.
+    // The namespace may have been deleted in the meantime.
     state.namespace(id)?.soft.distrust({ sequence, time });
   }
 }

@@ -12,7 +12,7 @@ export type Uncounted = { readonly namespace: NamespaceId; readonly bytes: numbe
 
 export type DeferredWritesParts = {
   readonly uncounted: Uncounted | undefined;
-  /** Its current reservations are those of the record. */
+  /** Holds the record's memory reservations. */
   readonly room: ItemRoom;
   /** Whether one of the items has tags. */
   readonly isTagged: boolean;

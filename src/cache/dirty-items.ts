@@ -27,7 +27,7 @@ type DirtyRow = ValueOf<typeof dirtyRow>;
 /** The rows in the order of their first change, and the fences, as tables contain them. */
 export const dirtyTables = struct({
   namespaces: list(struct({ id: counter<NamespaceId>(), rows: list(dirtyRow) })),
-  /** Namespaces whose origin refuses what an earlier life of the shard may send it. */
+  /** Namespaces whose origin rejects batches from before the shard's last data loss. */
   fenced: list(counter<NamespaceId>()),
 });
 type DirtyTables = ValueOf<typeof dirtyTables>;
@@ -76,7 +76,7 @@ export class DirtyItems {
     return this.#namespaces.get(id)?.byKey.get(byteText(key));
   }
 
-  /** Those of a namespace, in the order in which they became dirty. */
+  /** Returns a namespace's dirty items in the order in which they became dirty. */
   of(id: NamespaceId): Iterable<DirtyRow> {
     return this.#namespaces.get(id)?.byKey.values() ?? [];
   }
@@ -131,7 +131,7 @@ export class DirtyItems {
     this.#fenced.add(id);
   }
 
-  /** A replica took over that may lack changes which were in flight to the origin. */
+  /** Call this after promoting a replica that may lack changes in flight to the origin. */
   unfence(id: NamespaceId): void {
     this.#fenced.delete(id);
   }

@@ -31,7 +31,7 @@ export function namespaceOfPlain(state: ShardState, item: PlainItem): Namespace 
   return state.namespaces.use(item.namespace);
 }
 
-/** As {@link ShardState.find}. */
+/** The fast-path equivalent of {@link ShardState.find}. */
 export function findPlain(state: ShardState, namespace: Namespace, item: PlainItem): Handle {
   const { index, items } = state;
   const { owner } = namespace;

@@ -4,7 +4,7 @@
 import { largeItemBytes } from "../model/statistics/item-sample.js";
 
 export class LargeSizes {
-  /** Footprints by hash. Of two items at one hash, the one written last counts. */
+  /** Footprints by hash. On a collision, the latest write wins. */
   readonly sizes = new Map<number, number>();
   /** Σ of them. */
   bytes = 0;

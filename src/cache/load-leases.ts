@@ -11,7 +11,7 @@ const leaseRow = struct({
   /** The sequence of its record, which identifies it and marks the beginning of the load. */
   stamp: counter<Sequence>(),
   from: double<ShardTime>(),
-  /** From this time on, the next caller gets a new lease, which ends this one. */
+  /** The expiry time, after which the next caller gets a lease that replaces this one. */
   until: double<ShardTime>(),
 });
 type LeaseRow = ValueOf<typeof leaseRow>;

@@ -67,7 +67,7 @@ function mergeNamespaces(merged: ShardState, parts: readonly MergedState[], last
   }
 }
 
-/** The dirty items of a part. Those that an invalidation concerns die as soon as they are clean. */
+/** Returns a source shard's dirty items. Invalidated items are removed once they are clean. */
 function dirtyItemsOf({ state, behindMs }: MergedState): DirtyItems {
   const { namespaces, fenced } = state.dirty.tables();
   const isKilled = (id: NamespaceId, key: Uint8Array): boolean => {

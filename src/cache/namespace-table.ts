@@ -44,7 +44,7 @@ export class NamespaceTable {
   /** Whether they use the node's common budgets and orders. */
   #leads = false;
   #mayEvict = true;
-  /** The last of `#used` that was asked for. Most requests are for the same one. */
+  /** Caches the last lookup in `#used`, since consecutive requests usually share a namespace. */
   #recent: Namespace | undefined = undefined;
 
   constructor(environment: Host) {
@@ -162,8 +162,8 @@ export class NamespaceTable {
 
   /**
    * Lets them use the common budgets and orders of the node's shards, or their own.
-   * @param mayEvict false during a hand-over. What a namespace has beyond its share would then be
-   * out of the others' reach, so it leaves their budget.
+   * @param mayEvict false during a handover. Other shards then cannot evict a namespace's excess,
+   * so it leaves the shared budget.
    */
   lead(leads: boolean, mayEvict = true): void {
     if (leads === this.#leads && mayEvict === this.#mayEvict) return;

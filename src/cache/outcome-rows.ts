@@ -70,7 +70,7 @@ export class OutcomeRows {
     if (this.#hasResults) this.#dropResultsUpTo(requestSeq);
     while (numbers.length > 0 && numbers.at(0) <= requestSeq) numbers.drop(rowLength);
     if (!this.#isMixed) return;
-    // Lower numbers may stand behind higher ones: move every row that stays to the end.
+    // Rows may be out of numeric order, so move every surviving row to the end.
     this.#isMixed = false;
     this.#highest = 0;
     for (let left = this.size; left > 0; left--) {

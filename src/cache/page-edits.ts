@@ -104,7 +104,7 @@ export function isPageBuffer(page: Uint8Array): boolean {
   return page.buffer === pageBuffers;
 }
 
-/** The same bytes in memory that stays valid. */
+/** Returns the page in memory that outlives the page buffers. */
 export function persistentPage(page: Uint8Array): Uint8Array {
   return isPageBuffer(page) ? pooledCopy(page) : page;
 }

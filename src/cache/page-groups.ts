@@ -23,7 +23,7 @@ type Group = {
 /** The pages of one shard's items, by what their keys begin with. */
 export class PageGroups {
   readonly #groups = new Map<string, Group>();
-  /** Those without their item. */
+  /** Groups whose owning item is absent. */
   readonly #alone = new Set<Group>();
 
   get size(): number {
@@ -77,7 +77,7 @@ export class PageGroups {
     this.#forgetEmpty(group);
   }
 
-  /** All items are here now, so what has none will not get one. */
+  /** Call this once all items have arrived: any group still without an item is an orphan. */
   settle(last: Sequence): void {
     for (const group of this.#alone) group.leftAt ??= last;
   }

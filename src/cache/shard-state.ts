@@ -57,7 +57,7 @@ export type ItemSupply = {
 /** The replica and namespace that an item belongs to. */
 export type Holder = { readonly state: ShardState; readonly namespace: Namespace };
 
-/** What a new state is made with. Another state of the same shard will do. */
+/** The parameters of a new state. Another state of the same shard can supply them. */
 export type StateBasis = Pick<ShardState, "shard" | "limits" | "memory" | "rules" | "holders">;
 
 /** Items that one step examines to take some out of the node's order. */
@@ -70,7 +70,7 @@ export class ShardState {
   readonly limits: CacheLimits;
   readonly memory: NodeMemory;
   readonly rules: CacheRules;
-  /** By the numbers that mark items, for all replicas of the node. */
+  /** Indexed by owner id, and shared by all replicas of the node. */
   readonly holders: (Holder | undefined)[];
   /** Reads and writes the items. */
   readonly items: ItemLayout;
@@ -104,7 +104,7 @@ export class ShardState {
   counts = true;
   /** Whether this replica leads the shard, so that its items count in the node's common budgets. */
   leads = false;
-  /** As primary: its room on each node with a replica, this one last. */
+  /** On a primary, the memory account for each node with a replica. The local node is last. */
   accounts: readonly RoomAccount[] = noAccounts;
   /** Whether it is being handed over, so that no record may follow. */
   isReleased = false;
@@ -112,7 +112,7 @@ export class ShardState {
   ledSince = 0 as Sequence;
   /** No item is left that an invalidation up to this sequence has killed. */
   sweptTo = Number.POSITIVE_INFINITY;
-  /** What is left of the shards that it was merged from. */
+  /** History inherited from the shards that were merged into this one. */
   past = new MergeHistory();
   deferred: DeferredWrites | undefined = undefined;
   waitingItems: ItemSupply | undefined = undefined;
@@ -155,7 +155,7 @@ export class ShardState {
     return this.namespaces.use(id);
   }
 
-  /** The same, if it was used before. Unused namespaces have no items. */
+  /** Returns a namespace only if it has been used. Unused ones have no items. */
   used(id: NamespaceId): Namespace | undefined {
     const used = this.namespaces.get(id);
     return used?.droppedAt === 0 ? used : undefined;
@@ -192,7 +192,7 @@ export class ShardState {
     return this.namespaces.all();
   }
 
-  /** Rebuilds the table of names. Of several namespaces with the same name, the newest counts. */
+  /** Rebuilds the name index. If namespaces share a name, the newest wins. */
   nameNamespaces(): void {
     this.namespaces.nameAll();
   }
@@ -345,7 +345,7 @@ export class ShardState {
     namespace.sampler?.touched(hash, expiresAt);
   }
 
-  /** Removes an item. `evicted` tells the policy that it made room. */
+  /** Removes an item. `evicted` reports the removal to the policy as an eviction. */
   take(item: Handle, evicted: boolean): void {
     const namespace = this.ownerOf(item);
     if (!this.isPage(namespace, item)) namespace.order.remove(item, evicted);
@@ -359,7 +359,7 @@ export class ShardState {
     return this.#timesOf(version, item).at(version);
   }
 
-  /** The same for an item that has this version. */
+  /** Returns the write time of a plain item with this version. */
   writtenAtOf(item: PlainItem, version: Sequence): ShardTime {
     const isMerged = version <= this.past.tables.through;
     return (isMerged ? this.#timesOf(version, item.key) : this.#writeTimes).at(version);
@@ -384,8 +384,8 @@ export class ShardState {
   }
 
   /**
-   * Notifies the listener that an item is about to leave. One whose time is over has expired,
-   * whatever removes it in the end.
+   * Notifies the listener that an item is about to be removed. An item past its TTL is reported as
+   * expired, whatever the cause.
    * @param cause undefined = a live item is dropped silently
    */
   announce(item: Handle, cause: RemovalCause | undefined, now: ShardTime): void {
@@ -493,7 +493,7 @@ export class ShardState {
     this.holders[namespace.owner] = { state: this, namespace };
   }
 
-  /** The same before one of its items gets a page. @throws {OutOfMemory} */
+  /** Assigns an owner id before an item gets its first page. @throws {OutOfMemory} */
   #ownPages(namespace: Namespace): void {
     if (namespace.pageOwner !== 0) return;
     const { index, memory } = this;

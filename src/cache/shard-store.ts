@@ -161,7 +161,7 @@ export class CacheShardStore implements ShardStore {
     return this.#state.writtenAtOf(item, version);
   }
 
-  /** Answers a read that has found this item, or none. */
+  /** Builds the result of a read that found this item, or none. */
   #respond(
     namespace: Namespace,
     item: Handle,
@@ -264,7 +264,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   evaluate(request: MutationRequest, context: EvaluationContext): Evaluation {
-    // What only reads may run on a copy, where the next record has nothing to do with it.
+    // A read-only step may run on a replica, where the next record is unrelated to it.
     if (request.kind !== "step" || !request.isRead) this.#state.asked = true;
     return evaluate(this.#state, request, context, this.#steps);
   }
@@ -288,7 +288,7 @@ export class CacheShardStore implements ShardStore {
     applyRecord(this.#state, record, { sequence, now });
     switch (record.kind) {
       case "config": {
-        // A new generation kills the current items; a new policy kills none.
+        // A new generation invalidates the current items; a new policy does not.
         const namespace = this.#state.used(record.namespace);
         const isNewGeneration = namespace?.stamps.all === sequence;
         if (isNewGeneration && namespace.heldItems() > 0) this.#sweeper.note(sequence);

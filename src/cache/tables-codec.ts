@@ -137,8 +137,8 @@ function valuesOf({ expirations, keyStamps, dedupe, leases, dirty, past, links }
 
 /**
  * Replaces all tables. Keeps the items, except those of namespaces that are not in the tables, and
- * the remembered tags. What a tagged item has survived stays valid, since everything new in the
- * tables has a higher sequence than the common records. Changes nothing when it throws.
+ * the remembered tags. Each tagged item's last survived invalidation stays valid, since everything
+ * new in the tables has a higher sequence than the common records. Changes nothing when it throws.
  * @throws {DecodeError} when the bytes are malformed, or from a cluster with other limits
  */
 export function loadTables(state: ShardState, bytes: Uint8Array): void {

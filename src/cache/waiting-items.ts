@@ -64,7 +64,7 @@ export class WaitingItems implements ItemSupply {
     return new WaitingItems([{ state: left, give }], successors);
   }
 
-  /** Moves the item under a key to the shard that asks for it; `none` if there is none. */
+  /** Moves a key's item to the requesting shard. Returns `none` if the key is absent. */
   claim(
     successor: ShardState,
     name: { readonly namespace: NamespaceId; readonly key: Uint8Array; readonly hash: number },

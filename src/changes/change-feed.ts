@@ -12,12 +12,12 @@ export type Batch = { readonly id: number; readonly targets: Targets };
 /** A transaction in the log, or with `id` undefined only a position. */
 type Transaction = {
   readonly id: number | undefined;
-  /** Its targets, until readers see it. */
+  /** The transaction's targets, held until it is visible to readers. */
   hidden: Targets;
   isVisible: boolean;
   /** For the second invalidation, once the replicas have it. */
   readonly kept: Targets | undefined;
-  /** Its targets, as long as they are few: one that is named stands for all its later changes. */
+  /** The targets seen so far, while they are few. Each covers all later changes to that target. */
   named: Targets | undefined;
   /** How many targets it has in each namespace. */
   readonly counts: Map<string, number>;
@@ -25,7 +25,7 @@ type Transaction = {
   readonly covered: Set<string>;
   /** undefined = it continues. */
   end: LogPosition | undefined;
-  /** The last batch with a target of it; 0 = none. */
+  /** The last batch that contains one of its targets; 0 if none. */
   batch: number;
 };
 
@@ -175,7 +175,7 @@ export class ChangeFeed {
     transaction.counts.set(namespace, count);
     const items = this.#items.get(namespace);
     if (items === undefined && count >= coveredMin) this.#awaitedItems ??= namespace;
-    // By now, the keys have cost as much as it costs to load everything again.
+    // At this point, invalidating individual keys has cost as much as reloading everything.
     if (items !== undefined && count >= items) {
       this.#cover(transaction, namespace);
       return;
@@ -219,7 +219,7 @@ export class ChangeFeed {
     for (const transaction of this.#transactions) {
       const { id, isVisible, hidden } = transaction;
       if (isVisible || id === undefined) continue;
-      // A commit stands in the log before readers see it. A reader that misses the cache in between
+      // A commit reaches the WAL before readers see it. A reader that misses the cache in between
       // would load the old row again, and nothing would invalidate that ⚑.
       // ⚑ invalidate-what-is-visible
       if (!isShown(snapshot, id)) continue;

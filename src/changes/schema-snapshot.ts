@@ -1,15 +1,15 @@
 // A snapshot of the mapped tables' schema: which relations hold their rows and which columns are
 // replicated. A schema change alters how the WAL must be interpreted (PROTOCOL §14).
 
-/** A table that stores rows of a mapped one: the same, a partition, or one that inherits. */
+/** A table that stores a mapped table's rows: the table itself, a partition or a child table. */
 export type StoredPart = {
   /** The database's number of it. */
   readonly oid: string;
-  /** As SQL writes it. */
+  /** The name in SQL syntax. */
   readonly name: string;
   /** PostgreSQL's letter: r = table, f = foreign table, v = view. */
   readonly kind: string;
-  /** Whether the log has its changes at all: not those of UNLOGGED tables. */
+  /** Whether its changes appear in the WAL. False for UNLOGGED tables. */
   readonly isLogged: boolean;
   /** The table under whose number the log has its changes; null = they are not published. */
   readonly loggedAs: string | null;
@@ -65,7 +65,7 @@ export function gapOf(snapshot: SchemaSnapshot): string | undefined {
   return isComplete ? undefined : "the publication omits INSERT, UPDATE, DELETE or TRUNCATE";
 }
 
-/** How SQL names a table. */
+/** Returns a table's name in SQL syntax. */
 export function nameOf({ schema, table }: Pick<SchemaSnapshot, "schema" | "table">): string {
   const [one, other] = [schema, table].map((name) => `"${name.replaceAll('"', '""')}"`);
   return schema === "public" ? `${other}` : `${one}.${other}`;

@@ -6,7 +6,7 @@ import { utf8 } from "../base/bytes.js";
 import { hash32 } from "../base/hash.js";
 import type { LogPosition } from "./log-position.js";
 
-/** The origin of a slot's changes. With any other value, nothing in its log says what changed. */
+/** Identifies the source of a slot's changes. If any field differs, the slot's WAL is unusable. */
 export type LogHistory = {
   /** The database cluster's own id, and the timeline, which changes with each promotion. */
   readonly system: string;
@@ -32,7 +32,7 @@ export function slotName(prefix: string, history: LogHistory, tables: string): s
   return `${slotLine(prefix, history)}${hexOf(read, 1)}`;
 }
 
-/** How the names of all slots for one history begin. */
+/** Returns the name prefix shared by all slots of one history. */
 export function slotLine(prefix: string, history: LogHistory): string {
   const { system, timeline, mapping, publication } = history;
   // ⚑ slot-names-its-history

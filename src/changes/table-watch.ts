@@ -2,7 +2,7 @@
 // (PROTOCOL §14). It invalidates the affected namespaces and records that in the replication slot's
 // name.
 
-/** Visibility: not yet to all readers, to those of the primary, or also to those of replicas. */
+/** Visibility levels: not yet visible, visible on the primary, or also visible on replicas. */
 export const reaches = { hidden: 0, visible: 1, everywhere: 2 } as const;
 export type Reach = (typeof reaches)[keyof typeof reaches];
 

@@ -83,7 +83,7 @@ export class Link {
     }
   }
 
-  /** Asks the current node to do something. The same request may be repeated at another node. */
+  /** Sends an action to the current node. The request may be retried on another node. */
   async act(action: Action): Promise<Done> {
     for (let attempt = 0; ; attempt++) {
       try {

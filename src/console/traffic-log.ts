@@ -51,7 +51,7 @@ export class TrafficLog {
     const rate = each((row) => (1000 * row[1]) / slotMs, 0);
     rate[rate.length - 1] = rateNow(rows, { isFirst: first === present, passedMs, slotMs });
     const bytes = each((row) => row[8], 0);
-    // Nodes report a slot a moment after it has begun. Their items are there meanwhile.
+    // Nodes report an interval shortly after it starts, so carry the previous size forward.
     if (!this.#slots.has(present)) bytes[bytes.length - 1] = bytes.at(-2) ?? null;
     const last = rows.at(-1) ?? rows.at(-2);
     return {
@@ -74,7 +74,7 @@ function lastFailure(rows: readonly (TrafficRow | undefined)[], slotMs: number):
   return at < 0 ? "" : whenText(rows, at, slotMs) + (code ? ` (${code})` : "");
 }
 
-/** The last slot is not over: what is missing is taken from the one before. */
+/** The last interval is incomplete, so the remainder is taken from the previous interval. */
 function rateNow(
   rows: readonly (TrafficRow | undefined)[],
   { isFirst, passedMs, slotMs }: { isFirst: boolean; passedMs: number; slotMs: number },
@@ -89,7 +89,7 @@ export function latest(values: readonly (number | null)[]): number | null {
   return values[latestAt(values)] ?? null;
 }
 
-/** Where the latest known value is; the last index if there is none. */
+/** Returns the index of the latest known value, or the last index if there is none. */
 export function latestAt(values: readonly (number | null)[]): number {
   const index = values.findLastIndex((value) => value !== null);
   return index < 0 ? values.length - 1 : index;

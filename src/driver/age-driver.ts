@@ -91,7 +91,7 @@ export class AgeDriver {
     return !isSameBeat(this.#requestedAt, now, contactMs);
   }
 
-  /** Takes another node's request. It is answered at the end of the turn. */
+  /** Accepts another node's request, and responds at the end of the turn. */
   onRequest({ from, payload, reply }: Call): void {
     this.#open.push({ from, question: ageRequest.decode(payload), reply });
     this.#options.wake();

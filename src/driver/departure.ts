@@ -23,7 +23,7 @@ export type DepartureOptions = {
 /** Milliseconds between two checks. */
 const stepMs = 25;
 
-/** How long a node waits until others do without it. */
+/** How long a departing node waits for the others to take over its work. */
 export type Timeouts = {
   readonly until: Instant;
   /** For a shard of which only this node has a live replica, while another one can get it. */

@@ -18,7 +18,7 @@ type Unsynced = { readonly since: Instant; bytes: number };
 type Sync = {
   readonly of: "Raft log" | "journal";
   readonly since: Instant;
-  /** From then on, it counts as hanging. */
+  /** The time after which the operation counts as hung. */
   readonly dueAt: Instant;
   readonly covers: Unsynced | undefined;
 };
@@ -28,7 +28,7 @@ const hangMs: Duration = 1500;
 const slowBytesPerMs = 20_000;
 /** The extra time for a sync that delays no reply. */
 const backgroundMs: Duration = 8000;
-/** An append that blocks the event loop for so long is logged. */
+/** An append that blocks the event loop for this long is logged. */
 const blockedMs: Duration = 1000;
 
 export class DiskWatch {
@@ -36,11 +36,11 @@ export class DiskWatch {
   readonly logStore: LogStore;
   readonly journalFiles: JournalFiles;
   readonly journalSyncs = new Latencies();
-  /** Those of the registered process. */
+  /** The journals of the registered process. */
   journals: Pick<Journals, "problem" | "isHoldingReplies"> | undefined;
   readonly #ports: DiskPorts;
   readonly #syncs = new Set<Sync>();
-  /** By open file, the appends that no sync has begun to cover. */
+  /** For each open file, the appends not yet covered by a started sync. */
   readonly #unsynced = new Map<number, Unsynced>();
   #unsyncedBytes = 0;
   /** The sync because of which the node has given up its shards. */
@@ -73,7 +73,7 @@ export class DiskWatch {
     };
   }
 
-  /** What is wrong with the disk, as a sentence without its subject, the node. */
+  /** Describes the disk problem, as a phrase that follows the node's name. */
   get problem(): string | undefined {
     const now = this.#ports.clock.now();
     const sync = this.#findHanging(now);

@@ -29,7 +29,7 @@ export type DuplicateNodeIdsOptions = {
   readonly onFatal: (reason: string) => void;
 };
 
-/** What a process says of itself when it is asked whether it is the node. */
+/** A process's response to an identity probe. */
 const responseFormat = message(struct({ process: text(), address: text(), holdsLease: flag }));
 
 /** A guest of whose name another process is connected. */
@@ -56,7 +56,7 @@ function processOf(bootId: string): string {
 
 export class DuplicateNodeIds {
   readonly #options: DuplicateNodeIdsOptions;
-  /** By the guest's process, the oldest first. */
+  /** Keyed by the connecting process, oldest first. */
   readonly #conflicts = new Map<string, Conflict>();
   /** Peers that know another process of this name, and when they last reported it. */
   readonly #doubts = new Map<NodeId, Instant>();
@@ -118,7 +118,7 @@ export class DuplicateNodeIds {
     return { ok: false, index: 0, code: "CONFLICT", message: reason };
   }
 
-  /** Whether the process answers at the registered address, where the earlier one had answered. */
+  /** Whether the process responds at the registered address, as its predecessor did. */
   #isInPlaceOf({ id, address, bootId }: NodeRecord, process: string): boolean {
     const facts = this.#options.node.ports.transport.factsOf(id);
     if (facts?.address !== address || facts.process !== process) return false;

@@ -55,7 +55,7 @@ export class HeldConfirmations {
     this.#holders.forEach(this.#release);
   }
 
-  /** The same at the end of a leadership. */
+  /** Call this when the node stops being leader. */
   end(): void {
     this.release();
     this.#holders.clear();

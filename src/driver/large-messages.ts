@@ -16,7 +16,7 @@ export const wholeMessageBytesMax = limits.messageBytesMax - 1024;
 const partBytes = 256 * 1024;
 const partsInFlight = 8;
 const partMs = 5000;
-/** Of all messages in each direction. */
+/** The limit on the total size of buffered messages in each direction. */
 const heldBytesMax = 256 * 1024 * 1024;
 
 const part = message(
@@ -43,7 +43,7 @@ type Incoming = { readonly whole: Uint8Array; received: number; until: Instant }
 
 export class LargeMessages {
   readonly #options: LargeMessagesOptions;
-  /** By sender and id. */
+  /** Keyed by sender and message id. */
   readonly #incoming = new Map<string, Incoming>();
   #outgoingBytes = 0;
 

@@ -109,7 +109,7 @@ export class LeaderDriver {
   /** The read index that a heartbeat itself proves, if it does. */
   #readIndexFor(from: NodeId, message: LeaseMessage): LogIndex | undefined {
     if (message.kind !== "heartbeat" || message.raftTerm === undefined) return undefined;
-    // Another node is to take over from one that gave its lease up, before it gets the next one.
+    // A node that relinquished its lease gets no new one until another node has taken over.
     if (message.gaveUpThrough > 0) return undefined;
     const { raft, machine } = this.#options;
     const node = machine.state.nodes.get(from);

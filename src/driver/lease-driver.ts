@@ -53,7 +53,7 @@ export class LeaseDriver {
     this.#waits = new TakeoverWaits(settings);
   }
 
-  /** Whether this process may answer for the shard at the epoch now. Ask after the read (§4). */
+  /** Whether this process may serve the shard at this epoch now. Check after the read (§4). */
   hasLease(shard: ShardId, epoch: Epoch): boolean {
     const { clock } = this.#options;
     const now = clock.now();

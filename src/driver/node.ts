@@ -372,7 +372,9 @@ export class NodeDriver {
     return process?.leases.isHeldFor(now, forMs) ? process.shards : undefined;
   }
 
-  /** Whether no majority is within reach: no other region answers, or no lease came for long. */
+  /**
+   * Whether the majority is unreachable: no other region responds, or the lease is long overdue.
+   */
   isCutOff(): boolean {
     if (this.#process === undefined) return false;
     return this.#process.regions.isCutOff || this.#process.leases.isCutOff();
@@ -417,7 +419,7 @@ export class NodeDriver {
       readonly requestId: string;
       readonly basisIndex?: number;
       readonly deadline: Instant;
-      /** The user who asked for it. */
+      /** The requesting user. */
       readonly by?: string | undefined;
     },
     done: (submitted: Submitted) => void,
@@ -429,7 +431,7 @@ export class NodeDriver {
     this.#submitter.submit({ command, requestId, by, basisIndex, deadline, leaderBy }, done);
   }
 
-  /** Asks the leader for an index that, once applied here, shows everything committed so far. */
+  /** Requests a read index: once it is applied locally, all earlier commits are visible. */
   readIndex(done: (index: number | undefined) => void): void {
     this.#raftDriver.readIndex((index) => {
       this.#hasActivity = true;
@@ -674,7 +676,7 @@ export class NodeDriver {
     this.#process.shards.reconfigure(state, nothing, now);
   }
 
-  /** Submits the node's own commands. Those to be retried get an identity. */
+  /** Submits the node's own commands. Retryable commands get an identity. */
   #submitInternal(command: Command, retry: boolean): void {
     const { clock, identity } = this.options.ports;
     const basisIndex = this.machine.state.appliedIndex;

@@ -13,8 +13,8 @@ import { LargeMessages, wholeMessageBytesMax } from "./large-messages.js";
 import { LossNotices, lossNoticesSince } from "./loss-notices.js";
 
 /**
- * The outcome of a call. `unsent` = it definitely never reached the peer. `timed-out` = no valid
- * answer.
+ * The outcome of a call: `unsent` if it certainly never reached the peer, or `timed-out` if no
+ * valid response arrived.
  */
 export type CallOutcome<Result> =
   | { readonly kind: "answered"; readonly answer: Result }
@@ -308,7 +308,7 @@ export class PeerCalls {
     }
   }
 
-  /** Ends every call, since no more answers will come. */
+  /** Fails all pending calls, since no more responses will arrive. */
   stop(): void {
     const open = [...this.#pending.values()];
     this.#pending.clear();

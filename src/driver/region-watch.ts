@@ -39,8 +39,8 @@ export class RegionWatch {
   }
 
   /**
-   * The voters in other regions. A node asks them, too: while one answers, it is not its own region
-   * that is partitioned, although all primaries may be silent.
+   * The voters in other regions, which are also polled. While one responds, this node's region is
+   * not partitioned, even if all primaries are unresponsive.
    */
   get farVoters(): readonly NodeId[] {
     const { settings } = this.#options.state();
@@ -54,7 +54,7 @@ export class RegionWatch {
     return own !== undefined && other !== undefined && own.region !== other.region;
   }
 
-  /** These nodes are asked now. */
+  /** Records that these nodes are being polled. */
   asking(nodes: Iterable<NodeId>, now: Instant): void {
     this.#requested = new Set([...nodes].filter((node) => this.isFar(node)));
     for (const node of this.#silentSince.keys())

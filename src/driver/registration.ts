@@ -35,7 +35,7 @@ export class Registration {
   readonly #knowsLeader: () => boolean;
   /** When a leader was last known, or last searched for. */
   #ledAt: Instant = longAgo;
-  /** Since when this process has known no leader; undefined while it knows one. */
+  /** When this process lost track of the leader; undefined while a leader is known. */
   #aloneSince: Instant | undefined;
   /** The random name of this process, and how often it has registered as a new one. */
   readonly #process: string;

@@ -227,7 +227,7 @@ export class Restart {
     return undefined;
   }
 
-  /** The shards that have this process in the place of the one that left them. */
+  /** The shards in which this process has replaced the one that wrote the checkpoint. */
   #awaited(self: Member, state: ControlState): readonly Shard[] {
     const awaited: Shard[] = [];
     for (const { shard: id, lo, hi } of this.replicasOf(state.clusterId)?.copies ?? []) {

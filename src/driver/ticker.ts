@@ -49,7 +49,7 @@ export class Ticker {
   #tickedAt: Instant = longAgo;
   #maintainedAt: Instant = longAgo;
   #isStopped = false;
-  /** What the next tick was planned for. */
+  /** The pace at which the next tick was scheduled. */
   pace: Pace = "busy";
 
   constructor(options: TickerOptions) {

@@ -22,7 +22,7 @@ import { RdbOutput } from "../redis/rdb/rdb-output.js";
 /** They are equally long, so the right one can be filled in at the end. */
 export const formats = { common: "REDIS0011", Redis: "REDIS0012", Valkey: "VALKEY080" } as const;
 
-/** Its methods, and those of its output, throw a CacheError if the disk fails. */
+/** If the disk fails, this class and its output throw a CacheError. */
 export class ExportFile implements Disposable {
   readonly output = new RdbOutput((bytes) => this.#append(bytes));
   readonly #path: string;

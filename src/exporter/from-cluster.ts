@@ -14,9 +14,9 @@ import type { CacheClient } from "../sdk/cache-client.js";
 import type { RdbExport, ShardImage } from "./rdb-export.js";
 
 const requestMs = 15_000;
-/** A shard is begun again until it has failed for so long. */
+/** A shard's export is retried until it has failed for this long. */
 const retryMs = { pause: 500, total: 60_000 };
-/** How long the replicas may take to acknowledge what was exported. */
+/** How long the replicas may take to acknowledge the exported data. */
 const acknowledgementMs = { pause: 10, total: 30_000 };
 const permanent: readonly ErrorCode[] = [
   "INVALID_ARGUMENT",
@@ -78,7 +78,7 @@ async function readShard(
     const last = reply.last as Sequence;
     session = reply.session;
     for (const { kind, body } of frames) {
-      // Not a Buffer, whose `slice` does not copy.
+      // Avoid Buffer, whose `slice` does not copy.
       applyFrame(store, { kind: kind ?? 0, body: new Uint8Array(body ?? []), last }, true);
     }
     onProgress(slot + progress * (lastSlot + 1 - slot), target.keys);

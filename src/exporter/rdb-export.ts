@@ -87,7 +87,7 @@ export class RdbExport implements Disposable {
     return [...this.#targets.keys()];
   }
 
-  /** Gives the wanted ones among these namespaces a database: their own, or the first free one. */
+  /** Assigns each selected namespace a database: its configured number, or the first free one. */
   declare(namespaces: readonly NamedConfig[]): void {
     const taken = new Set(namespaces.map(({ config }) => config.redisDb));
     for (const { report } of this.#targets.values()) taken.add(report.database);

@@ -48,7 +48,7 @@ export type ImportStatus = {
   readonly answer: { readonly id: string; readonly refusal: string | null } | null;
 };
 
-/** What an operator wants. */
+/** An operator's request to change the phase. */
 export type PhaseRequest = {
   readonly id: string;
   readonly turn: "switch" | "back";
@@ -115,7 +115,7 @@ export class Board {
     );
   }
 
-  /** Lets the next importer begin at once. */
+  /** Releases the claim, so that the next importer can start immediately. */
   async release(namespace: string, importer: string): Promise<void> {
     if ((await this.status(namespace))?.importer !== importer) return;
     await this.#items().delete(`status:${namespace}`);

@@ -10,7 +10,7 @@ import type { RedisServer, Sides } from "./redis-server.js";
 
 /** Larger keys are not compared. */
 const elementsMax = 1000;
-/** Milliseconds by which a copy may live longer: it, and the requests, took their time. */
+/** How much later a copied key may expire, to allow for copying and request latency. */
 const expiryMsMax = 60_000;
 /** Arguments of an element, by the command that adds it in any order. */
 const unordered: Readonly<Record<string, number>> = { HSET: 2, ZADD: 2, SADD: 1 };

@@ -8,7 +8,7 @@ import { type ParsedReply, parseReply, ReplyParser, ServerError } from "../resp/
 export type { Arg };
 export type Command = readonly Arg[];
 
-/** A server could not be asked, or has not answered. */
+/** A server was unreachable or did not respond. */
 export class Unreachable extends Error {
   override readonly name = "Unreachable";
   /** Whether the commands may have run. */
@@ -82,7 +82,7 @@ export class Connection {
       if (textOf(listOf(message)[0]) === "pmessage") onMessage(message);
     };
     const reply = this.call("PSUBSCRIBE", pattern);
-    // Success is confirmed by a push, so the reply to this command stands in for it.
+    // Success is confirmed by a push message, so the PING reply serves as the reply.
     encodeInto(this.#unsent, ["PING"]);
     await reply;
   }
@@ -155,7 +155,7 @@ export function textOf(reply: ParsedReply | undefined): string {
   return Buffer.from(buffer, byteOffset, length).toString("latin1");
 }
 
-/** A key as people read it, on one line and without what a terminal would obey. */
+/** Formats a key for display, on one line and without terminal control characters. */
 export function shownKey(key: Uint8Array): string {
   const text = Buffer.from(key.subarray(0, 200)).toString();
   return JSON.stringify(text).replace(/[\x7f-\x9f]/g, "?");

@@ -33,7 +33,10 @@ const turnMs = 20;
 const checkMs = 1000;
 /** Milliseconds for which a failure is shown. */
 const problemMs = 6000;
-/** After a whole copy of a large or slow key, the next one waits five times as long as it took. */
+/**
+ * After a large or slow key is copied in full, its next copy is delayed by five times that
+ * duration.
+ */
 const slowMs = 250;
 const largeLength = 1000;
 /** Milliseconds for which a key is updated by members alone. */
@@ -108,7 +111,7 @@ export class Copier {
     await this.#check();
   }
 
-  /** Begins to copy. @param isEqual whether both were equal when it began to listen */
+  /** Starts copying. @param isEqual whether both sides were equal when tracking began */
   start(isEqual: boolean): void {
     if (isEqual) this.#covered = 1;
     else this.doubt();
@@ -325,7 +328,7 @@ export class Copier {
     }
   }
 
-  /** Copies a key now, or once more if its copy has begun before. */
+  /** Copies a key now, or again afterwards if a copy is already in progress. */
   async #copySoon(name: string): Promise<void> {
     this.#changed.set(name, "whole");
     if (!this.#running.has(name) && (await this.#copy(name)) !== undefined) await delay(checkMs);

@@ -80,7 +80,7 @@ export class DatabaseImport {
     return this.#namespace.config.import !== "following";
   }
 
-  /** Takes over. Nothing is known of the copies that an earlier importer has made. */
+  /** Takes over the import, assuming nothing about what an earlier importer copied. */
   async begin(): Promise<void> {
     const { board, cluster } = this.#parts;
     // The old server has answered nothing since the way back began, and may lack the last changes.
@@ -267,7 +267,7 @@ export class DatabaseImport {
       await board.setAppliedFlushes(name, await board.latestFlushes(name));
       await inTime(this.relay.hold().then(() => this.#copyLastChanges(verification)));
     });
-    // A late copy, as of a key that expires now, would replace what clients write from here on.
+    // A late copy, such as of a key that expires now, would overwrite new client writes.
     await this.#copier.stop();
     const next = this.#copierFor("switched");
     try {
@@ -294,7 +294,7 @@ export class DatabaseImport {
       await this.#enter("switched");
       throw new Refusal(messageOf(error));
     }
-    // A late copy would replace what the old server's clients write from now on.
+    // A late copy would overwrite new writes by the source server's clients.
     await this.#copier.stop();
     await this.#enter("following");
     this.#copier = this.#copierFor("following");

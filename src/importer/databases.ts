@@ -11,7 +11,7 @@ import { type OldAddress, oldDial } from "./old-address.js";
 import { RedisServer } from "./redis-server.js";
 
 export type DatabaseChoice = {
-  /** Default: that of the URL; without one, all. */
+  /** Defaults to the URL's database, or to all databases if the URL has none. */
   readonly databases?: readonly number[] | undefined;
   /** For one database. Default: the namespace that clients of Redis select by its number. */
   readonly namespace?: string | undefined;
@@ -62,7 +62,7 @@ export async function createDatabase(
 }
 
 /**
- * The namespace of each database. Those that are missing are created.
+ * Returns each database's namespace, creating any that are missing.
  * @param exported the namespaces that the databases were, which are matched by name
  * @throws {CacheError} INVALID_ARGUMENT when one namespace is named for several databases
  */

@@ -181,7 +181,7 @@ export class Enrollment {
     }
     const one = await this.#open(database, view?.name ?? `db${database}`);
     try {
-      // Created in its phase, the namespace never serves a request by itself.
+      // The namespace is created in its import phase, so it never serves a request prematurely.
       if (view === undefined) {
         await createDatabase(this.#parts.cache, database, phase);
         await this.#board.begin(one.namespace, one.source);
@@ -220,7 +220,7 @@ export class Enrollment {
       throw invalid(`namespace ${name} needs ${needed} for a live migration`);
     }
     if (phase === "switched" || (await isEmpty(cache, name))) return namespace;
-    // Its keys may be the first copies of an importer that has begun meanwhile.
+    // The keys may come from another importer that started in the meantime.
     if (isInProgress(await cache.admin.namespace(name))) return undefined;
     const fix = `run cachectl namespace flush ${name}, or choose another namespace`;
     throw invalid(

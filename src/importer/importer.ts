@@ -70,7 +70,7 @@ export class Importer implements AsyncDisposable {
   }
 
   /**
-   * Checks both sides and begins. From then on it outlasts failures of either.
+   * Checks both sides and starts the import, which then survives failures of either side.
    * @throws {CacheError} ORIGIN_FAILED when the old server cannot be used
    * @throws {CacheError} INVALID_ARGUMENT when a namespace cannot take the import
    */
@@ -89,7 +89,7 @@ export class Importer implements AsyncDisposable {
     return this.#assignments.map(({ namespace }) => namespace);
   }
 
-  /** Of the databases that it has now. */
+  /** Returns the status of each database currently being imported. */
   statuses(): readonly ImportStatus[] {
     return this.#assignments
       .filter(({ term }) => term !== undefined)
@@ -247,7 +247,7 @@ export class Importer implements AsyncDisposable {
       over.abort();
       assignment.term = undefined;
       this.#links.report();
-      // What has begun is answered, so that a planned end costs no client an error.
+      // Finish running requests, so that a graceful shutdown causes no client errors.
       await work.relay.hold();
       await Promise.all([work.close(), claiming, ...inspecting]);
     }
@@ -288,5 +288,5 @@ export class Importer implements AsyncDisposable {
   }
 }
 
-/** As much as the Redis listener answers by itself. */
+/** Matches the Redis listener's own reply size limit. */
 const responseBytesMax = 32 * 1024 * 1024;

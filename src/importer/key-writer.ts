@@ -16,8 +16,8 @@ import { type Command, contentOf, Unreachable } from "./connection.js";
 import type { RedisServer } from "./redis-server.js";
 
 /**
- * `in-place` is for a server that nobody reads. The others build a collection under another name,
- * so that readers never get a part of it; `if-absent` leaves a key that is there.
+ * `in-place` is for a server without readers. The other modes build a collection under a temporary
+ * name, so that readers never see it incomplete; `if-absent` preserves an existing key.
  */
 export type WriteMode = "in-place" | "replace" | "if-absent";
 

@@ -54,7 +54,7 @@ export function oldAddressOf({ url, password, ...files }: OldServerOptions): Old
   return {
     address: `${parsed.hostname}:${parsed.port || 6379}`,
     database: database[1] === undefined ? undefined : Number(database[1]),
-    // As for redis-cli, a name alone is the password.
+    // As in redis-cli, a user name without a password is treated as the password.
     credentials: [user, secret ?? ""].filter((arg) => arg !== ""),
     tls: isSecure ? tlsOf(files) : undefined,
   };

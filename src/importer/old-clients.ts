@@ -32,7 +32,7 @@ export async function oldClientsOf(
   return lines.flatMap((line) => {
     const field = (name: string) => new RegExp(`(?:^| )${name}=(\\S*)`).exec(line)?.[1] ?? "";
     const [command, flags] = [field("cmd"), field("flags")];
-    // Those that wait for a job or a message are idle, and would wait forever.
+    // Clients blocked on a job or a message appear idle, but would wait forever.
     const isActive = Number(field("idle")) < quietSeconds || /[bP]/.test(flags);
     const isOwn = field("name") === clientName || /[MS]/.test(flags);
     const isSentinel = /^sentinel-\w+-(?:cmd|pubsub)$/.test(field("name"));

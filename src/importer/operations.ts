@@ -94,7 +94,7 @@ export async function finishImport(
     await admin.setNamespace(namespace, { import: "finished" }, { expectVersion });
     return;
   }
-  // The first flush keeps outdated copies from being read, the second removes those made meanwhile.
+  // The first flush hides outdated keys; the second removes keys copied in the meantime.
   await admin.flushNamespace(namespace);
   await admin.setNamespace(namespace, { import: "finished" });
   await admin.flushNamespace(namespace);

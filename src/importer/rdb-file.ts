@@ -8,7 +8,7 @@ import { skipModuleData, type Vendor, valueReaderOf } from "../redis/rdb/rdb-val
 import { messageOf, shownKey } from "./connection.js";
 import { fileSource } from "./rdb-source.js";
 
-/** Its parts are read from the file: use them, or leave them, before the next key. */
+/** The parts are streamed from the file, so consume or skip them before reading the next key. */
 export type RdbKey = KeyContent & {
   readonly database: number;
   readonly key: Uint8Array;
@@ -23,7 +23,7 @@ export type RdbOptions = {
   readonly allowIncomplete?: boolean | undefined;
 };
 
-/** What says nothing about the keys, by its opcode. */
+/** Functions that skip records unrelated to keys, by opcode. */
 const skips: Readonly<Record<number, (input: RdbInput) => unknown>> = {
   // A slot's sizes.
   244: (input) => [input.length(), input.length(), input.length()],
@@ -38,9 +38,9 @@ const skips: Readonly<Record<number, (input: RdbInput) => unknown>> = {
 };
 
 export class RdbFile implements Disposable {
-  /** How many keys each database has. */
+  /** The number of keys in each database. */
   readonly counts = new Map<number, number>();
-  /** By database, if Holdfast has exported the file. */
+  /** The namespace of each database, if Holdfast exported the file. */
   readonly namespaces = new Map<number, ExportedNamespace>();
   readonly #source: RdbSource & Disposable;
 
@@ -133,7 +133,7 @@ function unknownType(input: RdbInput, type: number, format: string): DamagedFile
   return new DamagedFile(`${whose}${what}. If the file is not corrupt, ${alternative}`);
 }
 
-/** Returns the tags of the next key, if that is what the field has. */
+/** Returns the next key's tags if the field contains them. */
 function readProperty(
   input: RdbInput,
   options: RdbOptions,
@@ -181,7 +181,7 @@ function requireChecksum(input: RdbInput, { allowIncomplete }: RdbOptions): void
   if (written !== 0n && written !== input.checksum(end)) {
     throw new DamagedFile("checksum mismatch; the file is corrupt");
   }
-  // Its keys may have been changed or deleted by what follows.
+  // The rest of the file may modify or delete the keys read so far.
   if (!allowIncomplete && input.offset < input.size && "*#".includes(input.bytes(1).toString())) {
     throw new DamagedFile(
       "the RDB data is followed by append-only file (AOF) commands; " +

@@ -144,7 +144,7 @@ export class RedisServer {
     return this.#owners?.[slotOf(key)] ?? this.#address;
   }
 
-  /** A dedicated connection. Its user closes it. */
+  /** Opens a dedicated connection, which the caller must close. */
   dial(address: string, version: Version): Promise<Connection> {
     return this.#dial(address, version);
   }

@@ -18,7 +18,7 @@ export type RelayParts = {
   readonly beginWrite: (write: Commands) => (mayHaveChanged: boolean) => void;
   /** Resolves once all earlier changes of the old server were received. */
   readonly caughtUp: () => Promise<void>;
-  /** Of the namespace: milliseconds, 0 = none. */
+  /** The namespace's TTL settings in milliseconds; 0 means none. */
   readonly lives: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
 };
 
@@ -34,7 +34,7 @@ type Commands = Extract<RelayRequest, { kind: "commands" }>;
 const responseMs = 200;
 /** Idle connections for transactions that watch keys. */
 const sparesMax = 16;
-/** Nodes accept SCAN cursors below 2^52. From this value on, they stand for longer ones. */
+/** Nodes accept SCAN cursors below 2^52. Values from this one up are aliases for larger cursors. */
 const firstAlias = 2 ** 51;
 const mayBlock = /^(?:B[LRZ]|XREAD)/i;
 

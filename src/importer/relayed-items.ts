@@ -135,7 +135,7 @@ export class RelayedItems {
     if (value instanceof Uint8Array) {
       return { ...noValue, status: "HIT", value, version: versionOf(value), ttlMs: msOf(left) };
     }
-    // What made it miss, such as its expiry, must not count as a change during the load.
+    // The cause of the miss, such as an expiry, must not count as a change during the load.
     await this.#parts.caughtUp().catch(() => undefined);
     const loadStamp = this.#nextStamp();
     if (request.kind === "get") return { ...noValue, loadStamp };

@@ -22,7 +22,7 @@ import { RdbFile, type RdbOptions } from "./rdb-file.js";
 import type { RedisServer } from "./redis-server.js";
 import { SourceCatalog } from "./source-catalog.js";
 
-/** What has become of the keys of one database. */
+/** The import results for one database. */
 export type DatabaseReport = {
   readonly database: number;
   readonly namespace: string;
@@ -201,7 +201,7 @@ class Intake implements Disposable {
       });
     }
     try {
-      // A user who may not write learns so at once.
+      // Fail early if the user lacks write permission.
       for (const { server } of intake.#targets.values()) await server.everywhere("PING");
       return intake;
     } catch (error) {

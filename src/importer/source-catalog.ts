@@ -30,7 +30,7 @@ export class SourceCatalog {
     });
   }
 
-  /** Those of the default databases that the importer can select. */
+  /** Returns the default databases that the importer can select. */
   selectable(): Promise<number[]> {
     return this.#with(async (connection) => {
       const numbers = Array.from({ length: defaultCount }, (_, database) => database);

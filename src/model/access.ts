@@ -8,7 +8,7 @@ import { type Grant, type Role, sameGrant } from "./user.js";
  * An access that a caller requests. With a namespace it concerns only that one, otherwise the
  * cluster with all its namespaces.
  *
- * - `see`: topology, status, metrics; of a namespace its settings and statistics
+ * - `see`: topology, status and metrics; for a namespace, its settings and statistics
  * - `read`, `write`: items. Loads and invalidations are writes
  * - `operate`: change settings, move data, read the history
  * - `administer`: users, their roles and tokens
@@ -20,8 +20,8 @@ export type Action = "see" | "read" | "write" | "operate" | "administer" | "peer
 export type Scope = "connection" | "namespace" | "node" | "cluster";
 
 /**
- * What a command or route requires. In the scope `namespace` the action must be allowed on the
- * namespace that the request names, in all others on the cluster. `none` needs no credentials.
+ * The permission that a command or route requires. Scope `namespace` checks the action on the
+ * request's namespace; other scopes check it on the cluster. `none` needs no credentials.
  */
 export type Permission = { readonly scope: Scope; readonly action: Action | "none" };
 
@@ -41,13 +41,13 @@ const allowing: Readonly<Record<Exclude<Action, "peer">, readonly Role[]>> = {
 };
 
 /**
- * Why the caller may not do this, as a sentence for people; undefined = it may.
+ * Returns a readable reason for denying the action, or undefined if it is allowed.
  * @param namespace undefined = the cluster itself
  */
 export function denial(who: Principal, action: Action, namespace?: string): string | undefined {
   switch (who.kind) {
     case "node":
-      // A node that joins asks for the voters. Everything else goes over the links between nodes.
+      // A joining node queries the voter list. All its other traffic uses peer connections.
       if (action === "peer" || (action === "see" && namespace === undefined)) return undefined;
       return `the certificate of node ${who.name} is valid only for peer connections`;
     case "user":

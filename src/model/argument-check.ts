@@ -39,7 +39,7 @@ export function valueProblem(value: Uint8Array): Problem | undefined {
 
 /**
  * Text with half a surrogate pair cannot be encoded. All such texts would become the same bytes.
- * @param name what the text is, for the message
+ * @param name the argument's name in the error message
  */
 export function textProblem(name: string, text: string): Problem | undefined {
   if (text.isWellFormed()) return undefined;

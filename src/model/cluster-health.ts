@@ -30,7 +30,7 @@ export type HealthFacts = {
   readonly recovering?: readonly Recovering[];
   readonly disks?: readonly DiskStatus[];
   readonly linkProblems?: readonly string[];
-  /** The nodes that belong to the cluster, and those of them that do not answer. */
+  /** The cluster's members, and the subset that is unresponsive. */
   readonly members: readonly string[];
   readonly silent: readonly string[];
   readonly locations?: readonly (Location & { readonly id: string })[];
@@ -38,7 +38,7 @@ export type HealthFacts = {
   readonly hasLeader: boolean;
   /** The control plane's voters; empty = unknown. */
   readonly voters: readonly string[];
-  /** Voters that do not answer, and those that answer with another data directory. */
+  /** Unresponsive voters, and voters that respond with a different data directory. */
   readonly silentVoters: readonly string[];
   readonly lostVotes: readonly string[];
   /** The configured replication factor; undefined = unknown. */

@@ -81,9 +81,9 @@ export type Dedupe = ValueOf<typeof dedupe>;
 
 /** The pages of an item (PROTOCOL §18). */
 const pagesOf = struct({
-  /** What their keys begin with; see page-key.ts. */
+  /** The key prefix of the pages; see page-key.ts. */
   id: bytes,
-  /** Σ footprint. The item is charged for it, and its pages for nothing. */
+  /** The pages' total footprint, which is charged to the owning item instead of the pages. */
   footprint: counter(),
 });
 export type PagesOf = ValueOf<typeof pagesOf>;
@@ -118,7 +118,10 @@ export type RareFields = ValueOf<typeof rareFields>;
 /** The rare fields for which a stored item has no fixed place. */
 export const optionalFields = sparse(without(itemFields, ["expiresAt", "tags", "insync"]));
 
-/** Whether an item has any of them. By hand, since every write asks: name new ones here, too. */
+/**
+ * Whether an item has any optional field. Unrolled because every write calls it, so add new fields
+ * here too.
+ */
 export function hasOptionalFields(item: ValueOf<typeof optionalFields>): boolean {
   const { graceMs, sourceVersion, pages, isLoaded } = item;
   return graceMs !== 0 || sourceVersion !== 0 || pages !== undefined || Boolean(isLoaded);
@@ -133,7 +136,7 @@ export const namespaceSettings = struct({
   config: namespaceConfig,
   /** The part of max_bytes that belongs to this shard's slots. */
   shareBytes: counter(),
-  /** The same part of max_items; 0 = unlimited. */
+  /** The shard's share of max_items; 0 means unlimited. */
   shareItems: counter(),
 });
 

@@ -114,12 +114,14 @@ const loaded = union({
   value: struct({ value: bytes }),
   "not-found": struct({}),
   failed: struct({
-    /** The caller never asked the origin, or has left, so that this says nothing about it. */
+    /**
+     * The caller left or never queried the origin, so the result does not reflect origin health.
+     */
     isUnused: omittable(since(2, optional(flag), undefined), undefined),
   }),
 });
 
-/** How replicas may answer; see `get`. Primaries need not know. */
+/** Options for reads from replicas; see `get`. Primaries ignore them. */
 const asRead = {
   readMode: unsent<ReadMode>(),
   maxStalenessMs: unsent<number>(),
@@ -152,13 +154,13 @@ export const dataRequest = union({
     /** Only for bounded reads: how old the response may be; undefined = the namespace's default. */
     maxStalenessMs: unsent<number>(),
     /**
-     * Only for session reads: what the session has seen of the key's shard, in ascending order. The
-     * last sequence, and those of earlier epochs that may be lost.
+     * Session reads only: the sequences that the session has seen in the key's shard, ascending.
+     * These are the latest one, and any from earlier epochs that may be lost.
      */
     seen: omittable(list(counter<Sequence>()), []),
     /** For replicas: the last sequence of the key's shard that the client itself has written. */
     atLeast: unsent<Sequence>(),
-    /** For replicas: what a caller that can load the value accepts besides hits. */
+    /** For replicas: the results other than hits that a caller with a loader accepts. */
     loader: unsent<"needs-fresh" | "takes-stale">(),
     /** Whether the caller has a near cache and needs its terms. */
     near: omittable(flag, false),
@@ -252,9 +254,9 @@ export const dataRequest = union({
     program: unsent<StepProgram>(),
     /** Whether that program commits a long operation. */
     isReplay: unsent<boolean>(),
-    /** Its label in request metrics. Default: its kind. */
+    /** The label in request metrics. Defaults to the request's kind. */
     operation: unsent<OperationLabel>(),
-    /** Whether it may only read. Then replicas may answer, as for a `get`. */
+    /** Whether the step is read-only, so that replicas may serve it like a `get`. */
     isRead: flag,
     ...asWritten,
     ...asRead,
@@ -295,11 +297,11 @@ export const dataRequest = union({
     ttl,
     ...asWritten,
   }),
-  /** Asks for the dirty items of a shard that its origin refused, and settles them. */
+  /** Lists and resolves a shard's dirty items that the origin rejected. */
   refused: struct({
     namespace: text(),
     slot: bits16<Slot>(),
-    /** `retry` sends them again; `drop` removes them, and the origin never gets them. */
+    /** `retry` resends the items; `drop` discards them without writing to the origin. */
     action: word(["list", "retry", "drop"]),
     /** Only this one; undefined = all. */
     key: optional(bytes),
@@ -363,7 +365,7 @@ export const dataReply = union({
     near: omittable(optional(nearTerms), undefined),
     /** The answering replica's last sequence, for a near cache that asked a replica. */
     position: unsent<Sequence>(),
-    /** The lease, if the caller is to load the value. */
+    /** The lease, if the caller should load the value. */
     lease: omittable(optional(loadLease), undefined),
     /** If the key is hot at the node that answers its client. */
     hot: unsent<HotHint>(),
@@ -373,7 +375,7 @@ export const dataReply = union({
   set: struct({
     fence,
     status: word(["CONDITION_NOT_MET", "STORED"]),
-    /** Of the stored item, or of the item that failed the condition (0 = absent). */
+    /** The version of the stored item, or of the item that failed the condition (0 = absent). */
     version: counter(),
     achieved,
   }),
@@ -411,7 +413,7 @@ export const dataReply = union({
   scan: struct({
     fence,
     entries: list(struct({ key: bytes, head: bytes })),
-    /** Where to continue; 2³² = the shard has no more. */
+    /** The cursor for the next call; 2³² at the end of the shard. */
     cursor: counter(),
     /** The slots that the shard owned. */
     slots: slotRange,
@@ -423,7 +425,7 @@ export const dataReply = union({
   behind: struct({ fence }),
   refused: struct({
     fence,
-    /** As they were before they were settled. */
+    /** The items as they were before being resolved. */
     items: list(
       struct({
         key: bytes,
@@ -490,7 +492,7 @@ export function isReplicaRead(request: DataRequest): request is ReplicaRead {
   return kind === "get" || kind === "scan" || (kind === "step" && request.isRead);
 }
 
-/** How long its caller waits, beside the time that the request itself takes. */
+/** How long the request may block, in addition to its execution time. */
 export function waitMsOf(request: DataRequest): number {
   return request.kind === "load" || request.kind === "step" ? (request.waitMs ?? 0) : 0;
 }

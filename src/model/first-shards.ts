@@ -8,5 +8,5 @@ export function firstShardsFor(nodes: number): number {
   return nodes <= 4 ? 16 : 64;
 }
 
-/** The same in a flag's help. */
+/** The help text of the corresponding flag. */
 export const firstShardsHelp = "shards of a new cluster (default: 16, or 64 with 5 or more nodes)";

@@ -3,7 +3,7 @@
 
 import type { SlotRange } from "./shard-map.js";
 
-/** An item as the origin is to have it; without a value, it is to have none. */
+/** A row to write to the origin, or to delete if it has no value. */
 export type FlushRow = { readonly key: Uint8Array; readonly value: Uint8Array | undefined };
 
 /** A shard's part of a transaction. */

@@ -39,7 +39,7 @@ export class IdentitySource {
     return { clientId: this.clientId, requestSeq, ackedUpTo: this.#ackedUpTo };
   }
 
-  /** The same, only its number. */
+  /** Returns only the sequence number of the next identity. */
   nextSeq(): number {
     const { length } = this.#areOpen;
     const spanned = this.#last - this.#ackedUpTo;

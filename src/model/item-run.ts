@@ -51,7 +51,10 @@ export class ItemRun implements Iterable<ItemCopy> {
 
 /** Stands at one item of a run after the other. */
 export class ItemCursor {
-  /** Its `sequence` is the item's version. The same kind of object as a set, for the same code. */
+  /**
+   * Its `sequence` is the item's version. It has the same type as a set, so that both can share
+   * code.
+   */
   readonly item = new PlainItem();
   writtenAt = 0 as ShardTime;
   frequency = 0;
@@ -60,7 +63,7 @@ export class ItemCursor {
   readonly #reader: Reader;
   readonly #view: DataView;
 
-  /** @param bytes those of the reader, or none if nobody asks for keys and values */
+  /** @param bytes the reader's bytes; omit them if keys and values are not needed */
   constructor(reader: Reader, bytes?: Uint8Array) {
     this.#reader = reader;
     this.#view = bytes === undefined ? this.item.view : viewOf(bytes);

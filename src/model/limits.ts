@@ -57,11 +57,13 @@ export const limits = {
   nodesMax: 1024,
   /** Items that one step may change below cluster version 4, where it blocks its node. */
   stepChangesMax: 4096,
-  /** The same from version 4, and before that with one slot. They are one record. */
+  /**
+   * The limit on a step's changes from version 4, or earlier with one slot. They form one record.
+   */
   longStepChangesMax: 65_536,
   /** Pages of large collections that one step may change besides. */
   stepPagesMax: 16_384,
-  /** The same from cluster version 4. */
+  /** The limit on a step's pages from cluster version 4. */
   longStepPagesMax: 65_536,
   /** Bytes of keys and values that one step may write: its record must fit into one message. */
   stepBytesMax: 9 * mib,
@@ -87,9 +89,9 @@ export const limits = {
   respBulkBytesOfStrangersMax: 16 * kib,
   /** Bytes of one reply of a step: it must fit into a message to the node that asked. */
   respReplyBytesMax: 15 * mib,
-  /** The same for a long operation, and for a collection that is read in parts. */
+  /** The reply limit for a long operation, and for a collection that is read in parts. */
   respLongReplyBytesMax: 80 * mib,
-  /** The same for an MGET of several slots. It is copied once more before it is sent. */
+  /** The reply limit for a cross-slot MGET, whose reply is copied once more before it is sent. */
   respSpreadReplyBytesMax: 128 * mib,
   /**
    * Bytes that one client of the Redis protocol may leave unread. Only push messages can reach this
@@ -174,9 +176,7 @@ export const limits = {
   askedTransfersPerNodeMax: 4,
   /** Shards that a node hands over at once, unless it is stopping: each pauses its writes. */
   handOversPerNodeMax: 2,
-  /**
-   * The same for a node that is stopping: at least this many, and this many groups of what is left.
-   */
+  /** For a stopping node: the minimum group size, and the number of groups for the remainder. */
   leavingGroupMin: 4,
   leavingGroupsMax: 5,
   /** Moves of one rebalance: they are all in one log entry. */

@@ -61,7 +61,7 @@ type Common<T> = {
   /** Replaces `default` in namespaces that are created from cluster version 4 on. */
   readonly newDefault?: T;
 };
-/** One of several words. `later` = words that need a later cluster version than the setting. */
+/** An enum setting. `later` lists values that need a newer cluster version than the setting. */
 export type Choice<T extends string = string> = Common<T> & {
   readonly kind: "choice";
   readonly allowed: readonly T[];
@@ -396,7 +396,7 @@ export const newNamespaceConfig = Object.fromEntries(
   settingRows.map(([key, setting]) => [key, setting.newDefault ?? setting.default]),
 ) as NamespaceConfig;
 
-/** The same in a cluster that may still have an earlier version. */
+/** The defaults for a new namespace at the given cluster version. */
 export function newNamespaceConfigAt(version: ClusterVersion): NamespaceConfig {
   return version >= newDefaultsSince ? newNamespaceConfig : defaultNamespaceConfig;
 }

@@ -6,10 +6,7 @@ import { bytesEqual, emptyBytes, utf8 } from "../base/bytes.js";
 import type { NamespaceId, Slot } from "./ids.js";
 import { slotOf, tagOf } from "./slot.js";
 
-/**
- * What stands before all keys of such a namespace. Each has a tag, and so mostly a slot, of its
- * own.
- */
+/** The key prefix of a single-slot namespace. Each has its own tag, and usually its own slot. */
 export function homeTagOf(namespace: NamespaceId): Uint8Array {
   return utf8(`{${namespace.toString(36)}}`);
 }

@@ -17,7 +17,7 @@ const [openBrace, closeBrace] = [0x7b, 0x7d];
 const idBytes = 15;
 const keyBytes = idBytes + 4;
 
-/** What the keys of an item's pages begin with. */
+/** Returns the key prefix of an item's pages. */
 export function pagesId(slot: Slot, last: Sequence, at: number): Uint8Array {
   const id = Uint8Array.of(
     ...mark,

@@ -28,7 +28,7 @@ export class PlainItem implements SetRecord, Dedupe {
   /** The store's handle of the item that it has decided to overwrite; 0 = it has to look. */
   replaces = 0;
 
-  // What a client asks for.
+  // Fields from the client's request.
   ttl: TtlChoice = "default";
   tags = noTags;
   ttlJitterPct: number | undefined = undefined;
@@ -40,7 +40,7 @@ export class PlainItem implements SetRecord, Dedupe {
   requestSeq = 0;
   ackedUpTo = 0;
 
-  // What the primary decides.
+  // Fields assigned by the primary.
   sequence = 0 as Sequence;
   time = 0 as ShardTime;
   stamp = 0 as Sequence;
@@ -75,7 +75,7 @@ export class PlainItem implements SetRecord, Dedupe {
     this.ackedUpTo = ackedUpTo;
   }
 
-  /** The same set as a general request. Key and value are views. */
+  /** Converts this set to a general request. Key and value are views. */
   request(namespace: string): SetRequest {
     const { key, value, ttl, ttlJitterPct, writeConcern, clientId, requestSeq, ackedUpTo } = this;
     return {
@@ -104,7 +104,7 @@ export class PlainItem implements SetRecord, Dedupe {
     return this.#value;
   }
 
-  /** As an entry of a shard's stream, it is its own record. */
+  /** When used as an entry of a shard's stream, the item serves as its own record. */
   get record(): SetRecord {
     return this;
   }

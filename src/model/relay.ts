@@ -32,7 +32,7 @@ const requestShape = union({
     /** The keys that they may change. */
     written: args,
   }),
-  /** Asks for texts that change when the keys do. */
+  /** Requests fingerprints that change whenever the keys do. */
   marks: struct({ keys: args }),
   /** A request of the SDK, or of gRPC. */
   item: struct({ request: dataRequest }),

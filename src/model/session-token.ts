@@ -55,8 +55,8 @@ export class SessionToken {
   }
 
   /**
-   * Forgets what a failover has lost: everything from earlier epochs, or if there is only one
-   * epoch, that.
+   * Discards sequences lost in a failover: those of earlier epochs, or all if there is only one
+   * epoch.
    */
   forget(slots: SlotRange): void {
     this.#change(slots, (sequences) => (sequences.length > 1 ? sequences.slice(-1) : nothing));

@@ -43,7 +43,7 @@ export const settings = struct({
   onNoReplica: word(["wait", "cold"]),
   /** With onNoReplica = cold: how long to wait for a replica to return. */
   coldAfterMs: double(),
-  /** How long to wait for a fenced node's replicas before others are made elsewhere. */
+  /** How long to wait for a fenced node's replicas before rebuilding them elsewhere. */
   restoreAfterMs: double(),
   /** Whether the cluster version is raised automatically once every node supports the next one. */
   autoUpgrade: since(2, flag, true),
@@ -76,8 +76,8 @@ export const settings = struct({
   /** A region that an operator declared lost, so that its data is not awaited. Empty = none. */
   givenUp: since(2, text(), ""),
   /**
-   * With survive = region: the regions that were out of reach for so long that in-sync writes do
-   * without them, separated by commas. Empty = none.
+   * With survive=region, the comma-separated regions that in-sync writes no longer wait for because
+   * they have been unreachable too long. Empty if none.
    */
   leftOut: since(3, text(), ""),
   /** How long to wait for a gracefully stopped node before rebuilding its replicas elsewhere. */

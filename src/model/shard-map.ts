@@ -52,7 +52,7 @@ const slotFields = struct({ lo: counter<Slot>(), hi: counter<Slot>() });
 export interface SlotRange extends ValueOf<typeof slotFields> {}
 const slotRange: Shape<SlotRange> = slotFields;
 
-/** How a shard's present epoch took over: the predecessor released it, or had to be fenced. */
+/** How a shard's current epoch began: the previous primary released the shard or was fenced. */
 export type Takeover = "clean" | "fenced";
 /** Whether the current epoch's primary started with its replica's data or with nothing. */
 export type Beginning = "kept" | "cold";
@@ -80,7 +80,7 @@ const mergedPart = struct({
   slots: slotRange,
   epoch: counter<Epoch>(),
   last: counter<Sequence>(),
-  /** How far its clock was behind that of the merged shard. */
+  /** How far the source's clock lagged the merged shard's. */
   behindMs: counter(),
 });
 export type MergedPart = ValueOf<typeof mergedPart>;
@@ -116,7 +116,7 @@ const recoveryMember = struct({
 });
 export type RecoveryMember = ValueOf<typeof recoveryMember>;
 
-/** What a node's journal has of a closed shard. */
+/** Describes the data that a node's journal holds for a closed shard. */
 const offer = struct({
   by: member,
   /** 0 = nothing. */
@@ -135,7 +135,7 @@ export type Offer = ValueOf<typeof offer>;
 const recovery = struct({
   /** The entry that closed the shard, or split it while it was closed. */
   since: counter<Epoch>(),
-  /** Those that were durable then, and have been since. */
+  /** The namespaces that have been durable continuously since then. */
   namespaces: list(counter<NamespaceId>()),
   offers: list(offer),
   /** Whether `recovery_timeout` has passed. */
@@ -146,7 +146,7 @@ const recovery = struct({
 
 /** More about a recovery, whose own type is part of the client library's released interface. */
 const recoveryNotes = struct({
-  /** As in the recovery. They are void in any other. */
+  /** Identifies the recovery. The offers are invalid in any other. */
   since: counter<Epoch>(),
   /** Why a node's offer has failed, or else where its journal is damaged. */
   problems: list(struct({ node: text<NodeId>(), problem: text() })),
@@ -168,7 +168,7 @@ const restoration = struct({
   epoch: counter<Epoch>(),
   /** The first sequence of that epoch. */
   start: counter<Sequence>(),
-  /** As in the recovery that it ended. */
+  /** Identifies the recovery that this completed. */
   since: counter<Epoch>(),
   by: member,
   /** The namespaces whose items were restored. */

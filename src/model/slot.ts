@@ -92,7 +92,7 @@ export function slotOfAscii(key: string): Slot | undefined {
   return (value & (slotCount - 1)) as Slot;
 }
 
-/** The same, while it copies the characters to `at`. Reading a text twice takes twice as long. */
+/** Computes the slot while copying the key to `at`, which avoids a second pass over the string. */
 export function slotOfCopied(key: string, to: Uint8Array, at: number): Slot | undefined {
   let value = 0;
   for (let i = 0; i < key.length; i++) {

@@ -1,6 +1,6 @@
 // Finds nodes that are overloaded, or much slower than their peers, from their own measurements.
 
-/** What a node has measured in most of its last seconds. */
+/** The delays that a node measured in most of the last few seconds. */
 export type NodeDelays = {
   readonly node: string;
   /** How late its timers run. */

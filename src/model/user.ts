@@ -35,7 +35,7 @@ export const accessToken = struct({
   hash: text(),
   /** Milliseconds of wall time from which on it is refused; undefined = never. */
   expiresAt: optional(double()),
-  /** When it was made, by the leader's wall clock. For people. */
+  /** The creation time by the leader's wall clock. Informational only. */
   createdAt: double(),
 });
 export type AccessToken = ValueOf<typeof accessToken>;

@@ -15,7 +15,7 @@ export type NearFields = {
   readonly expiresAt: number;
   readonly keepUntil: number;
   readonly writtenAt: number;
-  /** The node that answered. */
+  /** The node that served the read. */
   readonly node: string;
   /** If the key is hot: where the reads of this value are counted. */
   readonly hot?: { reads: number } | undefined;

@@ -10,14 +10,14 @@ export type LostWrites = { readonly after: number; readonly before: number };
 /** How many failovers are remembered. After more, all older items of the shard are stale. */
 const lostMax = 16;
 
-/** One shard as a near cache follows it. Moments come from the {@link NearTable}. */
+/** A near cache's state for one shard. Moments come from the {@link NearTable}. */
 export class NearShard {
   readonly id: ShardId;
   /** The position from which its stream continues; 0 = the beginning. */
   epoch = 0 as Epoch;
   sequence = 0 as Sequence;
   slots: SlotRange | undefined;
-  /** Until when its kept values may be used, on this client's clock. */
+  /** The time until which cached values may be used, on this client's clock. */
   freshUntil = Number.NEGATIVE_INFINITY;
   /** Values read before this moment are stale. */
   staleBefore = 0;

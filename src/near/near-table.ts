@@ -28,7 +28,7 @@ export type NearUpdate = {
   })[];
 };
 
-/** A read that was sent. Its result is kept unless a change overtakes it. */
+/** A read in flight. Its result is cached unless a change overtakes it. */
 export type NearRead = {
   readonly namespace: NearNamespace;
   readonly key: string;

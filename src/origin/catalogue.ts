@@ -160,7 +160,7 @@ const valuesOf = ({ tables, publication, queries }: CatalogueQuery) => [
   queries === "all",
 ];
 
-/** What the catalogue says now, also if there is no such publication. */
+/** Reads the current schema from the catalog, even if the publication does not exist. */
 export async function snapshotOf(database: Database, about: CatalogueQuery): Promise<Catalogue> {
   const text = `${snapshots} 
     SELECT COALESCE(jsonb_agg(to_jsonb(p) ORDER BY place), '[]') AS tables, ${fingerprint}`;
@@ -170,7 +170,7 @@ export async function snapshotOf(database: Database, about: CatalogueQuery): Pro
 }
 
 /**
- * What the catalogue says now.
+ * Reads the current state of the catalog.
  * @throws {Error} when there is no such publication
  */
 export async function inspect(database: Database, about: CatalogueQuery): Promise<Catalogue> {

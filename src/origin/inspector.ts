@@ -140,7 +140,7 @@ function isSame(cached: unknown, column: unknown): boolean {
   return isSameNumber(one, other) || isSameTime(one, other);
 }
 
-/** Whole numbers are compared digit by digit: those of identities are longer than JavaScript's. */
+/** Compares integers digit by digit, since identity values can exceed JavaScript's precision. */
 function isSameNumber(cached: string, column: string): boolean {
   const isWhole = [cached, column].every((text) => /^-?\d+$/.test(text));
   if (isWhole) return BigInt(cached) === BigInt(column);

@@ -66,7 +66,7 @@ export async function checkOrigin(
   return findings;
 }
 
-/** Tables to which the cache may write, although it did not say so. */
+/** Tables to which the cache may write, although it has not confirmed this. */
 function untried({ tables }: OriginSettings, failure: string): string | undefined {
   const ones = tables.filter(({ mappings }) => {
     return mappings.some(({ key, follows }) => key !== undefined && follows);

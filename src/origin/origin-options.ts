@@ -82,7 +82,7 @@ export type MappedTable = QualifiedTable & {
   readonly mappings: readonly SourceMapping[];
 };
 
-/** What the rows of a table are in the cache, and how a worker treats them. */
+/** How a table's rows map to cache items, and how a worker handles them. */
 type SourceMapping = TableMapping & {
   /** The column that is the item; undefined = the whole row as JSON. */
   readonly value: string | undefined;

@@ -86,7 +86,7 @@ const waitingMs = 500;
 const failedMsMin = 250;
 const failedMsMax = 10_000;
 const importAgainMs = 1000;
-/** How often a worker inspects its namespaces by itself, and how many items of each. */
+/** The interval of automatic inspections, and the sample size per namespace. */
 const inspectionEveryMs = 10_000;
 const inspectionSample = 50;
 
@@ -109,14 +109,14 @@ export class OriginWorker implements AsyncDisposable {
   readonly #counts = { changes: 0, invalidated: 0, failures: 0 };
   #state: OriginState = "starting";
   #problem: string | undefined;
-  /** Why something waits, by what it is about. */
+  /** The reason for each current wait, by subject. */
   readonly #waits = new Map<string, string>();
   #feed: ChangeFeed | undefined;
   /** Whether there is a slot for it, so that the database will report all that is committed. */
   #hasSlot = false;
   #keepsPosition = false;
   #hasWarnedOfStandbys = false;
-  /** What the log lacks, while it is followed. */
+  /** The changes missing from the WAL while it is being streamed. */
   #gap: Gap | undefined;
   /** The last log position that the previous stream received. */
   #followed = 0n;

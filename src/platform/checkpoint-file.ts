@@ -11,10 +11,10 @@ import { syncPath } from "./sync-path.js";
 const fileName = "copies";
 /** Length and checksum before each part. */
 const headBytes = 8;
-/** Behind the last part: its length, and a word that only a whole file ends with. */
+/** The trailer: the last part's length, and a magic number that marks a complete file. */
 const endBytes = 8;
 const endWord = 0x68_66_63_31;
-/** Far above what a part has, and the summary of all shards. */
+/** Far larger than any part, including the summary of all shards. */
 const partBytesMax = 512 * 1024 * 1024;
 /**
  * Bytes that are read at once: on a busy node, each wait for the disk costs much more than that.
@@ -90,7 +90,7 @@ async function readParts(
       const buffer = free && free.length >= length ? free : Buffer.allocUnsafeSlow(length);
       buffers.push(buffer);
       const block = fill(file, at, buffer.subarray(0, length));
-      // It is awaited in the next round, if there is one.
+      // The next iteration, if any, awaits this promise.
       block.catch(() => undefined);
       return block;
     };
@@ -120,7 +120,7 @@ async function readParts(
 
 type Block = {
   readonly parts: readonly { readonly part: Uint8Array; readonly checksum: number }[];
-  /** What they take of the block, and what the part after them needs at least. */
+  /** The bytes used in the block, and the minimum that the following part needs. */
   readonly bytes: number;
   readonly nextBytes: number;
 };
@@ -177,13 +177,13 @@ async function writeParts(path: string, parts: Iterator<Uint8Array>): Promise<vo
       if ((await file.writev(some)).bytesWritten < length) {
         throw new Error("short write; the disk may be full");
       }
-      // So that little is left for the end, when time is short.
+      // Sync incrementally, so that little remains at the end, when time is short.
       unsynced += length;
       if (unsynced < syncBytes) return;
       unsynced = 0;
       await file.datasync();
     };
-    // The disk writes what was gathered while more is.
+    // Write one block while the next is being collected.
     let writing = Promise.resolve();
     const flush = async (): Promise<void> => {
       await writing;

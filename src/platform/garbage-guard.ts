@@ -6,7 +6,7 @@ import { runInNewContext } from "node:vm";
 import { reuseLargeBuffers } from "../base/large-buffers.js";
 
 const mib = 1024 * 1024;
-/** What a process usually has besides its items. Below this, a pause is not worth it. */
+/** A process's typical memory use apart from items. Below this, a pause is not worthwhile. */
 const defaultBytes = 224 * mib;
 /** Bytes of new buffers from one collection to the next, at least. */
 const garbageBytes = 40 * mib;

@@ -233,7 +233,7 @@ async function readRange(path: string, at: number, lengthMax: number): Promise<U
   try {
     const { size } = await handle.stat();
     const length = Math.max(0, Math.min(lengthMax, size - at));
-    // Not a Buffer, whose `slice` does not copy.
+    // Avoid Buffer, whose `slice` does not copy.
     const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer, 0, length);
     for (let filled = 0; filled < length; ) {
       const { bytesRead } = await handle.read(bytes, filled, length - filled, at + filled);

@@ -35,7 +35,7 @@ export class LogSink {
   readonly #options: LogSinkOptions;
   #fd: number;
   #checkAt = 0;
-  /** What is written once it is clear where to. */
+  /** Output buffered until the destination is known. */
   #next: Buffer | undefined;
   #lines: string[] = [];
   #queued = 0;

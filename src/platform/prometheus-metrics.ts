@@ -47,7 +47,7 @@ export class PrometheusMetrics implements Metrics {
     return Buffer.concat([own, await exposition(families, isShown)]);
   }
 
-  /** The same as text. */
+  /** Returns the metrics as text. */
   async text(): Promise<string> {
     return (await this.page()).toString();
   }

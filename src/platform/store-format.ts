@@ -63,7 +63,7 @@ export function changeFormat(directory: string, version: ClusterVersion): void {
   renameDurably(aside, folder);
 }
 
-/** Also false where no folder can exist. Creating one will report the reason. */
+/** Also false if the path cannot be a directory. Creating it will report the reason. */
 function isFolder(path: string): boolean {
   try {
     return statSync(path).isDirectory();

@@ -4,8 +4,8 @@
 import { readFileSync } from "node:fs";
 
 /**
- * Milliseconds since an arbitrary moment. Where the system does not report them, those of the
- * process.
+ * Milliseconds since an arbitrary moment. Falls back to process time if the system does not report
+ * thread time.
  */
 export function threadMs(): number {
   try {

@@ -30,7 +30,7 @@ type Loaded = {
   readonly context: SecureContext;
   readonly texts: readonly string[];
   readonly name: CertifiedName | undefined;
-  /** From when until when the certificate and its authorities are valid together. */
+  /** The period in which the certificate and all its issuers are valid. */
   readonly beginsAt: number;
   readonly expiresAt: number;
   /** Whether the certificate can't outlast its authority, which needs to be renewed first. */

@@ -3,9 +3,9 @@
 
 import type { StoreError } from "./log-store.js";
 
-/** The replicas that the process before this one left, and room for those of this one. */
+/** Reads the previous process's checkpoint, and stores this process's. */
 export type Checkpoints = {
-  /** The last part of what was left; undefined when nothing was, or not all of it. */
+  /** The checkpoint's last part; undefined if the checkpoint is missing or incomplete. */
   readonly summary: Uint8Array | undefined;
   /** Why the existing checkpoint cannot be used. */
   readonly damage?: string | undefined;
@@ -15,11 +15,13 @@ export type Checkpoints = {
    * damaged.
    */
   read(take: (part: Uint8Array) => boolean, done: (error: StoreError | undefined) => void): void;
-  /** Frees the space of what was read. No later process could use it, and journals may need it. */
+  /**
+   * Deletes the loaded checkpoint. No later process could use it, and journals may need the space.
+   */
   discard?(): void;
   /**
-   * Replaces what was left: takes part after part, as fast as the disk does; the last one is the
-   * summary. `done` comes once all is durable, or nothing is.
+   * Replaces the checkpoint, consuming parts at the disk's pace; the last part is the summary.
+   * `done` is called once the whole checkpoint is durable or has failed.
    */
   write(parts: Iterator<Uint8Array>, done: (error: StoreError | undefined) => void): void;
 };

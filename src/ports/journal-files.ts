@@ -43,7 +43,7 @@ export type JournalFiles = {
   ): void;
   /** The folders of `setAside`, as of a moment ago. */
   listSetAside(): readonly SetAsideJournal[];
-  /** About how much more can be appended. It is cheap to ask. */
+  /** The approximate free space. Cheap to call. */
   freeBytes(): number;
   /** For messages. */
   pathOf(file: number): string;

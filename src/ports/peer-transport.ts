@@ -37,14 +37,15 @@ export type PeerProcess = {
 };
 
 /**
- * How a process is received. `welcome`: other processes of its name are disconnected. `beside`:
- * they are not. `later`: it must ask again. A refusal is final: another process is that node.
+ * The verdict on a connecting process. `welcome` disconnects other processes with its node id,
+ * `beside` leaves them connected, and `later` asks it to retry. A refusal is final: another process
+ * owns that id.
  */
 export type Admission = "welcome" | "beside" | "later" | { readonly refusal: string };
 
 /**
- * Sends and receives messages. Those on one lane to one peer arrive in order, except that calls and
- * answers keep their order only among themselves.
+ * Sends and receives messages. Messages on one lane to one peer arrive in order, except that calls
+ * and responses keep their order only among themselves.
  */
 export type PeerTransport = {
   /**

@@ -12,7 +12,7 @@ import type { SlotState } from "../changes/slot-start.js";
 import type { Pg } from "./packages.js";
 import { isUsableAfter } from "./server-errors.js";
 
-/** How values become text: the same in the log and in queries, whatever the server's settings. */
+/** Settings that format values identically in the WAL and in queries, on any server. */
 export const textSettings =
   "SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'postgres'; " +
   "SET extra_float_digits = 1; SET bytea_output = 'hex'; " +
@@ -70,7 +70,7 @@ type Lease = {
 
 export class Database implements AsyncDisposable {
   readonly #pool: Pool;
-  /** Stops what runs on the others; it connects when that is needed. */
+  /** Cancels queries on the other connections. It connects on demand. */
   readonly #stopper: Pool;
 
   /** @param connections the most at the same time */

@@ -21,7 +21,7 @@ export function serverCode(error: unknown): string | undefined {
   return isServers && code !== "EPIPE" ? code : undefined;
 }
 
-/** Whether a row causes the error by itself, so that others can be written without it. */
+/** Whether the error is specific to one row, so that the other rows can still be written. */
 export function isOfRow(error: unknown): boolean {
   const code = serverCode(error);
   return code !== undefined && !besidesRows.test(code);

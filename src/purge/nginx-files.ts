@@ -12,7 +12,7 @@ const headBytes = 32 * 1024;
 const filesAtOnce = 64;
 /** Milliseconds by which the time of a folder may be behind its last change. */
 const tickMs = 50;
-/** Folders of `levels=1:2`, and more than anybody uses. */
+/** The maximum directory depth: enough for `levels=1:2` and any realistic setting. */
 const depthMax = 4;
 
 type Folder = {

@@ -31,7 +31,7 @@ export type TargetOptions = {
   readonly per_second?: number | undefined;
   /** For Fastly and Cloudflare. */
   readonly token?: string | undefined;
-  /** Where their API is. Default: as they document it. */
+  /** The API's URL. Defaults to the provider's documented endpoint. */
   readonly api?: string | undefined;
 };
 
@@ -72,7 +72,7 @@ function withDefault<T>(schema: z.ZodType<T>, fallback: unknown): z.ZodType<T> {
   return z.preprocess((value) => value ?? fallback, schema).prefault(fallback);
 }
 
-/** By the field that selects the kind. Each kind ignores the fields of the others. */
+/** Schemas keyed by the field that selects the target type. Each ignores other types' fields. */
 const targetSchemas = {
   varnish: z
     .object({ varnish: url, by: z.enum(["bans", "xkey"]).default("bans") })

@@ -132,7 +132,7 @@ function patternOf(keys: readonly string[]): string {
 export type CdnOptions = {
   readonly id: string;
   readonly token: string;
-  /** Where its API is. */
+  /** The API endpoint. */
   readonly api: HttpTarget;
 };
 

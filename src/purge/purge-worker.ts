@@ -30,7 +30,7 @@ export type PurgeStatus = {
   /** Purged tags, counted once per target. */
   readonly purged: number;
   readonly failures: number;
-  /** By target, why its last request failed. */
+  /** The error of each target's last request. */
   readonly errors: ReadonlyMap<string, string>;
 };
 

@@ -6,10 +6,10 @@ import { list, struct, text, union, type ValueOf } from "../base/shape.js";
 import { type NodeId, nodeName } from "../model/ids.js";
 import { type GroupMember, groupMember } from "./membership.js";
 
-/** The bootstrap request of an initial voter. Those of earlier releases say nothing. */
+/** The bootstrap request of an initial voter. Earlier releases send an empty request. */
 export const bootstrapRequest = struct({
   self: groupMember,
-  /** The other initial voters that have answered it, with their stores. */
+  /** The other initial voters that have responded to the sender, with their stores. */
   met: list(groupMember),
 });
 export type BootstrapRequest = ValueOf<typeof bootstrapRequest>;
@@ -24,7 +24,7 @@ export const bootstrapStatus = union({
   member: struct({ voters: list(groupMember) }),
   /** It belongs to this cluster, which has the asker at that address; empty = nowhere. */
   cluster: struct({ id: text(), voters: list(groupMember), address: text() }),
-  /** As `new`. It never begins with one of these, whose disks are gone. */
+  /** Like `new`, with a promise never to bootstrap with these members, whose disks are lost. */
   anew: struct({ self: groupMember, names: list(nodeName), gone: list(groupMember) }),
   /** It has begun with these voters, and never gives that up. */
   begun: struct({ self: groupMember, voters: list(groupMember) }),
@@ -42,8 +42,8 @@ export type BootstrapStep =
   /** Store durably that the group begins with these voters, then call `agreed`. */
   | { readonly kind: "agree"; readonly voters: readonly GroupMember[] }
   /**
-   * Disks were lost before the group began: store durably that this node never begins with them,
-   * and what is left of its agreement. Then call `gaveUp`.
+   * Disks were lost before the group started. Persist the promise never to bootstrap with them, and
+   * the remaining agreement, then call `gaveUp`.
    */
   | ({ readonly kind: "give-up" } & GivenUp)
   /** All have agreed, or one has begun, which never goes back: take part. */
@@ -56,11 +56,11 @@ export type BootstrapStep =
 /** The most lost disks that are remembered, the latest ones. */
 const goneMax = 32;
 
-/** What an initial voter remembers after a restart. */
+/** The state that an initial voter persists across restarts. */
 export type GivenUp = {
   /** The voters that it agreed to. */
   readonly agreed: readonly GroupMember[] | undefined;
-  /** Initial voters whose disks are gone: it never begins with them. */
+  /** Initial voters whose disks are lost. This node never bootstraps with them. */
   readonly gone: readonly GroupMember[];
 };
 
@@ -71,7 +71,7 @@ export class ClusterBootstrap {
   readonly #names: readonly NodeId[];
   /** The last response of each other initial voter. */
   readonly #statuses = new Map<NodeId, BootstrapStatus>();
-  /** What this node knew when it asked for that answer; see `known`. */
+  /** The value of `known` when each request was sent. */
   readonly #knew = new Map<NodeId, readonly GroupMember[]>();
   /**
    * The nodes that each other initial voter has met; undefined = its release does not report them.
@@ -117,7 +117,7 @@ export class ClusterBootstrap {
     return this.#gone;
   }
 
-  /** What this node says when it asks others. */
+  /** The request that this node sends to the others. */
   get request(): BootstrapRequest {
     const met = this.others.flatMap((name) => {
       const status = freshOf(this.#statuses.get(name));
@@ -141,7 +141,7 @@ export class ClusterBootstrap {
 
   /**
    * Records another node's response, replacing its earlier one.
-   * @param knew what was `known` when it was asked: a response may come late
+   * @param knew the value of `known` when the request was sent, since a response may be late
    */
   receive(from: NodeId, status: BootstrapStatus, knew: readonly GroupMember[] = []): void {
     this.#statuses.set(from, status);
@@ -158,7 +158,7 @@ export class ClusterBootstrap {
     this.#agreed = voters;
   }
 
-  /** It is durably stored that this node never begins with these. */
+  /** Call this once the promise never to bootstrap with these members is durable. */
   gaveUp({ agreed, gone }: GivenUp): void {
     this.#agreed = agreed;
     this.#gone = gone;
@@ -203,11 +203,11 @@ export class ClusterBootstrap {
     return missing.length === 0 ? "the others to agree" : missing.join("; ");
   }
 
-  /** The voters with which another has begun, and that are to include this node. */
+  /** The voter list with which another node has started, and which should include this node. */
   #begun(statuses: readonly (BootstrapStatus | undefined)[]): readonly GroupMember[] | undefined {
     for (const status of statuses) {
       if (status?.kind !== "begun" || !has(status.voters, this.#self)) continue;
-      // What a lost disk had begun may be given up already.
+      // A bootstrap started by a lost disk may already have been abandoned.
       // ⚑ lost-beginning-counts-not
       if (!has(this.#gone, status.self)) return status.voters;
     }
@@ -215,9 +215,9 @@ export class ClusterBootstrap {
   }
 
   /**
-   * Disks that were lost before their group began: their nodes answer with others. A node that
-   * learns of them promises never to bootstrap with them; all must have done so before another list
-   * is made.
+   * Disks that were lost before their group started, detected because their nodes report other
+   * store ids. A node that learns of them promises never to bootstrap with them; all must have done
+   * so before another list is chosen.
    */
   #newlyGone(statuses: readonly (BootstrapStatus | undefined)[]): readonly GroupMember[] {
     const isLost = (member: GroupMember): boolean => {
@@ -263,7 +263,7 @@ export class ClusterBootstrap {
   }
 
   #return(present: readonly GroupMember[]): BootstrapStep {
-    // It gave up what others had begun, and has not taken part in that yet.
+    // This node abandoned a list that others had started with, and has not joined them yet.
     const voters = this.#agreed ?? (this.#gone.length > 0 ? present : undefined);
     // ⚑ forgotten-agreement
     if (voters !== undefined) return { kind: "begin", voters };

@@ -38,7 +38,7 @@ function fromLeader(state: RaftState, message: LeaderMessage): void {
   if (message.term > state.term) state.becomeFollower(message.term, message.from);
   // ⚑ old-term-refused
   if (message.term < state.term) {
-    // Tells a deposed leader the new term, since its followers may deny each other's votes (R5).
+    // Send the new term to a deposed leader, since its followers may deny each other's votes (R5).
     state.sendAfterPersist(message.from, { kind: "heartbeatReply", readToken: undefined });
     return;
   }

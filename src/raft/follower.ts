@@ -49,7 +49,7 @@ export function onHeartbeat(state: RaftState, message: MessageOf<"heartbeat">): 
 
 /**
  * The leader believes that this node has more entries than its log holds: its disk is an older
- * copy, or another node answered under its name. It reports where its log ends, to get the rest.
+ * backup, or another node responded under its id. It reports where its log ends, to get the rest.
  */
 function missEntries(state: RaftState, message: MessageOf<"heartbeat">): void {
   const { from, commitIndex: prevIndex } = message;

@@ -88,9 +88,9 @@ export function tickLeader(state: RaftState, leadership: RaftLeadership): void {
 }
 
 /**
- * When the next heartbeats are due. Those of a ReadIndex round count, since they also reset
- * followers' election timers. They are further apart while all followers answer and have the whole
- * log: then a lost one costs nothing but a later one.
+ * When the next heartbeats are due. ReadIndex heartbeats count, since they also reset followers'
+ * election timers. The interval is longer while all followers are responsive and caught up, since a
+ * lost heartbeat is then harmless.
  */
 export function heartbeatDueAt(state: RaftState, leadership: RaftLeadership): Instant {
   const { heartbeatMs, restMs = (4 / 3) * heartbeatMs } = state.config;
@@ -151,7 +151,7 @@ export function onAppendAccepted(
 
 /**
  * A follower's log differs: probes where the logs may agree, skipping whole terms (§5.3). If it
- * lost entries that it had acknowledged, it gets them again. What was counted stays counted.
+ * lost entries that it had acknowledged, it gets them again. Earlier acknowledgements still count.
  */
 export function onAppendRejected(
   state: RaftState,
@@ -182,7 +182,7 @@ export function onHeartbeatReply(
   confirmReads(state, leadership);
 }
 
-/** A follower reports how much of a snapshot it has. After a loss, it gets the newest one. */
+/** Handles a follower's snapshot progress. After a loss, the newest snapshot is sent. */
 export function onSnapshotReply(
   state: RaftState,
   progress: PeerProgress,

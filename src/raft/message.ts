@@ -56,7 +56,7 @@ export const raftMessage = union({
     commitTerm: term,
     readToken: optional(readToken),
   }),
-  /** Its `term` also tells a deposed leader that it is one. */
+  /** Its `term` also lets a deposed leader learn that it was deposed. */
   heartbeatReply: struct({ ...envelope, readToken: optional(readToken) }),
   /** A piece of the state. `data` begins at byte `offset`. */
   snapshotChunk: struct({ ...envelope, meta: snapshotMeta, offset: counter(), data: bytes }),

@@ -10,7 +10,7 @@ import type { RaftState } from "./raft-state.js";
 
 /** Why a proposal was refused. Nothing of it is in the log. */
 export type RefusedReason =
-  /** Ask the leader. */
+  /** Retry at the leader. */
   | "NOT_LEADER"
   /** The limit on uncommitted bytes is reached. Try again when some are committed. */
   | "OVERLOADED"

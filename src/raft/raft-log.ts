@@ -131,7 +131,7 @@ export class RaftLog {
       if (entry.index <= this.#purged.index) continue;
       const mine = this.entryAt(entry.index);
       if (mine === undefined || mine.term !== entry.term) return entry;
-      // I2: the same index and term name the same entry.
+      // I2: the same index and term identify the same entry.
       const same = mine.kind === entry.kind && bytesEqual(mine.data, entry.data);
       assert(same, () => `I2: one entry at index ${entry.index} of term ${entry.term}`);
     }

@@ -216,7 +216,7 @@ export class RaftState {
     if (this.leadership === undefined) return;
     this.readStates.push(...this.leadership.reads.abort());
     this.leadership = undefined;
-    // Not for a mere new term: it must not delay the election of a better candidate (§5.2).
+    // A new term alone must not delay the election of a better candidate (§5.2).
     this.postponeElection();
   }
 

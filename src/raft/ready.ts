@@ -53,7 +53,7 @@ export type RoleState = {
 export type ReadState =
   /** Serve the read once everything up to `index` is applied. */
   | { readonly token: number; readonly outcome: "confirmed"; readonly index: LogIndex }
-  /** The node no longer leads. Ask another one. */
+  /** The node is no longer the leader. Retry on another node. */
   | { readonly token: number; readonly outcome: "aborted" };
 
 /**

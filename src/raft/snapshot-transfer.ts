@@ -36,7 +36,7 @@ export class SnapshotSender {
     return { offset, data };
   }
 
-  /** Records what the follower has. A smaller offset means that it has lost its part. */
+  /** Records the follower's offset. A lower offset means that it lost the partial snapshot. */
   acknowledge(nextOffset: number, now: Instant): void {
     if (nextOffset === this.#acknowledged || nextOffset > this.snapshot.state.length) return;
     const back = nextOffset < this.#acknowledged;

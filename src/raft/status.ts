@@ -12,7 +12,7 @@ import type { Role } from "./ready.js";
 export type PeerStatus = {
   readonly id: NodeId;
   readonly voter: boolean;
-  /** It answers with the storeId of the membership, or has not answered yet (R9). */
+  /** The node reports the storeId listed in the membership, or has not responded yet (R9). */
   readonly storeMatches: boolean;
   readonly flow: FlowState;
   readonly matchIndex: LogIndex;
@@ -43,7 +43,7 @@ export type RaftStatus = {
   readonly uncommittedBytes: number;
   /** The target of a leadership transfer. */
   readonly transferee: NodeId | undefined;
-  /** By peer; empty on a node that does not lead. */
+  /** One entry per peer; empty unless this node is the leader. */
   readonly peers: readonly PeerStatus[];
   /** Invalid messages that were dropped. */
   readonly droppedMessages: number;

@@ -140,7 +140,7 @@ export function eventsOf(
   changed: readonly ChangedKey[],
 ): KeyEvent[] {
   const own = command === "sort" ? "l" : (classOfGroup[group] ?? "g");
-  // Redis names the list that gets an element before the one that loses it.
+  // Redis reports the destination list before the source list.
   const inOrder = own === "l" ? changed.toReversed() : changed;
   const events = inOrder.flatMap(({ key, existed, events: further }) => {
     const ttl = items.ttlOf(key);

@@ -30,7 +30,7 @@ const replyBytesMax = limits.stepResultBytesMax - 512;
 /** Bytes that the result takes for a reply's length. */
 const lengthBytes = 2;
 
-/** The same for a step that only reads, whose result is not logged. */
+/** The limit for a read-only step, whose result is not logged. */
 const readBytesMax = 1024 * 1024;
 /** A collection with more elements is read alone, in parts. */
 const readElementsMax = 1000;

@@ -51,7 +51,7 @@ export class ScriptSlot {
     return undefined;
   }
 
-  /** What answers a call with this foreign key; undefined = nothing does. */
+  /** Returns the prefetched value for a call on this key of another slot, if any. */
   borrowedFor({ name }: ItemCommand, key: Uint8Array): Borrowed | undefined {
     if (name !== "get") return undefined;
     return this.#borrowed?.find((one) => textOf(one.key) === textOf(key));

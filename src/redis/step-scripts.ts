@@ -33,7 +33,7 @@ export type ScriptMessage = {
   readonly at: number;
 };
 
-/** Also Redis' reply, so a script that gets it fails like any other. */
+/** Redis returns this error too, so it is an ordinary script failure. */
 export const unknownInScript = "ERR Unknown Redis command called from script";
 
 const wrongArityInScript = "ERR Wrong number of args calling Redis command from script";
@@ -41,7 +41,7 @@ const wrongArityInScript = "ERR Wrong number of args calling Redis command from 
 /** What scripts need of the step that they run in. */
 export type ScriptHost = {
   readonly items: Items;
-  /** What they publish. It is sent once the step has succeeded. */
+  /** Messages published by the scripts. They are sent once the step has succeeded. */
   readonly messages: ScriptMessage[];
   /** Whether the client's node can be notified of a SPUBLISH. */
   readonly hasShardedMessages: boolean;

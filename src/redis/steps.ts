@@ -39,7 +39,7 @@ const stepCall = struct({
   version: within<RespVersion>(2, 3),
   /** If one of these has changed, nothing is done. */
   watched: list(watched),
-  /** Whether the client keeps what it reads, or what it writes, and so must know the keys. */
+  /** Whether the client caches the keys that it reads or writes, so that they must be reported. */
   isKept: flag,
   work: union({
     commands: struct({ commands: list(args) }),
@@ -49,7 +49,7 @@ const stepCall = struct({
       keys: args,
       args,
       isRead: flag,
-      /** The key that was to name the step's slot; empty = the script names none. */
+      /** The key used to choose the step's slot; empty if the script declares no keys. */
       home: bytes,
       /** Strings of other slots as they were just before, which the script may GET. */
       borrowed: omittable(since(3, list(struct({ key: bytes, value: optional(bytes) })), []), []),
@@ -74,7 +74,7 @@ const stepCall = struct({
     /** Writes one end of a move between slots in sync, and announces that as one event. */
     "move-end": struct({ commands: list(args), event: text() }),
   }),
-  /** What stands before the keys of stored items, where all are in one slot; empty = nothing. */
+  /** The prefix of stored keys in a single-slot namespace; otherwise empty. */
   tag: laterBytes,
   /** The namespace's `max_step_elements`. Before there is such a setting, nobody could raise it. */
   elementsMax: omittable(since(3, counter(), 100_000), 100_000),
@@ -88,7 +88,7 @@ const call = message(stepCall);
 /** Earlier ones begin with the version of Redis' protocol, which is lower. */
 const newestFormat = 16;
 const newestCall = message(stepCall, { what: "a step", format: newestFormat }, 3);
-/** The same call, whose result also says which script has published each message. */
+/** A call format whose result also identifies the script that published each message. */
 const orderedFormat = 17;
 const orderedCall = message(stepCall, { what: "a step", format: orderedFormat }, 4);
 

@@ -5,7 +5,7 @@ import { counter, double, list, message, struct, type ValueOf } from "../base/sh
 import { position } from "../model/data-request.js";
 import type { Incarnation, ShardId } from "../model/ids.js";
 
-/** The last response that the requester has, and the process that gave it; 0 = none. */
+/** The last response that the requester received, and its sender's incarnation; 0 if none. */
 const requestShape = struct({ from: counter<Incarnation>(), heard: counter() });
 export type AgeRequest = ValueOf<typeof requestShape>;
 export const ageRequest = message(requestShape);

@@ -42,8 +42,8 @@ const namesMax = 4096;
 const rangesAhead = 2;
 
 /**
- * This many bytes of records are acknowledged at once, even if no caller waits for that: the
- * primary sends only so much ahead.
+ * Acknowledge immediately after this many bytes, even if no caller is waiting, since the primary's
+ * send window is limited.
  */
 const unackedBytesMax = 64 * 1024;
 
@@ -106,8 +106,8 @@ export class Backup {
   }
 
   /**
-   * Whether the store had no room and others should make some. Not forever: they give up much of
-   * what they have, and a replica may be too large for its node anyway.
+   * Whether the store ran out of memory and other shards should free some. This is time-limited,
+   * since they evict heavily and the replica may be too large for its node anyway.
    */
   get lacksRoom(): boolean {
     return this.#needsFull === "cannot-apply" && this.#backoffMs < backoffMs.most;
@@ -479,7 +479,7 @@ export class Backup {
     else this.#data.clear();
   }
 
-  /** Something is missing: asks for what follows the replica's position. */
+  /** Handles a gap by requesting the records after the replica's position. */
   #gap(now: Instant): void {
     if (this.#resumedAt === undefined) this.#resume(now);
   }
@@ -495,7 +495,7 @@ export class Backup {
     this.#ackDue = true;
   }
 
-  /** The replica cannot continue: it asks for everything, and gets it once it is out of the set. */
+  /** Requests a full resynchronization, which starts once the replica has left the in-sync set. */
   #giveUp(reason: FullReason, now: Instant, detail = ""): void {
     this.#needsFull = reason;
     this.#rewind.abandon();

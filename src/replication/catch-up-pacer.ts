@@ -21,7 +21,7 @@ const defaultPace: CatchUpPace = { first: 1024 * kib, most: 4096 * kib, least: 1
 /** The difference from one refill to the next, as a fraction of the first allowance. */
 const step = 1 / 16;
 
-/** How fast refills grow as long as no strain has shown what is too much. */
+/** The growth factor of the resynchronization rate until the first sign of overload. */
 const growth = 1.25;
 
 /** An allowance of bytes that is refilled regularly and never exceeds one refill. */
@@ -30,7 +30,7 @@ export class CatchUpPacer {
   #allowance: number;
   /** The current refill. */
   #bytes: number;
-  /** Up to here refills grow fast: what was left after the last strain. */
+  /** The slow-start threshold for resynchronization: the rate after the last backoff. */
   #harmless: number;
   #isUsed = false;
   /** Whether a node has no room yet for its replica of a shard. */

@@ -88,7 +88,7 @@ export function sendChunks(progress: ReplicaProgress, context: CatchUpContext): 
   }
 }
 
-/** What the walk need not send again: since then, records have kept these items up to date. */
+/** Items that the scan need not resend, because records have since kept them up to date. */
 function sentAhead({ sentAhead: hashes }: ReplicaProgress): HeldRange | undefined {
   if (hashes.size === 0) return undefined;
   return { to: walkEnd, isHeld: (hash) => hashes.has(hash | 0) };

@@ -85,7 +85,7 @@ export class CheckpointReader {
   }
 
   #seed(reading: Reading, items: ItemRun): void {
-    // The tables come first: they name the namespaces of the items.
+    // Import the tables first, since they define the items' namespaces.
     if (reading.tables.length > 0) reading.store.importTables(concatBytes(reading.tables));
     reading.tables = [];
     reading.items += items.length;

@@ -13,7 +13,7 @@ const ownMs: Duration = 5000;
 type Contact = {
   readonly incarnation: Incarnation;
   requestedAt: Instant;
-  /** Since when it has owed any response; undefined = it owes none. */
+  /** When the oldest outstanding request was sent; undefined if there is none. */
   silentSince: Instant | undefined;
 };
 
@@ -71,7 +71,7 @@ export class Contacts {
     return false;
   }
 
-  /** Since when the process has owed any response; undefined = it owes none. */
+  /** Returns when the process began to owe a response, or undefined if it owes none. */
   silentSince({ node, incarnation }: Member): Instant | undefined {
     return this.#of(node, incarnation)?.silentSince;
   }

@@ -15,7 +15,7 @@ type Early = { readonly from: Member; readonly resume: Resume; readonly until: I
 export class EarlyResumes {
   #waiting: readonly Early[] = [];
 
-  /** Keeps a report for so long; the replica repeats it then. False = there is no room. */
+  /** Holds a report until the replica is due to repeat it. Returns false if the table is full. */
   keep(from: Member, resume: Resume, now: Instant, retainedMs: Duration): boolean {
     const others = this.#waiting.filter((one) => now < one.until && !sameMember(one.from, from));
     if (others.length >= waitingMax) return false;

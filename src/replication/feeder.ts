@@ -187,7 +187,7 @@ export class Feeder {
     sendTables(progress, this.contextOf(progress, now), true);
   }
 
-  /** Makes replicas acknowledge at once what they would acknowledge at their next tick. */
+  /** Asks replicas to acknowledge immediately instead of at their next tick. */
   requestAcks(): void {
     this.#isAckAwaited = true;
   }
@@ -222,7 +222,7 @@ export class Feeder {
       }
       if (this.#isCaughtUp(progress) && progress.ackedSent === this.#acked()) {
         if (this.#contacts.mayIdle(member, sentAt, now, heartbeatMs)) continue;
-        // What its process has owed to others, it has owed to this shard, too.
+        // A process that is unresponsive for other shards counts as unresponsive for this one.
         const silentSince = this.#contacts.silentSince(member);
         if (silentSince !== undefined) progress.recordRequested(silentSince);
       }
@@ -252,7 +252,7 @@ export class Feeder {
     const { log } = this.#data;
     if (progress.next === log.end) return;
     const relay = this.#relayOf(progress, now);
-    // What is sent directly would overtake what is in flight through another replica.
+    // Records sent directly would overtake those in flight through a relay.
     if (relay === undefined && progress.awaitsRelay) return;
     while (progress.next < log.end) {
       if (this.#hasLargeRecord(progress)) {

@@ -41,7 +41,7 @@ export class Fence {
     return true;
   }
 
-  /** Returns the messages that waited for the current epoch; those of higher ones wait on. */
+  /** Returns the messages held for the current epoch. Messages of higher epochs remain held. */
   release(): readonly Held[] {
     const due = this.#held.filter(({ message }) => message.epoch === this.#epoch);
     this.#held = this.#held.filter(({ message }) => message.epoch > this.#epoch);

@@ -8,7 +8,7 @@ import type { Sequence } from "../model/ids.js";
 export const slowFromMs: Duration = 500;
 /** A backup that catches up after a pause is far behind for a tick or two. */
 const confirmations = 3;
-/** Backups that acknowledge nothing for so long are stalled. */
+/** Backups that acknowledge nothing for this long are stalled. */
 const stalledMs: Duration = 1000;
 const samplesMax = 1024;
 

@@ -9,7 +9,7 @@ import { type Ack, type Append, lastOf, type Result } from "./message.js";
 
 /** The numbers of an entry: frame, shard, epoch, round and sequence. */
 const entryLength = 5;
-/** Appends that a ledger remembers. Heartbeats ask again for what it has forgotten. */
+/** The maximum appends in a ledger. Heartbeats recover the acks of discarded entries. */
 const entriesMax = 32_768;
 const noExceptions: readonly number[] = [];
 

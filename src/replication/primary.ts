@@ -154,7 +154,7 @@ export class Primary {
     return this.#feeder.isFeeding;
   }
 
-  /** Whether nothing is in progress: every replica has everything, and the set stays as it is. */
+  /** Whether all replicas are caught up and no change to the in-sync set is pending. */
   get isIdle(): boolean {
     return this.#releasing === undefined && this.#inSync.isSettled && this.#feeder.isLevel;
   }
@@ -180,7 +180,7 @@ export class Primary {
     return this.#logAll(records, now);
   }
 
-  /** The same for a plain set, which was decided to be the next record. */
+  /** Appends a plain set that has been evaluated as the next record. */
   appendPlain(item: PlainItem, now: Instant): void {
     assert(this.#releasing === undefined, "I13: append after the release began");
     const before = this.#data.last;

@@ -32,7 +32,9 @@ export class ReplicaProgress {
   acked: Sequence = noSequence;
   /** Acked, or set aside by a rewinding replica. */
   received: Sequence = noSequence;
-  /** In a new round it would ask for the records after this one, or for everything. */
+  /**
+   * In a new round, the replica would resume after this record or request a full resynchronization.
+   */
   resumesFrom: Sequence;
   /** The last record of a rewinding replica; only its own lineage has it. */
   abandoned: Sequence = noSequence;
@@ -46,7 +48,7 @@ export class ReplicaProgress {
   ackedSent: Sequence = noSequence;
   /** The last record that another replica of its region was asked to relay to it. */
   relayed: Sequence = noSequence;
-  /** Until when it gets the stream from the primary itself: its relay was lost. */
+  /** The primary streams to this replica directly until this time, because its relay failed. */
   directUntil: Instant = longAgo;
   /** How far the walk was sent. */
   walkSent = walkEnd;
@@ -70,7 +72,7 @@ export class ReplicaProgress {
   /** The last sequence and the bytes of every message in flight, in turn. */
   readonly #inFlight = new NumberQueue();
   #sentAt: Instant;
-  /** Since when it has owed a response; undefined = it owes none. */
+  /** When the replica began to owe a response; undefined if it owes none. */
   #requestedAt: Instant | undefined;
   #progressAt: Instant;
 
@@ -122,7 +124,9 @@ export class ReplicaProgress {
     this.#chunks.push(to);
   }
 
-  /** Begins to send what follows `sequence`; `next` is the absolute log index of that. */
+  /**
+   * Starts streaming the records after `sequence`; `next` is the first one's absolute log index.
+   */
   streamFrom(sequence: Sequence, next: number): void {
     this.next = next;
     this.sent = sequence;

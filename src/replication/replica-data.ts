@@ -46,8 +46,8 @@ export class ReplicaData {
    */
   outageMs: number | undefined;
   /**
-   * Whether the current epoch began with items that may be older than what was acknowledged: those
-   * of a follower, or of a primary that missed the epoch in which a follower took over.
+   * Whether the current epoch began with items that may predate acknowledged writes: on a promoted
+   * read replica, or on a primary that missed the epoch of such a promotion.
    */
   beganStale = false;
   /**
@@ -88,7 +88,7 @@ export class ReplicaData {
       const next = { epoch: record.epoch, start: sequence, inherited: this.last };
       this.lineage = lineageWith(this.lineage, next);
     }
-    // The first primary after an outage says so at once.
+    // The first primary after an outage logs it immediately.
     else this.outageMs = undefined;
     if (kind === "split") this.splitAt = sequence;
     const previous = this.last;

@@ -7,7 +7,7 @@ import type { Lineage } from "./lineage.js";
 import type { StreamRecord } from "./message.js";
 import type { ShardClock } from "./shard-clock.js";
 
-/** What a journal reads of its replica. */
+/** A journal's view of its replica. */
 export type JournaledReplica = {
   readonly store: ShardStore;
   readonly clock: ShardClock;

@@ -51,7 +51,7 @@ export type MergedReplica = {
 export type ReplicaOptions = {
   readonly shard: ShardId;
   readonly self: Member;
-  /** Empty at first; from then on only this replica changes it. */
+  /** Initially empty, and modified only by this replica. */
   readonly store: ShardStore;
   readonly settings: ReplicationSettings;
   readonly send: Send;
@@ -162,7 +162,7 @@ export class Replica {
     return this.#primary.append(records, now);
   }
 
-  /** The same for a plain set that has its sequence and time. */
+  /** Appends a plain set whose sequence and time are already assigned. */
   appendPlain(item: PlainItem, now: Instant): void {
     assert(this.#primary !== undefined, "a plain set is appended by the primary");
     this.#now = now;
@@ -198,7 +198,7 @@ export class Replica {
     this.#now = now;
     this.#primary?.tick(now);
     this.#backup?.tick(now);
-    // Every later primary has what is sweepable here, so no rewind goes back before it.
+    // Every later primary has the sweepable records, so no rewind goes back past them.
     this.#data.log.settle(this.#primary?.settled ?? this.#data.sweepable);
   }
 
@@ -275,7 +275,7 @@ export class Replica {
     this.#backup?.journalAdvanced(now);
   }
 
-  /** Sends what is due, and returns the other work to do now; undefined = none. */
+  /** Sends pending messages, and returns any other work that is due. */
   ready(): ReplicaReady | undefined {
     this.#data.journal.flush();
     if (this.#now !== undefined) this.#primary?.pump(this.#now);

@@ -25,7 +25,7 @@ export type LogOptions = {
 export type RecordLink = {
   /** The record before it. */
   readonly previous: Sequence;
-  /** It may have removed items without naming them: a rewind cannot cross it. */
+  /** The record may have removed items without listing their keys, so a rewind cannot cross it. */
   readonly unnamed: boolean;
 };
 
@@ -126,9 +126,7 @@ export class ReplicationLog {
   readonly #pieces = new RingBuffer<Piece>();
   /** The number of the first piece still held, counting all pieces there ever were. */
   #firstPiece = 0;
-  /**
-   * The last piece: its memory, what is used of it, how much may be, and the offset of its start.
-   */
+  /** The last chunk: its memory, used length, capacity and start offset. */
   #view: DataView = emptyView;
   #used = 0;
   #usable = 0;

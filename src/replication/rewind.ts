@@ -21,7 +21,7 @@ export type RewindOptions = {
   readonly data: ReplicaData;
   readonly outbox: Outbox;
   readonly settings: () => ResolvedSettings;
-  /** Asks the primary. */
+  /** Sends a fetch request to the primary. */
   readonly ask: (fetch: Pick<RewindFetch, "offset" | "names">) => void;
 };
 

@@ -133,13 +133,16 @@ export class Staging {
     return this.#bytes > this.#bytesMax;
   }
 
-  /** Whether the switch can be made: everything answered, and the stream reaches the horizon. */
+  /**
+   * Whether the replica can switch: all fetches are complete and the stream has reached the
+   * horizon.
+   */
   get complete(): boolean {
     // ⚑ rewind-past-horizon
     return this.#tables !== undefined && this.#last >= this.#tables.at;
   }
 
-  /** Whether everything was answered. */
+  /** Whether all fetches are complete. */
   get answered(): boolean {
     return this.#tables !== undefined;
   }

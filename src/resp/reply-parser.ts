@@ -40,7 +40,7 @@ function headAt(bytes: Uint8Array, at: number): Head | undefined {
   return { type, end, size: type === "%" ? 2 * size : size };
 }
 
-/** Where a value ends, without the values in it. */
+/** Returns the end offset of a value, excluding nested values. */
 function endOf({ type, end, size }: Head): number {
   return bulks.includes(type) && size >= 0 ? end + size + 2 : end;
 }
@@ -108,7 +108,7 @@ export function parseReply(reply: Uint8Array): ParsedReply {
   return value();
 }
 
-/** The replies in one that is a list, as that of EXEC; undefined = it is no list. */
+/** Splits an array reply, such as EXEC's, into its elements. Returns undefined for other types. */
 export function repliesIn(reply: Uint8Array): Uint8Array[] | undefined {
   const head = headAt(reply, 0);
   if (head?.type !== "*" || head.size < 0) return undefined;

@@ -54,7 +54,7 @@ export class ReplyWriter {
     return taken;
   }
 
-  /** Removes what was written since it had this length, and returns a short-lived copy. */
+  /** Truncates the output to this length, and returns a short-lived copy of the removed bytes. */
   takeFrom(length: number): Uint8Array {
     if (length === 0 && this.#bytes.length > pieceBytes) return this.take();
     const taken = pooledCopy(this.#bytes, this.#start + length, this.#end);
@@ -130,7 +130,7 @@ export class ReplyWriter {
     this.#endLine(at + length);
   }
 
-  /** The same for a string in a view. */
+  /** Writes a bulk string from a view. */
   bulkFrom(source: DataView, start: number, length: number): void {
     this.#head(0x24, length, length);
     copyRange(this.#view, this.#end, source, start, length);

@@ -2,7 +2,7 @@
 
 import { emptyBytes, utf8 } from "../base/bytes.js";
 
-/** An error. Its text begins with a word in capitals, by which clients tell errors apart. */
+/** An error reply. Its text starts with an uppercase code that identifies it to clients. */
 export type ErrorReply = { readonly kind: "error"; readonly text: string };
 
 export type Reply =
@@ -30,7 +30,7 @@ export type Reply =
   | { readonly kind: "double"; readonly value: number }
   /** In the second version: 1 or 0. */
   | { readonly kind: "boolean"; readonly value: boolean }
-  /** Text for people. In the second version: a string. */
+  /** Human-readable text, sent as a bulk string in RESP2. */
   | { readonly kind: "text"; readonly text: string }
   /** No list. The second version has a value of its own for it. */
   | { readonly kind: "no-list" }

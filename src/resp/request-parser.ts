@@ -53,11 +53,11 @@ export class RequestParser {
   #end = 0;
   /** Whether the parser made the buffer, so that it may write behind `#end`. */
   #isOwn = false;
-  /** Whether it belongs to a socket. Then no request has begun in it. */
+  /** Whether the buffer is borrowed from a socket. If so, no request has been started in it. */
   #isBorrowed = false;
   /** Arguments that the current request still lacks; −1 = its first line is still to come. */
   #missing = -1;
-  /** The length of the argument that comes next; −1 = its line is still to come. */
+  /** The length of the next argument; −1 until its header line has been read. */
   #length = -1;
   /** Bytes to come of an argument of a refused request, its end included. */
   #unwanted = 0;
@@ -144,9 +144,9 @@ export class RequestParser {
     this.push(unread);
   }
 
-  /** Takes what has arrived. Read all requests before the next call. */
+  /** Adds received bytes. Read all requests before the next call. */
   push(bytes: Uint8Array): void {
-    // A slice of a Buffer would be a view, and keep everything that came with it.
+    // Slicing a Buffer would create a view that retains the whole input chunk.
     const isPlain = bytes.constructor === Uint8Array;
     const chunk = isPlain ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
     const left = this.#end - this.#from;
@@ -258,7 +258,7 @@ export class RequestParser {
     return true;
   }
 
-  /** Lets go of an argument of a refused request. False = more of it is to come. */
+  /** Discards an argument of a rejected request. Returns false if more input is needed. */
   #skip(): boolean {
     const arrived = Math.min(this.#unwanted, this.#end - this.#at);
     this.#unwanted -= arrived;
@@ -297,7 +297,7 @@ export class RequestParser {
     return isNegative ? -value : value;
   }
 
-  /** Reads a line of words, as people type them. False = it is not complete. */
+  /** Parses an inline command. Returns false if the line is incomplete. */
   #inline(): boolean {
     const line = this.#buffer.subarray(this.#at, this.#end);
     const length = line.indexOf(lf);

@@ -58,7 +58,7 @@ export function keyBytes(key: Key): Uint8Array {
   return typeof key === "string" ? checked : Buffer.from(checked);
 }
 
-/** The same, but a key of bytes is not copied. */
+/** Validates a key without copying its bytes. */
 export function checkedKey(key: Key): Uint8Array {
   if (typeof key !== "string" && !isByteArray(key)) {
     const given = ArrayBuffer.isView(key) ? (key as object).constructor.name : String(key);
@@ -71,7 +71,7 @@ export function checkedKey(key: Key): Uint8Array {
 }
 
 /**
- * The bytes of a value. They may be the caller's own, so copy them at once.
+ * Encodes a value. The result may alias the caller's buffer, so copy it immediately.
  * @throws {CacheError} INVALID_ARGUMENT when the codec cannot encode the value
  * @throws {CacheError} ITEM_TOO_LARGE when no node would accept it
  */
@@ -99,7 +99,7 @@ function borrowedForm<Value>(codec: Codec<Value>, value: Value): Uint8Array {
   let cause: unknown;
   try {
     const stored: unknown = codec.encode(value);
-    // Not `instanceof`: a test runner may have its own Uint8Array class.
+    // Avoid `instanceof`: a test runner may have its own Uint8Array class.
     if (isByteArray(stored)) return stored;
   } catch (error) {
     if (error instanceof CacheError) throw error;

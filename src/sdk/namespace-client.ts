@@ -104,7 +104,7 @@ export type NamespaceParts = RunParts & {
   readonly underWay?: InFlightWrites;
   /** The writes of this client, for reads from replicas. */
   readonly own?: SlotSequences;
-  /** The rules of all namespaces. Default: as the shard map says. */
+  /** The rules of all namespaces. Defaults to those in the shard map. */
   readonly rules?: NamespaceRules;
 };
 
@@ -127,14 +127,14 @@ export class NamespaceClient<Value> {
   readonly #codec: Codec<Value>;
   /** The application's near cache. */
   readonly #appReader: NearReader<Value> | undefined;
-  /** The same, for reads outside of a session. A session reads from the cluster. */
+  /** The reader used outside sessions. Session reads always go to the cluster. */
   readonly #plainReader: NearReader<Value> | undefined;
   readonly #hot: HotNamespace | undefined;
   /** For hot keys, where the application has no near cache. */
   #hotKeyReader: NearReader<Value> | undefined;
   #loads: Loads<Value> | undefined;
 
-  /** In a session's namespace: what the session has seen. */
+  /** The sequences seen by the session, if this client belongs to one. */
   readonly #seen: SeenSlots | undefined;
   /** The namespace's read policy, and the map that it was taken from. */
   #policy: ReadPolicy | undefined;
@@ -545,7 +545,7 @@ export class NamespaceClient<Value> {
   /** The near value of a key, if the read's options allow it. */
   #nearValue(key: Key, options: GetOptions): CachedItem | undefined {
     const policy = this.#followed();
-    // It may be older than what this client has read from the cluster.
+    // A cached value may be older than one this client has read from the cluster.
     if (policy?.mode === "session") return undefined;
     if (this.#plainReader !== undefined) return this.#plainReader.find(key, options);
     if (this.#hot === undefined || this.#hot.isIdle || this.#seen !== undefined) return undefined;
@@ -590,7 +590,7 @@ export class NamespaceClient<Value> {
     return { ...plain, readMode: readModes[mode], maxStalenessMs, atLeast, loader };
   }
 
-  /** Makes the session, or the client in its place, note what a read shows. */
+  /** Records the sequence that a read reveals in the session, or else in the client. */
   #noting<Result>(
     slot: Slot,
     mode: ReadMode,

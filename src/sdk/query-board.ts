@@ -24,7 +24,7 @@ export type FollowedTable = {
   readonly key: readonly KeyColumn[];
   /** Other columns whose values have tags, the most selective first. */
   readonly columns: readonly KeyColumn[];
-  /** Those of {@link columns} that have a unique index of their own. */
+  /** The {@link columns} that have a single-column unique index. */
   readonly unique?: readonly string[];
   /** With row-level security: the table's owner, if the policies do not apply to that role. */
   readonly exemptOwner?: string | null;
@@ -38,7 +38,7 @@ export type FollowedTable = {
   readonly changes: readonly string[] | null;
 };
 
-/** What a view is made of: tables and other views, and the names of functions. */
+/** A view's dependencies: tables, other views and function names. */
 export type ViewParts = {
   readonly reads: readonly string[];
   readonly calls: readonly string[];
@@ -60,7 +60,7 @@ export type QueryBoard = {
   readonly epoch?: string;
   /** Whether the worker follows a standby, so that its heartbeat says nothing about the primary. */
   readonly followsStandby?: boolean;
-  /** By {@link tableName}. A string is the reason why that table cannot be tracked. */
+  /** Keyed by {@link tableName}. A string is the reason why that table cannot be tracked. */
   readonly tables: Readonly<Record<string, FollowedTable | string>>;
   readonly views: Readonly<Record<string, ViewParts>>;
   /** The names of the database's own functions that may write: the VOLATILE ones. */

@@ -30,7 +30,7 @@ export type Receipt = {
   readonly shards: readonly ShardReceipt[];
   /** By node id, the milliseconds until that node had applied the whole invalidation, if known. */
   readonly appliedMs: Readonly<Record<string, number>>;
-  /** By region, the largest `appliedMs` of its nodes; by link, the time until it confirmed. */
+  /** The largest `appliedMs` in each region, and the time until each link confirmed. */
   readonly regionsMs?: Readonly<Record<string, number>>;
   /** The version of the shard map at the responding node. */
   readonly mapVersion: number;

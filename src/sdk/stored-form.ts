@@ -38,7 +38,7 @@ export class StoredForm<Value> {
     return this.#read(() => this.given);
   }
 
-  /** The same for one more caller: a value of its own. */
+  /** Returns an independent copy of the value for another caller. */
   copy(): Value {
     return this.#read(() => cloned(this.given));
   }

@@ -166,7 +166,7 @@ export class FakeCache implements Cache {
       return;
     }
     const wasOpen = this.#refusal !== "SHUTTING_DOWN";
-    // Not `queueMicrotask`, which test runners replace while they fake timers.
+    // Avoid `queueMicrotask`, which test runners replace while they fake timers.
     void Promise.resolve().then(() => {
       if (attempt.owner.over) return;
       try {

@@ -15,7 +15,7 @@ export type WorkerOptions = Pick<ConnectOptions, "tls" | "token"> & {
   readonly cache: string | readonly string[];
   /** A file with the token, instead of `token`. It is reread, so the token can be rotated. */
   readonly token_file?: string | undefined;
-  /** The same as `endpointsOnly` of `connect`. */
+  /** Equivalent to the `endpointsOnly` option of `connect`. */
   readonly endpoints_only?: boolean | undefined;
 };
 

@@ -60,7 +60,7 @@ const nodesMax = 64;
 const timeoutMs = 15_000;
 /** Milliseconds after their own stop timeout at which the nodes are killed. */
 const stopGraceMs = 3000;
-/** Milliseconds before the starter explains why stopping takes so long. */
+/** The delay before the launcher explains a slow shutdown. */
 const quietStopMs = 1500;
 
 function main(): void {
@@ -132,7 +132,7 @@ function optionsOf(flags: Flags): ClusterSpec {
     regions,
     shards: flags.has("shards") ? number("shards", 0, 1, limits.shardsMax) : undefined,
     data,
-    // Once made secure, a cluster stays so.
+    // A cluster that has been secured stays secure.
     secure: flags.has("secure") || isSecured(data),
     basePort: number("base-port", defaultBasePort, 1, 65_535 - 2 * nodesMax),
     memory,
@@ -231,7 +231,7 @@ class LocalCluster {
     const kill = (): void => {
       for (const one of this.#processes) one.kill();
     };
-    // A user who asks again will not wait any longer.
+    // A second request forces an immediate stop.
     if (this.#stopping) kill();
     if (this.#stopping) return;
     this.#stopping = true;

@@ -130,7 +130,7 @@ export class CacheService {
     started.listen((executed) => this.#ranHere(context, shard.id, executed));
   }
 
-  /** The same as `respond`, but the log names the request with its trace. */
+  /** Wraps `respond` to log the request with its trace id. */
   #withTraceLog(
     trace: TraceContext,
     { kind, namespace }: DataRequest,
@@ -238,7 +238,7 @@ export class CacheService {
     else this.#forward(context, shard, shard.primary.node, now);
   }
 
-  /** Answers a read from what is here, if the read mode allows that and it is new enough. */
+  /** Serves a read from local data, if the read mode allows it and the data is fresh enough. */
   #readHere(context: RequestContext, shard: Shard, now: Instant): boolean {
     const { request } = context;
     if (!isReplicaRead(request)) return false;
@@ -251,7 +251,7 @@ export class CacheService {
     return true;
   }
 
-  /** Asks another node of this region for what its replica has. Returns false if there is none. */
+  /** Reads from a replica on another node in this region. Returns false if there is none. */
   #readNearby(context: RequestContext, shard: Shard): boolean {
     const { request, options, hasAskedNearby, attempt } = context;
     if (!isReplicaRead(request) || hasAskedNearby || !options.mayForward) return false;
@@ -429,7 +429,7 @@ export class CacheService {
     this.#park(context, shard);
   }
 
-  /** The owner cannot be reached. It is asked again at a tick, not in every turn. */
+  /** Marks the primary as unreachable, so that it is retried per tick instead of per turn. */
   #markUnreachable(shard: ShardId): void {
     const record = this.#node.map().shards[shard];
     if (record !== undefined) this.#unreachableShards.set(shard, record);
@@ -440,7 +440,7 @@ export class CacheService {
     return this.#unreachableShards.get(shard.id) === shard && this.#parking.has(shard.id);
   }
 
-  /** Waits until the map shows what the error says, then tries again. */
+  /** Retries once the local map has caught up with the error. */
   #again(context: RequestContext, error: CacheError, shard: ShardId): void {
     if (error.outcome === "indeterminate") {
       context.maybeDone = true;
@@ -481,7 +481,7 @@ export class CacheService {
       const forwarded = context.forwarded;
       if (forwarded === undefined) continue;
       if ((map.shards[forwarded.shard]?.epoch ?? 0) <= forwarded.epoch) continue;
-      // The shard moved while the old owner had the request. Ask the new one.
+      // The shard moved while the old primary had the request. Retry at the new one.
       this.#supersede(forwarded);
       this.#dispatch(context, now);
     }

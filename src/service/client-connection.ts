@@ -54,7 +54,7 @@ export class ClientConnection {
   isRateDue(namespace: string, now: Instant): boolean {
     if ((this.#rateDueAt.get(namespace) ?? now) > now) return false;
     if (this.loadRate(namespace, now) === undefined) return false;
-    // It stays due until a response has included it.
+    // The report remains due until a response has included it.
     this.#rateDueAt.delete(namespace);
     return true;
   }

@@ -27,7 +27,7 @@ import type { ListenerMeter, MeteredRequests } from "./traffic/request-meter.js"
  */
 const leaseLeftMsMin = 5;
 
-/** What plain requests need to know of a namespace. It is replaced when any namespace changes. */
+/** A namespace's settings for the fast path. It is replaced when any namespace changes. */
 export class FastPathRoute {
   readonly record: NamespaceRecord;
   readonly name: string;
@@ -69,7 +69,7 @@ type FastPathNode = Pick<DataNode, "clock" | "leased" | "map" | "self" | "shard"
 export class FastPath {
   /** The request that `read` or `write` runs. The listener fills it. */
   readonly item = new PlainItem();
-  /** What the last `read` has found. */
+  /** The result of the last `read`. */
   readonly result = new ReadResult();
   /** The slot of the last request. */
   slot = 0 as Slot;
@@ -89,7 +89,7 @@ export class FastPath {
   #answered = 0;
   #metered: MeteredRequests | undefined;
   #uncounted = 0;
-  /** What a request of the last batch took. */
+  /** The time per request in the last batch. */
   eachMs = 0;
   /** Whether the shard map has no primary on another node. */
   leadsAll = false;
@@ -117,7 +117,7 @@ export class FastPath {
     return this.#shards !== undefined;
   }
 
-  /** The same as {@link routeOf}, outside a batch. */
+  /** Like {@link routeOf}, for use outside a batch. */
   currentRouteOf(namespace: string): FastPathRoute | undefined {
     if (this.#node.state !== this.#state) this.#followState();
     return this.routeOf(namespace);
@@ -197,7 +197,7 @@ export class FastPath {
     );
   }
 
-  /** Notes that the batch has a reply that depends on the lease. */
+  /** Records that the batch has a reply that depends on the lease. */
   served(): void {
     this.#answered++;
   }

@@ -65,7 +65,7 @@ export function mayBatch({ request, options, isLong }: RequestContext, now: Inst
   return waitMsOf(request) === 0 && valueBytesOf(request) <= batchedBytesMax;
 }
 
-/** @template Sent what the caller knows a request by */
+/** @template Sent the caller's handle for a request */
 export class ForwardBatches<Sent> {
   readonly #node: DataNode;
   readonly #options: ForwardBatchesOptions<Sent>;

@@ -32,7 +32,7 @@ export type KeyScanRequest = {
   readonly headBytes: number;
   /** Leaves out shards. Default: none. */
   readonly includes?: (shard: ShardId) => boolean;
-  /** Of the caller's connection, if replicas may answer; see {@link ExecuteOptions}. */
+  /** The connection's session state, if replicas may serve the scan; see {@link ExecuteOptions}. */
   readonly readYourWrites?: ExecuteOptions["readYourWrites"];
   readonly readMode?: ReadMode | undefined;
   /** For the old Redis of an import: only keys of this type. */
@@ -45,7 +45,7 @@ export type KeyScanRequest = {
 export type ScannedKeys = {
   readonly entries: ScanReply["entries"];
   readonly cursor: number;
-  /** Whether all have the type that was asked for. They come without their heads then. */
+  /** Whether all keys have the requested type, in which case their heads are omitted. */
   readonly isOfType?: boolean;
 };
 
@@ -58,7 +58,7 @@ export type KeyScanOptions = {
   readonly clusterVersion: () => number;
 };
 
-/** Milliseconds after which a scan returns what it has. */
+/** The time after which a scan returns partial results. */
 const scanMs = 20;
 /** Fewer looks are not worth a request. */
 const visitsMin = 64;
@@ -162,7 +162,7 @@ class Page {
   #hash: number;
   /** The mark of the shard in which that hash was reached. */
   #mark: number;
-  /** By the slot from which each was asked; undefined = the response is in flight. */
+  /** Replies by starting slot; undefined while the request is in flight. */
   readonly #replies = new Map<number, MarkedReply | CacheError | undefined>();
   #looked = 0;
   /** Shards that were read to their end, and how many to ask at once. */
@@ -182,9 +182,9 @@ class Page {
     this.#hash = cursor % walkEnd;
   }
 
-  /** Takes the available responses, in the order of the slots, and asks for more. */
+  /** Consumes the available responses in slot order, and requests more. */
   goOn(): void {
-    // Answers of this node come while it is being asked.
+    // Local replies arrive synchronously, so guard against reentry.
     if (this.#isRunning || this.#isOver) return;
     this.#isRunning = true;
     while (!this.#isOver && this.#step());
@@ -247,7 +247,7 @@ class Page {
     return false;
   }
 
-  /** Asks the shard of a slot and some behind it, unless they were asked already. */
+  /** Queries a slot's shard and the next few shards, unless they were already queried. */
   #askFrom(first: number): void {
     const { shards, slotTable } = this.#options.map();
     let hash = this.#hash;
@@ -277,7 +277,7 @@ class Page {
     const { shards, slotTable } = this.#options.map();
     const shard = shards[slotTable[at] ?? -1];
     const mark = shard?.merge === undefined ? 0 : 1 + (shard.merge.count % (anyMark - 1));
-    // Keys of the other part may stand before the hash.
+    // Keys from the other merged shard may sort before the cursor's hash.
     // ⚑ merged-is-listed-anew
     const cursor = this.#mark === mark || this.#mark === anyMark ? hash : 0;
     const range = { slot: slot(at), cursor, looks: this.#visits };

@@ -9,7 +9,7 @@ const recentMs: Duration = 60_000;
 const countedMs: Duration = 250;
 
 type Clients = {
-  /** When each client last asked for a lease. The one that asked last stands last. */
+  /** When each client last requested a lease, most recent last. */
   readonly seen: Map<object, Instant>;
   countAt: Instant;
 };

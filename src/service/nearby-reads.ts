@@ -67,7 +67,7 @@ export class NearbyReads {
     });
   }
 
-  /** The node to ask for this read; undefined = only the primary can answer. */
+  /** Chooses a node for this read; undefined if only the primary can serve it. */
   neighbourFor({ readMode: mode }: ReplicaRead, shard: Shard): NodeId | undefined {
     const node = this.#node;
     if ((mode ?? "linearizable") === "linearizable" || node.state.clusterVersion < version)

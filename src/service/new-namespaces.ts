@@ -41,7 +41,7 @@ export class NewNamespaces {
     return true;
   }
 
-  /** Ends requests that have waited too long, and asks again for new ones. */
+  /** Fails requests that have timed out, and starts a new lookup for recent ones. */
   tick(now: Instant): void {
     this.#hasRequested = false;
     if (this.#requested.length + this.#next.length === 0) return;

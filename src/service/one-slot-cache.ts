@@ -41,7 +41,7 @@ function placed<R extends Extract<DataRequest, { key?: unknown }>>(
 ): DataRequest {
   if (request.kind === "load") return { ...request, key, near: false };
   if (request.kind !== "get") return { ...request, key };
-  // What a client has seen of the slot that it knows says nothing about this one.
+  // The client's history refers to the key's usual slot, and does not apply to this slot.
   const isPast = epoch !== 0 || request.readMode === "session";
   const rest = isPast ? { readMode: "linearizable", seen: [], atLeast: undefined } : {};
   return { ...request, key, near: false, ...rest } as DataRequest;

@@ -20,7 +20,7 @@ export class OneSlots {
   #seen: Namespaces | undefined;
   #homes: ReadonlyMap<string, Home> = new Map();
 
-  /** @param namespaces the present ones; the same object as long as nothing changes */
+  /** @param namespaces returns the current namespaces, as the same object until they change */
   constructor(namespaces: () => Namespaces) {
     this.#namespaces = namespaces;
   }

@@ -24,7 +24,7 @@ const noWait = endedWait.encode({ shard: 0 as ShardId, clientId: "" as ClientId,
 
 type Router = {
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void;
-  /** Releases what a response grants, because nobody will receive it. */
+  /** Releases anything granted by a response that cannot be delivered. */
   abandon(request: DataRequest, executed: Executed): void;
   isStopped(): boolean;
 };
@@ -52,7 +52,7 @@ export class PeerRequests {
       const process = isBlocking ? node.processOf(call.from) : undefined;
       const mayConsume = isBlocking && forward.request.kind === "step" && !forward.request.isRead;
       const wait = mayConsume ? this.#waiting.begin(call.from) : undefined;
-      // What a process waits for would be lost once it has ended.
+      // A result delivered to a process that has exited would be lost.
       const isWanted = (): boolean => {
         // ⚑ silent-node-takes-nothing
         if (wait?.isSilent() === true) return false;

@@ -22,7 +22,7 @@ const keyBytesMax = 1024;
 
 export class RememberedReads {
   readonly #clock: Clock;
-  /** By namespace and key, the oldest first. */
+  /** Responses by namespace and key, oldest first. */
   readonly #responses = new Map<string, Reply>();
   #bytes = 0;
 
@@ -53,7 +53,7 @@ export class RememberedReads {
     };
   }
 
-  /** Remembers what the primary answered. @param requested the times from before the request */
+  /** Caches the primary's response. @param requested timestamps taken before the request */
   note(request: GetRequest, reply: GetReply, requested: Omit<Reply, "reply">): void {
     if (allowedMs(request) === undefined || reply.servedBy.role !== "primary") return;
     if (reply.status !== "HIT" || request.key.length > keyBytesMax) return;

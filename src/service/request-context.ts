@@ -71,13 +71,13 @@ export type ExecuteOptions = {
   readonly queue?: RequestQueue | undefined;
   /** The first attempt, if the caller has started it; see direct-call.ts. */
   readonly started?: DirectCall | undefined;
-  /** Of a step that may wait. */
+  /** The caller of a step that may block. */
   readonly caller?: Caller | undefined;
   /** Whether the caller still waits. Default: until the deadline. */
   readonly isWanted?: () => boolean;
   /**
-   * What the caller's connection has written and read. With it, reads that name no mode follow that
-   * of their namespace. Clients that know the namespaces name a mode themselves.
+   * The connection's read and write history. If present, reads without an explicit mode use the
+   * namespace's mode. Clients that know the namespace settings specify the mode themselves.
    */
   readonly readYourWrites?: ReadYourWrites | undefined;
   /** The trace of the caller, for the log. */
@@ -113,7 +113,7 @@ export type RequestContext = {
   forwarded: Forward | undefined;
   /** Its position among the running forwards; −1 = it is none of them. */
   forwardAt: number;
-  /** Whether another node of the region was asked for what its replica has. */
+  /** Whether a replica on another node in this region has been tried. */
   hasAskedNearby: boolean;
   /** Whether this node was up to date when it did not find the namespace. */
   isCurrent: boolean;
@@ -193,7 +193,10 @@ export function longDeadlineOf({ options, begun }: RequestContext): Instant | un
   return later(options.deadline, after(begun, limits.longDeadlineMs));
 }
 
-/** Gives a request the time for a long operation. False = it may not have it, or already has. */
+/**
+ * Extends a request's deadlines for a long operation. Returns false if that is not allowed or
+ * already done.
+ */
 export function extendDeadlines(context: RequestContext): boolean {
   const deadline = longDeadlineOf(context);
   if (deadline === undefined || context.isLong) return false;
@@ -224,7 +227,7 @@ export class RunningForwards {
     context.forwardAt = -1;
   }
 
-  /** A copy, oldest first. */
+  /** Returns a copy of the list, oldest first. */
   list(): RequestContext[] {
     return [...this.#all].sort((one, other) => one.begun - other.begun);
   }

@@ -39,7 +39,7 @@ export function hasFailed(node: DataNode, { id, epoch, primary }: Shard): boolea
  * replace a reply that the primary cannot replay.
  */
 export class EarlierAttempts {
-  /** Those that are neither answered nor lost. */
+  /** Calls that have neither completed nor been reported lost. */
   readonly #open = new Set<object>();
   /** The last epoch in which the write may have run. A failover can undo an earlier run. */
   #epoch = 0;

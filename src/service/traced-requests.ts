@@ -7,7 +7,7 @@ import { type TraceContext, traceFields } from "../model/trace-context.js";
 import type { Clock } from "../ports/clock.js";
 import type { LogFields, Logger } from "../ports/logger.js";
 
-/** From this many milliseconds on, a request is worth a line at the usual level. */
+/** Requests that take at least this long are logged at the default level. */
 const slowMs = 100;
 /** The most such lines in a second: an outage must not fill the log. */
 const linesPerSecond = 20;
@@ -18,7 +18,7 @@ export type TracedRequest = {
   readonly begun: Instant;
   /** undefined = it succeeded. */
   readonly error: CacheError | undefined;
-  /** What was asked. */
+  /** Describes the request. */
   readonly about: LogFields;
 };
 

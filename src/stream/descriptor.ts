@@ -32,7 +32,7 @@ export function writeAtOnce(
 
 export type DirectWrite = typeof writeAllAtOnce;
 
-/** The same for several pieces, if the socket is idle. */
+/** Writes several buffers synchronously, if the socket is idle. */
 export function writeAllAtOnce(socket: Socket, pieces: readonly Uint8Array[]): number {
   const descriptor = idleDescriptor(socket);
   try {

@@ -20,7 +20,7 @@ const errorTrailer = "holdfast-error-bin";
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-/** The same method with messages that gRPC passes as bytes. */
+/** Returns a variant of the method whose messages gRPC passes as raw bytes. */
 export function withFrames<Request, Reply>(
   method: MethodDefinition<Request, Reply>,
 ): MethodDefinition<Buffer, Buffer> {

@@ -119,7 +119,7 @@ export class PacketReader {
 export type Opening = {
   /** The gRPC method whose messages the frames are, such as "/cache.v1.CacheService/Session". */
   readonly path: string;
-  /** As the header of that name. */
+  /** The value of the `authorization` header. */
   readonly authorization?: string | undefined;
 };
 

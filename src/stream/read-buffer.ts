@@ -27,8 +27,8 @@ export function connectWithSharedBuffer(
 }
 
 /**
- * The same for a client, whose listeners get a copy as "data" and may keep it. That still costs
- * less than the memory and the stream that Node.js has for each read.
+ * Connects a client socket whose "data" listeners receive a copy that they may retain. This is
+ * still cheaper than Node.js's per-read allocation and stream handling.
  */
 export function connectCopying(
   target: { host: string; port: number },
@@ -48,7 +48,8 @@ export function connectCopying(
 
 /**
  * Takes over a connection, since Node.js offers `onread` only to sockets that it did not accept.
- * What has been read already still comes as "data". undefined = it has to stay as it is.
+ * Bytes already read are still emitted as "data". Returns undefined if the socket cannot be taken
+ * over.
  */
 export function takeOver(accepted: Socket, allowHalfOpen = false): Socket | undefined {
   const owner = accepted as HandleOwner;

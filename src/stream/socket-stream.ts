@@ -48,7 +48,7 @@ const copiedBytesMax = 16 * 1024;
 /** Memory in which a node puts packets together. */
 const rooms: Buffer[] = [];
 const nothing = Buffer.alloc(0);
-/** Of the packet that is being sent. */
+/** The header of the packet being sent. */
 const header = Buffer.alloc(headerBytes);
 
 /** The ending of a socket that ended without a status: it broke, or it fell silent. */

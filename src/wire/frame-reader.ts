@@ -13,7 +13,10 @@ export class FrameError extends Error {
 export class FrameReader {
   buffer: Buffer = Buffer.alloc(0);
   at = 0;
-  /** The same bytes, created on first use. Unlike a Buffer's, its `slice` makes a fast copy. */
+  /**
+   * A plain view of the frame, created on first use. Unlike a Buffer's, its `slice` makes a fast
+   * copy.
+   */
   #bytes: Uint8Array | undefined;
   #view: DataView | undefined;
 
@@ -25,12 +28,12 @@ export class FrameReader {
     this.#view = undefined;
   }
 
-  /** Copies what is still to be read, so that the buffer may be used for something else. */
+  /** Copies the unread bytes, so that the buffer can be reused. */
   keepRest(): void {
     if (this.at < this.buffer.length) this.open(Buffer.from(this.buffer.subarray(this.at)));
   }
 
-  /** The same bytes, for words at any offset. */
+  /** A view of the frame for unaligned word access. */
   get view(): DataView {
     this.#view ??= viewOf(this.buffer);
     return this.#view;

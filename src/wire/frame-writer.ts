@@ -8,7 +8,7 @@ const two28 = 2 ** 28;
 const varintBytesMax = 8;
 /** Up to this length of a text, a loop is faster than the platform, and the length is one byte. */
 const shortMax = 127;
-/** The same for bytes. */
+/** The longest byte array that is copied with a loop. */
 const loopedMax = 24;
 
 const firstBytes = 4096;
@@ -35,7 +35,7 @@ function putVarint(to: DataView, start: number, value: number): number {
   return at + 1;
 }
 
-/** The same after a field's key. Leaves out a zero, as protobuf does. */
+/** Writes a field key and an unsigned varint. Zero is omitted, as in protobuf. */
 export function putUint(to: DataView, at: number, key: number, value: number): number {
   if (value === 0) return at;
   to.setUint8(at, key);
@@ -82,8 +82,8 @@ export class FrameWriter {
   }
 
   /**
-   * Its memory, with room for this many bytes from {@link length} on. The caller writes there by
-   * itself, and then calls {@link extendTo}.
+   * Returns the buffer with `count` free bytes after {@link length}. The caller writes to it
+   * directly, then calls {@link extendTo}.
    */
   reserve(count: number): DataView {
     this.#room(count);

@@ -41,7 +41,7 @@ export type HitFields = {
 /** The terms on which a near cache may keep a hit: a time, and the tags that can invalidate it. */
 export type NearTerms = { readonly ttlMs: number; readonly tags: readonly string[] };
 
-/** Tells the client that the key is hot: for how long to help, and whether to keep the value. */
+/** Marks a key as hot: how long to mitigate it, and whether the client should cache its value. */
 export type HotHint = { readonly ms: number; readonly keep: boolean };
 
 /**

@@ -255,12 +255,12 @@ export class ItemFrame {
   waitMs = 0;
   acceptStale = 0;
   leaseMs = 0;
-  /** As in {@link GetFields}; 0 = none. */
+  /** See {@link GetFields}; 0 means none. */
   maxStalenessMs = 0;
   atLeast = 0;
   valueAt = 0;
   valueEnd = 0;
-  /** As in {@link SetFields}. */
+  /** See {@link SetFields}. */
   ttlMs = 0;
   writeConcern = 0;
   loadStamp = 0;
@@ -302,7 +302,7 @@ export class ItemFrame {
     return true;
   }
 
-  /** The same for a SetRequest. @throws {FrameError} when it is malformed */
+  /** Reads a SetRequest. @throws {FrameError} when it is malformed */
   readSet(from: FrameReader, end: number): boolean {
     this.#begin();
     let isCommon = true;
@@ -348,7 +348,7 @@ export class ItemFrame {
     return isCommon && this.valueEnd !== 0;
   }
 
-  /** The same for a DeleteRequest. @throws {FrameError} when it is malformed */
+  /** Reads a DeleteRequest. @throws {FrameError} when it is malformed */
   readDelete(from: FrameReader, end: number): boolean {
     this.#begin();
     while (from.at < end) {

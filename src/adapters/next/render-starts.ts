@@ -9,7 +9,7 @@ const startsPerKeyMax = 16;
 const delayMsMax = 10_000;
 
 export class RenderStarts {
-  /** By key, oldest first. The keys are in the order of their last read. */
+  /** Render starts by key, oldest first. Keys are ordered by their last read. */
   readonly #starts = new Map<string, RenderStart[]>();
 
   add(key: string, start: RenderStart): void {

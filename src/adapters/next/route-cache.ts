@@ -52,7 +52,9 @@ export type RouteCacheHandler = {
 
 /** The renders of one key that may be in flight. */
 type Renders = {
-  /** That of the earliest: a write does not say which read it follows. */
+  /**
+   * The start of the earliest render, since a write does not identify the read that preceded it.
+   */
   readonly start: RenderStart;
   /** Reads that found nothing fresh, and whose write has not come yet. */
   pending: number;

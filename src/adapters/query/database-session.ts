@@ -69,7 +69,7 @@ const mixedMs = 60_000;
 
 const calledMax = 1000;
 
-/** Names of functions, kept until it is known what they do. */
+/** Function names, retained until their effects are known. */
 export class CalledFunctions extends Set<string> {
   override add(name: string): this {
     return this.size < calledMax ? super.add(name) : this;

@@ -9,7 +9,7 @@ export type TypeParsers = {
   getTypeParser(oid: number, format?: string): (text: string) => unknown;
 };
 
-/** What an adapter can reach of its driver's configuration. */
+/** The part of the driver's configuration that an adapter can access. */
 export type Decoders = { readonly types?: TypeParsers | undefined; readonly others?: unknown };
 
 /** Source code does not show what a parser has captured. Prisma supports all these types. */

@@ -47,10 +47,10 @@ const listening: PropertyDescriptor = {
       for (const option of waiting) stopWaiting(option);
     }
     if (session === undefined || !wrap) return;
-    // Neither the session nor its transactions are to call the option.
+    // Prevent the session and its transactions from calling the cache option.
     session.cache = undefined;
     if (session.options !== undefined) session.options.cache = undefined;
-    // The same option may be given to a further database object.
+    // The option may be reused for another database object.
     Object.defineProperty(Object.getPrototypeOf(this), "$client", listening);
     wrap(this);
   },

@@ -5,7 +5,7 @@ import type { TypeParsers } from "./decoding.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The result of `pg` is an object. That of postgres.js is an array with hidden properties. */
+/** `pg` returns an object; postgres.js returns an array with hidden properties. */
 type StoredResult = { readonly result: object; readonly hidden?: Fields };
 
 /** Leaves out the functions and connections that drivers attach. */
@@ -67,7 +67,7 @@ export function skipDecoding({ queryConfig, rawQueryConfig }: PgConfigs): TypePa
 /** Parses the rows of a result in place. */
 export function decodeRows(result: unknown, types: TypeParsers): unknown {
   const { fields, rows } = result as PgResult;
-  // Of columns with the same name, an object has the last.
+  // If several columns have the same name, a row object holds the last.
   const columns = new Map(
     fields.map(({ name, dataTypeID }, at) => [Array.isArray(rows[0]) ? at : name, dataTypeID]),
   );

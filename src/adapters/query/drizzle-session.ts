@@ -212,7 +212,7 @@ export class CachedSession {
     return loaded ?? resultOf(stored);
   }
 
-  /** Everything in a transaction goes to the database. Its writes count once it has ended. */
+  /** Transactions bypass the cache. Their writes count once they have ended. */
   #watched(work: Work, writes: Write[], outer?: Session): Work {
     return (tx) => {
       const { session } = tx;

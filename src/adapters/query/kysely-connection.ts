@@ -158,7 +158,7 @@ export type Listener = Pick<
   "notice" | "readDirectly" | "committed" | "mayHaveCommitted"
 >;
 
-/** What the statements on one connection have done. Writes count once their transaction ends. */
+/** Tracks the effects of a connection's statements. Writes count once their transaction ends. */
 export class Statements {
   readonly #listener: Listener;
   readonly #committed: (writes: readonly Write[]) => Promise<void>;
@@ -257,7 +257,7 @@ export class CachedConnection implements Connection {
     this.#isReleaseAwaited = false;
   }
 
-  /** The real connection, for a transaction: what it reads comes from the database. */
+  /** Returns the underlying connection for a transaction, whose reads bypass the cache. */
   begin(): Promise<Connection> {
     this.statements.isInTransaction = true;
     this.pin();

@@ -25,7 +25,7 @@ const wanted = new AsyncLocalStorage<CacheSource>();
 const pools = new WeakMap<Provider, Pool>();
 const watched = new WeakSet<object>();
 
-/** Runs queries that are to be answered from this cache. */
+/** Runs queries against this cache. */
 export function withCache<Result>(cache: CacheSource, run: () => Result): Result {
   return wanted.run(cache, run);
 }

@@ -30,7 +30,7 @@ type Commit = {
   database: string | undefined;
   tables: readonly string[] | undefined;
   ask: Ask;
-  /** Lets the write return; undefined once it has. */
+  /** Unblocks the write; undefined once it has returned. */
   release: (() => void) | undefined;
 };
 
@@ -54,7 +54,7 @@ export function hasUnconfirmedWrite(database: string, tables: readonly string[])
 }
 
 export class OwnWrites {
-  /** The database's id. A pool that only writes has to ask for it. */
+  /** The database's id, which a write-only pool must query explicitly. */
   database: string | undefined;
   readonly #parts: OwnWritesParts;
 

@@ -22,7 +22,7 @@ export type PlanNode = {
 
 /** A constant, or the index of a parameter that holds a value or an array of values. */
 export type Operand = string | { readonly index: number; readonly isArray: boolean };
-/** By column, the only values that matter. */
+/** The relevant values of each filtered column. */
 export type Filters = Map<string, readonly Operand[]>;
 
 export type PlanTypes = {
@@ -59,7 +59,7 @@ export function nodesOf(node: PlanNode): PlanNode[] {
 
 export class PlanFilters {
   readonly #types: PlanTypes;
-  /** By alias, which EXPLAIN makes unique. */
+  /** Scan nodes by alias, which EXPLAIN makes unique. */
   readonly #scans = new Map<string, PlanNode>();
   readonly #merged: ReadonlySet<PlanNode>;
   readonly #filters = new Map<PlanNode, Filters>();

@@ -16,7 +16,7 @@ type Model = {
   readonly dbName?: string | null;
   readonly schema?: string | null;
 };
-/** What a client knows of its schema at run time. */
+/** A client's runtime description of its schema. */
 export type PrismaModels = { readonly models: Readonly<Record<string, Model>> };
 
 /** The fields that result extensions add to a model, with the fields that they are computed of. */
@@ -24,7 +24,7 @@ export type ComputedFields = (
   model: string,
 ) => Readonly<Record<string, { readonly needs: readonly string[] }>> | undefined;
 
-/** By column, the only values that the rows can have. */
+/** The values to which each column is restricted. */
 type Only = TableUse["only"];
 type Rows = { readonly model: string; readonly use: TableUse };
 /** The pairs of fields that a relation joins: the model's own, and those of the other model. */
@@ -55,9 +55,9 @@ export class PrismaTables {
   readonly #models: PrismaModels["models"];
   /** The schema of models that name none. */
   readonly #schema: string | undefined;
-  /** By model, what `@@schema` says: newer clients leave it out of their models. */
+  /** Each model's `@@schema` attribute, which newer clients omit from their models. */
   readonly #schemas = new Map<string, string>();
-  /** By "Model.field", for the side of a relation that has the foreign key. */
+  /** Keyed by "Model.field", for the side of a relation that holds the foreign key. */
   readonly #links = new Map<string, Link>();
 
   /** @param source the text of the client's schema */

@@ -53,7 +53,7 @@ const writeWaitMsMax = 60_000;
 const noSql: Analysis = { scans: [], views: [], calls: [], gap: undefined, bypass: undefined };
 
 export type QueryCacheParts = {
-  /** Distinguishes this adapter's results from those of others. */
+  /** Distinguishes this adapter's cached results from other adapters'. */
   readonly kind: string;
   readonly ask: Ask;
   /** Called after `ask` has returned. */
@@ -80,7 +80,7 @@ export function withOptions<Result>(options: QueryOptions, run: () => Result): R
   return chosen.run({ ...options, ...chosen.getStore() }, run);
 }
 
-/** What a statement may write. The option `tables` declares that a query only reads. */
+/** Returns a statement's possible writes. The option `tables` declares that a query only reads. */
 export function writesOf(sql: string): Write[] {
   const { isQuery, write } = classify(sql);
   return write === undefined || (isQuery && chosen.getStore()?.tables) ? [] : [write];
@@ -169,7 +169,7 @@ export class QueryCache {
     recordAccess(this.#writes.database, names);
   }
 
-  /** Call it for each statement: one that changes the settings of a connection ends all caching. */
+  /** Call this for every statement. Changing a connection's settings disables all caching. */
   notice(statement: string, isInTransaction: boolean): void {
     const { unknownCalls, mayChangeSettings } = classify(statement);
     this.recordCalls(unknownCalls);
@@ -309,7 +309,7 @@ export class QueryCache {
     // Another caller's error is not passed on: that caller may have cancelled its query.
     const result = own?.then((loaded) => loaded.result) ?? load();
     const isAway = await result.then(() => false, isDatabaseAway);
-    // What was stored has expired, and is within its grace.
+    // The stored result has expired but is within its grace period.
     if (isAway && stored !== undefined) return this.#hit(read, plan, stored, unreachable);
     record.miss(plan.key, loadMs, performance.now());
     this.#explain(read, { outcome: "miss", reason, tags });

@@ -9,7 +9,7 @@ export type TableUse = {
   readonly table: string;
   /** Whether the table may not exist, like the join table of a Prisma relation. */
   readonly isMaybe?: boolean | undefined;
-  /** The only values that its rows may have in these columns, if the query says so. */
+  /** The values to which the query restricts these columns, if any. */
   readonly only?: ReadonlyMap<string, readonly unknown[]> | undefined;
   readonly joins?: readonly Join<TableUse>[] | undefined;
 };
@@ -25,7 +25,7 @@ export type Join<Source> = {
 export type ReadQuery = {
   /** Its SQL, or a summary if `reads` is given. */
   readonly name: string;
-  /** The same without values, if `name` has any. */
+  /** `name` without its values, if it contains any. */
   readonly statement?: string;
   /** With the session, all that its result depends on besides rows: text and values. */
   readonly parts: readonly unknown[];
@@ -39,7 +39,7 @@ export type ReadQuery = {
   readonly values?: readonly unknown[] | undefined;
 };
 
-/** What a statement may change. Names have no schema. */
+/** A possible write by a statement. Names are not schema-qualified. */
 export type Write = {
   /** The tables that it writes directly; undefined = any. */
   readonly tables: readonly string[] | undefined;
@@ -101,7 +101,7 @@ export type Explained = {
   readonly outcome: "hit" | "miss" | "database";
   /** Why the cache was bypassed, a result was not stored, or a possibly stale one was served. */
   readonly reason: string | undefined;
-  /** The tags that invalidate the result. Those of joined parent rows are known only on a miss. */
+  /** The tags that invalidate the result. Tags of joined parent rows are known only on a miss. */
   readonly tags: readonly string[];
   /** The query's latency in milliseconds. */
   readonly durationMs: number;

@@ -16,7 +16,7 @@ const classesMark = 1;
 /** The only field of what stands for such an object; no column has this name. */
 const stand = "\0class";
 
-/** The result has something inside that would come back as something else. */
+/** The result contains a value that would not survive serialization. */
 export class Uncacheable extends Error {
   override readonly name = "Unkeepable";
 }
@@ -78,7 +78,7 @@ export class ResultCodec {
     return { [stand]: at, text: valueClass.write(value) };
   }
 
-  /** Copies the object only if one of its fields is kept as something else. */
+  /** Copies the object only if a field needs conversion. */
   #packFields(value: Fields): Fields {
     let copy: Fields | undefined;
     for (const name of Object.keys(value)) {
@@ -117,7 +117,7 @@ function canonical(value: unknown): string {
   return `${text}]`;
 }
 
-/** The same list, if all its parts stay what they are. */
+/** Returns the original list if no element changes. */
 function mapped(list: unknown[], map: (one: unknown) => unknown): unknown[] {
   let copy: unknown[] | undefined;
   for (let at = 0; at < list.length; at++) {

@@ -4,7 +4,7 @@
 import type { Write } from "./query-types.js";
 import { TextMap } from "./text-map.js";
 
-/** Functions that depend on nothing but their operands, and words that stand before a bracket. */
+/** Pure functions, and keywords that can precede a parenthesis. */
 const safeCalls = new Set(
   `select distinct on where and or not in is as by when then else end between like ilike similar to
   escape exists any some all filter over partition within case array cast having union intersect
@@ -37,11 +37,11 @@ const safeCalls = new Set(
 const changingCalls = anyOf(String.raw`now age timeofday (?:clock|statement|transaction)_timestamp
   random\w* gen_random_\w+ gen_salt uuid_generate_v[14]\w* uuidv[47] array_sample array_shuffle
   nextval currval lastval setval set_config txid_\w+ inet_\w+_(?:addr|port) pg_\w+`);
-/** The same as words of SQL. */
+/** SQL keywords whose value changes between executions. */
 const changingWords = anyOf(String.raw`current_(?:date|time|timestamp) localtime(?:stamp)?
   tablesample for\s+(?:(?:no\s+)?key\s+)?(?:update|share)`);
 
-/** Finds whole words by one of several patterns, with spaces between them. */
+/** Builds a regular expression that matches any of the space-separated patterns as a whole word. */
 function anyOf(patterns: string): RegExp {
   return new RegExp(String.raw`\b(?:${patterns.split(/\s+/).join("|")})\b`, "i");
 }
@@ -58,7 +58,7 @@ const tokens = new RegExp(
 /** Texts that PostgreSQL reads relative to the current time, such as "today 10:00". */
 const moments = /^[\s\d:.[({",-]*(?:now|today|tomorrow|yesterday)(?:[\s\d:.\])}"+-]*$|,|\s+\d)/i;
 
-/** What the text of a statement reveals. */
+/** The properties of a statement that can be derived from its text. */
 export type Classification = {
   /** Whether it is a single query that does not write, except through functions. */
   readonly isQuery: boolean;
@@ -208,7 +208,7 @@ function wordsOf(text: string): string {
   return text.replace(tokens, (token) => (/^(?:e?'|["$/-])/i.test(token) ? " " : token));
 }
 
-/** Whether a statement may change rows or tables, by what it says itself. */
+/** Whether a statement may change rows or tables, judging by its text alone. */
 export function mayWrite(text: string): boolean {
   // Rows that are locked stay what they are.
   const words = wordsOf(text).replace(/\bfor\s+(?:no\s+key\s+)?update\b/gi, "");

@@ -46,7 +46,7 @@ type Shown =
   | { readonly kind: "token"; readonly token: string; readonly user: string | undefined }
   | { readonly kind: "certificate"; readonly of: CertifiedName };
 
-/** An accepted caller. Ask {@link Guard.mayDo} before each thing that it does. */
+/** An authenticated caller. Check {@link Guard.mayDo} before each of its actions. */
 export class Caller {
   /** The user's name, for the history; undefined = anonymous. */
   readonly name: string | undefined;
@@ -90,7 +90,7 @@ export class Guard {
   readonly #failed = new FailedLogins();
   /** Tokens that were accepted here. They work even while their address is blocked. */
   readonly #proven = new Set<string>();
-  /** By the roles that they follow from. */
+  /** Cached views, keyed by the roles that they derive from. */
   readonly #views = new WeakMap<object, Record<"see" | "read", NamespaceView | undefined>>();
   /** The users by the ids of their tokens, for one state of the users. */
   #owners: { readonly users: Users; readonly byToken: ReadonlyMap<string, User> } | undefined;

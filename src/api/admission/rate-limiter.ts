@@ -48,7 +48,7 @@ export class RateLimiter {
     return waitMs;
   }
 
-  /** Counts requests. They may be more than what is left: the next ones wait for that. */
+  /** Charges requests. The balance may go negative, which delays later requests. */
   charge(now: Instant, requests: number): void {
     for (const bucket of this.#buckets) bucket.take(now, requests);
   }
@@ -58,7 +58,7 @@ export class RateLimiters {
   readonly #rates: ClientRates;
   readonly #clock: Clock;
   readonly #users = new Map<string, RateBucket>();
-  /** Clients of unary calls, by address. Those that called last stand last. */
+  /** Unary clients by address, most recent last. */
   readonly #callers = new Map<string, RateLimiter>();
 
   constructor(rates: ClientRates, clock: Clock) {
@@ -94,7 +94,7 @@ export class RateLimiters {
     return bucket;
   }
 
-  /** A second's requests may come at once. */
+  /** Allows a burst of one second's requests. */
   #bucket(perSecond: number): RateBucket {
     const bucket = new RateBucket();
     bucket.change(perSecond, perSecond, this.#clock.now());

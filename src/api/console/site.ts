@@ -12,8 +12,8 @@ export type Reached = { readonly address: string; readonly httpAddress: string }
 const anyAddress = /^(?:0\.0\.0\.0|\[[0:]+\])$/;
 const ipAddress = /^(?:\d{1,3}(?:\.\d{1,3}){3}|\[[0-9a-f:.]+\])$/i;
 /**
- * Names that cannot be registered publicly: those of a container, a service or a local machine. A
- * neighbour may still answer for them, so they count only where it could connect itself.
+ * Container, service and local host names, which cannot be registered publicly. A host on the same
+ * network can still spoof them, so they are trusted only where it could connect directly.
  */
 const privateName = /^[^.]+$|\.(?:svc|local|internal|localdomain|lan|home\.arpa|test)$/;
 const thisMachine = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])$/;
@@ -46,7 +46,7 @@ export function connectionOf(socket: Socket): Pick<Visit, "isSecure" | "isLocal"
 
 /**
  * Why a request is refused, or undefined when it is not.
- * @param mustName whether the page must say where it comes from, as browsers do for changes
+ * @param mustName whether the request must state its origin, as browsers do for mutations
  */
 export function strangerOf(visit: Visit, mustName: boolean): string | undefined {
   const { host = "", origin, "sec-fetch-site": site } = visit.headers;
@@ -61,8 +61,8 @@ export function strangerOf(visit: Visit, mustName: boolean): string | undefined 
 }
 
 /**
- * A name that somebody else controls may lead here, too. So without TLS only addresses count, names
- * that nobody can own, and those that nodes are configured with.
+ * A third party's host name may also resolve to this node. Without TLS, only IP addresses,
+ * unregistrable names and the nodes' configured names are therefore accepted.
  */
 function isOwnHost(host: string, { nodes, isLocal }: Visit): boolean {
   const [name] = partsOf(host.toLowerCase());
@@ -83,7 +83,7 @@ function isOwnOrigin(origin: string, { headers, isSecure, nodes }: Visit): boole
   return nodes.some((node) => plain(consoleUrl(node, isSecure)) === wanted);
 }
 
-/** All names of this machine count as one: people type any of them. */
+/** Treats all names of this machine as equal, since users may type any of them. */
 function plain(origin: string): string {
   const [scheme = "", rest = ""] = origin.toLowerCase().split("://");
   const [host, port] = partsOf(rest);

@@ -37,7 +37,7 @@ export type ConsoleSource = {
   /** Follows the cluster; `listener` is called about once a second. Returns how to end it. */
   watch(listener: () => void): () => void;
   /**
-   * The current views. One that has not changed may be the same object as before.
+   * Returns the current views. An unchanged view may be the same object as before.
    * @param revision of the traffic that the viewer has; 0 = none
    */
   views(viewer: Viewer, revision: number): Partial<Views> & { readonly revision: number };

@@ -29,7 +29,7 @@ export type NodeView = {
   readonly state: "ACTIVE" | "DRAINING" | "FENCED" | "GONE";
   readonly answers: boolean;
   readonly leads: boolean;
-  /** Where its console is; empty = nowhere. */
+  /** The URL of the node's console; empty if it has none. */
   readonly url: string;
   readonly memoryBytes: number;
   /** null = not known. */
@@ -128,7 +128,7 @@ export type HotKeyView = {
   readonly key: string;
   readonly shard: number;
   readonly node: string;
-  /** As a part of what its node can do. */
+  /** A fraction of the node's capacity. */
   readonly weight: number;
   readonly reads: number;
   readonly nearReads: number;
@@ -175,14 +175,14 @@ export type NamespaceMemoryView = {
   } | null;
 };
 
-/** Not in the stream: a page asks for it while it shows it. */
+/** Not streamed: the page polls for this view while displaying it. */
 export type MemoryView = {
   readonly namespaces: readonly NamespaceMemoryView[];
   readonly advice: readonly {
     readonly from: string;
     readonly to: string;
     readonly bytes: number;
-    /** Of the loads of both. */
+    /** The fraction of both namespaces' loads that would be saved. */
     readonly savedPart: number;
   }[];
   readonly silentNodes: readonly string[];
@@ -249,7 +249,7 @@ export type ItemAction = {
   readonly target: string;
 };
 
-/** The events of the stream by name. Each replaces what came before, except for `traffic`. */
+/** The events of the stream by name. Each replaces its predecessor, except for `traffic`. */
 export type Views = {
   readonly welcome: Welcome;
   readonly cluster: ClusterView;

@@ -16,7 +16,7 @@ export type AccessRule = Permission & {
   readonly needs?: ((request: never) => Need) | "each part";
   /** Removes from the response what the caller may not see. */
   readonly hides?: (response: never, seen: NamespaceView) => unknown;
-  /** The same for what shows items, which the caller must be allowed to read. */
+  /** Filters responses that reveal items, which require read permission. */
   readonly hidesItems?: (response: never, read: NamespaceView) => unknown;
 };
 

@@ -38,7 +38,7 @@ export function errorStatus(error: CacheError): StatusObject {
   return statusOf(errorCloseStatus(error));
 }
 
-/** A CacheError stays as it is. All other errors become INTERNAL. */
+/** A CacheError is returned unchanged. All other errors become INTERNAL. */
 export function asCacheError(error: unknown): CacheError {
   if (error instanceof CacheError) return error;
   const message = error instanceof Error ? error.message : String(error);

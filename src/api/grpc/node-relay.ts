@@ -64,7 +64,7 @@ export class NodeRelay {
     this.#backend = backend;
   }
 
-  /** The same handlers, but calls for other nodes are relayed. Put the guard in front of them. */
+  /** Wraps handlers so that calls for other nodes are relayed. The guard must run first. */
   around(
     definition: ServiceDefinition<UntypedServiceImplementation>,
     handlers: UntypedServiceImplementation,

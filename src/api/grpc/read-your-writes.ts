@@ -15,7 +15,7 @@ const refreshMs: Duration = 1000;
 type Entry = { readonly readYourWrites: ReadYourWrites; usedAt: Instant };
 
 export class ReadYourWritesTable {
-  /** By the caller's address and port, the least recently used first. */
+  /** Keyed by the caller's address and port, least recently used first. */
   readonly #entries = new Map<string, Entry>();
 
   /** undefined = there are too many. */

@@ -103,7 +103,7 @@ export function identityOf(message: {
   return identity;
 }
 
-/** By their numbers in the protocol. */
+/** Indexed by protobuf enum value. */
 export const writeConcerns = [undefined, "async", "coherent", "insync"] as const;
 
 /** @throws {CacheError} INVALID_ARGUMENT on an unknown number */

@@ -36,7 +36,7 @@ import { tokenOf } from "./session-tokens.js";
 
 const { v1 } = cache;
 
-/** By the number of GetRequest.Loader. */
+/** Indexed by GetRequest.Loader value. */
 const loaders = [undefined, "needs-fresh", "takes-stale"] as const;
 
 /** @throws {CacheError} when a field is out of range */

@@ -167,7 +167,7 @@ export class GrpcServer {
 
   /**
    * Listens on "host:port". Returns the port, which the system chooses for port 0.
-   * @param tls makes connections secure. Default: they stay as they are
+   * @param tls wraps connections in TLS; by default they are plaintext
    * @throws {Error} when the address cannot be bound
    */
   listen(address: string, tls?: Pick<TlsListener, "secured">): Promise<number> {

@@ -26,8 +26,8 @@ export function tokenOf(bytes: Uint8Array): SessionToken {
 }
 
 /**
- * The token after a reply: the old one, plus what the reply revealed.
- * @param sessionToken that of the session's read that was answered
+ * Returns the session token, updated with the sequence that a reply revealed.
+ * @param sessionToken the token that was sent with the read
  */
 export function tokenAfter(
   reply: ReplyFence,

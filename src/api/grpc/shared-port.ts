@@ -25,7 +25,7 @@ export class SharedPort {
   /**
    * Listens on "host:port", at every address of the host that this machine has. Returns the port,
    * which the system chooses for port 0.
-   * @param tls makes connections secure. Default: they stay as they are
+   * @param tls wraps connections in TLS; by default they are plaintext
    * @throws {Error} when no address can be bound
    */
   async listen(address: string, tls?: Pick<TlsListener, "secured">): Promise<number> {
@@ -48,7 +48,7 @@ export class SharedPort {
     return port;
   }
 
-  /** Accepts no more connections. Those that were handed on stay open. */
+  /** Stops accepting connections. Connections already passed to a server stay open. */
   close(): void {
     this.#isClosed = true;
     for (const listener of this.#listeners) listener.close();

@@ -52,7 +52,7 @@ export type Reply<Response> = {
   readonly peer: string;
 };
 
-/** Handles one unary call. It must answer through `reply` by the deadline. */
+/** Handles one unary call. It must respond through `reply` by the deadline. */
 export type UnaryWork<Request, Response> = (
   request: Request,
   deadline: Instant,
@@ -70,7 +70,7 @@ function requestsIn(request: unknown): number {
   return Math.max(1, items?.length ?? 1);
 }
 
-/** Of smaller requests, a larger window would let too many arrive in one turn. */
+/** For smaller requests, a larger window would admit too many in one turn. */
 const largeBytes = 4096;
 
 /** The approximate memory of a decoded message. */

@@ -27,7 +27,7 @@ export type Url = {
 
 const partLength = 256 * 1024;
 const streams = new Set(["subscribe", "psubscribe"]);
-/** They would end the transaction around them, or begin another. */
+/** Commands that would end the enclosing transaction or start another. */
 const transactional = new Set(["multi", "exec", "discard", "watch", "unwatch", "quit", "reset"]);
 
 /** @throws {RequestError} when a part is malformed */
@@ -118,7 +118,7 @@ export function encodeCommands(commands: readonly (readonly Arg[])[]): Buffer {
   return Buffer.concat([...encodedParts(commands)]);
 }
 
-/** The same in parts that each take a few milliseconds at most. */
+/** Encodes commands in chunks that each take at most a few milliseconds. */
 export function* encodedParts(commands: readonly (readonly Arg[])[]): Generator<Uint8Array> {
   let text = "";
   for (const args of commands) {

@@ -49,7 +49,7 @@ export class CommandResponse extends EventEmitter implements Wire {
   #needsComma = false;
   /** The elements of the current event. */
   readonly #fields: string[] = [];
-  /** Of a transaction: the first refusal of a command. */
+  /** The first command error in a transaction. */
   #refusal: string | undefined;
   #signs: NodeJS.Timeout | undefined;
 
@@ -139,7 +139,7 @@ export class CommandResponse extends EventEmitter implements Wire {
     this.#text += depth === resultDepth && kind !== "open" ? `${json}}` : json;
   }
 
-  /** The replies to MULTI and to the queued commands come before that of EXEC. */
+  /** The replies to MULTI and the queued commands precede the EXEC reply. */
   #addToTransaction(token: JsonToken): void {
     if (this.#replies <= this.#options.count) {
       if (token.kind === "error") this.#refusal ??= token.json;
@@ -184,7 +184,7 @@ export class CommandResponse extends EventEmitter implements Wire {
     }, signMs);
   }
 
-  /** Passes on a message, as the words of the reply with commas between them. */
+  /** Forwards a message as the comma-separated elements of the reply. */
   #addToEvent({ kind, json, depth }: JsonToken): void {
     const { response } = this.#options;
     if (depth > 0) this.#fields.push(json.startsWith('"') ? String(JSON.parse(json)) : json);

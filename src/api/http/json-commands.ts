@@ -18,7 +18,7 @@ const valuesMax = 8 * limits.respWordsMax;
 const [quote, backslash, comma, open, close] = [0x22, 0x5c, 0x2c, 0x5b, 0x5d];
 const isSpace = (byte: number | undefined): boolean =>
   byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09;
-/** Numbers stay text: those above 2^53 would lose digits. */
+/** Numbers are kept as text, since values above 2^53 would lose precision. */
 const literal = /^(?:true|false|-?\d[\d.eE+-]*)$/;
 
 const malformed = (): RequestError =>

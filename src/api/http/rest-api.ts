@@ -99,7 +99,7 @@ export class RestApi {
     }
   }
 
-  /** Runs a request when its turn comes. @throws {CacheError} OVERLOADED, or what `work` throws */
+  /** Queues and runs a request. @throws {CacheError} OVERLOADED, or any error from `work` */
   #queued(
     response: ServerResponse,
     { commands, encoded }: Asked & { readonly encoded: Buffer },

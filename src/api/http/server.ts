@@ -57,8 +57,8 @@ export const pages: Readonly<Record<string, Page>> = {
     answer: (response, { notReady }) => respondReady(response, notReady()),
   },
   /**
-   * For rolling updates: the next node may stop only when this one, all replicas and votes are
-   * back. With `?patience=SECONDS`, a node that is down holds up this process only for so long.
+   * For rolling updates: the next node may stop only when this node and all replicas and votes are
+   * back. With `?patience=SECONDS`, a node that is down delays this process for at most that long.
    */
   "/readyz/copies": {
     permission: open,
@@ -117,7 +117,7 @@ export class HttpServer {
 
   /**
    * Listens on "host:port". @throws {Error} when the address cannot be bound
-   * @param secured makes connections secure. Default: they stay as they are
+   * @param secured wraps connections in TLS; by default they are plaintext
    */
   listen(address: string, secured?: (onSocket: OnSocket) => OnSocket): Promise<void> {
     const colon = address.lastIndexOf(":");

@@ -24,7 +24,7 @@ export class ClientMemory {
     this.#bytesMax = bytesMax;
   }
 
-  /** Of all clients together. */
+  /** The total for all clients. */
   get bytes(): number {
     return this.#bytes;
   }

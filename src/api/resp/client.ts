@@ -67,7 +67,7 @@ export type Services = {
 export type Client = Subscriber & {
   readonly id: number;
   readonly kind: "cluster" | "proxy";
-  /** Its address and that of its listener, "host:port". */
+  /** The client's and the listener's addresses, as "host:port". */
   readonly address: string;
   readonly localAddress: string;
   /** Milliseconds since 1970. */
@@ -87,7 +87,7 @@ export type Client = Subscriber & {
   caller: Caller | undefined;
   /** Whether reads may be answered by replicas of this node. */
   readsReplicas: boolean;
-  /** The mode of its reads; undefined = as the namespace says, which lets replicas answer. */
+  /** The client's read mode. If undefined, the namespace's mode applies, which may use replicas. */
   readonly readMode: ReadMode | undefined;
   transaction: Transaction | undefined;
   /** Whether its transaction runs now. */
@@ -95,7 +95,7 @@ export type Client = Subscriber & {
   /** The queue of the steps that its current command starts; see script-pipeline.ts. */
   readonly queue: RequestQueue | undefined;
   watched: WatchedKey[];
-  /** Its own cache of values; undefined = it does not say that it has one. */
+  /** Client-side caching state; undefined if the client has not enabled tracking. */
   tracker: Tracker | undefined;
   /** Its write positions, for read-your-writes on replicas. */
   readonly readYourWrites: ReadYourWrites;
@@ -104,7 +104,10 @@ export type Client = Subscriber & {
   readonly waits: Waits;
   /** Whether it waits for replies: CLIENT REPLY. It still receives push messages. */
   wantsReplies: "yes" | "no" | "not the next";
-  /** Of the node's slots when it connected or last asked; see {@link ClusterView.generation}. */
+  /**
+   * The slot map generation at connection time or at the client's last query; see {@link
+   * ClusterView.generation}.
+   */
   slotsGeneration: number;
   /** The last command, for CLIENT LIST. */
   lastCommand: string;

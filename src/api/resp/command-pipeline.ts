@@ -36,7 +36,7 @@ import { isUnorderedRead, mayJoin, refusalsOfOne, sharedLength } from "./shared-
 import { type SlotCommand, SlotQueues } from "./slot-queues.js";
 import { runShares, type Share, sharesOf } from "./spread.js";
 
-/** What the pipeline needs from its connection. */
+/** The pipeline's interface to its connection. */
 export type Replies = {
   readonly logger: Logger;
   /** Reserves a place for the reply to the current request. */
@@ -46,7 +46,7 @@ export type Replies = {
   readonly complete: (due: Due | undefined, reply: Reply) => void;
   /** Whether a command may start whose reply may be large. */
   readonly hasRoomFor: (due: Due) => boolean;
-  /** Whether commands that have not started are to be dropped. */
+  /** Whether commands that have not started should be dropped. */
   readonly isAborted: () => boolean;
   readonly destroy: () => void;
   /** Lets the connection continue. */
@@ -55,7 +55,7 @@ export type Replies = {
   readonly hasMore: () => boolean;
 };
 
-/** What the connections of a node share. */
+/** Dependencies shared by all connections of a node. */
 export type PipelineParts = {
   readonly batch: CommandBatch;
   readonly forwarder: RunForwarder;
@@ -188,7 +188,7 @@ export class CommandPipeline {
     this.flush();
   }
 
-  /** The same, except that local writes still wait for those of other connections. */
+  /** Sends queued commands, except that local writes still wait for other connections' writes. */
   flush(): void {
     this.#queues.flush();
   }
@@ -476,7 +476,7 @@ function isStateless({ name }: Command, args: Args): boolean {
   return name === "ping" || name === "echo" || (name === "client" && upper(args[1]) === "CACHING");
 }
 
-/** Those that may publish, and WAIT, which knows of a write only once that has completed. */
+/** True for commands that may publish, and for WAIT, which only sees completed writes. */
 function followsWrites(command: Command, client: Client): boolean {
   if (command.name === "wait" || command.name === "waitaof") return true;
   if (command.name !== "exec") return command.group === "pubsub" || isScript(command);

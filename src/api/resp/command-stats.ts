@@ -20,10 +20,10 @@ export type Call = {
     readonly name: string;
     may(action: "read", namespace: string): boolean;
   };
-  /** Of its database. The client may have selected another one by the time it ends. */
+  /** The namespace at the start of the command. The client may select another before it ends. */
   readonly namespace: string;
   readonly database: number;
-  /** As `performance.now` has it. */
+  /** A `performance.now` timestamp. */
   readonly startedAt: number;
 };
 
@@ -40,7 +40,7 @@ export type SlowEntry = {
   readonly namespace: string | undefined;
 };
 
-/** What an entry keeps of a command, as in Redis. */
+/** Limits on the arguments stored in an entry, as in Redis. */
 const [argsMax, argBytesMax] = [32, 128];
 /** The most entries, whatever `slowlog-max-len` says. */
 const entriesMax = 4096;
@@ -55,9 +55,9 @@ export class CommandStats {
   /** Microseconds from which on a command is slow; below 0 = none is. */
   slowUs = 10_000;
   slowLength = 128;
-  /** By name, with a subcommand behind `|`. */
+  /** Keyed by command name, or by `command|subcommand`. */
   readonly byCommand = new Map<string, CommandCounts>();
-  /** By the first word of the error. */
+  /** Keyed by error prefix. */
   readonly byError = new Map<string, number>();
   /** Newest first. */
   slow: SlowEntry[] = [];

@@ -67,7 +67,7 @@ export type SharedParts = PipelineParts & {
 const pieceBytes = 256 * 1024;
 /** Bytes of running requests and their replies, above which no further request begins. */
 const owedBytesMax = 8 * 1024 * 1024;
-/** The same while writes are throttled: only a request that has begun has a deadline to miss. */
+/** The limits while writes are throttled. Only a request that has started can miss its deadline. */
 const throttledMax = { bytes: 128 * 1024, requests: 256 };
 /** Replies that may be due before a command that others may overtake holds them up, too. */
 const overtakenMax = 256;
@@ -126,7 +126,7 @@ export class Connection extends ClientState implements Client, Holder {
   #isSkipped = false;
   /** The request whose reply follows the push messages sent meanwhile. */
   #answering: Due | undefined;
-  /** Bytes of what its commands made this node keep: see {@link retainedBytes}. */
+  /** Bytes retained for this connection's commands; see {@link retainedBytes}. */
   #retained = 0;
   /** The bytes that arrived while reading was stopped. */
   readonly #late: Uint8Array[] = [];
@@ -294,7 +294,9 @@ export class Connection extends ClientState implements Client, Holder {
     if (this.tracker !== undefined) this.services.tracking.end(this.tracker);
   }
 
-  /** Takes bytes that others will overwrite. Plain commands are answered without copying them. */
+  /**
+   * Processes a borrowed buffer that will be overwritten. Plain commands run without copying it.
+   */
   #borrow(bytes: Buffer, length: number): void {
     if (this.#isEnding || this.#isStopped || !this.#parser.isEmpty) {
       this.#take(new Uint8Array(bytes.subarray(0, length)));
@@ -348,7 +350,7 @@ export class Connection extends ClientState implements Client, Holder {
     this.#socket.resume();
   }
 
-  /** What a client sent before it closed its side still runs, but nothing waits for it. */
+  /** Commands received before the client's half-close still run, but no longer block. */
   #endIfDone(): void {
     if (!this.#isStopped || this.waits.isWaiting) this.end();
   }
@@ -556,11 +558,11 @@ export class Connection extends ClientState implements Client, Holder {
     }
     if (ms === undefined) return this.#commands().run(command, args);
     if (this.#isClosed) {
-      // Nobody would receive what it takes.
+      // No client would receive the popped element.
       this.end();
       return true;
     }
-    // What has arrived is not kept whole for it.
+    // Copy the arguments, so that the request does not retain the whole input buffer.
     const request = { command, args: args.map((arg) => arg.slice()), ms };
     this.#isBlocked = true;
     this.#await(this.waits.run(this.services.data, this, request), () => {
@@ -569,9 +571,9 @@ export class Connection extends ClientState implements Client, Holder {
     return true;
   }
 
-  /** The mode of its reads; undefined = as the namespace says, which lets replicas answer. */
+  /** The client's read mode. If undefined, the namespace's mode applies, which may use replicas. */
   get readMode(): ReadMode | undefined {
-    // What it compares with its next transaction must be the latest value. It caches values until
+    // Watched keys must be read at their latest value, and a tracking client caches values until
     // the primary invalidates them.
     const isPrimarys = this.watched.length > 0 || this.isExecuting || this.tracker !== undefined;
     if (isPrimarys || this.isImporter) return "linearizable";

@@ -56,7 +56,7 @@ export type DataClient = {
   readonly namespace: string;
   /** `cluster`: the client finds the right node itself, and is sent there otherwise. */
   readonly kind: "cluster" | "proxy";
-  /** Its own cache of values; undefined = it does not say that it has one. */
+  /** Client-side caching state; undefined if the client has not enabled tracking. */
   readonly tracker: Tracker | undefined;
   /** Why it may not write in a namespace. Default: it may. */
   denial?(action: "write", namespace: string): ErrorReply | undefined;
@@ -221,7 +221,7 @@ export class Data {
     }
     const isLate =
       client.isImporter && this.options.imports.phaseOf(client.namespace) !== "following";
-    // Its copy would replace what clients have written since the switch.
+    // The copied value would overwrite client writes made since the cutover.
     if (isLate && !how.isRead) {
       return Promise.resolve(
         errorReply(
@@ -572,7 +572,7 @@ export function commandsOf(commands: readonly Args[]): StepCall["work"] {
   return { kind: "commands", commands };
 }
 
-/** A refusal as Redis words it. */
+/** Translates a cache error to the Redis error text. */
 export function errorOf({ code, message }: CacheError): Rejection {
   return { code, ...errorReply(withPrefix(message, errorTable[code].redisPrefix)) };
 }

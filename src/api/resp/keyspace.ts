@@ -130,7 +130,7 @@ export class Keyspace {
         return new CacheError("INVALID_ARGUMENT", "too many keys for one reply; use SCAN");
       }
       cursor = part.cursor;
-      // Pages that this node answers by itself come at once: others have their turn in between.
+      // Local pages complete synchronously, so yield to other requests between them.
       await nextTurn();
     } while (cursor !== 0);
     return keys;
@@ -158,7 +158,7 @@ export class Keyspace {
     return new Map(rows.map(({ namespace, counts }) => [namespace, counts.items]));
   }
 
-  /** The same as {@link count} returns for each database. */
+  /** Returns the result of {@link count} for every database. */
   async exactSizes(): Promise<ReadonlyMap<string, number>> {
     const sizes = new Map(await this.sizes());
     for (const [, namespace] of this.#options.databases.all()) {

@@ -74,7 +74,7 @@ export type RedisListenerOptions = {
   readonly admin: Pick<AdminService, "change">;
   readonly guard: AccessGuard;
   readonly limiters: RateLimiters;
-  /** Makes connections secure. Absent = they stay as they are. */
+  /** Wraps connections in TLS. If absent, they are plaintext. */
   readonly secured?: ((onSocket: OnSocket) => OnSocket) | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -87,7 +87,7 @@ export type RedisListenerOptions = {
 
 type Kind = "cluster" | "proxy";
 
-/** Milliseconds after which a silent client is asked whether it is still there. */
+/** The idle time after which a keepalive probe is sent. */
 const keepAliveMs = 60_000;
 /** Open files that are left to the node and to its other listeners. */
 const otherFiles = 2048;
@@ -194,7 +194,7 @@ export class RedisListener {
     return this.#shared.share;
   }
 
-  /** What all clients keep in memory. Other listeners that read for them add to it. */
+  /** Memory used by all clients, including input that other listeners read for them. */
   get memory(): ClientMemory {
     return this.#shared.memory;
   }

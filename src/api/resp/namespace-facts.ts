@@ -23,7 +23,7 @@ export type Facts = {
   readonly isImported: boolean;
   /** Whether it belongs to a database that has had no item, so that it does not exist yet. */
   readonly isUnused: boolean;
-  /** Whether its writes cause keyspace notifications that somebody may receive. */
+  /** Whether writes produce keyspace notifications that may have subscribers. */
   readonly emitsEvents: () => boolean;
   /** Whether its writes are on disk when a replica acknowledges them. */
   readonly isSynced: boolean;
@@ -43,7 +43,7 @@ export type NamespaceFactsOptions = {
 
 const never = (): boolean => false;
 
-/** Milliseconds of the longest script: its request must still be answered in time. */
+/** The longest script run time that still lets the request meet its deadline. */
 const longScriptMsMax = limits.defaultDeadlineMs / 2;
 
 export class NamespaceFacts {

@@ -74,7 +74,7 @@ const peerResponse = message(
   }),
 );
 
-/** What the clients of a node follow, the clients themselves, or (version 4) their rejections. */
+/** Lists a node's subscriptions, its clients, or (version 4) their rejections. */
 const rowsFields = struct({
   of: word(["channel", "pattern", "shard", "client", "rejection"]),
   /** Empty = all. */
@@ -98,7 +98,7 @@ export type PeersOptions = {
   readonly address: () => string;
   /** Whether there is a connection to another node. */
   readonly isConnected: (node: NodeId) => boolean;
-  /** Carries out what another node asks for; returns the number of receivers. */
+  /** Executes another node's request, and returns the number of receivers. */
   readonly receive: (request: PeerRequest) => MaybeAsync<number>;
   readonly rows: (request: RowsRequest) => PeerRows;
 };
@@ -113,7 +113,7 @@ const addressWaitMs = 200;
  * it: if it still leads shards, only this node cannot reach it.
  */
 const missedMs = 3000;
-/** Milliseconds between checks for lost nodes while no client asks for one. */
+/** The interval between checks for lost nodes, unless a client triggers a check. */
 const pollMs = 500;
 const versionNeeded = 2;
 const rowsVersion = 3;
@@ -126,7 +126,7 @@ export class Peers {
   readonly #options: PeersOptions;
   /** The cluster ports of other nodes, each with the process that announced it. */
   readonly #addresses = new Map<NodeId, { readonly of: Incarnation; readonly address: string }>();
-  /** Since when there has been no connection to a node. */
+  /** When the connection to each node was lost. */
   readonly #lostAt = new Map<NodeId, Instant>();
   /**
    * Nodes that are connected, but let a request time out. They are not awaited until they respond

@@ -10,8 +10,8 @@ import { callName } from "./command-stats.js";
 
 export type CommandPermission = Permission & {
   /**
-   * The databases in which the action must be allowed, if not the selected one: the one that the
-   * `argument` names, `any` one, or `every` one.
+   * The databases that must permit the action, if not the selected database: the one given as an
+   * `argument`, `any` database, or `every` database.
    */
   readonly databases?: "argument" | "any" | "every";
 };

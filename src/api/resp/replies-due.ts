@@ -13,9 +13,9 @@ export type Due = {
   bytes: number;
   /** The client wants no reply: CLIENT REPLY. */
   readonly isUnwanted: boolean;
-  /** What the client spoke when it asked. */
+  /** The client's protocol version at the time of the request. */
   readonly version: RespVersion;
-  /** The command that is to be counted with its reply. */
+  /** The command to record in the statistics when its reply is ready. */
   call: Call | undefined;
 };
 
@@ -47,7 +47,7 @@ export class RepliesDue {
     return this.#all.length;
   }
 
-  /** Of the running requests, and of the replies that have to wait for them. */
+  /** The size of running requests and of the replies queued behind them. */
   get bytes(): number {
     return this.#bytes;
   }

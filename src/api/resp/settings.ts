@@ -14,7 +14,7 @@ const inNamespaces = "memory limits are per namespace; see cachectl namespace se
 const inNodes =
   "persistence and network settings are managed by the node; see docs/operations/monitoring.md";
 
-/** Settings that have one value here, and what to do instead of changing them. */
+/** Settings with a fixed value, each with a suggested alternative to changing it. */
 const fixed: Readonly<Record<string, readonly [value: string, instead: string]>> = {
   save: ["", inNodes],
   appendonly: ["no", inNodes],
@@ -65,7 +65,7 @@ const aliases: Readonly<Record<string, string>> = {
   "zset-max-ziplist-value": "zset-max-listpack-value",
 };
 
-/** What a setting needs to know of the client that reads or changes it. */
+/** The client state needed to read or change a setting. */
 type Client = {
   readonly namespace: string;
   readonly services: { readonly databases: Databases };
@@ -189,7 +189,7 @@ export class Settings {
     for (const [given, value] of pairsOf(args)) {
       const name = given.toLowerCase();
       const own = Object.hasOwn(this.#live, name) ? this.#live[name]?.denial : undefined;
-      // Applications set what is true already, which changes nothing for others.
+      // Applications often set the current value, which does not affect other clients.
       if (own === undefined && this.#valueOf(name, client) === value) continue;
       const denial = own === undefined ? client.denial("operate") : own(client, namespace, value);
       if (denial !== undefined) return denial;

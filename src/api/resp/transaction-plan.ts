@@ -23,7 +23,7 @@ export type Piece = {
    * that is too large is divided only between units.
    */
   readonly unit: number;
-  /** Of its command in the transaction. */
+  /** The command's index in the transaction. */
   readonly position: number;
   /** Receives its reply. */
   readonly replies: Reply[];
@@ -99,7 +99,7 @@ class Planner {
   /** The last stage of steps, and the command that started it. */
   #last: { readonly steps: SlotStep[]; readonly by: Queued } | undefined;
   #unit = 0;
-  /** Of the command that is being added. */
+  /** The index of the command being added. */
   #position = -1;
 
   constructor(client: Client, isBulk: boolean, watched: WatchedKey | undefined) {

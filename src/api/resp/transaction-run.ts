@@ -197,7 +197,7 @@ class TransactionRun {
   readonly #keeps: boolean;
   /** Whether any of its commands may have written by now. */
   #hasWritten = false;
-  /** By namespace and slot; by namespace alone where the slot is unknown. */
+  /** Rejections by namespace and slot, or by namespace alone if the slot is unknown. */
   #rejected: Map<string, Map<Slot | undefined, ErrorReply>> | undefined;
   /** Of scripts. Steps may run in another order than their commands, so messages are held. */
   #messages: { readonly position: number; readonly publish: () => void }[] = [];

@@ -29,7 +29,7 @@ export class Waits {
   #lastSeq = 0;
   #present: { readonly caller: Pick<Caller, "leave">; reply: Reply | undefined } | undefined;
 
-  /** What the present one waits for. */
+  /** The command that is currently blocked. */
   awaited: { readonly command: ItemCommand; readonly args: Args } | undefined;
 
   /** @param name of the client, unlike that of any other of the cluster */
@@ -50,7 +50,7 @@ export class Waits {
     return true;
   }
 
-  /** A wait for something else. The signal ends it: after this many milliseconds, unless 0. */
+  /** Starts a generic wait. The signal aborts after `ms` milliseconds; 0 means no timeout. */
   begin(ms: number): { readonly signal: AbortSignal; readonly done: () => void } {
     const abort = new AbortController();
     const timer = ms === 0 ? undefined : setTimeout(() => abort.abort(), ms);
@@ -83,7 +83,7 @@ export class Waits {
     try {
       const args = await withLastIds(data, client, requested);
       if ("kind" in args) return args;
-      // The first turn has not waited, however long it took to get here: it refuses other types.
+      // The first attempt always counts as not having waited, so it rejects keys of the wrong type.
       for (let waitedMs = 0; ; waitedMs = Math.ceil(performance.now() - startedAt)) {
         const left = ms === 0 ? turnMs : Math.min(turnMs, ms - waitedMs);
         if (left <= 0) return timedOut;
@@ -93,7 +93,7 @@ export class Waits {
           giveUp = resolve;
           Promise.resolve(data.run(client, command, args, { turn })).then(resolve, reject);
         });
-        // What was taken in the same moment belongs to the client anyway.
+        // An element popped at the same moment must still be delivered to the client.
         if (present.reply !== undefined) return isFound(reply) ? reply : present.reply;
         if (!isNothing(reply)) return reply;
       }
@@ -110,7 +110,7 @@ export class Waits {
   }
 }
 
-/** XREAD waits for what comes after its beginning, so `$` has to be an id from then on. */
+/** XREAD waits for entries added after it starts, so `$` must be resolved to an id up front. */
 async function withLastIds(
   data: Data,
   client: DataClient,

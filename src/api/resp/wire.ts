@@ -16,7 +16,7 @@ export type Wire = {
   on(event: "drain" | "end", listener: () => void): unknown;
   /** Replaces "data": the first `length` bytes of the buffer are valid only during the call. */
   borrow?(listener: (bytes: Buffer, length: number) => void): void;
-  /** Sends what it can at once, and keeps nothing. Returns how many bytes that were. */
+  /** Writes as much as possible synchronously, without buffering. Returns the bytes written. */
   writeNow?(bytes: Uint8Array, start: number, length: number): number;
   once(event: "close", listener: () => void): unknown;
   /**
@@ -45,7 +45,7 @@ export type Visitor = {
   readonly isUnordered?: boolean;
 };
 
-/** What is read ahead from a client that waits. */
+/** The read-ahead limit for a blocked client. */
 const lateMax = { chunks: 4096, bytes: 1024 * 1024 };
 
 export function hasRoomForMore(late: readonly Uint8Array[]): boolean {

@@ -30,7 +30,7 @@ function lackingBytes(namespace: Namespace, growth: number, largest: number): nu
   return budget.held.bytes + growth + wanted - budget.bytesMaxWith(largest);
 }
 
-/** The same for items. Minus infinity without a limit on items. */
+/** The shortfall in items, or minus infinity if there is no item limit. */
 function lackingItems(namespace: Namespace, growth: number): number {
   if (namespace.config.maxItems === 0) return Number.NEGATIVE_INFINITY;
   const { budget } = namespace;
@@ -80,7 +80,7 @@ function keepLimits(writer: Holder, demand: Demand, choice: Choice): Shortage | 
   return victims.areNearlyEnough ? undefined : "later";
 }
 
-/** By how much a write that helps to empty a namespace may exceed this limit. */
+/** The margin by which a write that helps drain a namespace may exceed this limit. */
 export function marginBytesOf(limit: number): number {
   return Math.max(margin.bytes, limit * margin.part);
 }

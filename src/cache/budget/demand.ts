@@ -6,7 +6,7 @@ import type { Handle } from "../eviction/item-access.js";
 import type { Amount } from "./shared-budget.js";
 
 export type Demand = {
-  /** What a write adds to its namespace. */
+  /** The amount by which a write grows its namespace. */
   readonly growth: Amount;
   /** The items that it replaces. Their memory becomes free, and they are never victims. */
   readonly replaced: readonly Handle[];

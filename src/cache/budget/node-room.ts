@@ -69,7 +69,7 @@ function fitOn(
 ): Shortage | undefined {
   const { bytes } = demand.growth;
   const { terms, isSilent } = account;
-  // Smaller writes leave the room that is being made for a waiting one.
+  // Smaller writes must not use the space being freed for a waiting write.
   const room = account.room - (bytes < account.wanted ? account.wanted : 0);
   const lack = bytes - Math.max(0, room) - freedOn(account, writer.state, choice);
   // ⚑ write-needs-room
@@ -122,7 +122,7 @@ type Need = {
   readonly now: ShardTime;
 };
 
-/** Takes victims on one node from one namespace after the other. Returns what still lacks. */
+/** Selects victims on one node, namespace by namespace. Returns the remaining shortfall. */
 function take(
   { state, namespace }: { readonly state: ShardState; readonly namespace?: Namespace },
   need: Need,
@@ -204,7 +204,7 @@ function scoreOf(budget: Budget, account: RoomAccount, { holders, memory }: Shar
   return payer && { payer, isFixed, score };
 }
 
-/** What a replica holds, by who could evict it. */
+/** Returns a replica's memory usage by eviction class. */
 export function usageOf(states: readonly ShardState[]): ShardUsage {
   const [pool, fixed] = [
     { bytes: 0, hot: 0 },

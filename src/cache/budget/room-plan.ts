@@ -19,7 +19,7 @@ const nearlyFullPart = 0.2;
  * return their grants, which must not make an empty node look full.
  */
 const advancePart = { one: 1 / 3, all: 1 / 2 };
-/** What the pool keeps however much fixed namespaces use: this part of the memory, at most. */
+/** The pool's guaranteed size, regardless of fixed namespaces: at most this fraction of memory. */
 const poolFloor = { part: 1 / 32, bytes: 1024 * 1024 };
 /** A primary that evicts gets room from one whose score per slot is this many times its own. */
 const unevenFrom = 1.25;
@@ -36,7 +36,7 @@ export type PlannedReplica = {
   readonly shard: ShardId;
   /** undefined = no primary draws on a grant for it. */
   readonly primary: NodeId | undefined;
-  /** What the shard holds, which a replica that lags or is being filled will hold soon. */
+  /** The shard's usage, which a lagging or resynchronizing replica will soon reach. */
   readonly usage: ShardUsage;
   readonly bytesHere: number;
   readonly isComplete: boolean;
@@ -67,7 +67,7 @@ export type RoomBasis = {
 };
 
 export type RoomPlan = {
-  /** By claimant. Negative room must be evicted. */
+  /** One share per claimant. Negative room is the amount to evict. */
   readonly shares: readonly ({ readonly room: number } & Pick<
     RoomTerms,
     "hasColderPeer" | "defersToPeer"
@@ -83,7 +83,7 @@ export type RoomPlan = {
   readonly isShort: boolean;
   /** Replicas whose filling must wait for room. */
   readonly paused: readonly ShardId[];
-  /** Those of them that cannot fit, and therefore limit no write. */
+  /** The joining shards that cannot fit, and therefore limit no writes. */
   readonly rejected: readonly ShardId[];
   /** Replicas that must discard their items. */
   readonly shed: readonly ShardId[];
@@ -183,8 +183,8 @@ function exceeding(bytes: number, replicas: readonly PlannedReplica[]): ShardId[
 }
 
 /**
- * Room is made for an incomplete replica unless what cannot be evicted would not fit. It is filled
- * once that memory is free, so that no transfer is wasted.
+ * Memory is freed for an incomplete replica unless its unevictable items would not fit. It is
+ * filled once that memory is free, so that no transfer is wasted.
  */
 function admit({ capacity, replicas, bytesHere }: RoomBasis) {
   const counted = replicas.filter(({ isComplete }) => isComplete);
@@ -210,9 +210,7 @@ function admit({ capacity, replicas, bytesHere }: RoomBasis) {
   return { counted, paused, rejected, pinnedNeeded, taken };
 }
 
-/**
- * What is here beyond the reports and the grants: evictions that have yet to arrive, for example.
- */
+/** Local usage that reports and grants do not explain, such as evictions still in transit. */
 function unexplainedBytes(basis: RoomBasis, counted: readonly PlannedReplica[]): number {
   const beyond = new Map<NodeId | undefined, number>();
   for (const { primary, usage, bytesHere } of counted) {
@@ -225,7 +223,7 @@ function unexplainedBytes(basis: RoomBasis, counted: readonly PlannedReplica[]):
   return Math.max(0, uncounted) + ungranted;
 }
 
-/** What a primary could evict here, in the class of namespaces that pays. */
+/** The amount that a primary could evict here from the namespace class chosen for eviction. */
 type Donor = { bytes: number; score: number; readonly slots: number };
 
 function donorOf(node: NodeId, replicas: readonly PlannedReplica[], evictsFixed: boolean): Donor {

@@ -11,7 +11,7 @@ import type { LargeSizes } from "../large-sizes.js";
 /** Writes may add to an overdraft as much again, up to this part of the budget. */
 const headroomPart = 1 / 8;
 
-/** The part of a node's budget that other items keep beside one that nearly fills it. */
+/** The fraction of a node's budget left to other items when one item nearly fills it. */
 const besidePart = 1 / 8;
 
 /** Bytes and items. */
@@ -37,7 +37,7 @@ type Member = {
   evictableBytes(): number;
 };
 
-/** What shards may have together, and what they have. */
+/** The combined limit and usage of several shards. */
 export class Budget {
   readonly namespace: NamespaceId;
   /** Whether several shards may use it. */
@@ -58,7 +58,10 @@ export class Budget {
   largestBound = 0;
   /** Their surplus from shards that came or left; see {@link CommonBudgets.reassign}. */
   overdraft = nothing;
-  /** The same with room for writes, which would otherwise evict although more shards are coming. */
+  /**
+   * The same amount plus headroom for writes, which would otherwise evict while more shards are
+   * arriving.
+   */
   #extra = nothing;
   /** The lowest limits of the namespace that the overdraft has been shrunk for. */
   #shrunkFor = unlimited;
@@ -68,9 +71,9 @@ export class Budget {
   shortBy = 0;
   /** Whether its surplus has only stayed because items that may not leave were in the way. */
   isBehind = false;
-  /** Finds out what another size would bring. Only common budgets have one. */
+  /** Estimates the effect of a different size. Only shared budgets have a sampler. */
   sampler: CurveSampler | undefined = undefined;
-  /** How many shards use it. */
+  /** The number of shards that use this budget. */
   #shards = 0;
 
   constructor(namespace: NamespaceId, isCommon: boolean) {
@@ -176,7 +179,7 @@ export class Budget {
 /** The common budgets of a node, by namespace. */
 export class CommonBudgets {
   readonly #budgets = new Map<NamespaceId, Budget>();
-  /** Those that are exceeded, or where a write waits for room. */
+  /** Budgets that are exceeded or have a write waiting for space. */
   readonly crowded = new Set<Budget>();
 
   #weights: ReadonlyMap<NamespaceId, number> = new Map();
@@ -253,7 +256,7 @@ export class CommonBudgets {
       const { over = nothing, overdraft = nothing } = before.get(budget) ?? {};
       const overNow = less(budget.held, budget.share);
       if (overNow.bytes === over.bytes && overNow.items === over.items) continue;
-      // What was too much for other reasons stays so.
+      // Any excess with another cause still counts as excess.
       budget.overdraw(less(overNow, less(over, overdraft)), spareOf(budget.namespace));
       this.crowded.add(budget);
       isSet = true;
@@ -280,8 +283,8 @@ export class CommonBudgets {
   }
 
   /**
-   * A shard's share has left the budget. What the others have may now exceed it. Forgets a budget
-   * that no shard uses any more.
+   * Call this after removing a shard's share, since the remaining shards may now exceed the budget.
+   * An unused budget is discarded.
    * @param isLimited whether the number of items is
    */
   release(budget: Budget, isLimited: boolean): void {

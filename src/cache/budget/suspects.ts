@@ -9,7 +9,7 @@ export class Suspects {
   readonly #namespaces: NamespaceTable;
   /** It lists the suspects among common budgets, for all shards. */
   readonly #common: CommonBudgets;
-  /** Those with a budget of their own. */
+  /** Namespaces that have their own budget. */
   #own: Namespace[] = [];
 
   constructor(namespaces: NamespaceTable, common: CommonBudgets) {
@@ -34,7 +34,7 @@ export class Suspects {
     for (const namespace of this.#namespaces.values()) this.add(namespace);
   }
 
-  /** Those whose budgets are exceeded, or where a write waits for room. */
+  /** Returns the namespaces that are over budget or have a write waiting for space. */
   crowded(): readonly Namespace[] {
     const { crowded } = this.#common;
     if (this.#own.length === 0 && crowded.size === 0) return this.#own;

@@ -56,12 +56,12 @@ export class Victims {
   readonly #taken: Handle[];
   readonly #scope: Scope | undefined;
   #unrelated = 0;
-  /** What the current visit must skip: replaced items, and the victims of earlier visits. */
+  /** Items that the current visit must skip: replaced items, and the victims of earlier visits. */
   #spared: ReadonlySet<Handle> | undefined = undefined;
-  /** What it has passed: dirty items, and those of replicas that give none. */
+  /** Skipped items: dirty items, and items of replicas that supply no victims. */
   #dirty: Handle[] | undefined = undefined;
   #strays: Handle[] | undefined = undefined;
-  /** The same for items outside the scope. */
+  /** Items skipped because they are out of scope. */
   #foreign: Handle[] | undefined = undefined;
   #passes = 0;
   #excess = noLack;
@@ -89,7 +89,7 @@ export class Victims {
     this.#excessFrom = max;
   }
 
-  /** From this many victims on, it is enough that no more is lacking than this. */
+  /** Accepts a remaining shortfall of `excess` once `from` victims have been chosen. */
   tolerate(excess: Lack, from: number): void {
     this.#excess = excess;
     this.#excessFrom = from;

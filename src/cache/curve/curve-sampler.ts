@@ -282,7 +282,7 @@ export class CurveSampler {
       this.#miniatures = this.#emptyMiniatures();
       this.#resample(this.#weight);
     } else if (maxBytes === before.maxBytes && maxItems === before.maxItems) return;
-    // What was counted says nothing about this namespace any more.
+    // The existing counts no longer describe this namespace.
     this.#period = new Period();
     this.#periodBefore = new Period();
   }

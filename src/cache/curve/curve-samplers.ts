@@ -20,7 +20,7 @@ export class CurveSamplers implements CurveObserver {
     this.#items = items;
   }
 
-  /** Gives a common budget a sampler, if it needs one and there is room for it. */
+  /** Attaches a sampler to a shared budget that needs one, if capacity allows. */
   attach(budget: SampledBudget, settings: ResolvedNamespace): CurveSampler | undefined {
     const { size } = this.#samplers;
     if (!this.#isStarted || size >= limits.curvesMax) return undefined;

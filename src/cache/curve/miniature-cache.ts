@@ -10,7 +10,7 @@ import { type Handle, none } from "../eviction/item-access.js";
 import { RuleTrials } from "../eviction/rule-trials.js";
 import { ShadowCache } from "../eviction/shadow-cache.js";
 
-/** What decides how long an item lives. Times and stamps are those of its shard. */
+/** The fields that determine an item's lifetime, in its shard's time and sequences. */
 export type Lifetime = {
   /** The number that marks the shard's items of this namespace. */
   readonly owner: number;
@@ -26,7 +26,7 @@ const sweptAtOnce = 8;
 export class MiniatureCache {
   readonly #keys: ShadowCache<PolicyOrder>;
   readonly #trials: RuleTrials | undefined;
-  /** By the handles of the keys. */
+  /** Indexed by key handle. */
   readonly #lifetimes: (Lifetime | undefined)[] = [undefined];
   #swept: Handle = none;
   /**

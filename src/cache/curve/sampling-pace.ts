@@ -6,7 +6,7 @@ import { limits } from "../../model/limits.js";
 
 /** The work that may be saved up, which is also the length of a stretch between two pauses. */
 const creditMax = 8 * limits.curveWorkPerSecond;
-/** What a sampler gets after its sample was halved, to find out whether that is enough. */
+/** The credit that a sampler gets after halving its sample, to test whether that suffices. */
 const creditOnTrial = limits.curveWorkPerSecond / 2;
 /** A sample doubles after it has needed less than a third of its share for this long. */
 const calmMs = 20_000;

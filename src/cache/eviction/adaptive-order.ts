@@ -19,7 +19,7 @@ export class AdaptiveOrder implements PolicyOrder {
   readonly #items: ItemAccess;
   readonly #trials: RuleTrials;
   #order: VotedOrder | SegmentedOrder;
-  /** Those of a large cache, in the order of the trials. */
+  /** The rules for a large cache, in trial order. */
   #rules: readonly Rule[] = [];
   #current = 0;
   /** Whether an item was requested here, and not only copied. */

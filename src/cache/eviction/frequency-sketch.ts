@@ -33,7 +33,7 @@ const counterNumbers = new Uint32Array(rows * usesMax);
 export class FrequencySketch {
   /** All regions except the first have {@link regionWords}. */
   #regions = [new Uint32Array(countersPerWord)];
-  /** Words of all regions. */
+  /** The total length of all regions, in words. */
   #length = countersPerWord;
   /** The smallest power of two, minus 1, that covers every counter's number. */
   #mask = 0;

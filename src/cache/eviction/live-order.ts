@@ -17,7 +17,7 @@ const sideBit = 0x80;
 /** Items that move with every change of the order. */
 const itemsAtOnce = 8;
 
-/** From this many items on, accesses are applied to the order in batches. */
+/** With at least this many items, accesses are applied to the order in batches. */
 const manyItems = 4096;
 
 /** The access of one of the two orders to its items. */
@@ -195,7 +195,7 @@ export class LiveOrder implements EvictionOrder {
     else this.#visitBoth(visit, !isVolatile(this.#policy));
   }
 
-  /** The same with the items that the policy never evicts. */
+  /** Visits all items, including those that the policy never evicts. */
   visitAll(visit: Visit): void {
     this.#settle();
     this.#visitBoth(visit, true);

@@ -15,7 +15,10 @@ export class NodeOrder {
   /** How many replicas have, or had, items of the namespace that are not freed yet. */
   users = 0;
   evictions = 0;
-  /** What the last choice took beyond its lack, since items are whole. Latecomers owe it, too. */
+  /**
+   * The last selection's overshoot, since items are evicted whole. Shards that join later owe it
+   * too.
+   */
   bytesBeyond = 0;
   #version = 0;
 

@@ -116,7 +116,7 @@ export class RuleTrials {
     return this.#shadows.reduce((sum, one) => sum + one.tableBytes, this.#sketch.tableBytes);
   }
 
-  /** The same rules for a real cache's items, in the order of the experts. */
+  /** Creates the corresponding rules for a real cache's items, in expert order. */
   rulesFor(context: RuleContext): readonly Rule[] {
     return experts.map(({ make }, index) => make(context, this.#shadows[index]?.order.rule));
   }
@@ -153,7 +153,7 @@ export class RuleTrials {
       hits++;
     }
     if (hits > 0 && this.departures === 0) this.#repeated++;
-    // A request that all shadows hit, or none, says nothing about the rules.
+    // A request that hits in all shadow caches, or in none, does not distinguish the rules.
     if (hits > 0 && hits < this.#shadows.length) this.#evaluate();
   }
 

@@ -124,7 +124,7 @@ export class ShardOrder {
     if (this.#items.isShared(item)) {
       this.shared--;
       this.#items.setShared(item, false);
-      // What another primary has chosen says nothing about this order.
+      // Another primary's choice of victims carries no information about this order.
       const isChosen = evicted && this.#gives;
       this.node.order.remove(item, isChosen);
       if (isChosen) this.node.evictions++;
@@ -161,7 +161,7 @@ export class ShardOrder {
       const frequency = this.#take(item);
       this.#enterNode(item).seed(item, frequency);
     }
-    // What it could not give now, others have.
+    // Other shards have covered the amount that this shard could not evict.
     const { owed } = this;
     Object.assign(owed, { bytes: Math.min(0, owed.bytes), items: Math.min(0, owed.items) });
     if (this.#own.size === 0) this.node.latecomers.delete(this.#owner);
@@ -173,14 +173,14 @@ export class ShardOrder {
     this.#orderOf(item).spare(item);
   }
 
-  /** Takes an item out of the node's order, if it is there. It ranks below those that are out. */
+  /** Removes an item from the node's order, if present. It ranks below items already withdrawn. */
   withdraw(item: Handle): void {
     if (!this.#items.isShared(item)) return;
     const frequency = this.#take(item);
     if (!this.#isRetired) this.seed(item, frequency);
   }
 
-  /** The same for an item from the cold end, which is warmer than those that came before it. */
+  /** Sets aside an item from the cold end. It is warmer than the items set aside earlier. */
   setAside(item: Handle): void {
     const frequency = this.#take(item);
     this.#enterOwn().adopt(item, frequency);

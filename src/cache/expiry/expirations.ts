@@ -13,11 +13,11 @@ export const neverFresh = 1 as ShardTime;
 /** The most records remembered until they are acknowledged. Later ones replace the last. */
 const pendingMax = 64;
 
-/** Up to which time items are dead, and up to which time they may be freed. */
+/** Tracks the time up to which items have expired, and up to which they may be freed. */
 export class Expirations {
   /** Items that expire at or before this time are dead. */
   through = 0 as ShardTime;
-  /** The record that killed them. */
+  /** The record that expired these items. */
   passedAt = 0 as Sequence;
   /** Items that expire at or before this time may be freed. */
   freeable = 0 as ShardTime;

@@ -31,14 +31,14 @@ export const softMarks = struct({
   tags: list(pair(text(), softMark)),
   /** The end of the last outage after which the namespace was not trusted. */
   distrusted: since(2, optional(softMark), undefined),
-  /** The same if only its tagged and loaded items were not trusted. */
+  /** The mark for an outage after which only tagged and loaded items were distrusted. */
   loadedDistrusted: since(4, optional(softMark), undefined),
 });
 type SoftMarks = ValueOf<typeof softMarks>;
 
 /**
- * After an outage all callers ask for everything at once. They get the old values while new ones
- * are loaded one after the other.
+ * After an outage, all keys are requested at once. Callers get stale values while fresh ones are
+ * gradually loaded.
  */
 const outageGraceMs = 60_000;
 
@@ -50,7 +50,7 @@ const tagsMax = 4096;
 
 /** The soft invalidations of one namespace in one shard. */
 export class SoftStamps implements SoftMarks {
-  /** The last one; 0 = none. */
+  /** The sequence of the latest soft invalidation; 0 if none. */
   newest = 0 as Sequence;
   whole: SoftMark | undefined;
   forgotten: SoftMark | undefined;
@@ -58,7 +58,7 @@ export class SoftStamps implements SoftMarks {
   loadedDistrusted: SoftMark | undefined;
   readonly #tags = new Map<string, SoftMark>();
 
-  /** The last one that affects every load of the namespace; 0 = none. */
+  /** The latest soft invalidation that affects every load in the namespace; 0 if none. */
   get all(): Sequence {
     const distrusted = Math.max(
       this.distrusted?.sequence ?? 0,
@@ -73,7 +73,7 @@ export class SoftStamps implements SoftMarks {
     this.distrusted = { sequence, time, graceMs: outageGraceMs };
   }
 
-  /** The same for the items that have tags or were stored by a load. */
+  /** Distrusts only the items that have tags or were stored by a load. */
   distrustLoaded({ sequence, time }: SoftMark): void {
     this.newest = sequence;
     this.loadedDistrusted = { sequence, time, graceMs: outageGraceMs };

@@ -13,7 +13,7 @@ const alive = 0 as Sequence;
 export type NamespaceStamps = {
   /** The last invalidation of the whole namespace: by record, generation or first config. */
   readonly all: Sequence;
-  /** A later one that spared the items without a TTL; 0 = none. */
+  /** A later invalidation that spared items without a TTL; 0 if none. */
   readonly expiring: Sequence;
   /** Tagged items with a lower stamp are dead, since cluster version 1 forgot which tags died. */
   readonly floor: Sequence;

@@ -10,7 +10,7 @@ export const neverDue = Number.POSITIVE_INFINITY;
 /** The largest value: about 18 hours after the base, or later. 0 = never expires. */
 export const columnMax = 0xffff;
 
-/** The first unit by which an item with this expiry has definitely expired. */
+/** Returns the first time unit at which an item with this expiry is certain to have expired. */
 export function dueUnit(expiresAt: number): number {
   return Math.ceil(expiresAt / dueUnitMs);
 }

@@ -145,7 +145,7 @@ export class HashIndex {
     this.#findDue(now, unit, 1, dueSlots);
     const item = this.#matches[0];
     if (item === undefined) return false;
-    // Lets the next search for expired items begin with this one.
+    // Start the next search for expired items at this item.
     this.#dueFrom = this.#items.computeHash(item);
     return true;
   }

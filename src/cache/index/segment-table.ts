@@ -78,7 +78,7 @@ export class SegmentTable {
     return (hash << this.records[segment]!) >>> 16;
   }
 
-  /** The slot where an item belongs. It is there, or in one of the next slots, without a gap. */
+  /** Returns an item's home slot. The item is there or in the contiguous run that follows. */
   home(segment: number, tag: number): number {
     return Math.imul(tag, this.records[segment]! >>> depthBits) >>> 16;
   }

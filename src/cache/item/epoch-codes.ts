@@ -36,7 +36,7 @@ export class EpochCodes {
     return code;
   }
 
-  /** An item has got this code. */
+  /** Counts one more item that uses this code. */
   add(code: number): void {
     this.#items[code]!++;
   }

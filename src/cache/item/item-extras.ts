@@ -16,7 +16,7 @@ import { footprintOf } from "../footprint.js";
 /** The fields that an item has itself. Its time follows from its version (write-times.ts). */
 export type StoredFields = Omit<ItemCopy, "namespace" | "key" | "frequency" | "writtenAt">;
 
-/** The same without the version, which an item gets from its record's place. */
+/** The stored fields except the version, which comes from the record's sequence. */
 export type ItemContent = Omit<StoredFields, "version">;
 
 export type OptionalFields = ValueOf<typeof optionalFields>;
@@ -30,7 +30,7 @@ export type Extras = {
 };
 
 const half = 0x1_0000_0000;
-/** From this value on, the stamp's distance does not fit the header. */
+/** Stamp distances of this value or more do not fit in the header. */
 export const backMax = 2 ** 5 - 1;
 
 const tagsOffset = 4;

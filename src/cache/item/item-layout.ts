@@ -98,7 +98,7 @@ export class ItemLayout implements SharedItems {
   readonly #epochs = new EpochCodes();
   readonly #pieces: Pieces;
   readonly #large: LargeItems;
-  /** By owner: the start value for the hashes of its keys. */
+  /** The key hash seed of each owner. */
   #seeds = new Uint32Array(64);
   /**
    * The last key that was looked up, and its hash as a signed integer, not to be computed again.
@@ -275,7 +275,7 @@ export class ItemLayout implements SharedItems {
     return true;
   }
 
-  /** The same for a key in a frame. */
+  /** Like {@link matches}, for a key in a frame. */
   holds(item: Handle, owner: number, plain: PlainItem): boolean {
     const at = (item & slotMask) << 1;
     const word = this.#words[item >>> regionShift]![at + 4]!;

@@ -50,7 +50,7 @@ export class ItemRoom {
    * an earlier reservation. False = there is no memory.
    */
   keep(content: number): boolean {
-    // Writes that replace an item of the same size leave the reservation as it is.
+    // Replacing an item of the same size leaves the reservation unchanged.
     const isRetained = content === this.#content && this.#slot !== none;
     if (isRetained && this.#more.isEmpty) return true;
     this.release();

@@ -13,7 +13,7 @@ const unindexedMax = 16;
 type Index = {
   /** Built only when memory is compacted. */
   byHandle: Map<Handle, Reservation> | undefined;
-  /** Those that still have this part, by the size of their contents. */
+  /** Reservations with this part still unused, by content size. */
   readonly free: Record<Part, Map<number, Reservation[]>>;
 };
 

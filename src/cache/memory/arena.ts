@@ -36,7 +36,7 @@ const pageBytesMax = 256 * 1024;
 export class Arena {
   /** Views of the regions by number. A view is valid as long as its region has a used slot. */
   readonly words: readonly Uint32Array[];
-  /** The same memory in bytes, and for words at any offset. */
+  /** Views of the same memory, for byte access and for unaligned words. */
   readonly bytes: readonly Uint8Array[];
   readonly views: readonly DataView[];
   /** The largest slot in bytes: 18 KiB with pages of the default size. */

@@ -55,7 +55,7 @@ export class Compactor {
     return true;
   }
 
-  /** False if everything to be emptied has become empty by itself. */
+  /** Returns false if everything selected for compaction is already empty. */
   #isActive(): boolean {
     return this.#regions.isLeaving || this.#pages.isWithheld(this.#page);
   }

@@ -17,10 +17,10 @@ const withheld = listCount + 1;
 
 /** Doubly linked lists of pages by number; number 0 stands for none. */
 export class PageLists {
-  /** By size class: one bit for each list that has pages. */
+  /** For each size class, a bitmap of the non-empty page lists. */
   readonly #filled = new Uint16Array(slotUnits.length);
   readonly #heads = new Uint32Array(slotUnits.length * listCount);
-  // By page.
+  // Indexed by page.
   #list = new Uint8Array(2 * regionPagesMax).fill(unlisted);
   #before = new Uint32Array(2 * regionPagesMax);
   #after = new Uint32Array(2 * regionPagesMax);

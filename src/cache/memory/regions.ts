@@ -13,7 +13,7 @@ const regionCount = 1024;
 /** Free pages that are always kept, so that memory is not allocated and freed with single items. */
 const sparePages = 4;
 
-/** Besides those, one free page is kept for this many used ones. */
+/** In addition, one spare page is kept per this many used pages. */
 const usedPerSpare = 64;
 
 type Region = {
@@ -29,7 +29,7 @@ const gone = new ArrayBuffer(0);
 
 /** The regions, and which of their pages are in use. */
 export class Regions {
-  /** By region: its memory, and a bit for each free slot. Empty where there is no region. */
+  /** Each region's memory and its bitmap of free slots. Empty for unused region numbers. */
   readonly words: Uint32Array[] = [new Uint32Array(gone)];
   readonly bytes: Uint8Array[] = [new Uint8Array(gone)];
   readonly views: DataView[] = [new DataView(gone)];

@@ -16,14 +16,14 @@ export class SlotPages {
   /** Bits of an offset within its page, in units. */
   readonly #pageShift: number;
 
-  // By size class.
+  // Indexed by size class.
   readonly #capacity: Uint16Array;
   /** How many low bits of the used slots' count do not affect the page's list. */
   readonly #listShift: Uint8Array;
   readonly #pages = new Uint32Array(slotUnits.length);
   readonly #freeSlots = new Uint32Array(slotUnits.length);
 
-  // By page.
+  // Indexed by page.
   #sizeClass = new Uint8Array(2 * regionPagesMax);
   #used = new Uint16Array(2 * regionPagesMax);
   /** The page has no free slot below this word of its free bits. */
@@ -121,7 +121,7 @@ export class SlotPages {
     return this.#lists.isWithheld(page);
   }
 
-  /** Takes no more slots from the page until it is empty or offered again. */
+  /** Stops allocating from the page until it is empty or offered again. */
   withhold(page: number): void {
     this.#lists.withhold(page, this.#sizeClass[page]!);
   }

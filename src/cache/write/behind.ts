@@ -75,8 +75,8 @@ function checkChange(change: BehindRequest["change"]): RequestRefusal | undefine
 }
 
 /**
- * Whether the cache knows what the origin has, or will have. A clean item from before the fence may
- * be older than a change that an earlier life of the shard sent there.
+ * Whether the cache knows the origin's current or pending value. A clean item from before the fence
+ * may predate a change that the shard sent before it lost data.
  */
 function hasBase({ state, namespace, now }: Decision, { present, live }: Target): boolean {
   if (present === none) return false;
@@ -103,14 +103,14 @@ function tooMuchWaits(
   return refuse("ORIGIN_BUSY", `write-behind backlog is full: ${text}; check the origin worker`);
 }
 
-/** How long a deleted item answers that there is none, at most. It is clean long before. */
+/** The maximum lifetime of a tombstone. It is flushed long before then. */
 const goneMs = limits.ttlMsMax;
 
 function dirtyBytes(key: Uint8Array, value: Uint8Array, isGone: boolean): number {
   return footprintOf({ key: key.length, value: value.length, tags: [], rare: isGone });
 }
 
-/** What a dirty item is stored as: it neither expires nor is older than any invalidation. */
+/** The stored form of a dirty item, which neither expires nor predates any invalidation. */
 export function dirtyContent({ value, isGone }: DirtyRecord, stamp: Sequence): ItemContent {
   return {
     ...rareFields.usual,

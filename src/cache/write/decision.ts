@@ -18,7 +18,7 @@ export type Target = {
   readonly hash: number;
   /** The current item, even if dead or expired, since its memory becomes free. */
   readonly present: Handle;
-  /** The same if a read would hit it, otherwise none. */
+  /** The item if a read would hit it, otherwise none. */
   readonly live: Handle;
 };
 
@@ -41,7 +41,7 @@ export class Decision {
   readonly now: ShardTime;
   /** The shard's last sequence before the write. */
   readonly last: Sequence;
-  /** What other shards must evict for it. */
+  /** Evictions that the write requires in other shards. */
   elsewhere: readonly Eviction[] = [];
   /** Whether it runs although the namespace is full and nothing can be evicted. */
   mayExceedLimit = false;
@@ -75,7 +75,7 @@ export class Decision {
     return concern === "insync" || (concern === "coherent" && replacesLive);
   }
 
-  /** What the write's record carries so that a repetition finds its outcome. */
+  /** Returns the record's deduplication entry, from which a retry gets its outcome. */
   dedupe(outcome: MutationOutcome): Dedupe | undefined {
     const { identity } = this.#writer;
     if (identity === undefined) return undefined;

@@ -29,7 +29,7 @@ export function decideFill(decision: Decision, target: Target, request: FillRequ
   if (lease?.stamp !== request.lease) return decision.notMet(target, false);
   const records = [{ kind: "lease-end", hash } as const];
   if (leavesNothing(request, namespace.config)) {
-    // A caller that came after a change must not see the state before it.
+    // A caller that arrived after a change must not see the earlier state.
     const isLate = outdatedBy(decision, target, request.lease, request.tags) > 0;
     const outcome = isLate ? overtaken : done;
     return { kind: "apply", records, insync: false, outcome, existed: false };

@@ -32,8 +32,8 @@ type Refusal = Extract<Evaluation, { kind: "refuse" }>;
 const shortByItems = 4;
 
 /**
- * The evictions of its own shard that make room for a write, or its refusal. Those of other shards
- * are noted in the decision.
+ * Returns the evictions in a write's own shard that make space for it, or a rejection. Evictions in
+ * other shards are recorded in the decision.
  * @param pages those of its items that it writes again
  * @param deleted the items that it removes; `none` for a key without one
  */
@@ -50,7 +50,7 @@ export function roomFor(
   let stored = 0;
   let largest = 0;
   let isPersistent = false;
-  /** What is written, which leaves out the pages that stay as they are. */
+  /** The bytes written, excluding unchanged pages. */
   let written = pages.reduce((sum, { item }) => sum + item.value.length, 0);
   for (const { key, item, replaced: present } of items) {
     const { value, tags, pages: paged } = item;

@@ -125,7 +125,7 @@ export function decideIncrement(
   });
 }
 
-/** What a counter shows after an increment. */
+/** Returns a counter's value after an increment. */
 export function sumOf(
   { state }: Decision,
   { live }: Target,

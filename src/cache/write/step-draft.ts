@@ -48,7 +48,7 @@ export class Draft implements StepItem {
     this.#isRead = isRead;
   }
 
-  /** In a write it is a copy: it may become part of a record, and making room moves items. */
+  /** Writes get a copy, since the value may become part of a record and eviction moves items. */
   get value(): Uint8Array {
     if (this.#value !== undefined) return this.#value;
     const { items } = this.#decision.state;

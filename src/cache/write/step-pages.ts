@@ -114,7 +114,7 @@ export class DraftPages implements StepPages {
     for (const edit of edits) this.#add(page, edit);
   }
 
-  /** What their item says of them after the step. */
+  /** The page metadata that the owning item stores after the step. */
   state(): PagesOf {
     let footprint = this.#footprint;
     for (const page of this.#changed) footprint += this.#chargeOf(page) - page.charged;

@@ -84,7 +84,7 @@ const reservedInPart = ofPart(({ values }: MapPart<string, NamespaceRecord>) => 
   automatic: sumOfBytes(values.filter(({ config }) => config.maxBytesPct > 0)),
 }));
 
-/** What all namespaces reserve, if one of them had another config; undefined = none at all. */
+/** The total reserved by all namespaces if one had a different config, or none (undefined). */
 function totalBytes(
   { namespaces, clusterVersion }: Pick<BudgetBasis, "namespaces" | "clusterVersion">,
   change?: { readonly namespace: string; readonly config: NamespaceConfig | undefined },
@@ -151,8 +151,8 @@ export function budgetRefusal(
 }
 
 /**
- * The most that a namespace's `max_bytes` can be beside the others, in whole MiB; 0 = no room.
- * For people: the result of a command must not depend on the release.
+ * The largest `max_bytes` that fits alongside the other namespaces, in whole MiB, or 0. For display
+ * only: a command's result must not depend on the release.
  */
 export function roomFor(namespace: string, basis: BudgetBasis): number {
   const others = totalBytes(basis, { namespace, config: undefined });

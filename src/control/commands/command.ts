@@ -146,7 +146,7 @@ const command = union({
   }),
   /** Fences a node (optional) and fails over shards; each item succeeds or conflicts alone. */
   failover: struct({ fence: optional(member), items: list(failoverItem), reason }),
-  /** Lets a fenced node that came back hold replicas and leases again. */
+  /** Allows a fenced node that has returned to hold replicas and leases again. */
   unfence: struct({ node: member }),
   /** Starts or ends the draining of a node, or removes it. */
   "set-node-state": struct({
@@ -181,7 +181,7 @@ const command = union({
     expectVersion: optional(counter()),
     /** Whether the operator named the read mode. */
     setsReadMode: omittable(since(2, optional(flag), undefined), undefined),
-    /** Set if a Redis client's CONFIG SET asks for it. */
+    /** Set if the change comes from a Redis client's CONFIG SET. */
     isConfigSet: omittable(since(5, optional(flag), undefined), undefined),
   }),
   /** Raises a namespace's generation, which empties it. */
@@ -213,7 +213,7 @@ const command = union({
   }),
   /** Moves all replicas off a node, which stays DRAINING until an operator undoes it. */
   "begin-drain": struct({ node: member, reason }),
-  /** Gives up an operation and everything that belongs to it. */
+  /** Cancels an operation and everything that belongs to it. */
   "cancel-operation": struct({ id: counter(), reason }),
   /** Asks to split a shard: the slots from `at` on become a new shard. */
   "begin-split": struct({
@@ -289,8 +289,8 @@ const command = union({
     struct({ items: list(struct({ expect, join: list(member), drop: list(member) })) }),
   ),
   /**
-   * Makes followers the primaries of shards that lost every in-sync replica. Their items are stale
-   * at first, since it is unknown what was acknowledged without them.
+   * Promotes read replicas of shards that lost every in-sync replica. Their items start out stale,
+   * since they may lack acknowledged writes.
    */
   "promote-followers": kindSince(
     2,
@@ -323,7 +323,7 @@ const command = union({
   ),
   /** The leader finds nothing more to give to these newcomers. */
   "settle-newcomers": kindSince(3, struct({ nodes: list(member) })),
-  /** Asks to make one shard of those that have the slots `at - 1` and `at`. */
+  /** Requests a merge of the shards that own slots `at - 1` and `at`. */
   "begin-merge": kindSince(3, struct({ at: counter<Slot>(), reason })),
   /** Merges shards that their primaries released to themselves; `items` come from the Releases. */
   merge: kindSince(
@@ -456,7 +456,7 @@ export const loggedCommand = struct({
   basisIndex: counter(),
   /** Leader's wall clock, for display only; never compared. */
   at: double(),
-  /** The user who asked for it; undefined = anonymous. */
+  /** The requesting user; undefined if anonymous. */
   by: omittable(since(2, optional(text()), undefined), undefined),
   command,
 });

@@ -52,8 +52,8 @@ function refusalOf(
 }
 
 /**
- * The shard without these replicas. One that was the last of its region continues as a follower
- * there: a new one would need everything again, from far away.
+ * Returns the shard without these replicas. A region's last replica becomes a read replica, which
+ * avoids a full resynchronization across regions.
  */
 export function withoutReplicas(draft: Draft, shard: Shard, dropped: readonly Member[]): Shard {
   const stays = (member: Member) => !hasMember(dropped, member);

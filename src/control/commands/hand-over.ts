@@ -179,7 +179,7 @@ export function applyTransfer(draft: Draft, command: Transfer): CommandResult {
   return batch.result();
 }
 
-/** Whether an operator asked to move this very shard there. */
+/** Whether an operator explicitly requested this shard's move to the target. */
 function isMovedOnRequest(draft: Draft, { id }: Shard, to: Member): boolean {
   if (draft.clusterVersion < 3) return false;
   const move = movesByShard(draft.underWay).get(id);

@@ -34,7 +34,7 @@ import { hasEpochsLeft, installed } from "./shard-change.js";
 /** A shard as its primary released it. */
 type Released = { readonly shard: Shard; readonly last: Sequence; readonly time: ShardTime };
 
-/** What all shards that one entry makes begin with. */
+/** The initial state shared by all shards that one entry creates. */
 type Beginning = Omit<Merge, "parts" | "time" | "count"> & { readonly ordinal: number };
 
 /** Records the request; the result's value is the operation's id. */
@@ -180,7 +180,7 @@ function putJoined(
   });
 }
 
-/** Lets the shards that have paused for a merge continue as they are. */
+/** Resumes the shards that were paused for a merge, without changing them. */
 export function endPauses(
   draft: Draft,
   merge: MergeOperation,

@@ -34,7 +34,7 @@ export function applyMoveMemory(draft: Draft, command: MoveMemory): CommandResul
     [from, -bytes],
     [to, bytes],
   ] as const) {
-    // A size that follows the nodes' memory changes by itself, when the other one has.
+    // A size relative to node memory adjusts automatically when the other size changes.
     if (namespace.config.maxBytesPct > 0) continue;
     const config = { ...namespace.config, maxBytes: namespace.config.maxBytes + more };
     // Between two fixed sizes, nothing more is reserved.
@@ -48,7 +48,10 @@ export function applyMoveMemory(draft: Draft, command: MoveMemory): CommandResul
   return done(draft);
 }
 
-/** What no move takes from a namespace: all that it has, if its items may be the only copy. */
+/**
+ * The memory that cannot be moved out of a namespace: all of it, if its data may exist nowhere
+ * else.
+ */
 export function retainedBytesOf(config: NamespaceConfig): number {
   if (onlyCopySetting(config) !== undefined) return config.maxBytes;
   return Math.max(config.maxBytesPct > 0 ? automaticBytesMin : bytesMin, config.maxItemBytes);

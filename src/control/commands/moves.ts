@@ -98,7 +98,7 @@ export function applyBeginDrain(draft: Draft, command: BeginDrain): CommandResul
   if (node === undefined) {
     return refused(draft, "CONFLICT", `${memberText(member)} is not registered`);
   }
-  // One that is expected back is to be empty when it comes.
+  // A node that is expected to return must have no replicas when it does.
   const isAway = node.state === "FENCED";
   if ((isAway && node.leftAt === undefined) || node.state === "GONE") {
     return refused(draft, "CONFLICT", `${node.id} is ${node.state}`);
@@ -172,7 +172,7 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
 
 /**
  * Cancels a move, unless its target serves the shard already. This entry drops a replica that is
- * still joining. One that is in sync stays until the leader asks the primary to drop a superfluous
+ * still joining. An in-sync replica stays until the leader asks the primary to drop a superfluous
  * replica. A pause for the move's hand-over ends.
  */
 export function cancelMove(draft: Draft, move: MoveRecord, reason: string): Refusal | undefined {

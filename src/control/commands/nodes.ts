@@ -55,7 +55,7 @@ export function applyRegister(draft: Draft, command: Register): CommandResult {
   return done(draft, draft.index);
 }
 
-/** A field that earlier releases took for a proof, and hash with the state. */
+/** Earlier releases treated this field as proof of death, and include it in the state hash. */
 function provesDead(draft: Draft, command: Register, before: NodeRecord | undefined): boolean {
   if (before === undefined) return false;
   return before.storeId === command.storeId && draft.basisIndex >= before.incarnation;

@@ -10,7 +10,7 @@ import { done } from "./outcome.js";
 export type LeadershipNote = {
   readonly leader: NodeId;
   readonly term: Term;
-  /** Not taken in the middle of a change. */
+  /** Not sampled during a membership change. */
   readonly voters: readonly NodeId[];
 };
 

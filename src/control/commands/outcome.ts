@@ -61,7 +61,7 @@ export class Batch {
     this.#conflicts.push(id);
   }
 
-  /** Not ok when nothing at all could be applied. */
+  /** The result is a failure only if nothing could be applied. */
   result(value = 0): CommandResult {
     const { index } = this.#draft;
     if (!this.#applied && this.#first !== undefined) return { ok: false, index, ...this.#first };

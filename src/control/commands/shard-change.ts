@@ -51,7 +51,7 @@ export function backupsAfter(shard: Shard, to: Member): readonly Member[] {
   return old === undefined || sameMember(old, to) ? others : [...others, old];
 }
 
-/** The shard without any process of the node; the same record if it has none. */
+/** Returns the shard without any process of the node, or the same record if unchanged. */
 export function withoutNode(shard: Shard, node: Member["node"]): Shard {
   const isOther = (member: Member) => member.node !== node;
   const named =

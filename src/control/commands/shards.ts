@@ -84,7 +84,7 @@ export function applyChangeInSync(draft: Draft, command: ChangeInSync): CommandR
       inSync: command.inSync,
       recoverySet: shard.recovery ? shard.recoverySet : shard.recoverySet?.filter(caughtUp),
     };
-    // Not during a hand-over: a releasing primary waits for the set that it knows.
+    // Skipped during a handover, since a releasing primary waits for the set that it knows.
     draft.putShard(shard.pendingOp === undefined ? withoutMovedReplica(draft, changed) : changed);
     return undefined;
   });

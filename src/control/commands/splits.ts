@@ -112,7 +112,7 @@ function withFreedId({ shards }: Draft, shard: Shard): Shard {
   return { ...shard, ordinal, idSince: shard.epoch };
 }
 
-/** Gives up a split that has not been made yet. */
+/** Cancels a split that has not taken effect yet. */
 export function cancelSplit(
   draft: Draft,
   split: SplitOperation,

@@ -40,7 +40,7 @@ export function applyCreateUser(draft: Draft, { name, grants }: CreateUser): Com
   return done(draft);
 }
 
-/** The administrator stays, or a cluster might be left with nobody who may change it. */
+/** The administrator cannot be deleted, or the cluster could become unmanageable. */
 export function applyDeleteUser(draft: Draft, { name }: DeleteUser): CommandResult {
   if (name === adminName) {
     const message = `user ${adminName} cannot be deleted; revoke its tokens instead`;

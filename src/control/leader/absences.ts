@@ -13,7 +13,7 @@ import type { LeaderView } from "./roster.js";
 export type Absent = {
   /** Their replicas do not count any more. */
   readonly lost: ReadonlySet<NodeId>;
-  /** Those of them that failed less than `return_wait` ago, and were not drained. */
+  /** The subset that failed less than `return_wait` ago, and were not drained. */
   readonly mayReturn: ReadonlySet<NodeId>;
   /** About to end, or away, and expected back. */
   readonly awaited: ReadonlySet<NodeId>;
@@ -22,8 +22,8 @@ export type Absent = {
 };
 
 /**
- * When this process learned that nodes would leave and come back. It outlasts leaderships, and uses
- * no clock but its own: those of two leaders may differ by more than the whole wait.
+ * Records when this process learned that nodes would restart. It outlasts leader changes and uses
+ * only the local clock, since two leaders' clocks may differ by more than the whole wait.
  */
 export class Announcements {
   #learnedAt = new Map<string, Instant>();
@@ -47,7 +47,7 @@ export class Announcements {
 /** The absences that one leadership has seen. */
 export class Absences {
   readonly #announcements: Announcements;
-  /** Since when a process has not been live, or has been about to end. */
+  /** When each process stopped being live or began shutting down. */
   readonly #since = new Map<string, Instant>();
 
   constructor(announcements: Announcements) {

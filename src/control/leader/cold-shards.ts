@@ -26,10 +26,10 @@ import type { LeaderView } from "./roster.js";
  */
 const settleMs = { first: 5000 as Duration, again: 1500 as Duration };
 
-/** How long to ask followers to take over, before a shard begins empty after all. */
+/** How long to try promoting read replicas before falling back to a cold start. */
 const promotionMsMax: Duration = 5000;
 
-/** What the leader knows about nodes that it cannot reach. */
+/** The leader's information about nodes that it cannot reach. */
 export type SilenceEvidence = {
   /** Whether a lease has not passed yet since its election. */
   readonly quiet: boolean;
@@ -42,11 +42,11 @@ export type SilenceEvidence = {
 export class ColdStarts {
   readonly #expectedNodes: number;
   #lastUpdateAt: Instant;
-  /** Since when the shard has had neither a primary nor a candidate. */
+  /** When each shard was left without a primary or a candidate. */
   readonly #orphanedSince = new Map<ShardId, Instant>();
-  /** Of these, the shards whose replicas were all in silent regions at some time. */
+  /** The subset whose replicas were at some point all in unresponsive regions. */
   readonly #behind = new Set<ShardId>();
-  /** Since when a follower should take over the shard. */
+  /** When each shard became due for promotion of a read replica. */
   readonly #followedSince = new Map<ShardId, Instant>();
 
   constructor(expectedNodes: number, electedAt: Instant) {
@@ -62,8 +62,8 @@ export class ColdStarts {
   }
 
   /**
-   * Proposes what is due; until `quiet` is over, only shards that never had an epoch. Returns the
-   * shards that followers should take over instead.
+   * Proposes the cold starts that are due; before `quiet` ends, only for shards that never had an
+   * epoch. Returns the shards that should promote a read replica instead.
    */
   plan(
     cluster: LeaderView,

@@ -78,7 +78,7 @@ export class Coordinator {
   #shardsLeft = shardsPerTick;
   /** When it was last checked whether anything has to be planned. */
   #lookedAt: Instant = longAgo;
-  /** The time of the last event that may have changed what is to be done. */
+  /** The time of the last event that may have changed the plan. */
   #planDueAt: Instant | undefined;
   #messages: Addressed[] = [];
   #divergences: Divergence[] = [];
@@ -125,7 +125,8 @@ export class Coordinator {
         leadership.grantor.proved(message, readIndex);
         this.#grant(now);
       }
-      // Also without need: the silence of other nodes counts only up to the last round.
+      // Start a round even if none is needed, since missed heartbeats count only up to the last
+      // round.
       this.#beginRound(leadership, now, readIndex !== undefined);
       if (isUrgent(message) || isReportAwaited(this.#state)) this.#planDueAt = now;
     } else if (message.kind === "position-answer") {

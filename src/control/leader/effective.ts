@@ -26,7 +26,7 @@ export function planEffective(
   proposals.propose({ kind: "effective", items }, { shards: [], nodes: [], topic: "effective" });
 }
 
-/** By the namespaces, whether some change is not known to be in effect yet. */
+/** Caches, per namespace table, whether any change is not yet known to be in effect. */
 const pending = new WeakMap<ControlState["namespaces"], boolean>();
 
 /** Whether the leader awaits reports from primaries, on which a caller may be waiting. */

@@ -102,7 +102,7 @@ export class Failovers {
       );
       const chosen = chooseSuccessor({ nodes, shard, positions, primaries });
       if (chosen === undefined) continue;
-      // One that still reads what it had sealed may have more.
+      // A replica that is still loading its checkpoint may have more records.
       // ⚑ sealed-tail-is-awaited
       const isShort = chosen.position < (shard.sealedAt ?? 0);
       if (isShort && positions.length < candidates.length) {
@@ -146,7 +146,7 @@ export class Failovers {
     const { member } = suspect.view;
     const name = memberText(member);
     if (items.length === 0 && hasSuccessor(suspect, plan)) {
-      // Candidates that did not answer may still be alive: ask again.
+      // Unresponsive candidates may still be alive, so query them again.
       const silent = (this.#silentRounds.get(name) ?? 0) + 1;
       this.#silentRounds.set(name, silent);
       if (silent < silentRoundsMax) return;
@@ -196,7 +196,7 @@ function suspicion(view: RosterEntry, cluster: LeaderView): string | undefined {
   return replaceable ? `${id} relinquished its lease` : undefined;
 }
 
-/** Whether the shard's primary cannot serve and will not recover by itself. */
+/** Whether the shard's primary cannot serve and will not recover without a failover. */
 function needsPrimary(shard: Shard, cluster: LeaderView, suspects: readonly Suspect[]): boolean {
   if (shard.epoch === 0) return false;
   const primary = cluster.roster.current(shard.primary);

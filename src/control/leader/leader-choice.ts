@@ -19,7 +19,7 @@ const pauseMs: Duration = 5000;
  */
 const roundsMin = 2;
 
-/** What a voter reaches. Compared from left to right. */
+/** A voter's connectivity, compared lexicographically. */
 type Reach = readonly [shards: number, homeNodes: number, isHome: number];
 
 type Better = { readonly node: NodeId; readonly since: Instant; rounds: number };

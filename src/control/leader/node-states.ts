@@ -64,7 +64,7 @@ export class NodeStates {
     this.#resumeShards(cluster, proposals);
   }
 
-  /** Not while a failover of its shards is pending. */
+  /** Unfences a node, unless a failover of its shards is pending. */
   #unfence(view: RosterEntry, { state }: LeaderView, proposals: ProposalTracker): void {
     const pending = state.shards.some(
       (shard) => sameMember(shard.primary, view.member) && proposals.isShardBusy(shard.id),

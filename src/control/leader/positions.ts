@@ -91,7 +91,7 @@ export class PositionRounds {
   }
 
   /**
-   * Whether all candidates answered or the wait is over.
+   * Whether all candidates have responded or the timeout has passed.
    * @param isWide the cluster spans regions
    */
   isOver(time: PlanTime, isWide: boolean): boolean {

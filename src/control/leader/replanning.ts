@@ -40,7 +40,7 @@ export class Replanning {
   }
 
   /**
-   * A plan was made.
+   * Records that a planning pass has run.
    * @param basis from before it, so that whatever it proposed counts as a change
    */
   planned(basis: PlanBasis, time: PlanTime): void {

@@ -18,7 +18,7 @@ export type RosterEntry = {
   readonly live: boolean;
   /** Fenced, but sent a heartbeat within a lease. */
   readonly returned: boolean;
-  /** Not fenced yet, and silent for a lease. */
+  /** Unresponsive for a lease duration, but not yet fenced. */
   readonly missing: boolean;
   /** It gave up its lease, and no later heartbeat was confirmed. */
   readonly gaveUp: boolean;

@@ -115,7 +115,7 @@ function evaluate(bound: Instant, earlier: Shard, shard: Shard, seen: ServeObser
   }
   // ⚑ wait-outlasts-the-epoch
   const earliest = replaced ? later(bound, seen.leaseEnd(old)) : bound;
-  // This leader missed a primary in between: its lease is over after a full lease.
+  // This leader missed an intermediate primary, so it must allow for a full lease.
   const skipped = shard.ordinal > earlier.ordinal + 1 || shard.primary === undefined;
   return skipped ? later(earliest, after(seen.now, fullLease(seen.after.settings))) : earliest;
 }

@@ -90,7 +90,7 @@ export class Upgrades {
   readonly #newest: ClusterVersion;
   /** The number of nodes of a new cluster; 0 = this leader did not found it. */
   readonly #awaited: number;
-  /** Since when there has been no obstacle. */
+  /** When the last obstacle to the upgrade cleared. */
   #clearSince: Instant | undefined;
   #bootstrapBy: Instant | undefined;
 

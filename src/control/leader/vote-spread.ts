@@ -73,7 +73,7 @@ function oneOfEachRegion(nodes: Nodes, ids: readonly NodeId[]): readonly NodeId[
 }
 
 /**
- * How far the votes are from what home needs; 0 = they suit it.
+ * How far voter placement deviates from the home region's requirements; 0 if it meets them.
  * @param counts votes by region
  * @param isPair whether there are only two regions
  */

@@ -35,12 +35,12 @@ export function nextVoterStep(
   const [successor] = bySpread(state, staying, able);
   // ⚑ gone-vote-passes-on
   if (successor !== undefined) return { add: [successor], remove: [first] };
-  // It counted for nothing, and gets its vote again once it has the log.
+  // A wiped voter does not count. It regains its vote once it has the log.
   if (wiped.length > 0) return { add: [], remove: [first] };
   // A removal has left an even number, whose majority is as large as that of one more.
   const isEven = voters.length % 2 === 0 && voters.length > votersMin;
   if (isEven && gone.length > 0) return { add: [], remove: gone.slice(0, 1) };
-  // Of an odd number, one voter fewer would bear no more losses than before.
+  // Removing one voter from an odd-sized group would not improve fault tolerance.
   // ⚑ group-shrinks-by-two
   const shrinks = gone.length > 1 && voters.length - 2 >= votersMin;
   return shrinks ? { add: [], remove: gone.slice(0, 2) } : undefined;

@@ -40,7 +40,7 @@ export type GrantContext = {
 export class LeaseGrantor {
   readonly #records = new Map<string, LeaseRecord>();
   readonly #awaiting = new Map<string, Heartbeat>();
-  /** By the token of the round, or by the only heartbeat, if that needed none. */
+  /** Keyed by round token, or by the single heartbeat if it needed no token. */
   readonly #rounds = new Map<number | Heartbeat, Round>();
   readonly #frozen = new Set<string>();
 

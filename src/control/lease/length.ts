@@ -15,7 +15,7 @@ export function askedForLease(settings: Settings, goal: Duration): Settings {
 }
 
 /**
- * The same, with the replica timeouts extended as much as the lease is.
+ * Returns the settings with replica timeouts extended as much as the lease.
  * @param baseMs the usual lease while a slow machine needs longer ones; undefined = this is it
  */
 export function withAdaptiveLease(
@@ -43,10 +43,10 @@ function granting(settings: Settings, leaseMs: Duration): Settings {
   return { ...settings, leaseMs, heartbeatMs: settingsForLease(leaseMs).heartbeatMs };
 }
 
-/** Tells a leader when the next step is due. */
+/** Determines when the leader should take the next step of a lease change. */
 export class LeaseChange {
   #settings: Settings | undefined;
-  /** Since when this leader has granted by the current settings. */
+  /** When this leader began granting leases with the current settings. */
   #since: Instant = longAgo;
 
   /** When to take the next step; `never` if no change is in progress. */

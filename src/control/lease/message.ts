@@ -63,7 +63,7 @@ const positionReport = struct({
   /** The last epoch of the replica's lineage. */
   tailEpoch: counter<Epoch>(),
   position: counter<Sequence>(),
-  /** It is preparing a rewind; `position` is that of its old state. */
+  /** The replica is staging a rewind; `position` refers to its old state. */
   staged: flag,
 });
 
@@ -81,7 +81,7 @@ const originReport = struct({
   held: counter(),
   /** The permits that it could use now. */
   wanted: counter(),
-  /** As last received from a leader. */
+  /** The values last received from a leader. */
   ...lostPermits.fields,
 });
 
@@ -92,7 +92,7 @@ const originGrant = struct({
   ...lostPermits.fields,
 });
 
-/** What the leader needs to decide whether rebuilding replicas would evict items. */
+/** Lets the leader decide whether rebuilding replicas would evict items. */
 const memoryReport = struct({
   /** The bytes that more replicas could take without any eviction. */
   freeBytes: counter(),
@@ -182,7 +182,7 @@ const leaseMessage = union(
       items: list(
         struct({
           ...shardAtEpoch.fields,
-          /** As the leader saw it; the request is void at any other version. */
+          /** The version that the leader saw. The request is ignored at any other version. */
           configVersion: counter<ConfigVersion>(),
           member,
         }),

@@ -7,14 +7,14 @@ import type { Settings } from "../../model/settings.js";
 /** A lease that is shorter than this many times the delay of the event loop is too short. */
 const lagsMin = 8;
 /**
- * One that is lengthened covers this many: the next burst may be worse, and each step takes time.
+ * An extended lease covers this many lags: the next burst may be worse, and each change is slow.
  */
 const lagsAimed = 12;
 /** The most doublings of the usual lease. */
 const doublingsMax = 3;
 /** A single pause means nothing. Two within this time do. */
 const recentMs: Duration = 10_000;
-/** Leases get shorter again when all has been well for so long. */
+/** Leases are shortened again after this long without lag. */
 const calmMs: Duration = 60_000;
 
 type Second = { readonly from: Instant; lateMs: Duration };

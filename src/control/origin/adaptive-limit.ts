@@ -39,7 +39,7 @@ export class AdaptiveLimit {
     // After a hard time, what was usual there must not stay so for long.
     if (this.#baselineMs > 2 * tookMs) this.#baselineMs *= 0.95;
     const gradient = Math.min(1, (tolerance * this.#baselineMs) / Math.max(tookMs, 0.001));
-    // A limit that is not reached says nothing about a greater one.
+    // A limit that is never reached gives no evidence for raising it.
     if (gradient === 1 && running < present / 2) return;
     const next = present * Math.max(minGradient, gradient) + Math.sqrt(present);
     const limit = present + (next - present) * stepPart;

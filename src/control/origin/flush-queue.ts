@@ -9,7 +9,7 @@ import type { DirtyItem } from "../../model/shard-store.js";
 
 type Item = Pick<DirtyItem, "key" | "version">;
 
-/** What became of a batch. */
+/** The outcome of a batch. */
 export type FlushEnd =
   /**
    * The origin has it, except for the items that it will never take, by place, and why; and for
@@ -47,7 +47,7 @@ export class FlushQueue {
    * By key: writes that the origin rejected permanently. A newer change of the item is tried again.
    */
   readonly #refused = new Map<string, Refused>();
-  /** By key: the end of the backoff for items that were locked in the origin. */
+  /** The end of the backoff for each key whose row was locked in the origin. */
   readonly #delayed = new Map<string, Instant>();
 
   /**
@@ -57,7 +57,7 @@ export class FlushQueue {
     return this.#batch === undefined && now >= this.#backoffUntil;
   }
 
-  /** What the next batch should have: the oldest changes first. */
+  /** Chooses the items for the next batch, oldest changes first. */
   choose<Dirty extends Item>(dirty: Iterable<Dirty>, now: Instant): readonly Dirty[] {
     const chosen: Dirty[] = [];
     for (const item of dirty) {
@@ -129,7 +129,7 @@ export class FlushQueue {
     return false;
   }
 
-  /** The item is to be sent again, or was given up. */
+  /** Call this when the item is due for a retry or has been dropped. */
   forget(key: Uint8Array): void {
     this.#refused.delete(byteText(key));
   }

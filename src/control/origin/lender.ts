@@ -51,7 +51,7 @@ export class PermitLender {
     }
   }
 
-  /** @param leaseEnd when a process has definitely stopped serving */
+  /** @param leaseEnd when a process is certain to have stopped serving */
   applied(
     before: ControlState,
     state: ControlState,

@@ -42,7 +42,7 @@ const sentMax = 16;
 export class Loans {
   /** All permits of the budget. */
   total: number;
-  /** Until when loads may run that an earlier leader allowed; `longAgo` if there was none. */
+  /** The time until which loads permitted by an earlier leader may run; `longAgo` if none. */
   readonly #unknownUntil: Instant;
   readonly #loans = new Map<string, Loan>();
   /** The sum of all `held`. */
@@ -180,7 +180,7 @@ export class Loans {
   #share(room: number, now: Instant): void {
     const turn = Math.floor(now / turnMs);
     const entries = [...this.#loans].sort(([a], [b]) => (a < b ? -1 : 1));
-    // A process that has its turn keeps it. Then comes the one that has waited longest.
+    // A process keeps its current turn. The rest are ranked by longest wait.
     const ranks = entries.map(([, loan]) => (loan.turn === turn ? longAgo : loan.turn));
     const order = [...ranks.keys()].sort((a, b) => {
       const [one = 0, other = 0] = [ranks[a], ranks[b]];

@@ -15,8 +15,8 @@ import { permitsOf } from "./shares.js";
 type Load = { readonly address: KeyAddress; startedAt: Instant; until: Instant };
 
 /**
- * How a load ended. `unused` = it never asked the origin, or its caller has left: that says nothing
- * about the origin.
+ * A load's outcome. `unused` means that it never queried the origin or that its caller left, so it
+ * does not reflect origin health.
  */
 export type LoadEnd = "worked" | "failed" | "unused";
 
@@ -162,7 +162,7 @@ export class Origin {
     this.#admitted.delete(address);
   }
 
-  /** The keys whose turn has come: their callers must ask again before the next call. */
+  /** Returns the keys admitted now. Their callers must retry before the next call. */
   admit(now: Instant): Iterable<KeyAddress> {
     this.#admitted.clear();
     for (const address of this.#queue) {

@@ -14,12 +14,12 @@ export function permitsOf({ originConcurrency, originRate }: Budget): number {
   return originRate > 0 ? rateParts : 0;
 }
 
-/** How many permits each node gets, and the nodes whose turn it was to get one more than others. */
+/** The permits per node, and the nodes that receive an extra permit in this rotation. */
 export type Shares = { readonly shares: readonly number[]; readonly favoured: readonly number[] };
 
 /**
- * Divides whole permits: first by what the nodes want, the smallest demands first, and then what is
- * left equally, so that a node has some when its first load comes.
+ * Divides permits among nodes, satisfying the smallest demands first. The remainder is split
+ * equally, so that a node already has permits for its first load.
  * @param order the nodes by their places in `wanted`. If a permit cannot be divided among the nodes
  * that want it, the first ones get it
  */

@@ -58,7 +58,7 @@ const node = joined(
     isNewcomer: omittable(since(3, optional(flag), undefined), undefined),
   }),
   flags({
-    /** DRAINING for a limited time: the leader ends it. */
+    /** Temporarily DRAINING, until the leader reactivates the node. */
     resting: 1,
     /**
      * An operator drained it: it stays DRAINING, even after a restart or a silence, until an
@@ -124,7 +124,7 @@ const loss = struct({
   }),
   /** Set if no failover happened, but an outage made items of these namespaces stale. */
   staleIn: omittable(since(4, optional(list(text())), undefined), undefined),
-  /** What became of the shard's durable namespaces; undefined = as of the others. */
+  /** The outcome for the shard's durable namespaces; undefined if it matches the others'. */
   durable: omittable(since(4, optional(word(durableOutcomes)), undefined), undefined),
   /** Set if an exact journal could not be checked against those of all other in-sync replicas. */
   isUnconfirmed: omittable(since(5, optional(flag), undefined), undefined),
@@ -141,7 +141,7 @@ const historyRow = struct({
   from: text(),
   to: text(),
   reason: text(),
-  /** The user who asked for it; undefined = the cluster itself, or an anonymous user. */
+  /** The requesting user; undefined for anonymous users and for the cluster itself. */
   by: omittable(since(2, optional(text()), undefined), undefined),
 });
 export type HistoryRow = ValueOf<typeof historyRow>;
@@ -169,16 +169,16 @@ export const storedState = struct({
   mapVersion: counter<MapVersion>(),
   settings,
   nodes: by(node, ({ id }) => id, inKeyOrder),
-  /** By shard id, dense. */
+  /** A dense array indexed by shard id. */
   shards: list(shard),
   namespaces: by(namespace, ({ name }) => name, SortedMap.of),
-  /** By id: those in progress and the latest that ended. */
+  /** Running and recently finished operations, by id. */
   operations: by(operation, ({ id }) => id, SortedMap.of),
   /** Operations begun so far, which is also the greatest operation id. */
   operationsBegun: counter(),
   losses: list(loss),
   history: list(historyRow),
-  /** By request id, in the order of their indexes. */
+  /** Keyed by request id, in log order. */
   requests: sentAs<ReadonlyMap<string, RequestRow>, readonly Request[]>(list(request), {
     to: (requests) => [...requests],
     from: (requests) => RequestTable.of(new Map(requests)),

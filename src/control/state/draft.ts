@@ -35,7 +35,7 @@ export class Draft {
   readonly index: number;
   /** The leader's wall clock, for display only. */
   readonly time: number;
-  /** The user who asked for the command. */
+  /** The user who submitted the command. */
   readonly #by: string | undefined;
   /** The index that the command's sender had applied. */
   readonly basisIndex: number;
@@ -123,7 +123,7 @@ export class Draft {
     this.#mapChanged = true;
   }
 
-  /** Removes the shard with the greatest id, whose slots another one has got. */
+  /** Removes the shard with the highest id, after another shard has taken over its slots. */
   dropLastShard(): void {
     this.#ownShards = this.shards.slice(0, -1);
     this.#mapChanged = true;

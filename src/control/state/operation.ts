@@ -55,7 +55,7 @@ export const operation = joined(
       ...onShard,
       to: member,
       phase: word(["releasing", "done", "aborted", "superseded"]),
-      /** What the shard's record then says about its primary; undefined = not requested. */
+      /** The primary choice to store in the shard's record; undefined if none was requested. */
       chosen: omittable(since(3, optional(choice), undefined), undefined),
     }),
     /**
@@ -103,7 +103,7 @@ export const operation = joined(
       struct({
         ...onShard,
         other: counter<ShardId>(),
-        /** The id that the shard had before which has got that of `other`. */
+        /** The previous id of the shard that took over the id of `other`. */
         renumbered: optional(counter<ShardId>()),
         phase: word(["queued", "done", "aborted"]),
       }),
@@ -158,7 +158,7 @@ export function cutOf(underWay: Operations, shard: Shard | undefined): Slot | un
   return splitsByShard(underWay).get(shard.id)?.at;
 }
 
-/** The merge that is in progress. There is at most one, and no split beside it. */
+/** Returns the merge in progress. There is at most one, and no concurrent split. */
 export function mergeOf(underWay: Operations): MergeOperation | undefined {
   for (const one of underWay.values()) if (one.kind === "merge") return one;
   return undefined;

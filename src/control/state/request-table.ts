@@ -14,7 +14,7 @@ export type Request = ValueOf<typeof request>;
 
 /** Iterates in the order in which requests were applied, the same on every node. */
 export class RequestTable implements ReadonlyMap<string, RequestRow> {
-  /** By arrival number. */
+  /** Requests in arrival order. */
   readonly #inOrder: SortedMap<number, Request>;
   readonly #byId: SortedMap<string, RequestRow>;
   readonly #next: number;
@@ -29,7 +29,7 @@ export class RequestTable implements ReadonlyMap<string, RequestRow> {
     this.#next = next;
   }
 
-  /** The table of these requests; the same object if it is one already. */
+  /** Converts a map of requests to a table, or returns it if it already is one. */
   static of(requests: ReadonlyMap<string, RequestRow>): RequestTable {
     if (requests instanceof RequestTable) return requests;
     const inOrder = Array.from(requests, (one, at): [number, Request] => [at, one]);

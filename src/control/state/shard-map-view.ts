@@ -27,7 +27,7 @@ export function shardMapOf(state: ControlState): ShardMap {
 
 const addresses = new WeakMap<ControlState["nodes"], ReadonlyMap<NodeId, NodeAddress>>();
 
-/** The same object as long as no node changed. */
+/** Returns the same object until a node changes. */
 function addressesOf(nodes: ControlState["nodes"]): ReadonlyMap<NodeId, NodeAddress> {
   const cached = addresses.get(nodes);
   if (cached !== undefined) return cached;

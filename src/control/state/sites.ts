@@ -11,7 +11,7 @@ export type Site = {
   readonly region: string | undefined;
   /** Replicas of each shard that belong there. */
   readonly wanted: number;
-  /** As many of them as there are nodes. */
+  /** The replication factor, capped at the number of nodes. */
   readonly copies: number;
 };
 

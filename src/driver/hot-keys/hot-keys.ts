@@ -12,9 +12,9 @@ import { KeySampler, type KeyUse } from "./key-sampler.js";
 export type HotKey = {
   readonly namespace: string;
   readonly key: Uint8Array;
-  /** As a part of what the node can do. With reads of near caches, so it may exceed 1. */
+  /** A fraction of the node's capacity. It includes near cache hits, so it may exceed 1. */
   readonly weight: number;
-  /** The same without reads of near caches: what the key still costs this node. */
+  /** The weight without near cache hits, which is the key's actual load on this node. */
   readonly load: number;
   readonly reads: number;
   readonly nearReads: number;
@@ -26,12 +26,12 @@ export type HotKey = {
 };
 
 const windowMs = 1000;
-/** From this part of the node's ability on, a key is hot; it stays hot above half of that. */
+/** A key becomes hot at this fraction of the node's capacity, and stays hot above half of it. */
 const hotFrom = 0.1;
 const staysFrom = 0.05;
 /** How long clients help with a key after it was last hot. */
 const hintMs = 30_000;
-/** How many reads a write must pay for before keeping the value is worth it, and stays so. */
+/** The reads per write needed to start caching a value locally, and to continue. */
 const readsToCache = 8;
 const readsToStayCached = 4;
 /**
@@ -61,7 +61,7 @@ export class HotKeys {
 
   /**
    * @param busyShare the part of the time since its last call in which the process was working
-   * @param min the small requests that the node can definitely answer in a second
+   * @param min a lower bound on the node's capacity, in small requests per second
    */
   constructor(busyShare: () => number, min = abilityMin) {
     this.#busyShare = busyShare;

@@ -20,7 +20,7 @@ export type KeyUse = {
   cost: number;
 };
 
-/** Keys that are counted at once. One that makes up more than a 64th of the work is found. */
+/** The number of counters. Any key with more than 1/64 of the load is detected. */
 const capacity = 64;
 /** After this many requests, the sampler skips every second one, then three of four, and so on. */
 const samplesPerStep = 1024;
@@ -51,7 +51,7 @@ export class KeySampler {
     this.#sample(namespace, key, "reads", bytes);
   }
 
-  /** The same for a write. */
+  /** Samples a write. */
   write(namespace: ResolvedNamespace, key: Uint8Array, bytes: number): void {
     this.#sample(namespace, key, "writes", bytes);
   }

@@ -129,7 +129,7 @@ export class Journals {
     });
   }
 
-  /** Call it after the replicas have got a new control state. */
+  /** Call this after the replicas have received a new control state. */
   follow(state: ControlState, before: ControlState, now: Instant): void {
     if (state.shards !== before.shards || state.nodes !== before.nodes)
       this.recoveries.follow(state, now);

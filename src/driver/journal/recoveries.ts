@@ -72,7 +72,7 @@ const tasksMax = 4;
 export class Recoveries {
   readonly #parts: RecoveriesParts;
   readonly #attempts = new Map<ShardId, Attempt>();
-  /** Since when shards have had no live in-sync replica. */
+  /** When each shard lost its last live in-sync replica. */
   #lost = new Map<ShardId, { readonly ordinal: number; readonly at: Instant }>();
   readonly #scratch = { opened: 0 };
   #tasks = 0;

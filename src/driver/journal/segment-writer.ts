@@ -55,7 +55,7 @@ export class SegmentWriter {
     this.baseBytes = this.segment.bytes;
   }
 
-  /** Buffers a record. Those of one flush share a frame, so a step is never torn. */
+  /** Buffers a record. The records of one flush share a frame, so a step is never torn. */
   add(entry: StreamRecord): void {
     this.#records ??= beginFrame(1024 + roomFor(entry));
     encodeStreamRecord(this.#records, entry);

@@ -35,7 +35,7 @@ export type JournalPace = {
   readonly chunkPauseMs: number;
 };
 
-/** What the journals of one process share. */
+/** Dependencies shared by all journals of a process. */
 export type JournalEnvironment = {
   readonly catalog: Catalog;
   readonly space: Pick<DiskSpace, "isLow" | "isCompacting" | "review" | "admit">;
@@ -84,7 +84,7 @@ export class ShardJournal implements ReplicaJournal {
   #predecessors: Segment[] = [];
   /** The size limit of the open segment when it began. */
   #firstLimit = 0;
-  /** The size of the last closed segment with a base; those of earlier processes are unknown. */
+  /** The size of the last closed segment with a base; unknown for segments of earlier processes. */
   #replacedBytes = Number.POSITIVE_INFINITY;
   #shrinkTimer: Timer | undefined;
   /** Whether acknowledgements wait for syncs. */
@@ -495,7 +495,7 @@ export class ShardJournal implements ReplicaJournal {
     if (isAwaited) this.#onChange();
   }
 
-  /** Returns whether the disk took the writes. */
+  /** Returns whether the writes succeeded. */
   #attempt(write: () => void): boolean {
     try {
       write();

@@ -41,14 +41,14 @@ export type Survey = {
   readonly isIntact: boolean;
   /** The file and offset at which a segment that it needs is corrupt or truncated. */
   readonly damage: string | undefined;
-  /** By file, for the pieces and the segments that they continue. */
+  /** Scan results by file, for the pieces and the segments that they continue. */
   readonly scans: ReadonlyMap<number, Scan>;
 };
 
 export type SurveyRequest = {
   readonly slots: SlotRange;
   readonly namespaces: readonly NamespaceRecord[];
-  /** That of this process. */
+  /** This process's incarnation. */
   readonly incarnation: Incarnation;
 };
 

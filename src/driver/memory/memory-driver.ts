@@ -38,7 +38,7 @@ export type MemoryDriverOptions = {
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly wake: () => void;
-  /** Lets a replica send what it can at the end of this turn. */
+  /** Schedules a replica to send its pending messages at the end of this turn. */
   readonly drainSoon: (driver: ShardDriver) => void;
   /** See `Recoveries.replayedBytes`. */
   readonly replayedBytes: () => number | undefined;

@@ -51,7 +51,7 @@ const kinds = union({
     terms: roomTerms,
     /** Replicas there whose filling must wait for room. */
     paused: list(shard),
-    /** Those of them that cannot fit. Their writes need no room there. */
+    /** The joining shards that cannot fit. Their writes need no room there. */
     rejected: list(shard),
   }),
 });

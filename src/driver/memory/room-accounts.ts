@@ -103,7 +103,7 @@ export class RoomAccounts {
     }
   }
 
-  /** Makes all accounts report, since what can be evicted may have changed. */
+  /** Triggers a report from every account, since the evictable amount may have changed. */
   reportAll(): void {
     for (const link of this.#links.values()) link.due = "report";
   }

@@ -17,7 +17,7 @@ const evictingMs = 1000;
  */
 const reportedPart = 1 / 1024;
 
-/** What is here, as far as this node knows by itself. */
+/** The node's contents according to local information. */
 export type NodeContents = {
   readonly capacity: number;
   readonly bytesHere: number;
@@ -134,7 +134,7 @@ export class RoomGrants {
       to: report.from,
       number,
       report: report.number,
-      // A lost answer makes the primary ask again, but nothing else would repeat a lost push.
+      // The primary retries after a lost response, but nothing else would resend a lost push.
       wantsAnswer: !claim.isAnswerOwed || higher.length > 0,
       ...granted,
     };

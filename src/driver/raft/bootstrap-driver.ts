@@ -71,7 +71,7 @@ export class BootstrapDriver {
     return this.#isOpen ? this.#bootstrap?.waitsFor() : undefined;
   }
 
-  /** Asks the others, and takes the next step. */
+  /** Polls the other voters and advances the bootstrap. */
   tick(now: Instant): void {
     this.#act();
     if (!this.#isOpen || now < this.#askAt) return;
@@ -173,7 +173,7 @@ export class BootstrapDriver {
     });
   }
 
-  /** From then on, the others can rely on it: a group that has begun is never given up. */
+  /** Other nodes can rely on this: a group that has started is never abandoned. */
   #begin(voters: readonly GroupMember[]): void {
     // ⚑ beginning-is-durable
     this.#store(beginningBatch(voters), () => this.#start(voters));

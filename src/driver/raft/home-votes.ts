@@ -51,8 +51,8 @@ export class HomeVotes {
   }
 
   /**
-   * Lets the leader move votes for a region that is to be home. `done` gets what is missing, or an
-   * empty text: then it may become home now. Repeat it until then.
+   * Asks the leader to place voters for a future home region. `done` receives the unmet
+   * requirement, or an empty string once the region may become home. Repeat the call until then.
    */
   ask(home: string, deadline: Instant, done: (missing: string) => void): void {
     const { self, calls, leader } = this.#options;

@@ -6,7 +6,7 @@ import type { ClusterVersion } from "../../model/cluster-version.js";
 
 /** The version needed for a log, while entries are added and removed at its end. */
 export class LogVersion {
-  /** Where the version rises, and to what, in the order of the log. */
+  /** The index and new version of each upgrade, in log order. */
   readonly #rises: { readonly index: number; readonly version: ClusterVersion }[];
 
   /** @param version the version needed for the beginning of the log */

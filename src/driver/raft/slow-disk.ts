@@ -17,7 +17,7 @@ export class SlowDisk {
     this.#logger = logger;
   }
 
-  /** A sync has been in progress for so long. */
+  /** Reports how long the current sync has been running. */
   waits(milliseconds: Duration): void {
     if (milliseconds >= slowMs) this.#recordSlow(milliseconds);
   }

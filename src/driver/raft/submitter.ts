@@ -36,7 +36,7 @@ export type Submission = {
   readonly command: Command;
   /** Makes the command exactly-once; undefined for commands with their own expectation. */
   readonly requestId: string | undefined;
-  /** The user who asked for it, for the history. */
+  /** The requesting user, recorded in the history. */
   readonly by?: string | undefined;
   readonly basisIndex: number;
   readonly deadline: Instant;
@@ -69,7 +69,7 @@ const pauseMs = 50;
 /** The first cluster version in which nodes come back with replicas that they kept. */
 const checkpointVersion = 2;
 
-/** `not-leader` = this attempt definitely did not add it to the log. */
+/** `not-leader` guarantees that this attempt did not append the command to the log. */
 type AttemptCode = "done" | "not-leader" | "unknown";
 
 const codes: readonly AttemptCode[] = ["done", "not-leader", "unknown"];
@@ -232,7 +232,7 @@ export class Submitter {
       settle("done", response);
       return;
     }
-    // The sender has applied an upgrade that this node has not: it asks again.
+    // The sender has applied an upgrade that this node has not. It will retry.
     if (firstVersionOf(logged.command.kind) > raft.version) {
       settle("not-leader", undefined);
       return;

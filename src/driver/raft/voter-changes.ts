@@ -55,9 +55,9 @@ export const voterResponse = message(
 /** Before this cluster version, no setting says whether votes are given automatically. */
 const settingsVersion = firstVersionOf("change-settings");
 
-/** Before this cluster version, no node says that it comes back. */
+/** Before this cluster version, nodes do not announce that they will return. */
 const returnsVersion = 3;
-/** From this cluster version on, votes move to where the home region needs them. */
+/** From this cluster version on, voters are placed to suit the home region. */
 const spreadVersion = 3;
 
 /** Milliseconds of silence after which a member counts as not answering. */

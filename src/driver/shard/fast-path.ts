@@ -84,7 +84,7 @@ export class ShardFastPath {
     return true;
   }
 
-  /** The same without hot key sampling, for the read that precedes a write. */
+  /** Reads without hot key sampling, for the read that precedes a write. */
   lookUp(item: PlainItem, out: ReadResult, now: Instant, mayLoad: boolean): boolean {
     const { store, replica } = this;
     item.time = replica.shardTime(now);

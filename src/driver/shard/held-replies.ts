@@ -9,7 +9,7 @@ import type { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { type HeldFailure, staleRead, unconfirmed } from "./refusals.js";
 
-/** What was promised to the caller of a write. */
+/** The acknowledgement requirements of a write. */
 export type WritePromise = {
   /** Whether all in-sync replicas must have it. */
   readonly insync: boolean;
@@ -71,7 +71,7 @@ export class HeldReplies {
     return this.length > 0 && this.#numbers.at(0) <= acked;
   }
 
-  /** Takes the first reply. There must be one. */
+  /** Removes the first reply. The queue must not be empty. */
   take(): HeldReply {
     const numbers = this.#numbers;
     const need = numbers.at(0);

@@ -95,7 +95,7 @@ const waitShare = 0.7;
 const restartsMax = 3;
 const checkMs = 50;
 const smallOutcomeBytes = 64 * 1024;
-/** What the replication log allows for each change besides its key and value. */
+/** The replication log's overhead per change, excluding key and value. */
 const changeBytes = 96;
 /** Blocked writes that resume in one turn. */
 const resumedAtOnce = 512;
@@ -107,7 +107,7 @@ export class LongSteps {
   readonly #reads = newLane();
   readonly #writes = newLane();
   readonly #lanes = [this.#reads, this.#writes];
-  /** By the operation that they wait for. */
+  /** Blocked requests, grouped by the operation that they wait for. */
   readonly #blocked = new WaitQueue<Waiting, Running>(bytesOf);
   readonly #wereBlocked = new WeakSet<MutationRequest>();
   #timer: Timer | undefined;

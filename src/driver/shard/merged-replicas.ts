@@ -57,7 +57,7 @@ function isReleased({ replica }: ShardDriver, part: MergedPart): boolean {
   return complete && !staged && epoch === part.epoch && last === part.last;
 }
 
-/** Makes one store of the parts', and says where its replica begins. */
+/** Combines the source stores, and returns the merged replica's starting position. */
 export function join(
   engine: CacheEngine,
   { shard, merge, parts }: Joining,

@@ -106,7 +106,7 @@ export class PairFrames {
     this.#pairs.delete(node);
   }
 
-  /** An earlier process of a node gets a pair that is not kept: its responses count for nothing. */
+  /** A stale incarnation gets a temporary pair, so its responses are ignored. */
   #pairWith(other: Member): Pair {
     const latest = this.#pairs.get(other.node);
     // ⚑ ledger-is-of-one-process

@@ -140,8 +140,8 @@ export class ReadSet {
   #validate(read: Read, items: StepItems, isModified: boolean): void {
     const item = items.get(read.key);
     if (isUnchanged(read, item)) return;
-    // As in Redis, time stands still for the operation. Otherwise one that reads many keys with
-    // a TTL would never commit.
+    // As in Redis, time is frozen during the operation. Otherwise an operation that reads many keys
+    // with a TTL would never commit.
     const isExempt = item === undefined && hasExpired(read, items) && !isModified;
     // ⚑ long-step-validates-reads
     if (!isExempt) throw this.#conflict();

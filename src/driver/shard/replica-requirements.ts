@@ -44,7 +44,7 @@ export class ReplicaRequirements {
   /** The in-sync replicas that an in-sync write needs. */
   replicasFor({ kind, namespace }: MutationRequest): number {
     const wanted = this.#options.store.resolve(namespace)?.config.minInSync ?? 1;
-    // Until the origin has it, the cache has the only copies.
+    // Until the write is flushed to the origin, it exists only in the cache.
     // ⚑ dirty-on-two-copies
     return kind === "behind" ? Math.max(wanted, dirtyReplicasMin) : wanted;
   }

@@ -19,7 +19,7 @@ const bytesMax = 32 * 1024 * 1024;
 
 /** Shared by all shards of a node. */
 export class RetainedResults {
-  /** By client, oldest first. */
+  /** Results by client, oldest first. */
   readonly #results = new Map<string, Retained[]>();
   #bytes = 0;
   #expiredAt: Instant | undefined;

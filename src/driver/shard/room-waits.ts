@@ -24,7 +24,7 @@ type Waiting = {
   readonly again: (call: ShardCall) => boolean;
 };
 
-/** All such writes of a process. Those that have waited longest for an attempt come first. */
+/** All writes of a process that wait for memory. The least recently attempted come first. */
 export class RoomWaits {
   /** Grows whenever a write begins to wait. */
   begun = 0;

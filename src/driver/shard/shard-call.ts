@@ -12,7 +12,7 @@ export type Executed =
 /** Called with the result of a request. */
 export type Respond = (executed: Executed) => void;
 
-/** What a shard needs to know of its caller. */
+/** The caller's context for a request to a shard. */
 export type ShardCall = {
   readonly deadline: Instant;
   /** The deadline if the request is a long operation or waits for one; absent = the same. */

@@ -70,9 +70,9 @@ export class ShardDriver {
   isListed = false;
   /** Whether it {@link isIdle} since its last tick, so that it needs few of them. */
   isResting = false;
-  /** The same replica for plain gets and sets. */
+  /** This replica's fast path for plain gets and sets. */
   readonly fastPath: ShardFastPath;
-  /** When all earlier primaries have definitely stopped answering. */
+  /** The time by which all earlier primaries are certain to have stopped serving. */
   predecessorGoneAt: Instant = longAgo;
   readonly #options: ShardDriverOptions;
   readonly #responses: ShardResponses;
@@ -88,7 +88,7 @@ export class ShardDriver {
   readonly uses: KeyUses;
   /** The nodes of the cluster when this replica was last configured. */
   #nodes: ControlState["nodes"] = new Map();
-  /** When this replica last heard from its primary. */
+  /** When this replica last received a message from its primary. */
   #lastContactAt: Instant = longAgo;
   readonly #configs: ConfigLog;
   readonly #links: LinkRecords;
@@ -256,8 +256,8 @@ export class ShardDriver {
   }
 
   /**
-   * As primary: logs all namespace configs that the shard lacks. It evicts nothing: a common budget
-   * is wrong until all shards have done so.
+   * Primary only. Logs all namespace configs that the shard lacks. It evicts nothing: a shared
+   * budget is wrong until all shards have done so.
    * @param latest the changes since the namespaces were `before`; otherwise the shard compares all
    */
   logConfigs(state: ControlState, now: Instant, latest?: LatestUpdate): void {
@@ -388,7 +388,7 @@ export class ShardDriver {
     return seen?.some((one) => replica.lost(one) || store.hadLost(slotOf(key), one)) === true;
   }
 
-  /** As primary: whether something that a session has seen is missing from the shard's history. */
+  /** Primary only. Whether the shard's history lacks a write that the session has seen. */
   surelyLost(request: GetRequest): boolean {
     const isLost =
       this.hasLost(request) || Math.max(0, ...(request.seen ?? [])) > this.replica.last();
@@ -397,7 +397,7 @@ export class ShardDriver {
     return isLost && this.mayServe();
   }
 
-  /** As primary: the shard's position, for a replica that wants to answer a read. */
+  /** Primary only. Returns the shard's position, which a replica needs to serve a read. */
   position(now: Instant): PrimaryPosition | undefined {
     const { replica } = this;
     const position = { epoch: replica.epoch(), last: replica.last(), time: replica.shardTime(now) };
@@ -415,7 +415,7 @@ export class ShardDriver {
   /** Handles deadlines, and evicts items beyond a shrunken budget. */
   tick(now: Instant): void {
     this.replica.tick(now);
-    // Frees nothing, but tells the store what is acknowledged.
+    // Frees nothing, but passes the acknowledged sequence to the store.
     this.replica.sweep(0);
     this.#responses.expire(now);
     this.#options.retained.expire(now);
@@ -431,8 +431,8 @@ export class ShardDriver {
   }
 
   /**
-   * As primary: evicts what exceeds a budget, and makes room for writes that wait. Returns whether
-   * anything left.
+   * Primary only. Evicts items to meet budgets and to make space for waiting writes. Returns
+   * whether anything was evicted.
    */
   trim(now: Instant): boolean {
     const { trims } = this.#options;
@@ -444,14 +444,14 @@ export class ShardDriver {
   }
 
   /**
-   * As primary: what the origins may get now.
+   * Primary only. Takes the batches that are ready to flush to origins.
    * @param behind the namespaces whose origin gets their writes later
    */
   takeFlushes(behind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
     return this.#flushes.take(behind, now);
   }
 
-  /** As primary: what the origins do not have yet. */
+  /** Primary only. Reports the writes not yet flushed to origins. */
   flushStats(now: Instant): readonly FlushStats[] {
     return this.#flushes.stats(now);
   }
@@ -461,7 +461,7 @@ export class ShardDriver {
     return this.#responses.isSlow();
   }
 
-  /** Takes a replica out of the in-sync set, since the leader asks for that. */
+  /** Removes a replica from the in-sync set at the leader's request. */
   doWithout(member: Member, now: Instant): void {
     this.replica.shrink(member, now);
     this.#options.dirty(this);

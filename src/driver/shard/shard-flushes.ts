@@ -23,7 +23,7 @@ export type ReadyFlush = FlushPart & {
 export type FlushStats = {
   readonly namespace: string;
   readonly waiting: number;
-  /** Of these, how many the origin has refused permanently. */
+  /** The number of these that the origin has permanently rejected. */
   readonly refused: number;
   /** Milliseconds since the first change that the origin lacks. */
   readonly oldestMs: number;
@@ -52,7 +52,7 @@ export class ShardFlushes {
     this.#options = options;
   }
 
-  /** This replica leads another epoch, or none. What is dirty is sent again. */
+  /** Call this when the replica's epoch as primary starts or ends. Dirty items are resent. */
   restart(): void {
     this.#queues.clear();
     this.#ready.clear();
@@ -83,7 +83,7 @@ export class ShardFlushes {
   }
 
   /**
-   * Lists what origins have refused permanently, and settles it. Returns what the response reveals.
+   * Lists and resolves permanently rejected writes. Returns the sequence that the response reveals.
    */
   settle(
     id: NamespaceId,

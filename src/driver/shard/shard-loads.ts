@@ -102,12 +102,12 @@ const responseMs = 50;
  * A single lease may end without a value for many reasons. This many in a row indicate a problem.
  */
 const unfilledMin = 2;
-/** As if this many had: then sixteen callers load at once. */
+/** The count to assume in that case, at which sixteen callers load concurrently. */
 const unfilledCertain = unfilledMin + 2;
 
 export class ShardLoads {
   readonly #options: ShardLoadsOptions;
-  /** By the hash of the key, in the order of arrival. */
+  /** Waiters by key hash, in arrival order. */
   readonly #queues = new Map<number, Waiting[]>();
   /** For hashes with a queue: the number of leases in a row that ended without a value. */
   readonly #unfilled = new Map<number, number>();

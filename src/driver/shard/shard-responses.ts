@@ -31,12 +31,12 @@ export class ShardResponses {
     this.#options = options;
   }
 
-  /** How many answers wait. */
+  /** The number of held responses. */
   get held(): number {
     return this.#held.length;
   }
 
-  /** Whether no more answers may wait. */
+  /** Whether the limit on held responses has been reached. */
   get full(): boolean {
     return this.#held.full;
   }
@@ -46,7 +46,10 @@ export class ShardResponses {
     return this.#held.ticksWaited() >= slowTicks;
   }
 
-  /** Answers a read once what it reveals is acknowledged; false when this replica may not serve. */
+  /**
+   * Responds to a read once the data it reveals is acknowledged. Returns false if this replica may
+   * not serve.
+   */
   read(call: ShardCall, reply: DataReply, need: number): boolean {
     const { replica, mayServe } = this.#options;
     if (need > replica.acked()) {

@@ -86,7 +86,7 @@ const lateTickMs = 25;
 /** Idle replicas get a tick in this many milliseconds: expired items and heartbeats can wait. */
 const pauseMs = contactMs / 2;
 
-/** A sealed replica: what the next process registers it with, and all of it, part after part. */
+/** A sealed replica: the summary that the next process registers, and its contents in parts. */
 export type SealedShard = {
   readonly copy: SealedReplicas["copies"][number];
   readonly parts: SealedParts;
@@ -177,7 +177,7 @@ export class ShardTable {
     return this.#drivers.get(shard);
   }
 
-  /** The same for plain gets and sets. */
+  /** Returns a shard's fast path for plain gets and sets. */
   fastPath(shard: number): ShardFastPath | undefined {
     return this.#fastPaths[shard];
   }
@@ -320,16 +320,13 @@ export class ShardTable {
     this.#options.wake();
   }
 
-  /** Why awaited replicas will not come any more; undefined when all have. */
+  /** Explains why expected replicas will never be loaded; undefined if all have been. */
   missing(): string | undefined {
     const { size } = this.#awaited;
     return size === 0 ? undefined : `${size} replicas have not been restored`;
   }
 
-  /**
-   * Permanently stops all changes to the local replicas. Returns what is to be written down of
-   * them.
-   */
+  /** Permanently stops all changes to the local replicas. Returns the data to checkpoint. */
   seal(now: Instant): readonly SealedShard[] {
     const sealed: SealedShard[] = [];
     for (const driver of this.#drivers.values()) {

@@ -46,12 +46,12 @@ type Waiting = {
 
 export class ShardWaits {
   readonly #options: ShardWaitsOptions;
-  /** By key hash, in arrival order. */
+  /** Waiters by key hash, in arrival order. */
   readonly #queues = new Map<number, Waiting[]>();
   readonly #all = new Set<Waiting>();
   /** Hashes of keys that have changed. */
   readonly #woken = new Set<number>();
-  /** By hash: the steps of a changed key that its slice did not reach. */
+  /** The blocked steps of each changed key that did not fit in its time slice, by hash. */
   readonly #unserved = new Map<number, readonly Waiting[]>();
   #sliceEnd: Instant = longAgo;
   #sliceSteps = 0;
@@ -70,7 +70,7 @@ export class ShardWaits {
     return this.#all.size > 0;
   }
 
-  /** Lets a step wait until one of the keys changes, or its time is over. */
+  /** Blocks a step until one of the keys changes or it times out. */
   add(request: StepRequest, call: ShardCall, { keys, line, nextLine, msMax }: StepWait): void {
     const { store, waiters } = this.#options;
     const namespace = store.resolve(request.namespace)?.id;
@@ -154,7 +154,7 @@ export class ShardWaits {
     }
   }
 
-  /** Answers those whose time is over. */
+  /** Responds to waiters that have timed out. */
   tick(now: Instant): void {
     this.#now = now;
     if (this.#unserved.size > 0) this.#serveSlice(true);

@@ -21,7 +21,7 @@ const recordBytes = 64;
 const windowBytesMin = 16 * 1024;
 /** With more, the backups of other shards on the same link would leave their in-sync sets. */
 const lagMsMax: Duration = 400;
-/** A throttle ends when it has not been needed for so long. */
+/** A throttle ends when it has not been needed for this long. */
 const calmMs: Duration = 1000;
 /** A write is held for this part of its timeout at most. Its response may use the slow link. */
 const heldPart = 1 / 2;
@@ -80,7 +80,7 @@ class Lane {
 
 type Throttle = {
   readonly primary: Primary;
-  /** Of one epoch. */
+  /** The backups of one epoch. */
   readonly backups: NonNullable<Replica["backups"]>;
   readonly lanes: readonly [small: Lane, large: Lane];
   calmAt: Instant;

@@ -33,10 +33,13 @@ const goneMax = 16;
 export const shortQueueMax = 32;
 export const longPlaceMs = 15_000;
 
-/** What a caller wants of a lock. */
+/** A caller's request for a lock. */
 export type LockRequest = {
   readonly owner: string;
-  /** `take` it, or wait; `renew` it while the caller has it; `leave` it, or the queue. */
+  /**
+   * `take` acquires the lock or queues; `renew` extends it; `leave` releases it or leaves the
+   * queue.
+   */
   readonly want: "take" | "renew" | "leave";
   /** Milliseconds until the lock expires. With `leave`, 0 lets the owner return. */
   readonly ttlMs: number;
@@ -47,11 +50,11 @@ export type LockRequest = {
 export type LockResponse = {
   /** The holder's fencing token; 0 = the caller does not have the lock. */
   readonly fence: number;
-  /** How many callers come first, the holder included. */
+  /** The number of callers ahead in the queue, including the holder. */
   readonly ahead: number;
   /** Milliseconds until the current holder's time is over; 0 = it is free. */
   readonly heldMs: number;
-  /** The new state; undefined = it stays as it is. */
+  /** The new state, or undefined if unchanged. */
   readonly state: LockState | undefined;
 };
 

@@ -34,7 +34,7 @@ const job = struct({
 export type LongJob = ValueOf<typeof job>;
 export const longJob = message(job);
 
-/** What the thread reads from the shard. */
+/** A read from the shard, requested by the thread. */
 const fetch = union({
   item: struct({ key: bytes }),
   value: struct({ key: bytes }),

@@ -22,7 +22,7 @@ export const shardUsage = struct({
   /** In namespaces with `max_bytes_pct`, which share the pool, and in the others. */
   pool: evictable,
   fixed: evictable,
-  /** What is in the pool but cannot be evicted. */
+  /** Unevictable bytes in the pool. */
   poolPinned: counter(),
 });
 export type ShardUsage = ValueOf<typeof shardUsage>;
@@ -37,7 +37,9 @@ export function evictionScore({ bytes, hot }: Evictable): number {
   return bytes - (Math.min(hot, bytes) * 31) / 32;
 }
 
-/** What a node allows one primary. Limits refer to the counters of its {@link RoomAccount}. */
+/**
+ * A node's memory grant to one primary. Limits refer to the counters of its {@link RoomAccount}.
+ */
 export const roomTerms = struct({
   /** The node's memory for items. */
   capacity: counter(),
@@ -76,7 +78,7 @@ const noTerms: RoomTerms = {
 export class RoomAccount {
   /** The net growth of those shards since the account was opened. Handovers do not change it. */
   grown = 0;
-  /** The same for what is in the pool but cannot be evicted. */
+  /** The counter for unevictable bytes in the pool. */
   pinned = 0;
   /** Bytes that writes have evicted for lack of this room. */
   evicted = 0;
@@ -86,7 +88,7 @@ export class RoomAccount {
   shortBy = 0;
   /** Unlimited until the first grant. */
   terms = noTerms;
-  /** Whether the node does not answer, so that no write may wait for it. */
+  /** Whether the node is unresponsive, in which case writes must not wait for it. */
   isSilent = false;
   /** Whether nothing was found to pay a debt with. */
   isStuck = false;

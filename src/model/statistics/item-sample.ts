@@ -39,7 +39,7 @@ export type SampledItem = ValueOf<typeof sampledItem>;
 
 /** How many items of a namespace to take from one shard. */
 export type SampleQuota = {
-  /** Of those below {@link largeItemBytes}, and of the others. */
+  /** The values for items below {@link largeItemBytes} and for larger items. */
   readonly small: number;
   readonly large: number;
   /** The largest ones, which are named in any case. */

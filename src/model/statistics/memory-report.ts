@@ -30,7 +30,7 @@ export type LargeItem = {
   readonly unread: boolean;
 };
 
-/** What a namespace's memory holds, or that of the keys with a prefix. */
+/** A memory breakdown for a namespace or a key prefix. */
 export type MemoryContents = {
   /** The items that were examined. */
   readonly sampledItems: number;
@@ -59,7 +59,7 @@ export type CurvePoint = {
 
 export type NamespaceMemory = {
   readonly namespace: string;
-  /** Exact, and of one copy. */
+  /** Exact figures, not counting replication. */
   readonly maxBytes: number;
   readonly items: number;
   readonly bytes: number;
@@ -89,7 +89,9 @@ export type NodeMemoryUse = {
   readonly node: string;
   /** What it may use for items. */
   readonly memoryBytes: number;
-  /** Its items in all replicas, and what it holds for them, free room included. */
+  /**
+   * The size of its items in all replicas, and the memory reserved for them, including free space.
+   */
   readonly usedBytes: number;
   readonly heldBytes: number;
 };

@@ -198,7 +198,7 @@ function rowSecurityFix(
   return needed(`${problem}, so loading them fails`, fix);
 }
 
-/** Reads a row as the worker does, and writes it as it is where items are written. */
+/** Reads a row as the worker would and, if items are written, writes it back unchanged. */
 async function tried(
   { pg, database }: TrialParts,
   table: MappedTable,

@@ -54,7 +54,7 @@ export async function queryFindings(
     const findings = await publicationFindings(database, publication, tables);
     return [...findings, ...tables.flatMap(oldValueFindings)];
   }
-  // The publication of listed tables is checked with that of mapped ones.
+  // The publication is checked for listed and mapped tables together.
   const roots = new Set(tables.filter((one) => queries.some(isAt(one))).map(({ oid }) => oid));
   return tables.filter(({ root }) => roots.has(root)).flatMap(oldValueFindings);
 }
@@ -98,7 +98,8 @@ async function publicationFindings(
     // FOR ALL TABLES would include later tables that have no primary key.
     const what = `${list && `FOR TABLE ${list} `}WITH (publish_via_partition_root = true)`;
     const fix = `CREATE PUBLICATION ${quoted(publication)} ${what};`;
-    // Someone who runs only what is needed must not publish a table without its identity.
+    // A user who applies only the required fixes must not publish a table without a replica
+    // identity.
     const first = findings.map((one) => ({ ...one, isNeeded: !one.cure.startsWith("--") }));
     return [...first, needed(`publication ${publication} does not exist`, fix)];
   }

@@ -31,7 +31,7 @@ const managedSettings = {
 
 const restart = "-- then restart the server";
 
-/** Both the check and the worker say it. */
+/** Reported by both the check and the worker. */
 export const anyStandby = {
   problem:
     "synchronous_standby_names contains *, so a commit may briefly treat a " +
@@ -39,7 +39,7 @@ export const anyStandby = {
   cure: "-- list the standbys by name: SELECT application_name FROM pg_stat_replication",
 } as const;
 
-/** What the server lacks, and which SQL or setting of its provider fixes it. */
+/** Lists unmet server requirements, each with the SQL or provider setting that fixes it. */
 export function serverFindings(server: Server): OriginFinding[] {
   const findings: OriginFinding[] = [];
   const need = (problem: string, fix: string, isNeeded = true): void => {

@@ -5,7 +5,7 @@ import type { Database } from "../../postgres/database.js";
 import type { MappedTable } from "../origin-options.js";
 
 export type Publication = {
-  /** As SQL writes it. */
+  /** The name in SQL syntax. */
   readonly name: string;
   readonly complete: boolean;
   readonly via_root: boolean;

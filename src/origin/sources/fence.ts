@@ -14,7 +14,7 @@ CREATE TABLE IF NOT EXISTS holdfast.fence (
   namespace text, slot int, generation bigint NOT NULL, batch bigint NOT NULL,
   PRIMARY KEY (namespace, slot));`;
 
-/** PostgreSQL's code for what a user may not do. */
+/** PostgreSQL's insufficient_privilege error code. */
 const noPrivilege = "42501";
 
 /** Explains what an operator can do if the worker may not create its tables. */

@@ -14,7 +14,7 @@ import {
   textIn,
 } from "./table-rows.js";
 
-/** A row that is to be written; without fields, it is to be deleted. */
+/** A row to write, or to delete if it has no fields. */
 type Wanted = {
   readonly part: number;
   readonly row: number;
@@ -70,7 +70,7 @@ export class RowBatch {
   #lockWaits = 0;
   /** Columns of rows that the table does take; undefined = it lets rows go. */
   readonly #taken = new Set<string | undefined>();
-  /** By their columns: a statement writes rows that have the same ones. */
+  /** Rows grouped by column list, so that one statement can write each group. */
   readonly #groups = new Map<string, Wanted[]>();
 
   private constructor(rows: TableRows) {
@@ -115,7 +115,7 @@ export class RowBatch {
   ): Promise<Pick<Flushed, "refused" | "delayed">> {
     this.#mayDelay = mayDelay;
     const limit = mayDelay ? `; SET LOCAL lock_timeout = ${lockMs.first}` : "";
-    // What the commit would refuse is refused with its row.
+    // Check deferred constraints now, so that a violation rejects only its own row.
     await client.query(`SET CONSTRAINTS ALL IMMEDIATE${limit}`);
     for (const group of this.#groups.values()) await this.#put(client, group, signal);
     await this.#putAgain(client, signal);
@@ -126,7 +126,9 @@ export class RowBatch {
     return { refused: [...this.#refused, ...refused], delayed: this.#delayed };
   }
 
-  /** A row may refer to one that came later, or have a unique value of one that is gone by now. */
+  /**
+   * Retries rows that referenced a later row, or conflicted with a row that has since been deleted.
+   */
   async #putAgain(client: PoolClient, signal: AbortSignal): Promise<void> {
     for (let time = 0; time < againMax; time++) {
       const before = this.#blamed;
@@ -153,7 +155,7 @@ export class RowBatch {
     return this.#blamed.length < before.length;
   }
 
-  /** Writes rows together; if one is refused, each half by itself. */
+  /** Writes rows together. If one is rejected, retries each half separately. */
   async #put(client: PoolClient, wanted: readonly Wanted[], signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     await client.query("SAVEPOINT piece");

@@ -15,13 +15,13 @@ export type Clash = { readonly row: NewRow; readonly index: IndexName };
 
 type Index = {
   readonly columns: readonly string[];
-  /** Those that may be NULL. */
+  /** The nullable columns. */
   readonly loose: readonly string[];
   /** Whether it can wait for the end of the transaction. */
   readonly isPatient: boolean;
 };
 
-/** A clash whose value another row has that is to be written, too. */
+/** A uniqueness conflict with another row that is also being written. */
 type BlockedRow = Clash & { readonly its: Index; readonly holder: string };
 
 /** The unique index that has refused a row; undefined = the error is about something else. */

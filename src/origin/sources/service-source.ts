@@ -21,7 +21,7 @@ type CachedResponse = { readonly headers: Fields; readonly value: Uint8Array };
 const cachedBytesMax = 32 * 1024 * 1024;
 /** The headers that say how long a response may be kept. Without them the namespace decides. */
 const lifetime = /\b(?:s-maxage|max-age|no-cache|no-store|private)\b/;
-/** Directives about single fields of a response, and one that asks for what is done anyway. */
+/** Matches field-specific directives, and a directive that only restates the default behaviour. */
 const besides = /\b(?:(?:no-cache|private)\s*=\s*"[^"]*"|proxy-revalidate)/g;
 /** The longest pause that a service gets at once, in milliseconds. */
 const pauseMsMax = 60_000;
@@ -56,7 +56,7 @@ export class ServiceSource implements Source {
       return this.#itemOf(key, headers, await bodyOf(response, signal));
     await response.body?.cancel();
     if (status === 304 && cached !== undefined) {
-      // It names only what has changed, and is itself as new as can be.
+      // The response carries only changed headers, and resets the age.
       const { age: _age, date: _date, ...before } = cached.headers;
       return this.#itemOf(key, { ...before, ...headers }, cached.value);
     }
@@ -74,7 +74,7 @@ export class ServiceSource implements Source {
     );
   }
 
-  /** The item, after noting what the next request can ask with. */
+  /** Builds the item, and stores its validators for the next conditional request. */
   #itemOf(key: string, headers: Fields, value: Uint8Array): SourceItem {
     const { isStorable, ttlMs } = lifetimeOf(headers);
     const canAsk = headers["etag"] !== undefined || headers["last-modified"] !== undefined;
@@ -142,9 +142,9 @@ async function bodyOf({ body }: Response, signal: AbortSignal): Promise<Uint8Arr
 }
 
 /**
- * How long a response may be kept; undefined = it does not say. All requests are the worker's own,
- * so neither its credentials nor a cookie that it gets, say from a load balancer, make a response
- * personal.
+ * How long a response may be cached; undefined if unspecified. The worker makes all requests
+ * itself, so neither its credentials nor a cookie, such as a load balancer's, make a response
+ * private.
  */
 function lifetimeOf(headers: Fields): { readonly isStorable: boolean; ttlMs: number | undefined } {
   const { "set-cookie": _cookie, "cache-control": given, ...rest } = headers;

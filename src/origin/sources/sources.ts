@@ -9,7 +9,7 @@ import { ServiceSource } from "./service-source.js";
 import type { Source } from "./source.js";
 import { TableSource } from "./table-source.js";
 
-/** By namespace. If several tables are mapped to one, the first with a key counts. */
+/** Returns sources by namespace. If several tables map to one, the first with a key is used. */
 export function sourcesOf(
   { tables, services }: OriginSettings,
   parts: { readonly database: Database; readonly fence: Fence; readonly pg: Pg } | undefined,

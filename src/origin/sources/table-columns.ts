@@ -13,7 +13,7 @@ export type Column = {
   readonly type: string;
   /** Whether the type has checks of its own. */
   readonly isDomain: boolean;
-  /** Whether its rows say which transaction wrote them: those of a view do not. */
+  /** Whether rows record the transaction that wrote them. False for views. */
   readonly isStored: boolean;
 };
 

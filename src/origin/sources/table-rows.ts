@@ -18,13 +18,13 @@ export type LoadedRow = {
   readonly texts: readonly (string | null)[];
 };
 
-/** Those of a key's columns. */
+/** The values of a key's columns. */
 type Values = readonly string[];
 
 /** Columns with their new values as JSON, those of the key included. */
 export type RowFields = ReadonlyMap<string, string>;
 
-/** A row that is to be written under its item's key. */
+/** A row to write under its item's key. */
 export type NewRow = { readonly key: string; readonly fields: RowFields };
 
 export type RowsOptions = {
@@ -35,7 +35,7 @@ export type RowsOptions = {
   readonly value: string | undefined;
 };
 
-/** Milliseconds after which writes ask again what the columns are. */
+/** How long writes use cached column metadata. */
 const columnsValidMs = 1000;
 
 /** A row is as it was after its DELETE. */
@@ -104,7 +104,7 @@ export class TableRows {
     const done = new Set(changed.map((row) => this.keyOf(row)));
     const rest = rows.filter((row) => !done.has(row.key));
     if (rest.length === 0) return changed;
-    // The caller names the key, also where the table would otherwise number its rows by itself.
+    // The caller supplies the key, even if the table would otherwise generate it.
     const numbered = key.columns.filter((name) => columns.get(name)?.isNumbered === true);
     const names = given.filter((name) => isGiven(name) || numbered.includes(name));
     const added = await this.#insert(client, rest, {
@@ -221,7 +221,7 @@ export class TableRows {
 
   /**
    * Which of these rows other transactions hold. All others belong to this one from now on.
-   * @param isAll whether the rows are to be deleted, for which nobody may even refer to them
+   * @param isAll whether the rows will be deleted, which must also block references to them
    */
   async held(
     client: PoolClient,
@@ -239,7 +239,7 @@ export class TableRows {
     return held;
   }
 
-  /** The key of the row that has the values which a row is to have in these columns. */
+  /** Returns the key of the row that currently holds a new row's values in these columns. */
   async holderOf(
     client: PoolClient,
     row: NewRow,
@@ -271,7 +271,7 @@ export class TableRows {
     return key.of(Object.fromEntries(key.columns.map((name, at) => [name, texts[at] ?? null])));
   }
 
-  /** What a found row consists of. As text, columns are written as in the log. */
+  /** The select list for a row. In text form, columns are formatted as in the WAL. */
   #result(): string {
     const { key, value } = this.#options;
     const texts = key.columns.map((name) => this.#textOf(name));
@@ -314,7 +314,7 @@ export class TableRows {
     );
   }
 
-  /** Asked again when a wanted column is not there: it may have been added since. */
+  /** Reloads the metadata if a requested column is missing, since it may have been added. */
   async #columnsWith(wanted: readonly string[]): Promise<ReadonlyMap<string, Column>> {
     const isKnown = this.#columns.size > 0 && wanted.every((name) => this.#columns.has(name));
     if (!isKnown) await this.#queryColumns();

@@ -12,7 +12,7 @@ import { keysBehind } from "./several-keys.js";
 import { sortedSetCommands } from "./sorted-sets.js";
 
 const none = emptyBytes;
-/** The types of values that callers wait for. Those of one type and key take from each other. */
+/** The value types that clients block on. Waiters for the same type and key compete. */
 type Kind = "list" | "zset";
 
 const relatives = new Map([...listCommands, ...sortedSetCommands].map((one) => [one.name, one]));

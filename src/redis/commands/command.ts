@@ -18,7 +18,7 @@ export type KeyIndexes =
    * `store`.
    */
   | { readonly count: number; readonly store?: number; readonly step?: number }
-  /** The first half of what stands behind the word STREAMS. */
+  /** The first half of the arguments after STREAMS. */
   | { readonly half: "STREAMS" };
 
 export type CommandGroup =
@@ -55,10 +55,7 @@ export type Described = {
   readonly keys?: KeyIndexes | undefined;
   /** Whether it may change items. */
   readonly writes?: boolean | undefined;
-  /**
-   * For commands whose second argument chooses what to do: those arguments in lower case, with
-   * arity.
-   */
+  /** The arity of each subcommand, keyed by lowercase name. */
   readonly parts?: Readonly<Record<string, number>> | undefined;
   /**
    * Lets a transaction fail before its first effect.
@@ -136,7 +133,7 @@ export function removal(run: ItemCommand["run"]): Row {
   };
 }
 
-/** Whether the second argument asks what the command can do. */
+/** Whether the subcommand is HELP. */
 export function isHelp([, second]: Args): boolean {
   return second?.length === 4 && textOf(second).toLowerCase() === "help";
 }

@@ -12,7 +12,7 @@ import { accessOptions, dateAt, expireOptions, fieldsOf } from "./field-options.
 
 const none = emptyBytes;
 
-/** What a command answers for each field. */
+/** The per-field reply codes. */
 const outcomes = { absent: -2, endless: -1, unchanged: 0, changed: 1, deleted: 2 } as const;
 
 /** Whether a date may replace the present one, which is infinite if there is none. */
@@ -110,7 +110,7 @@ function setAndExpire(items: Items, args: Args): Reply {
   return 1;
 }
 
-/** @param show what the client gets of a deadline */
+/** @param show converts a deadline to the reply value */
 function timeLeft(show: (deadline: Deadline, now: number) => number): ItemCommand["run"] {
   return (items, args) => {
     const hash = items.hash(args[1] ?? none);

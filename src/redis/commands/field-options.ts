@@ -84,7 +84,10 @@ function amongOptions(args: Args, { from, width, noCount, option }: Syntax): Arg
   return fields;
 }
 
-/** Of HEXPIRE and its variants; an empty `condition` = none. @throws {CommandError} */
+/**
+ * Parses the options of HEXPIRE and its variants; an empty `condition` means none. @throws
+ * {CommandError}
+ */
 export function expireOptions(args: Args): { fields: string[]; condition: string } {
   let condition = "";
   const option = (name: string): number => {
@@ -102,7 +105,7 @@ export function expireOptions(args: Args): { fields: string[]; condition: string
 export type AccessOptions = {
   /** For HSETEX, each is followed by its value. */
   readonly fields: Args;
-  /** As a number: milliseconds since 1970. */
+  /** A number is a Unix time in milliseconds. */
   readonly expiry: number | "PERSIST" | "KEEPTTL" | undefined;
   readonly condition: "FNX" | "FXX" | undefined;
 };

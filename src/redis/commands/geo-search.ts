@@ -116,7 +116,7 @@ const areaOption: OptionReader = (search, args, at, scores) => {
 type Syntax = {
   readonly keyAt: number;
   readonly optionsAt: number;
-  /** What stands before the options. */
+  /** Parses the arguments that precede the options. */
   readonly head: (args: Args, scores: Scores) => Omit<Search, "flags">;
   readonly ownOption?: OptionReader;
 };
@@ -186,7 +186,7 @@ function searching(syntax: Syntax): ItemCommand["run"] {
     const { count, flags, target } = search;
     if (target !== undefined) items.requireSameSlot(key, target);
     const all = hitsOf(items, scores, search);
-    // A count asks for the nearest ones, unless any will do.
+    // COUNT implies nearest first, unless ANY is given.
     const order = search.order ?? (count === undefined || flags.has("ANY") ? undefined : "ASC");
     if (order !== undefined)
       all.sort((a, b) => (a.distance - b.distance) * (order === "ASC" ? 1 : -1));

@@ -33,7 +33,7 @@ function setFields(items: Items, args: Args): number {
   return hash.size - before;
 }
 
-/** Writes what becomes of a field, and returns it. */
+/** Computes, stores and returns a field's new value. */
 function change(
   items: Items,
   [, key = none, field = none]: Args,

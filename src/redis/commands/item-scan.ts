@@ -7,7 +7,7 @@ import { type Args, CommandError, integerOf, syntaxError, textOf, upper } from "
 import type { Named } from "../types/collection-access.js";
 import type { Work } from "../types/work.js";
 
-/** A name, and what belongs to it. */
+/** An element's name and its associated values. */
 type Shown = readonly [name: Uint8Array, ...rest: Reply[]];
 
 /** Elements that one call returns if the client does not say how many. */
@@ -17,7 +17,7 @@ const countMax = 2000;
 
 /**
  * @param show an element as the client gets it
- * @param bare the option for names without what belongs to them, if there is one
+ * @param bare the option that returns names without values, if any
  * @throws {CommandError} when the options are malformed
  */
 export function scanItem<E>(

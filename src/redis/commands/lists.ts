@@ -20,7 +20,7 @@ import { keysBehind } from "./several-keys.js";
 
 const none = emptyBytes;
 const notPositive = "ERR value is out of range, must be positive";
-/** How to do with a large list what one command may not. */
+/** Advice for when a list is too large for one command. */
 const parts = "read it in parts with LRANGE";
 
 function push(end: End, needsList: boolean): ItemCommand["run"] {

@@ -11,7 +11,7 @@ const few = "ERR numkeys should be greater than 0";
 const defaults: Failures = { few, many: syntaxError, noNumber: few };
 
 /**
- * The keys after the argument that counts them, and what follows them.
+ * Returns the keys that follow a key count, and the remaining arguments.
  * @throws {CommandError} when the number is wrong
  */
 export function keysBehind(args: Args, at: number, failures: Failures = defaults): KeysBehind {

@@ -178,7 +178,7 @@ function unknownOption(arg: Uint8Array | undefined): CommandError {
 
 /** Pending entries that one call examines, for each that it may claim. */
 const visitsPerClaim = 10;
-/** The most of them: the reply says where to continue. */
+/** The most entries to visit. The reply includes a cursor for the rest. */
 const visitsMax = 1000;
 
 function claimOld(items: Items, args: Args): Reply {

@@ -13,7 +13,7 @@ import { itemCommands } from "./command.js";
 const none = emptyBytes;
 /** Entries in a node of Redis' tree, whose size tools show. */
 const nodeEntries = 100;
-/** What the full form returns without a count. */
+/** The default COUNT of the FULL form. */
 const fullCount = 10;
 
 function latin(name: string): Uint8Array {

@@ -89,7 +89,7 @@ function unbalanced(name: string, isGroups: boolean): CommandError {
   return new CommandError(`ERR Unbalanced '${name}' list of streams: ${each}`);
 }
 
-/** A reader that is far behind gets what one step may return, and the rest when it asks again. */
+/** A lagging reader gets at most one step's worth of entries per call. */
 function countFor({ work }: Stream, { count, keys }: Pick<Wanted, "count" | "keys">): number {
   return Math.min(count || unnamedCount, Math.max(1, Math.floor(work.max / keys.length)));
 }
@@ -171,7 +171,7 @@ function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
   return entryReplies(entries);
 }
 
-/** What the consumer was given and has not acknowledged. */
+/** Reads the consumer's pending entries. */
 function readOwn({ groups, group, wanted, wall, stream }: Reader, from: StreamId): Reply[] {
   const [name, count] = [wanted.consumer, countFor(stream, wanted)];
   const { activeAt = -1, pending = 0 } = groups.consumer(group.name, name) ?? {};

@@ -31,7 +31,7 @@ type Comparison = { readonly isEqual: boolean; readonly value: Uint8Array };
 export type SetOptions = {
   readonly condition: "NX" | "XX" | Comparison | undefined;
   readonly returnsOld: boolean;
-  /** As a number: milliseconds from now; 0 or less = the time is over. */
+  /** A number is in milliseconds from now; 0 or less means already expired. */
   readonly ttl: Ttl;
   readonly tags: readonly string[];
 };

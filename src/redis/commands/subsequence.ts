@@ -46,9 +46,7 @@ function tableOf(first: Uint8Array, second: Uint8Array, width: number): Int32Arr
   return table;
 }
 
-/**
- * The parts of the subsequence, last first. Of several subsequences, the one that Redis chooses.
- */
+/** Returns the subsequence's ranges, last first. Ties are broken as in Redis. */
 function matchesOf(items: Items, first: Uint8Array, second: Uint8Array): Match[] {
   const width = Math.ceil(second.length / 32);
   const args = (first.length + 256) * width;

@@ -62,7 +62,7 @@ export class ScriptBudget {
     this.#instructionsMax = longMs > 0 ? this.#msMax * instructionsPerMs : defaults.instructions;
   }
 
-  /** Those that the current script has used. */
+  /** The number of instructions that the current script has executed. */
   get instructions(): number {
     return this.#instructions;
   }

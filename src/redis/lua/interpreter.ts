@@ -85,7 +85,7 @@ type Joining = {
 type Strings = {
   luaS_bless(state: LuaState, text: Uint8Array): object;
   luaS_new(state: LuaState, text: Uint8Array): object;
-  /** By what a table knows the string as a key. */
+  /** Returns the string's key in a table. */
   luaS_hash(bytes: Uint8Array): string;
   luaS_hashlongstr(text: { hash: string | null; getstr(): Uint8Array }): string;
 };
@@ -105,7 +105,7 @@ const elementsPerInstruction = 4;
 /** Instructions in whose time a number with a fraction becomes text. */
 const instructionsPerFraction = 20;
 
-/** Of the script that runs now. */
+/** The budget of the running script. */
 let budget: ScriptBudget | undefined;
 
 /** Counts a string that is made or copied. */
@@ -262,14 +262,14 @@ export function failLua(state: LuaState, text: string): never {
   return lua.lua_error(state);
 }
 
-/** The same; the message begins with the line of the script, as those of Lua's own libraries do. */
+/** Raises an error prefixed with the script's line number, as Lua's own libraries do. */
 export function failAtLine(state: LuaState, text: string): never {
   lauxlib.luaL_where(state, 1);
   const location = lua.lua_tostring(state, -1) ?? utf8("");
   return failLua(state, fromUtf8(location) + text);
 }
 
-/** Lua's word for a type. */
+/** Returns Lua's name for a type. */
 export function typeName(state: LuaState, type: number): string {
   return fromUtf8(lua.lua_typename(state, type));
 }

@@ -19,7 +19,7 @@ export const jsonNull = {};
 
 type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
 
-/** What a script may change for itself. */
+/** Settings that a script may change for its own run. */
 type Settings = {
   /** Tables in tables, at most. */
   encodeDepthMax: number;
@@ -82,7 +82,7 @@ function parsed(text: Uint8Array): Json {
   return JSON.parse(plain);
 }
 
-/** By byte; undefined = it needs none. */
+/** Escape sequences by byte value; undefined if the byte needs no escaping. */
 const escapes: readonly (Uint8Array | undefined)[] = Array.from({ length: 256 }, (_, byte) => {
   const sign = String.fromCharCode(byte);
   const letter = '"\\/bfnrt'['"\\/\b\f\n\r\t'.indexOf(sign)];
@@ -92,7 +92,7 @@ const escapes: readonly (Uint8Array | undefined)[] = Array.from({ length: 256 },
 });
 
 function writeText(writer: Writer, text: Uint8Array): void {
-  // Each byte is examined, which takes longer than to copy it.
+  // Examining each byte costs more than copying it.
   spendText(4 * text.length);
   writer.u8(0x22);
   for (let from = 0, at = 0; at <= text.length; at++) {
@@ -199,7 +199,7 @@ function given(state: LuaState, index: number, present: number, [min, max]: [num
   return failAtLine(state, `bad argument #${index} (expected integer between ${min} and ${max})`);
 }
 
-/** Those of the script that runs now. */
+/** The settings of the running script. */
 let settings = defaults();
 
 /** Forgets what the last script has set. */

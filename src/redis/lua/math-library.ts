@@ -44,7 +44,7 @@ const frexp: Run = (state) => {
 
 const remainder = ofNumbers(2, (one, other) => one % other);
 
-/** By name in the library `math`. */
+/** Functions of the `math` library, by name. */
 export const mathFunctions: Readonly<Record<string, Run>> = {
   atan2: ofNumbers(2, Math.atan2),
   ceil: ofNumbers(1, Math.ceil),

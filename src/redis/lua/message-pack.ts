@@ -4,7 +4,7 @@ import { DecodeError, Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { failLua, type LuaState, lua, makeRoom, spendText } from "./interpreter.js";
 
-/** Tables in tables, at most. What is deeper is written as nil. */
+/** The maximum table nesting. Deeper tables are encoded as nil. */
 const depthMax = 16;
 const two32 = 2 ** 32;
 

@@ -81,7 +81,7 @@ function withPoint(digits: string, decimals: number): string {
   return `${all.slice(0, -decimals)}.${all.slice(-decimals)}`;
 }
 
-/** The whole number next to `size · 10^power`; of two, the even one. */
+/** Rounds `size · 10^power` to the nearest integer, with ties to even. */
 function scaled(size: number, power: number): bigint {
   const bits = new BigUint64Array(new Float64Array([size]).buffer)[0] ?? 0n;
   const [biased, fraction] = [Number(bits >> 52n), BigInt.asUintN(52, bits)];

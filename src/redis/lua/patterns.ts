@@ -88,13 +88,13 @@ export class PatternSearch {
     return this.#match(offset, from);
   }
 
-  /** What the pattern's groups found, after {@link at}. */
+  /** Returns the captures of the last {@link at} call. */
   groups(): readonly Capture[] {
     if (this.#captures.some(({ isOpen }) => isOpen)) throw new PatternError("unfinished capture");
     return this.#captures;
   }
 
-  /** The same; without groups, all that the pattern found. */
+  /** Returns the captures, or the whole match if the pattern has no groups. */
   capturesOrWhole(start: number, end: number): readonly Capture[] {
     const groups = this.groups();
     return groups.length === 0 ? [{ start, end }] : groups;

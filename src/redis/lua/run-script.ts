@@ -48,7 +48,7 @@ export type ScriptWorld = {
   readonly budget: ScriptBudget;
 };
 
-/** What the library `redis` works on while a script runs. */
+/** The context of the `redis` library while a script runs. */
 type Run = ScriptMode & Pick<ScriptWorld, "call" | "permits">;
 const noRun: Run = { version: 2, call: () => null, permits: () => 0 };
 let run = noRun;
@@ -66,7 +66,7 @@ type Compiled = { readonly index: number; readonly bytes: number };
 /** One interpreter for all scripts of the process; they run one after the other. */
 class Interpreter {
   readonly state: LuaState = lauxlib.luaL_newstate();
-  /** By hash, oldest first. */
+  /** Compiled scripts by hash, oldest first. */
   readonly #compiled = new Map<string, Compiled>();
   readonly #freeIndexes = Array.from({ length: compiledMax }, (_, at) => compiledMax - at);
   #bytes = 0;

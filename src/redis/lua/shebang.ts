@@ -3,7 +3,7 @@
 import { fromUtf8, utf8 } from "../../base/bytes.js";
 import { CommandError } from "../types/args.js";
 
-/** Of Upstash: the script uses only the keys that it names. */
+/** An Upstash flag: the script uses only its declared keys. */
 const keyLocking = "allow-key-locking";
 const flags = [
   "no-writes",

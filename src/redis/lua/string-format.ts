@@ -44,7 +44,7 @@ function textArgument(state: LuaState, index: number): string {
   lauxlib.luaL_checkany(state, index);
   const bytes = lauxlib.luaL_tolstring(state, index) ?? emptyBytes;
   lua.lua_pop(state, 1);
-  // The copy is made before the result counts.
+  // Charge for the copy now, since it is made before the result is charged.
   spendText(bytes.length);
   return textOf(bytes);
 }

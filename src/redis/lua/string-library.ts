@@ -174,7 +174,7 @@ function filled(
   return pieces;
 }
 
-/** What a table or a function, the third argument, has for what was found. */
+/** Gets a match's replacement from the third argument, a table or a function. */
 function looked(
   state: LuaState,
   text: Uint8Array,
@@ -237,5 +237,5 @@ const gsub: Run = (state) => {
   });
 };
 
-/** By name in the library `string`. */
+/** Search functions of the `string` library, by name. */
 export const searchFunctions: Readonly<Record<string, Run>> = { find, match, gmatch, gsub };

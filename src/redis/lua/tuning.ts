@@ -57,7 +57,7 @@ const allResults = -1;
 /** The stack slots that every native function may use. */
 const nativeSlots = 20;
 
-/** The entries of a table by key: those of a list in an array, all others in a Map. */
+/** A table's entries: list elements in an array, and all other keys in a Map. */
 class Entries {
   size = 0;
   /** The keys from 1 to its length are nowhere else. */

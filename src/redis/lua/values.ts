@@ -153,7 +153,7 @@ export function replyAt(state: LuaState, index: number, mode: ScriptMode, depth 
   }
 }
 
-/** As C converts a double: what 64 bits cannot hold becomes their smallest value. */
+/** Converts a double as C does: out-of-range values become the minimum 64-bit integer. */
 function integerReply(value: number): number | bigint {
   const whole = Math.trunc(value);
   if (Number.isSafeInteger(whole)) return whole || 0;

@@ -30,7 +30,7 @@ export class RdbInput {
   readonly #source: RdbSource;
   readonly #expandedBytesMax: number;
   #buffer: Buffer = Buffer.alloc(0);
-  /** Where the buffer begins in the file, and the next byte in it. */
+  /** The buffer's offset in the file, and the read position within the buffer. */
   #start = 0;
   #at = 0;
 
@@ -45,7 +45,7 @@ export class RdbInput {
     return this.#start + this.#at;
   }
 
-  /** The next bytes. They stay as they are. */
+  /** Returns the next bytes, which later reads do not overwrite. */
   bytes(count: number): Buffer {
     if (this.#at + count > this.#buffer.length) {
       const left = this.size - this.offset;

@@ -15,6 +15,6 @@ export const ownFields = { namespace: "holdfast-namespace", tags: "holdfast-tags
 export type ExportedNamespace = {
   readonly name: string;
   readonly database: number;
-  /** As on the command line. */
+  /** Settings in command-line syntax. */
   readonly settings: Readonly<Record<string, string>>;
 };

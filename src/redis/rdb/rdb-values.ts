@@ -107,7 +107,7 @@ function valkeyFields(input: RdbInput): Iterable<Field> {
   });
 }
 
-/** Skips what a module has written: each value says what it is, up to a mark at the end. */
+/** Skips module data, which consists of type-tagged values and an end marker. */
 export function skipModuleData(input: RdbInput): void {
   for (let kind = input.length(); kind !== 0; kind = input.length()) {
     if (kind <= 2) input.length();

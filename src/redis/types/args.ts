@@ -109,7 +109,7 @@ export function bigintOf(arg: Uint8Array | undefined, failure: string = noIntege
   return value;
 }
 
-/** A time as a client gives it: of which unit, and whether it is a date. */
+/** The form of a client's time argument: its unit, and whether it is absolute. */
 export type GivenTime = {
   readonly unitMs: 1 | 1000;
   readonly isDate: boolean;
@@ -135,7 +135,7 @@ export function lifetimeOf(arg: Uint8Array | undefined, given: GivenTime): numbe
   return Number(ms) - (isDate ? wall : 0);
 }
 
-/** The same as a number. Large ones are rounded. */
+/** Parses an integer as a number. Large values are rounded. */
 export function integerOf(arg: Uint8Array | undefined): number {
   return shortInteger(arg) ?? Number(bigintOf(arg));
 }

@@ -64,7 +64,7 @@ export interface List extends Elements<Uint8Array> {
 export interface Hash extends Named<Field> {
   get(field: string): Uint8Array | undefined;
   set(field: string, value: Uint8Array): unknown;
-  /** The same, but the field keeps its time to live. */
+  /** Sets a field, preserving its TTL. */
   update(field: string, value: Uint8Array): void;
 }
 
@@ -72,7 +72,7 @@ export interface Members extends Named<string> {
   add(member: string): unknown;
 }
 
-/** A sorted set: by score, and by name where scores are equal. */
+/** A sorted set, ordered by score and then by name. */
 export interface Scores extends Named<Scored> {
   get(member: string): number | undefined;
   set(member: string, score: number): unknown;
@@ -80,7 +80,7 @@ export interface Scores extends Named<Scored> {
   rankOf(member: string): number;
   /** How many members have a lower score, or with `isOver` also those with this one. */
   below(score: number, isOver: boolean): number;
-  /** The same by name, for members that all have one score. */
+  /** Ranks by name, for sets whose members all have the same score. */
   belowName(name: string, isOver: boolean): number;
   /** Removes this many members from an index on. */
   remove(index: number, count: number): void;

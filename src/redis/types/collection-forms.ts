@@ -23,7 +23,7 @@ import { SmallHash, SmallList, SmallMembers, SmallScores } from "./small-collect
 export type CollectionForm<Any extends Elements<unknown>, Whole extends Any> = {
   readonly kind: CollectionKind;
   readonly empty: () => Whole;
-  /** @throws {DecodeError} when the value is not what its mark says */
+  /** @throws {DecodeError} when the value does not match its type tag */
   readonly decode: (value: Uint8Array) => Any;
   readonly encode: (whole: Whole) => Uint8Array;
   /** @param now shard time */

@@ -10,7 +10,7 @@ import type { PagedState } from "./paged/trees.js";
 import { SmallHash, SmallList, SmallMembers, SmallScores } from "./small-collections.js";
 import { WholeTrees } from "./streams/trees.js";
 
-/** As TYPE names them. */
+/** Type names as returned by TYPE. */
 export type ValueKind = "string" | "hash" | "set" | "list" | "zset" | "stream";
 export type CollectionKind = Exclude<ValueKind, "string">;
 
@@ -58,7 +58,7 @@ export function encodePaged(kind: CollectionKind, state: PagedState): Uint8Array
   return writer.finishPooled();
 }
 
-/** @throws {DecodeError} when the value is not what its mark says */
+/** @throws {DecodeError} when the value does not match its type tag */
 export function decodePaged(value: Uint8Array): PagedState {
   const reader = new Reader(value, headBytes);
   const keyExpiresAt = expiresWithElements(value) ? reader.f64() : undefined;
@@ -76,7 +76,7 @@ export function encodeHash(hash: SmallHash): Uint8Array {
   return writer.finishPooled();
 }
 
-/** @throws {DecodeError} when the value is not what its mark says */
+/** @throws {DecodeError} when the value does not match its type tag */
 export function decodeHash(value: Uint8Array): SmallHash {
   const reader = new Reader(value, headBytes);
   const hash = new SmallHash();
@@ -92,7 +92,7 @@ export function encodeMembers(members: SmallMembers): Uint8Array {
   return writer.finishPooled();
 }
 
-/** @throws {DecodeError} when the value is not what its mark says */
+/** @throws {DecodeError} when the value does not match its type tag */
 export function decodeMembers(value: Uint8Array): SmallMembers {
   const reader = new Reader(value, headBytes);
   const members = new SmallMembers();
@@ -106,7 +106,7 @@ export function encodeList({ elements }: SmallList): Uint8Array {
   return writer.finishPooled();
 }
 
-/** @throws {DecodeError} when the value is not what its mark says */
+/** @throws {DecodeError} when the value does not match its type tag */
 export function decodeList(value: Uint8Array): SmallList {
   const reader = new Reader(value, headBytes);
   return new SmallList(reader.list((from) => from.bytes()));
@@ -118,7 +118,7 @@ export function encodeScores(scores: SmallScores): Uint8Array {
   return writer.finishPooled();
 }
 
-/** @throws {DecodeError} when the value is not what its mark says */
+/** @throws {DecodeError} when the value does not match its type tag */
 export function decodeScores(value: Uint8Array): SmallScores {
   const reader = new Reader(value, headBytes);
   const scores = new SmallScores();
@@ -135,7 +135,7 @@ export function encodeStream(trees: WholeTrees): Uint8Array {
   return writer.finishPooled();
 }
 
-/** @throws {DecodeError} when the value is not what its mark says */
+/** @throws {DecodeError} when the value does not match its type tag */
 export function decodeStream(value: Uint8Array): WholeTrees {
   return WholeTrees.read(new Reader(value, headBytes));
 }

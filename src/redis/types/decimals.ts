@@ -5,7 +5,7 @@ import { CommandError, textOf } from "./args.js";
 /** In units of 10^-scale; "infinite" = more than Redis can count to. */
 export type Decimal = bigint | "infinite";
 
-/** Digits behind the point: those that are shown, and some to round by. */
+/** Decimal places: the digits displayed, and guard digits for rounding. */
 const shown = 17;
 const scale = 40;
 /** Redis' numbers end at this power of ten. */

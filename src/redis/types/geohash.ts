@@ -101,7 +101,7 @@ export function distanceWithin(centre: Point, shape: Shape, point: Point): numbe
 /** How many degrees a shape reaches in each direction. */
 function reachOf({ latitude }: Point, shape: Shape): Point {
   const north = ("radius" in shape ? shape.radius : shape.height / 2) / earthRadius;
-  // The angle whose sine is so much larger at a latitude; a half circle if there is none.
+  // Widens an angle by scaling its sine for the latitude; a half circle if out of range.
   const widened = (angle: number, at: number): number => {
     const sine = Math.sin(angle) / Math.cos(at);
     return angle < Math.PI / 2 && sine < 1 ? Math.asin(sine) : Math.PI;

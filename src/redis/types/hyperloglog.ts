@@ -133,7 +133,7 @@ export class Sketch {
 const editsMax = 16;
 
 /**
- * A stored sketch with these elements added; the same object if none has changed it.
+ * Adds elements to a stored sketch. Returns the same object if nothing changed.
  * @throws {CommandError} when the string is no sketch
  */
 export function withElements(stored: Uint8Array, elements: readonly Uint8Array[]): Uint8Array {

@@ -48,14 +48,14 @@ const newBytesMax = limits.stepBytesMax * 0.8;
 /** Reading a smaller value is part of a command's usual cost. */
 const chargedBytesMin = 8192;
 
-/** `keep` = as the current value has, or the namespace's default for a new one. */
+/** `keep` preserves the current TTL, or uses the namespace's default for a new key. */
 export type Ttl = StepWrite["ttl"];
 
 /** A key that a step has read or changed, for clients that keep what they read. */
 export type SeenKey = {
   readonly key: Uint8Array;
   readonly isRead: boolean;
-  /** Of the item that was read; 0 = there was none, or the step has changed it since. */
+  /** The version of the item read; 0 if it was absent or the step has since changed it. */
   readonly version: number;
   /** Whether the step has read what it had written itself. */
   readonly isNew: boolean;
@@ -90,8 +90,8 @@ export class Items {
   /** Whether anything was changed. */
   isChanged = false;
   /**
-   * For a long answer that is read in parts: where this one begins, how many elements it may have,
-   * and how many the response and this part have.
+   * For a long reply read in parts: this part's start and element limit, and the element counts of
+   * the whole reply and of this part.
    */
   window:
     | { readonly from: number; readonly most: number; total: number; count: number }
@@ -319,7 +319,7 @@ export class Items {
       : decoded(form.decode, value);
   }
 
-  /** What a stream consists of; undefined = there is none. */
+  /** Returns a stream's trees, or undefined if the key does not exist. */
   streamTrees(key: Uint8Array): StreamTrees | undefined {
     const value = this.#valueOf(key, "stream");
     if (value === undefined) return undefined;
@@ -418,7 +418,7 @@ export class Items {
     const isSmall =
       value.length <= wholeBytesMax ||
       (this.#fitsInline(key, value) && form.staysInline?.(value, collection.size) === true) ||
-      // One that was stored by an older release may be too large to be rewritten in one step.
+      // A value stored by an older release may be too large to be rewritten in one step.
       (value.length * form.copies > newBytesMax && !this.#items.hasLargeRecords);
     if (isSmall || !this.#items.hasPages) {
       this.put(key, value, "keep");
@@ -435,7 +435,7 @@ export class Items {
     return maxItemBytes === 0 || key.length + value.length < maxItemBytes / 2;
   }
 
-  /** Gives an item another key. Its pages go with it. */
+  /** Renames an item, along with its pages. */
   rename(from: Uint8Array, to: Uint8Array): void {
     const { item, how } = this.#copied(from);
     if (item === undefined) return;

@@ -32,7 +32,7 @@ export function murmur64(bytes: Uint8Array, seed: number): Halves {
   return hash;
 }
 
-/** Four bytes, least significant first; those behind the end count as 0. */
+/** Reads a little-endian 32-bit word, padded with zeros past the end. */
 function argAt(bytes: Uint8Array, at: number): number {
   let arg = 0;
   for (let i = Math.min(at + 4, bytes.length) - 1; i >= at; i--) arg = (arg << 8) | (bytes[i] ?? 0);

@@ -13,7 +13,7 @@ const countMin = -(2 ** 62);
 
 /** All indexes below `size` in random order, without a list of them. */
 function* shuffled(size: number, random: Random): Generator<number> {
-  // As if those that were chosen changed places with the first ones. Most are where they were.
+  // A sparse partial shuffle, which stores only the positions that were swapped.
   const moved = new Map<number, number>();
   for (let at = 0; at < size; at++) {
     const chosen = random.between(at, size - 1);

@@ -8,7 +8,7 @@ import { indexRange } from "./collections.js";
 export type RangeOptions = {
   readonly by: "rank" | "score" | "name";
   readonly isReverse: boolean;
-  /** As the client gives them: in the reverse direction the greatest comes first. */
+  /** The bounds in the client's order: for a reverse range, the maximum comes first. */
   readonly from: Uint8Array | undefined;
   readonly to: Uint8Array | undefined;
   readonly limit?: { readonly offset: number; readonly count: number } | undefined;

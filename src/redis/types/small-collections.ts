@@ -14,7 +14,7 @@ import type {
   Scores,
 } from "./collection-access.js";
 
-/** They are returned at once, whatever a client asks for. */
+/** All elements are returned at once, regardless of the requested count. */
 function whole({ size }: Elements<unknown>): ScanPart {
   return { index: 0, count: size, next: 0 };
 }

@@ -21,7 +21,7 @@ export class Work {
   readonly max: number;
   #spent = 0;
   #bytes = 0;
-  /** What the current command has spent. */
+  /** The work charged to the current command. */
   #own = 0;
 
   sliceLeft: number;

@@ -26,7 +26,7 @@ export type AttemptOwner = {
   expired(address: string): void;
 };
 
-/** Where an attempt goes: see `Route`. */
+/** The destination of an attempt; see `Route`. */
 export type Destination = {
   readonly address: string;
   readonly epoch: number;

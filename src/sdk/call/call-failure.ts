@@ -13,7 +13,7 @@ import type { ShardView } from "../map/shard-view.js";
 import { shardViewOf } from "../map/wire-records.js";
 import { invalidatedShardOf, type ShardReceipt } from "../receipt.js";
 
-/** How a call failed, as far as a retry depends on it. */
+/** Classifies a call's failure for the retry logic. */
 export type FailureKind =
   /** The node responded with an error. */
   | "answered"

@@ -47,7 +47,7 @@ export type ChannelTerms = {
 /** Whether a channel's client certificate was replaced. The old one may be revoked next. */
 const rotations = new WeakMap<Client, () => boolean>();
 
-/** Creates a channel that never reconnects by itself. */
+/** Creates a channel that never reconnects automatically. */
 export function channelTo(address: string, { proxy, secure, signal }: ChannelTerms): Client {
   const client = new Client(
     targetOf(address, abortableScheme),
@@ -97,10 +97,13 @@ export type ChannelPoolParts = {
   readonly now: () => number;
   /** Whether the node is in the cluster. Others are reconnected only when a request needs them. */
   readonly isMember: (address: string) => boolean;
-  /** Creates a channel that never reconnects by itself. Its connections end with the signal. */
+  /**
+   * Creates a channel that never reconnects automatically. Its connections close when the signal
+   * aborts.
+   */
   readonly make: (address: string, signal: AbortSignal) => Client;
   /**
-   * What a stream's socket shows to the node; undefined = streams are gRPC calls.
+   * Connection options for raw socket streams; undefined if streams use gRPC.
    * @throws {Error} when the application's token cannot be had
    */
   readonly socket?: ((address: string) => Pick<DialOptions, "tls" | "authorization">) | undefined;
@@ -121,7 +124,7 @@ type Link = {
   readonly client: Client;
   /** Failed connections in a row. */
   failures: number;
-  /** From when a request may open a new connection; infinite while this one works. */
+  /** The earliest time to reconnect; infinite while the connection is healthy. */
   retryAt: number;
 };
 
@@ -167,8 +170,8 @@ export class ChannelPool {
   }
 
   /**
-   * Opens a request stream, on a socket if the node takes it. Whatever keeps a socket from being
-   * made, the channel meets too: it names the cause, and paces further attempts.
+   * Opens a request stream, on a raw socket if the node supports it. Any failure to connect also
+   * affects the channel, which reports the cause and paces retries.
    * @param channel carries the stream if no socket does
    * @param verify decides whether a socket may
    * @throws {CacheError} SHUTTING_DOWN when the pool is closed

@@ -20,7 +20,7 @@ const pieceBytes = 16 * 1024;
 const headerBytes = 12;
 /** Up to this, a length is one byte. */
 const shortMax = 127;
-/** The same in a GetRequest and a SetRequest. */
+/** GetRequest and SetRequest use the same field number. */
 const keyField = 0x12;
 const valueField = 0x1a;
 
@@ -52,7 +52,7 @@ export function itemBytes(key: Key, value: Uint8Array = emptyBytes): ItemBytes {
   return { view: piece.view, at, length: piece.used - at, slot: slotOf(bytes) };
 }
 
-/** What all calls of a namespace have in common: its name, and for sets the client's id. */
+/** Encodes the fields shared by a namespace's calls: its name and, for sets, the client id. */
 export function commonFields(namespace: string, clientId = ""): Encoded {
   // Some applications make a namespace's client for every call, and others keep thousands.
   const name = `${clientId.length} ${clientId}${namespace}`;

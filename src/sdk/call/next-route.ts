@@ -15,7 +15,7 @@ export type RouteParts = {
   readonly detours?: Pick<Detours, "isEmpty" | "to" | "recordDetour" | "failed">;
 };
 
-/** What the earlier attempts of an operation have shown. */
+/** Routing information from an operation's earlier attempts. */
 export type RouteHistory = {
   readonly tried: readonly FailedTry[];
   /** Where the latest attempt went. */

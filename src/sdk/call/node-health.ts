@@ -31,7 +31,7 @@ const never = Number.NEGATIVE_INFINITY;
 
 type Breaker = {
   openUntil: number;
-  /** Until when the probing request may take. */
+  /** The deadline of the probe request. */
   triedUntil: number;
   answeredAt: number;
 };
@@ -115,7 +115,7 @@ export class NodeHealth {
     return true;
   }
 
-  /** Until when the node gets no requests. In the past if it may get some. */
+  /** The time until which the node is avoided. It is in the past if the node is usable. */
   suspectUntil(address: string): number {
     return this.#breakers.get(address)?.openUntil ?? never;
   }

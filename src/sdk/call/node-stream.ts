@@ -98,7 +98,7 @@ export class NodeStream {
   readonly #parts: NodeStreamParts;
   readonly #reader = new FrameReader();
   readonly #result = new ResultFrame();
-  /** Of the attempt that is being written. */
+  /** The fields of the attempt being encoded. */
   readonly #fields: AttemptFields = {
     tag: 0,
     deadlineMs: 0,
@@ -118,7 +118,7 @@ export class NodeStream {
   /** The recent maximum of operations in flight, and the frame size that follows from it. */
   #peak = 0;
   #enough = frameOperationsMax;
-  /** By tag. */
+  /** Indexed by tag. */
   #attempts: (Attempt | undefined)[] = [];
   readonly #freeTags: number[] = [];
   #open = 0;
@@ -138,7 +138,7 @@ export class NodeStream {
   /** Attempts written so far, and how many of them were given to the transport. */
   #written = 0;
   #sent = 0;
-  /** The latest answered position on the stream, and when the node last answered anything. */
+  /** The latest stream position with a response, and the time of the node's last response. */
   #reached = 0;
   /** How many attempts may still be repeated elsewhere in this sweep, and how many at its start. */
   #probes = 0;
@@ -146,7 +146,7 @@ export class NodeStream {
   /** When an operation was last written while no other was unanswered. */
   #requestedAt = Number.NEGATIVE_INFINITY;
   #answeredAt = Number.NEGATIVE_INFINITY;
-  /** When the connection last took data. */
+  /** When the connection last accepted data. */
   #takenAt = Number.NEGATIVE_INFINITY;
   #node = "";
   readonly #presence: LivenessProbe;

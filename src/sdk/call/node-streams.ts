@@ -37,7 +37,7 @@ export class NodeStreams {
     return this.#streams.get(address)?.open ?? 0;
   }
 
-  /** Tells a node what the near cache has answered, if there is a stream to it. */
+  /** Reports near cache hits to a node, if a stream to it is open. */
   report(address: string, reads: cache.v1.NearReads.$Properties): void {
     this.#streams.get(address)?.report(cache.v1.NearReads.encode(reads).finish());
   }

@@ -42,7 +42,7 @@ export type Operation<Result = unknown> = {
   read(from: FrameReader, result: ResultFrame, node: string): Result;
   /** Milliseconds for which the node may keep the caller waiting. */
   readonly waitMs?: number;
-  /** Whether sending it takes so long that other operations should not wait behind it. */
+  /** Whether the request is so large that other operations should not queue behind it. */
   readonly isLarge?: boolean;
   /** Whether it has its own stream, so that it neither queues behind others nor slows them. */
   readonly isApart?: boolean;
@@ -95,7 +95,7 @@ export type ReadExtras<Value> = {
   readonly replicaRead?: ReplicaRead | undefined;
   /** Stores the result in the near cache. */
   readonly keep?: Keep<Value> | undefined;
-  /** As in {@link Operation}. */
+  /** See {@link Operation}. */
   readonly spreads?: boolean;
 };
 
@@ -168,7 +168,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
     this.#replicaRead?.seen?.note(this.slot, whole.fence?.sequence ?? 0);
     this.#replicaRead?.rated?.(node, whole.loadRate);
     const isHit = whole.status === GetResponse.Status.HIT;
-    // A region that is partitioned may answer with a value of any age, if the namespace says so.
+    // A partitioned region may return a value of any age if the namespace allows it.
     const hasValue = isHit || whole.status === GetResponse.Status.STALE;
     const value = hasValue ? this.#codec.decode(new Uint8Array(whole.value)) : undefined;
     const by = whole.servedBy?.node || node;

@@ -13,7 +13,7 @@ export type ReachabilityParts = {
   readonly nodes: {
     /** All nodes of the cluster. */
     readonly addresses: readonly string[];
-    /** Those in the client's region, and in others. */
+    /** Addresses in the client's region and in other regions. */
     readonly nearby: readonly string[];
     readonly elsewhere: readonly string[];
   };

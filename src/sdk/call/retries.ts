@@ -23,7 +23,7 @@ const budgetPauseMs = 250;
  * milliseconds. With less, even a refusal would come too late and leave the outcome unknown.
  */
 const lastAttemptMsMax = 250;
-/** How many nodes are asked at once after a failed connection. Each may know the new primary. */
+/** How many nodes to try concurrently after a failed connection. Any may know the new primary. */
 const fanOut = 2;
 
 export class Retries implements RouteHistory {
@@ -117,7 +117,7 @@ export class Retries implements RouteHistory {
     else if (this.#open === 0 && this.#next === undefined) this.#run.fail(failure);
   }
 
-  /** The operation is over. */
+  /** Call this when the operation has finished. */
   end(): void {
     if (this.#next !== undefined) clearTimeout(this.#next);
     // Otherwise a node would keep a place for a caller that has left.
@@ -144,8 +144,9 @@ export class Retries implements RouteHistory {
   }
 
   /**
-   * After a failed connection, asks others at once, since no response will come and each may know
-   * the new primary. Happens once per operation; returns false when there is no other node to ask.
+   * After a failed connection, tries other nodes immediately, since no response will come and each
+   * may know the new primary. Happens once per operation; returns false when there is no other node
+   * to try.
    */
   #askOthers(failure: CacheError, attempt: Attempt): boolean {
     const { router, budget, now } = this.#parts;

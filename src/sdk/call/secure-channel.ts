@@ -36,7 +36,7 @@ export type SecuritySettings = {
   readonly token: TokenSource | undefined;
 };
 
-/** What was read from the files, with the client's own certificates. */
+/** The contents of the TLS files, including the client's own certificates. */
 type Material = {
   readonly texts: string;
   readonly context: SecureContext;

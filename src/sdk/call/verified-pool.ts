@@ -55,7 +55,7 @@ const statusPath = adminServiceDefinition.raftStatus.path;
 const healthCheckPath = "/grpc.health.v1.Health/Check";
 
 export class VerifiedPool {
-  /** For asking the configured endpoints which cluster is there. */
+  /** Used to query the cluster id at the configured endpoints. */
   readonly unverified: ChannelPool;
   readonly #parts: VerifiedPoolParts;
   readonly #identities: Identities;
@@ -88,14 +88,14 @@ export class VerifiedPool {
     return client;
   }
 
-  /** The only channel of a pool that was made for it. Closing it closes the pool. */
+  /** Returns the channel of a single-channel pool. Closing it closes the pool. */
   soleChannel(address: string): Client {
     this.#isSole = true;
     return this.#clientOf(address, () => this.close());
   }
 
   /**
-   * Opens a request stream. Its socket is a new connection, which is verified by itself.
+   * Opens a request stream. Its socket is a new connection, which is verified separately.
    * @throws {CacheError} SHUTTING_DOWN when the pool is closed
    */
   requestStream(address: string): FrameStream {
@@ -159,8 +159,8 @@ export class VerifiedPool {
   }
 
   /**
-   * Whether a socket that has just been accepted leads to this cluster. Earlier releases name no
-   * cluster there, so a connection that is made after the socket stands in for it.
+   * Whether a socket that has just been accepted leads to this cluster. Earlier releases send no
+   * cluster id there, so a connection opened after the socket is checked instead.
    */
   async #isOurs(target: string, named: string): Promise<boolean> {
     const found = named === "" ? await this.#identities.refresh(target) : { clusterId: named };

@@ -5,11 +5,11 @@ import { RingBuffer } from "../../base/ring-buffer.js";
 import type { Attempt } from "./attempt.js";
 
 export class WaitingCallers {
-  /** Not yet accepted, in the order in which they were written. */
+  /** Attempts that the node has not yet accepted, in send order. */
   readonly #untaken = new RingBuffer<Attempt>();
   #parked = 0;
 
-  /** Operations that the node has definitely accepted and not answered. */
+  /** The number of operations that the node is known to have accepted but not completed. */
   get parked(): number {
     return this.#parked;
   }

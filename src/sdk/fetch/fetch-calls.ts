@@ -32,7 +32,9 @@ const pauseMs = 50;
 const hedgeMsMax = 1000;
 /** Milliseconds for which new clients avoid an endpoint that did not respond. */
 const avoidMs = 30_000;
-/** By URL. It outlives clients, because edge functions often create one for each request. */
+/**
+ * Keyed by URL. The map outlives clients, because edge functions often create one for each request.
+ */
 const avoidedUntil = new Map<string, number>();
 
 type RequestOptions = CallOptions & {
@@ -144,7 +146,7 @@ export class FetchCalls {
             break;
           }
           if (result.retryable && running.size > 0) continue;
-          // The last rejection says nothing about what other attempts have done.
+          // The last rejection does not rule out that another attempt took effect.
           throw isInDoubt || running.size > 0
             ? Object.assign(result, { outcome: "indeterminate" })
             : result;

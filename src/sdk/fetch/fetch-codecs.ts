@@ -39,7 +39,7 @@ export function json<Value>(): Codec<Value> {
 export function encoded<Value>(codec: Codec<Value>, value: Value): Uint8Array {
   try {
     const stored: unknown = codec.encode(value);
-    // Not `instanceof`: an edge runtime may have its own Uint8Array class.
+    // Avoid `instanceof`: an edge runtime may have its own Uint8Array class.
     return ArrayBuffer.isView(stored) ? (stored as Uint8Array) : text.encode(stored as string);
   } catch (cause) {
     throw invalid(`the codec cannot encode the value: ${cause}`, cause);

@@ -103,7 +103,7 @@ export class Claims<Value> {
     return send().catch((error: unknown) => this.#recordFailure(error, settings, requestedAt));
   }
 
-  /** As {@link ask}, but it may reject with any error of the cache. */
+  /** Like {@link ask}, but it may reject with any cache error. */
   #send(request: LoadQuery<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
     const { nearby, parts } = this.#home;
     const timeoutMs = Math.min(parts.settings.timeoutMs, request.settings.hardMs);

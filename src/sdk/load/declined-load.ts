@@ -5,7 +5,7 @@ export class DeclinedLoad extends Error {
   override readonly name = "DeclinedLoad";
 }
 
-/** By name, since an adapter and its client may come from different bundles. */
+/** Compares error names, since an adapter and its client may come from different bundles. */
 export function isDeclined(error: unknown): boolean {
   return error instanceof Error && error.name === "DeclinedLoad";
 }

@@ -33,7 +33,7 @@ export class Fallback {
   #stalls: NodeJS.Timeout | undefined;
   /** How often the cache has worked so far. */
   successes = 0;
-  /** By namespace, with what the nodes reported about its origin. */
+  /** Load pacing by namespace, based on the nodes' reports about its origin. */
   readonly #paces: Map<string, OriginPace>;
   readonly #pausing = new Set<Pausing>();
   readonly #probes = new Map<string, SharedByKey<Promise<unknown>>>();
@@ -98,7 +98,7 @@ export class Fallback {
     });
   }
 
-  /** The cache was unavailable, and the caller took `waitedMs` to find out. */
+  /** Records that the cache was found unavailable after `waitedMs`. */
   failed(now: number, waitedMs: number): void {
     this.#failures += waitedMs < longMs ? 1 : failuresMax;
     if (this.isOpen) this.#nextProbe = now + probeMs;

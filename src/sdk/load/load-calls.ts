@@ -298,7 +298,7 @@ export class LoadCalls<Value> {
     process.emitWarning(`${what}, so every call loads it again: ${error.message}`);
   }
 
-  /** Gives a lease back without a value, so that the next caller gets it. */
+  /** Releases a lease without a value, so that the next caller can acquire it. */
   giveBack(key: Key, { token }: Pick<Claim<Value>, "token">): void {
     if (token !== undefined) this.#end(keyBytes(key), token, true);
   }
@@ -355,7 +355,7 @@ export class LoadCalls<Value> {
 
   /** @param unused whether the lease ends without a failure of the origin */
   #end(key: Uint8Array, token: Uint8Array, unused: boolean): void {
-    // If this fails too, the lease expires by itself.
+    // If this fails too, the lease eventually expires.
     this.#fill(key, { token, failed: true, unused }).catch(() => undefined);
   }
 

@@ -23,7 +23,7 @@ export type Claim<Value> = {
   readonly status: "HIT" | "STALE" | "MISS" | "NEGATIVE" | "LOADING" | "UNREADABLE";
   /** Only with HIT and STALE. */
   readonly value: Value | undefined;
-  /** The lease, if this caller is to load the value. */
+  /** The lease, if this caller should load the value. */
   readonly token: Uint8Array | undefined;
   readonly loadStamp: number;
   /** With a lease: milliseconds that the load may take; the node may allow less than asked. */

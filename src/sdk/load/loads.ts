@@ -348,7 +348,7 @@ export class Loads<Value> {
     return this.#loadAndFill(request.key, loader, request.settings, { claim, flight });
   }
 
-  /** As {@link #refresh}, with one call of the loader. */
+  /** Like {@link #refresh}, with a single loader call for all keys. */
   async #refreshMany<Name extends Key>(
     keys: readonly Name[],
     loader: ManyLoader<Name, Value>,
@@ -453,7 +453,7 @@ function rethrow(error: unknown): never {
   throw error;
 }
 
-/** The key as the caller gave it, or its copy if its bytes have changed since. */
+/** Returns the caller's key object, or the copy if the caller has since modified its bytes. */
 export function unchanged<Name extends Key>(given: Name | undefined, copy: Name): Name {
   if (given === undefined || typeof given === "string" || typeof copy === "string") return copy;
   return Buffer.compare(given, copy) === 0 ? given : copy;

@@ -15,7 +15,7 @@ export type LoaderResult<Value> = {
   readonly negativeTtl: Ttl | undefined;
 };
 
-/** What a load needs besides its loader. */
+/** The dependencies of a load, other than its loader. */
 export type LoadParts<Value> = {
   readonly codec: Codec<Value>;
   readonly settings: LoadSettings<Value>;
@@ -78,7 +78,7 @@ export function tagsOf<Value>(
 
 /**
  * Waits for the promise of `begin`, but at most `hardMs` milliseconds.
- * @throws {CacheError} DEADLINE_EXCEEDED when it took longer; any error of `begin`
+ * @throws {CacheError} DEADLINE_EXCEEDED on a timeout, or any error from `begin`
  */
 export async function withinTime<Result>(
   hardMs: number,

@@ -18,7 +18,7 @@ type Entry<Shared> = KeyRequest & {
 /** A key, which must not change, and how its caller waits. */
 export type KeyRequest<Settings extends Timeouts = Timeouts> = {
   readonly key: Key;
-  /** By {@link hashOf}. */
+  /** Computed by {@link hashOf}. */
   readonly hash: number;
   readonly settings: Settings;
 };

@@ -14,7 +14,7 @@ export type NamespaceRules = {
   readonly ttlMaxMs?: number;
 };
 
-/** By name. Nodes of the first releases report none. */
+/** Rules by namespace name. Nodes of early releases report none. */
 export type AllRules = ReadonlyMap<string, NamespaceRules>;
 
 export const noRules: AllRules = new Map();

@@ -14,8 +14,8 @@ export type Route = {
   /** The latest known epoch of the shard; 0 = unknown. */
   readonly latestEpoch: Epoch;
   /**
-   * Whether the node should answer at once and without help. Attempts that a node must forward, or
-   * hold until a takeover is over, go separately, so that they do not delay the others.
+   * Whether the node is expected to respond immediately and locally. Attempts that must be
+   * forwarded or held during a takeover are sent separately, so that they do not delay others.
    */
   readonly settled: boolean;
 };
@@ -52,9 +52,9 @@ export class Router {
   #helpers: readonly string[] = [];
   /** How many of them, from the first on, are in this client's region. */
   #nearby = 0;
-  /** Addresses of fenced nodes. They are asked last. */
+  /** Addresses of fenced nodes, which are tried last. */
   #away: ReadonlySet<string> = new Set();
-  /** The other cluster that answered last, and since when it has been the only one. */
+  /** The last foreign cluster to respond, and when it became the only one responding. */
   #foreignCluster: { readonly id: string; readonly since: number } | undefined;
   #turn = 0;
   /** The route to each shard's primary while all is well, by the shard's position in the map. */
@@ -149,7 +149,7 @@ export class Router {
     return true;
   }
 
-  /** The primary of this slot's shard answered, so its takeover is over. */
+  /** Records a response from the slot's primary, which shows that its takeover is complete. */
   answered(slot: Slot): void {
     if (this.#unsettled.size === 0) return;
     const shard = this.shardOf(slot);
@@ -174,7 +174,7 @@ export class Router {
   }
 
   /**
-   * Where the next attempt for a slot goes.
+   * Chooses the destination of the next attempt for a slot.
    * @param failed nodes that already failed this operation, oldest first
    */
   route(slot: Slot, failed: readonly FailedTry[], now: number): Route {

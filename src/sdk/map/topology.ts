@@ -29,7 +29,7 @@ export type TopologyParts = {
 const hedgeMs = 300;
 /** The time-out of one topology request in milliseconds. */
 const requestTimeoutMs = 2000;
-/** The same for a request that nothing waits for. */
+/** The timeout for a background request. */
 const surveyMs = 10_000;
 /** Milliseconds over which the clients of a lost node spread when they go to the next. */
 const spreadMs = 1000;
@@ -78,7 +78,8 @@ export class TopologyWatcher {
       const requested = router.map.clusterId === "" ? endpoints : addresses;
       this.#learn(await queryPeers(ask, { addresses: requested, hedgeMs, timeoutMs, now }));
     } catch (error) {
-      // A recovered cluster may be seen beside the last nodes of the lost one, but its id names it.
+      // A recovered cluster may coexist with surviving nodes of the lost one, which its id refers
+      // to.
       const hasReplaced = ([at, { clusterId }]: [string, ClusterMap]): boolean =>
         isSuccessor(clusterId, router.map.clusterId) || this.#history.isSuccessor(at, clusterId);
       const [, other] = [...reported].find(hasReplaced) ?? [];
@@ -223,7 +224,7 @@ export class TopologyWatcher {
     if (router.map === before) return isOurs;
     if (router.map.clusterId !== before.clusterId) {
       this.#newestObserved = 0;
-      // By then, `fetch` has noted the endpoints that it asked.
+      // Deferred until `fetch` has recorded the endpoints that it queried.
       queueMicrotask(() => this.#survey());
     }
     this.onChange(router.map);

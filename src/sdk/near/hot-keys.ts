@@ -16,7 +16,7 @@ export type HotKey = {
   readonly slot: Slot;
   /** Whether its value is worth keeping. */
   isKept: boolean;
-  /** Until when to help, on this client's clock. */
+  /** When mitigation ends, on this client's clock. */
   until: number;
   /** Reads that the near cache answered since the last report. */
   reads: number;
@@ -35,7 +35,7 @@ export type HotKeysParts = {
   readonly near: NearCache | undefined;
   /** Creates a near cache for one namespace. It follows the shards for which `follows` is true. */
   readonly open: (namespace: string, follows: (shard: ShardView) => boolean) => NearCache;
-  /** Tells the primary of a slot's shard what a near cache has answered. */
+  /** Reports near cache hits to the primary of a slot's shard. */
   readonly report: (slot: Slot, reads: cache.v1.NearReads.$Properties) => void;
   /** Called when a key becomes hot. From now on, {@link HotKeys.tick} has work. */
   readonly onHot: (namespace: string, key: HotKey) => void;
@@ -143,7 +143,7 @@ export class HotNamespace {
     for (const [name, hotKey] of this.#keys) {
       if (reports && hotKey.reads > 0) this.#report(hotKey);
       if (now < hotKey.until) continue;
-      // The next read asks a node, which says whether the key is still hot.
+      // The next read goes to a node, which reports whether the key is still hot.
       this.#keys.delete(name);
       this.own?.table.drop(this.own.table.namespace(this.name), name);
     }

@@ -31,7 +31,7 @@ export type NearReply = Pick<
   readonly position?: number | undefined;
 };
 
-/** The same fields, from a reply that the generated code has read. */
+/** Extracts the same fields from a reply decoded by the generated code. */
 export function nearReplyOf(reply: cache.v1.GetResponse): NearReply {
   const { value, version, ttlMs, ageMs, nearTtlMs, tags, servedBy } = reply;
   const position = servedBy?.role === Role.BACKUP ? reply.position : undefined;
@@ -102,8 +102,8 @@ export class NearReader<Value> {
   }
 
   /**
-   * The same for a near cache that the application did not ask for. Only reads that name an age, or
-   * take any replica, may be answered from it.
+   * Looks up a key in a near cache that the application did not request. It serves only reads with
+   * a staleness bound and reads that accept any replica.
    */
   findBounded(key: string | Uint8Array, options: Freshness | null): CachedItem | undefined {
     // ⚑ hot-key-read-allows-age

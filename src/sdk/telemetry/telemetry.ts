@@ -9,7 +9,7 @@ import type { Attributes, OpenTelemetry, OtelContext, OtelSpan } from "./open-te
 export type Call = {
   readonly operation: string;
   readonly namespace: string;
-  /** How many keys it has, if it takes a list. */
+  /** The number of keys, for multi-key operations. */
   readonly keys?: number | undefined;
 };
 

@@ -26,15 +26,15 @@ export function reachable(text: string, origin: string): string {
   return checked;
 }
 
-/** Addresses that a configuration names: this node's, if it does, and those of other nodes. */
+/** The addresses in a configuration: this node's, if given, and the other nodes'. */
 export type ConfiguredAddresses = {
   readonly own: string | undefined;
   readonly others: readonly string[];
 };
 
 /**
- * The address for others. If the node listens on all addresses, it is what `--voters` says of this
- * node, or the machine's first address that others can call, of the kind that the others have.
+ * The advertised address. For a wildcard listener, this is the node's entry in `--voters`, or else
+ * the machine's first reachable address of the same kind as the other nodes'.
  */
 export function advertisedBy(listen: string, { own, others }: ConfiguredAddresses): string {
   if (!wildcards.has(hostOf(listen))) return listen;

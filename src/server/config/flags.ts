@@ -5,7 +5,7 @@ import { Command, CommanderError, type Option } from "commander";
 import { redacted } from "../../base/redaction.js";
 import { DataDirectoryError } from "../../platform/data-directory-error.js";
 
-/** A bad flag, file or value. The message is shown to the user as it is. */
+/** A bad flag, file or value. The message is shown to the user verbatim. */
 export class UsageError extends Error {
   override readonly name = "UsageError";
 }

@@ -252,7 +252,7 @@ function tlsOf(text: (name: string) => string | undefined): NodeConfig["tls"] {
   throw new UsageError("TLS requires all of --tls-cert, --tls-key and --tls-ca");
 }
 
-/** What the configuration knows of addresses: this node's own, and those of others. */
+/** Returns the configured addresses of this node and of its peers. */
 function addressesFor(
   id: string,
   named: readonly InitialVoter[],
@@ -277,7 +277,7 @@ export function memoryOf(text: string, origin: string): number {
   throw new UsageError(`${origin} is "${text}"; it must be a size of at least 16mb, such as 1gb`);
 }
 
-/** @throws {UsageError} when one process cannot address so much memory for items */
+/** @throws {UsageError} when one process cannot address this much memory for items */
 export function requireAddressable(memoryBytes: number): void {
   const gibMax = arenaBytesMax / 1024 ** 3;
   if (memoryBytes <= arenaBytesMax) return;

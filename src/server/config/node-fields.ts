@@ -51,7 +51,7 @@ const listener = { ...hostPort, mayBeEmpty: true, default: "none" };
 const onOff = { value: "on|off", type: string };
 const toggle = { type: boolean };
 
-/** By the name in the file. The flag has the same name in kebab case. */
+/** Keyed by the name in the file. The flag has the same name in kebab case. */
 export const nodeFields: Readonly<Record<string, NodeField>> = {
   id: { ...name, help: "node ID, such as n1 (required)" },
   data: { ...file, value: "DIR", help: "data directory (required)" },

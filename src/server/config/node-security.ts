@@ -64,7 +64,9 @@ export async function openTls(
   };
 }
 
-/** The guard of all listeners. Without TLS it asks for nothing, since tokens could be read. */
+/**
+ * The access guard for all listeners. Without TLS it requires no tokens, which would be exposed.
+ */
 export function guardOf(
   tls: NodeTls | undefined,
   node: Pick<NodeDriver, "state" | "machine" | "onTick">,

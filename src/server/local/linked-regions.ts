@@ -75,7 +75,7 @@ function regionsOf(flags: Flags, base: ClusterSpec): Region[] {
   });
 }
 
-/** Resolves once the cluster is up. Of its output, only what follows the banner is shown. */
+/** Resolves once the cluster is up. Only the output after its banner is shown. */
 function startCluster({ name, spec }: Region, children: ChildProcess[]): Promise<void> {
   const { data, basePort, nodes, memory, shards, leaseMs, secure } = spec;
   const given = { data, regions: `${name}:${nodes}`, memory, shards };

@@ -58,7 +58,7 @@ export async function administrator(data: string): Promise<ChannelCredentials> {
 }
 
 /**
- * Makes the administrator's token, unless its file has one that the cluster knows.
+ * Creates the administrator's token, unless its file already holds a valid one.
  * @throws {Error} when the cluster does not accept it in time
  */
 export async function ensureToken(data: string, addresses: readonly string[]): Promise<void> {

@@ -60,7 +60,7 @@ export class NodeProcess {
     return this.#child.pid;
   }
 
-  /** Tells it that the whole cluster is stopping. */
+  /** Notifies the node that the whole cluster is stopping. */
   stop(): void {
     const notice: StarterNotice = { kind: "stop" };
     if (this.#alive && this.#child.connected) this.#child.send(notice, () => undefined);

@@ -6,8 +6,8 @@ import type { NodeDriver } from "../../driver/node.js";
 import type { NodeId } from "../../model/ids.js";
 
 /**
- * How long others must do without it. One that has served since its start may be overloaded, and
- * then its metrics show why.
+ * How long the node must be excluded. A node that has served since startup may just be overloaded,
+ * which its metrics would show.
  */
 const timeoutMs = { first: 3000 as Duration, again: 15_000 as Duration };
 /** The longest time for which contact with a leader counts. */
@@ -19,7 +19,7 @@ export class ExclusionDetector {
   #insideAt: Instant;
   /** When another node was last known to lead. */
   #ledAt = longAgo;
-  /** Whether it has heard from any other node since its start, and held a lease. */
+  /** Whether the node has had contact with any peer since startup, and has held a lease. */
   #hasContact = false;
   #hasServed = false;
 
@@ -41,9 +41,9 @@ export class ExclusionDetector {
   }
 
   /**
-   * Whether others lead the cluster. If no leader is known, this may be the last node that can say
-   * so, and its metrics are needed. Only one without a vote that has reached no peer since its
-   * start definitely knows nothing.
+   * Whether other nodes lead the cluster. If no leader is known, this may be the last node able to
+   * report that, so its metrics are needed. Only a non-voter that has never reached a peer is
+   * certain to have no information.
    */
   #isMissed(now: Instant): boolean {
     const { leader, self, waitsFor, voters, options, state } = this.#node;

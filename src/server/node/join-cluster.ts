@@ -28,7 +28,7 @@ const pauseMs = 250;
 const memberTimeoutMs = 1000;
 /** Milliseconds before joining fails: when no node responds, and when there is no leader. */
 const waitLimitMs = { silent: 10_000, leaderless: 60_000 };
-/** Milliseconds without success before the user is told what the node waits for. */
+/** The delay before reporting what the node is waiting for. */
 const quietMs = 700;
 
 /**

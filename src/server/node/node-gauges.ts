@@ -95,7 +95,7 @@ export async function measureNode(
   }
 }
 
-/** What the origins do not have yet, of the shards that this node leads. */
+/** Measures unflushed write-behind data in the shards for which this node is primary. */
 export function measureFlushes(flushes: Flushes, metrics: PrometheusMetrics): void {
   const stats = flushes.stats();
   const rows = (read: (one: (typeof stats)[number]) => number) =>
@@ -126,7 +126,7 @@ const flushGauges: Readonly<Record<string, (stats: FlushStats) => number>> = {
   holdfast_unflushed_age_seconds: ({ oldestMs }) => oldestMs / 1000,
 };
 
-/** How this node's replicas do, and what it sends across borders, under the name of its region. */
+/** Exports this node's replica status and cross-region traffic, labelled with its region. */
 function showRegion(node: NodeDriver, metrics: PrometheusMetrics): void {
   const region = node.state.nodes.get(node.self)?.region;
   if (region === undefined) return;

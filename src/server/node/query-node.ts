@@ -19,7 +19,7 @@ export function clientOf(
   return new Client(targetOf(address), secured, { ...directly, ...tlsChannelOptions });
 }
 
-/** Why no response came, in a few words. */
+/** A short reason for a missing response. */
 export class Unanswered {
   readonly why: string;
 

@@ -12,7 +12,7 @@ export class StartupServer implements AsyncDisposable {
 
   /**
    * @param address "host:port"; empty = none. If it is in use, the node itself reports that later
-   * @param tls makes connections secure. Default: they stay as they are
+   * @param tls wraps connections in TLS; by default they are plaintext
    */
   static async open(address: string, tls?: Pick<TlsListener, "secured">): Promise<StartupServer> {
     const room = new StartupServer();

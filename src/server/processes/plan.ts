@@ -22,7 +22,7 @@ export function processesOf(text: string): number {
 
 /**
  * The flags of each process.
- * @param config what `given` comes to
+ * @param config the configuration resolved from `given`
  * @throws {UsageError} when they cannot be shared out
  */
 export function planProcesses(
@@ -45,7 +45,7 @@ export function planProcesses(
     if (given.has("config")) flags.set("processes", "1");
     else flags.delete("processes");
     flags.set("zone", zone).set("memory", `${memory}`);
-    // By default, the other machines of the list run as many.
+    // By default, assume that the other listed machines run the same number of nodes.
     if (config.nodes === Math.max(1, first)) flags.set("nodes", `${config.nodes * processes}`);
     if (at === 0) return flags;
     const own = `${id}-${at + 1}`;
@@ -79,7 +79,7 @@ function later(address: string, by: number): string {
   throw new UsageError(`process ${by + 1} would need a port above 65535; lower that of ${address}`);
 }
 
-/** The path that a node's own certificate or key would have, beside that of the first node. */
+/** The path of a node's own certificate or key, next to the first node's file. */
 function ownFile(path: string, id: string, own: string): string {
   return join(dirname(path), basename(path).replace(id, own));
 }

@@ -42,7 +42,7 @@ export type ChangeTerms = {
   /** 0 = the last index that this node has applied. */
   readonly basisIndex: number;
   readonly deadline: Instant;
-  /** The user who asks, for the history; undefined = anonymous. */
+  /** The requesting user, recorded in the history; undefined if anonymous. */
   readonly by?: string | undefined;
   /** Answers as usual, but changes nothing. The result's index is 0. */
   readonly dryRun?: boolean;
@@ -284,7 +284,7 @@ export class AdminService {
     });
   }
 
-  /** What a request to set fields of a namespace means in this state. */
+  /** Plans a namespace update against the given state. */
   #planOf(request: SetRequest, requestId: string, state: ControlState): PlannedSet {
     const changed = rememberedOf(state, requestId);
     if (changed !== undefined) return { kind: "answered", changed };

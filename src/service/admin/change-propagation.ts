@@ -9,7 +9,7 @@ import type { AdminService, Changed, ChangeTerms } from "./admin-service.js";
 import { queryNodes } from "./query-nodes.js";
 
 /**
- * Milliseconds that other nodes have. One that is silent for longer has no lease, and serves
+ * The timeout for other nodes. A node that is unresponsive for longer has no lease, so it serves
  * nothing that must be current.
  */
 const everywhereMsMax = 1000;

@@ -77,7 +77,7 @@ export class ClusterAdmin {
     }
   }
 
-  /** The same, with settings that are known to be valid by themselves. */
+  /** Applies settings that have already been validated individually. */
   change(change: SettingsChange, options: ChangeTerms, respond: (changed: Changed) => void): void {
     this.prepare(change, options, (error) => {
       if (error !== undefined) respond({ ok: false, error });

@@ -8,7 +8,7 @@ import type { NodeDriver } from "../../driver/node.js";
 import { CacheError, type ErrorCode } from "../../model/cache-error.js";
 import type { Waiters } from "./waiters.js";
 
-/** How current a read of the control state is. */
+/** The freshness of a control state read. */
 export type StateAge = {
   /** Whether the leader confirmed that nothing newer was committed before the read. */
   readonly confirmed: boolean;

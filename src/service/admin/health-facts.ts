@@ -17,7 +17,9 @@ export type HealthSources = {
   /** The control plane's voters, and those whose votes are lost. */
   readonly voters: readonly NodeId[];
   readonly lostVotes: readonly NodeId[];
-  /** What all nodes were asked just now. Without it, the leader's judgement in the log counts. */
+  /**
+   * The results of a fresh poll of all nodes. If absent, the leader's logged assessment is used.
+   */
   readonly asked?: {
     readonly reports: ReadonlyMap<NodeId, NodeReport>;
     readonly serving: ReadonlySet<ShardId>;

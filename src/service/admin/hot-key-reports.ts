@@ -21,14 +21,14 @@ import type { AdminService } from "./admin-service.js";
 import { refusalAsOf, type StateAge } from "./control-reader.js";
 import { queryNodes } from "./query-nodes.js";
 
-/** As in HotKey of admin.proto. */
+/** Mirrors HotKey in admin.proto. */
 const report = struct({
   namespace: text(),
   key: bytes,
   shard: counter<ShardId>(),
   node: nodeName,
   weightPermille: counter(),
-  /** The same without reads of near caches. */
+  /** The weight excluding near cache hits. */
   loadPermille: counter(),
   reads: counter(),
   nearReads: counter(),
@@ -49,7 +49,7 @@ const hotKeysResponse = message(
 export type HotKeysOfAll = {
   /** The heaviest first. */
   readonly keys: readonly HotKeyReport[];
-  /** How busy each node was that answered, 0 to 1. */
+  /** The utilization of each responding node, from 0 to 1. */
   readonly busy: ReadonlyMap<NodeId, number>;
   readonly silent: readonly NodeId[];
   readonly asOf: StateAge;
@@ -76,7 +76,7 @@ export class HotKeyReports {
     });
   }
 
-  /** Asks all nodes and answers within about a second. */
+  /** Queries all nodes and responds within about a second. */
   ask(deadline: Instant, respond: (response: HotKeysOfAll | CacheError) => void): void {
     this.#admin.read(deadline, (state, asOf) => {
       const { self, calls, options } = this.#node;

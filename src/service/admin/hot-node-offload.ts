@@ -31,7 +31,7 @@ export type HotNodeOffloadOptions = {
 };
 
 const everyMs = 2000;
-/** The same after a check at which no node was busier than this. */
+/** The interval after a check that found all nodes below the idle threshold. */
 const idleMs = 6000;
 const idleBelow = 0.03;
 /** A node is offloaded after needing it in this many consecutive checks. */

@@ -28,7 +28,7 @@ const smallPart = 1 / 4;
 /** What one leader has seen of the neighbours. */
 export class MergePolicy {
   readonly #options: MergePolicyOptions;
-  /** Since when two neighbours have been small, by their slots. */
+  /** When each pair of adjacent shards became small, keyed by their slots. */
   #smallSince: ReadonlyMap<string, Instant> = new Map();
 
   constructor(options: MergePolicyOptions) {

@@ -69,7 +69,10 @@ export class NamespaceStatistics {
     });
   }
 
-  /** Asks all nodes and answers within about a second. UNKNOWN_NAMESPACE when there is none. */
+  /**
+   * Queries all nodes and responds within about a second. Fails with UNKNOWN_NAMESPACE if the
+   * namespace does not exist.
+   */
   ask(
     request: StatsRequest,
     deadline: Instant,

@@ -38,7 +38,7 @@ export type PolicyRequest = {
 
 export type PolicyDiff = {
   readonly changes: readonly PolicyChange[];
-  /** What stays although the policy omits it. */
+  /** Objects that are retained although the policy omits them. */
   readonly warnings: readonly string[];
 };
 

@@ -58,7 +58,7 @@ export function keepRiskySettings(
   return { entries, warnings };
 }
 
-/** Names what differs from the policy and stays, because a worker or an application chose it. */
+/** Lists deviations from the policy that are kept because a worker or an application set them. */
 export function ownershipWarnings(
   policy: Pick<ApplyPolicy, "settings" | "namespaces">,
   { settings, namespaces }: ControlState,

@@ -35,7 +35,7 @@ import {
 export type RebalancePlan = {
   readonly state: ControlState;
   readonly moves: readonly PlannedMove[];
-  /** The primaries' reports of their shards. Those of silent nodes are missing. */
+  /** Shard reports from the primaries that responded. */
   readonly reports: ReadonlyMap<ShardId, ShardReport>;
   readonly asOf: StateAge;
 };

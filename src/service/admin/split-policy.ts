@@ -137,7 +137,8 @@ export class SplitPolicy {
     if (!hasRoom(sample)) return [];
     const { loads, memories } = sample;
     const limit = Math.min(...memories) / shardsPerMemory;
-    // Keys spread evenly. Far more than the usual bytes of a slot stand in one slot, and stay so.
+    // Keys spread evenly, so far more bytes per slot than usual indicate one large, indivisible
+    // slot.
     const densities = loads.map((one) => one.bytes / widthOf(one)).sort((a, b) => a - b);
     const median = densities[densities.length >> 1] ?? 0;
     const spread = loads.filter((one) => median * widthOf(one) >= limit / 2);

@@ -26,7 +26,7 @@ type Namespaces = ReadonlyMap<
 >;
 
 export type ImportGateParts = {
-  /** The same object as long as nothing changes. */
+  /** Returns the same object until a namespace changes. */
   readonly namespaces: () => Namespaces;
   readonly workers: Pick<OriginWorkers, "ask" | "views">;
   readonly cache: Pick<ClientCache, "execute">;
@@ -113,8 +113,9 @@ export class ImportGate {
   }
 
   /**
-   * Lets the old server answer. Waits until the deadline for an importer.
-   * @param respond gets undefined if the cluster answers: it must then run the request at once
+   * Relays a request to the source server, waiting until the deadline for an importer.
+   * @param respond receives undefined if the cluster is authoritative, and must then run the
+   * request immediately
    */
   relay(
     request: RelayRequest,
@@ -132,7 +133,7 @@ export class ImportGate {
       if (response.kind === "failed") respond(new CacheError(response.code, response.message));
       else if (response.kind === "switched") {
         if (this.#versionOf(namespace) <= response.configVersion) respond(undefined);
-        // A rollback may have begun since the importer said so.
+        // A rollback may have started since the importer's response.
         else timers.after(pauseMs, attempt);
       } else if (response.kind !== "again") respond(response);
       else if (deadline - clock.now() >= againMsMin) timers.after(pauseMs, attempt);
@@ -189,7 +190,7 @@ function responseOf(end: TaskEnd): RelayResponse {
   try {
     if (end.kind === "item") return relayResponse.decode(end.value);
   } catch {
-    // The same as any other answer that does not fit.
+    // Treat it like any other unexpected response.
   }
   return { kind: "failed", code: "INTERNAL", message: "the importer's response is malformed" };
 }

@@ -98,7 +98,7 @@ export class ImportedCache implements ClientCache {
     attempt();
   }
 
-  /** The importer knows no shards. Its replies reveal no record of them. */
+  /** The importer is unaware of shards, so its replies reveal no shard records. */
   #withShard(request: DataRequest, reply: DataReply): DataReply {
     const map = this.#parts.map();
     const shard = shardOf(map, request);

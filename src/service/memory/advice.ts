@@ -20,7 +20,7 @@ const savedPartMin = 0.01;
 const gainedReadsMin = 30;
 /** The gain must be this many times the loss, so that the move back is far from paying. */
 const gainFactorMin = 1.5;
-/** A smaller move is preferred if it brings this part of what the best one does. */
+/** A smaller move is preferred if it achieves this fraction of the best move's benefit. */
 const nearlyAll = 0.95;
 /** Without a curve, a namespace keeps this many times what it holds. */
 const headroom = 1.5;
@@ -33,7 +33,7 @@ export function adviceFor(
   contenders: readonly Contender[],
   isAllowed: (from: string, to: string) => boolean = () => true,
 ): MemoryAdvice[] {
-  // Of the many namespaces without a curve, those with the most room are the best to take from.
+  // Among namespaces without a curve, those with the most free space are the best donors.
   const idle = contenders
     .filter(({ curve }) => curve === undefined)
     .sort((a, b) => spareBytesOf(b) - spareBytesOf(a));

@@ -18,7 +18,7 @@ export class Balancer {
   readonly #settledMs: number;
   /** The direction that the last check has advised. */
   #advised: string | undefined;
-  /** By direction: until when it is closed, and for how long it was. */
+  /** For each direction, the end and duration of its cooldown. */
   readonly #holds = new Map<string, { readonly until: Instant; readonly ms: number }>();
 
   constructor(settledMs = defaultSettledMs) {

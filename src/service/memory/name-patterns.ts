@@ -3,7 +3,7 @@
 
 /** The characters between words. */
 const separators = /([:/|._\-#=?&@,;{} ]+)/;
-/** Later words count as one. */
+/** Any further words are treated as a single word. */
 const wordsMax = 12;
 /** The most words that stay, so that there are few patterns. */
 const vocabularyMax = 48;
@@ -11,7 +11,7 @@ const vocabularyMax = 48;
 /** The part of the memory that a word needs to stay: first in a name, later, and with digits. */
 const partsMin = { first: 0.002, later: 0.02, numbered: 0.1 };
 
-/** The bytes of all names with a word, and of the largest one. */
+/** The total size of all names that contain a word, and the size of the largest. */
 type Usage = { bytes: number; largest: number; isFirst: boolean };
 
 /** Count all names first, then ask for their patterns. A name has a character for each byte. */
@@ -72,7 +72,7 @@ export class NamePatterns {
   }
 }
 
-/** Words, with the separators between them. */
+/** Splits a name into words and separators. */
 function partsOf(name: string): string[] {
   const parts = name.split(separators, 2 * wordsMax + 1);
   if (parts.length > 2 * wordsMax) parts[2 * wordsMax] = "*";

@@ -115,7 +115,7 @@ export class NodeSurvey {
     return [...this.#node.copies()].filter(({ replica }) => replica.role() === "primary");
   }
 
-  /** Of the namespaces that have items. */
+  /** Returns the totals of non-empty namespaces. */
   #totals(): Map<NamespaceId, Totals> {
     const totals = new Map<NamespaceId, Totals>();
     for (const { store } of this.#led()) {

@@ -45,7 +45,9 @@ export class PacedWork<Result> {
     return this.#jobs.get(request)?.done?.result;
   }
 
-  /** Answers with a recent result, or that of the work. OVERLOADED after too many requests. */
+  /**
+   * Responds with a recent result, or runs the work. Fails with OVERLOADED after too many requests.
+   */
   run(request: string, work: Steps<Result>, respond: (result: Result | CacheError) => void): void {
     this.expire();
     const existing = this.#jobs.get(request);

@@ -29,8 +29,8 @@ type FillFields = Partial<Pick<SetRequest, "ttl" | "ttlJitterPct" | "graceMs" | 
 };
 
 /**
- * How a load ended. undefined = the origin has no such item. `failed` counts against the origin, as
- * for callers that load by themselves; `unused` = it says nothing about the origin.
+ * A load's outcome; undefined if the origin has no such item. `failed` counts against the origin's
+ * health, as it does for client loads, and `unused` does not.
  */
 export type LoadEnd = OriginItem | undefined | "failed" | "unused";
 

@@ -61,7 +61,7 @@ export class Flushes {
     parts.onTick((now) => this.#tick(now));
   }
 
-  /** What the origins do not have yet, by namespace. */
+  /** Reports unflushed writes by namespace. */
   stats(): readonly FlushStats[] {
     const now = this.#parts.clock.now();
     const sums = new Map<string, FlushStats>();
@@ -149,7 +149,7 @@ function problemIn(end: TaskEnd): string | undefined {
   return "the origin has a newer batch for these slots; check whether another cluster writes to it";
 }
 
-/** What the end of the transaction means for one of its batches. */
+/** Derives one batch's outcome from the transaction's outcome. */
 function endOf(end: TaskEnd, part: number): FlushEnd {
   if (end.kind !== "flushed" || end.outdated.includes(part)) return { kind: "failed" };
   // Another batch was outdated, so nothing was written.

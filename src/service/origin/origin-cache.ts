@@ -23,7 +23,7 @@ export class OriginCache implements ClientCache {
   #seen: Namespaces | undefined;
   #origins: ReadonlyMap<string, NamespaceConfig> = new Map();
 
-  /** @param namespaces the present ones; the same object as long as nothing changes */
+  /** @param namespaces returns the current namespaces, as the same object until they change */
   constructor(
     parts: Omit<OriginParts, "cache"> & { readonly cache: ClientCache },
     namespaces: () => Namespaces,

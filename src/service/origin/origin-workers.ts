@@ -10,7 +10,7 @@ import type { Clock } from "../../ports/clock.js";
 /** Something that a worker does for a node. */
 export type OriginTask =
   | { readonly kind: "load"; readonly key: Uint8Array }
-  /** `value` undefined = the row is to be deleted. */
+  /** An undefined `value` deletes the row. */
   | { readonly kind: "write"; readonly key: Uint8Array; readonly value: Uint8Array | undefined }
   | { readonly kind: "inspect"; readonly sample: number }
   | { readonly kind: "flush"; readonly parts: readonly FlushPart[] }

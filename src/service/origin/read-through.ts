@@ -49,7 +49,7 @@ export class ReadThrough {
       } else {
         const isNegative = reply.status === "NEGATIVE";
         respond({ ok: true, reply: isNegative ? { ...reply, status: "MISS" } : reply });
-        // The item is about to expire: this read asks for a new one, and does not wait for it.
+        // The item is about to expire, so refresh it in the background.
         if (lease !== undefined) this.#load(request, options, { reply, lease: lease.stamp });
       }
     });

@@ -28,7 +28,7 @@ export function sampleKeys(
   const { namespace, count, deadline } = wanted;
   const shards = [...map().shards];
   const share = Math.max(1, Math.ceil(count / Math.max(1, shards.length)));
-  /** By their bytes: a scan that restarts may see some twice. */
+  /** Deduplicate keys, since a restarted scan may return some twice. */
   const keys = new Map<string, Uint8Array>();
   let running = 0;
   let failure: CacheError | undefined;

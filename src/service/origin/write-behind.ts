@@ -83,7 +83,7 @@ function readOf({ namespace, key }: BehindRequest): GetRequest {
   };
 }
 
-/** The write as its key's primary gets it, or why the namespace does not take it. */
+/** Builds the request for the key's primary, or an error if the namespace rejects the write. */
 function behindOf(request: WriteRequest): BehindRequest | CacheError {
   const { namespace, key } = request;
   if (request.kind === "delete") {

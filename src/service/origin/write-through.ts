@@ -27,7 +27,7 @@ export class WriteThrough {
     this.#parts = parts;
   }
 
-  /** Answers once the origin has the change, and no reader can get the item from before it. */
+  /** Responds once the origin has the change and no reader can get the old item. */
   write(request: WriteRequest, options: ExecuteOptions, respond: Respond): void {
     if (request.kind === "set" && request.condition.kind !== "none") {
       const text =
@@ -38,7 +38,7 @@ export class WriteThrough {
     }
     const write = { request, options, respond };
     const { namespace } = request;
-    // Without a worker, the item stays as it is, and nothing is in doubt.
+    // If no worker is available, the item is unchanged and the write has certainly failed.
     this.#parts.workers.whenWritable({ namespace, deadline: options.deadline }, (refusal) => {
       if (refusal !== undefined) respond({ ok: false, error: refusal });
       else this.#begin(write);

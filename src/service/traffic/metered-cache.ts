@@ -38,7 +38,7 @@ type Invalidations = Pick<
   "invalidate" | "receipts" | "subscriptions" | "polls"
 >;
 
-/** The same for invalidations. They concern many shards, so they take a way of their own. */
+/** Meters invalidations, which span many shards and so take a separate path. */
 export function meteredInvalidations(
   inner: Invalidations,
   meter: ListenerMeter,

@@ -18,7 +18,7 @@ export class MeteredRequests {
   /** Empty = namespaces that do not exist, or too many to count each. */
   readonly namespace: string;
   readonly latencies = new Latencies();
-  /** Those that ended with an error. */
+  /** The number of failed requests. */
   failures = 0;
   /** The code of the last one. */
   failureCode = "";
@@ -76,7 +76,7 @@ export class RequestMeter {
 export class ListenerMeter {
   readonly #name: string;
   readonly #mayAdd: (namespace: string) => boolean;
-  /** By operation and namespace. */
+  /** Keyed by operation and namespace. */
   readonly #rows = new Map<string, Map<string, MeteredRequests>>();
 
   /** @param mayAdd whether a namespace may get a row of its own */

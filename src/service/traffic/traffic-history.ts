@@ -43,7 +43,7 @@ export const trafficRequest = message(struct({ from: counter() }));
 /** `present` is not over yet. Slots in which nothing changed are missing. */
 const responseShape = struct({ present: counter(), slots: list(slot) });
 export type TrafficResponse = ValueOf<typeof responseShape>;
-/** The call by which nodes of a cluster version ask for it. */
+/** Returns the peer call that fetches traffic history at a cluster version. */
 export function trafficCallOf(clusterVersion: number) {
   return clusterVersion < 3 ? calls[0] : calls[1];
 }
@@ -87,7 +87,7 @@ export class TrafficHistory {
     });
   }
 
-  /** The slots from this one on, and what has happened in the present one. */
+  /** Returns the intervals starting at `from`, including the current partial one. */
   since(from: number): TrafficResponse {
     const slots = this.#slots.filter(({ at }) => at >= from);
     const present = this.#present;

@@ -49,7 +49,7 @@ function regionMessages(
     const ids = here.map(({ id }) => id).sort();
     const isHere = (member: Member | undefined): boolean =>
       member !== undefined && ids.includes(member.node);
-    // What a silent node has is of no use to its region.
+    // A replica on an unresponsive node does not count for its region.
     const isThere = (member: Member): boolean => isHere(member) && reports.has(member.node);
     return {
       name,

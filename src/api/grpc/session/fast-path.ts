@@ -23,7 +23,7 @@ export type SessionFastPathParts = {
   readonly out: OutgoingFrames;
   readonly connection: ClientConnection;
   readonly refuse: (tag: number, error: CacheError) => void;
-  /** Answers the set that was just logged, once the shard's replicas have it. */
+  /** Acknowledges the set that was just logged, once the shard's replicas have it. */
   readonly awaitReplicas: (tag: number, shard: ShardFastPath, route: FastPathRoute) => void;
 };
 
@@ -35,7 +35,7 @@ export class SessionFastPath {
   readonly #clientIds = new RepeatedText();
   /** Where the responses of the batch begin; −1 = there is no batch. */
   #from = -1;
-  /** The tags that it has answered; those of sets as their complements. */
+  /** The tags of completed requests. A set's tag is stored as its complement. */
   readonly #tags: number[] = [];
   #answered = 0;
 
@@ -44,7 +44,7 @@ export class SessionFastPath {
     this.#plain = parts.plain;
   }
 
-  /** Answers the current get with what is here. False = it needs the general path. */
+  /** Serves the current get locally. Returns false if it needs the general path. */
   get(tag: number, namespace: string, mayLoad: boolean): boolean {
     const { fields, reader, out, connection } = this.#parts;
     const { item, result } = this.#plain;

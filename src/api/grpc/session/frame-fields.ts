@@ -63,7 +63,7 @@ function textIn(bytes: Uint8Array): string {
   }
 }
 
-/** Whether {@link plainLoad} accepts what the read says of its lease. */
+/** Whether {@link plainLoad} accepts the read's lease options. */
 export function isLoadInRange({ lease, leaseMs, waitMs }: ItemFrame): boolean {
   const isKnown = lease <= cache.v1.GetRequest.LeaseMode.IF_MISS_OR_STALE;
   return isKnown && leaseMs <= limits.loadLeaseMsMax && waitMs <= limits.loadWaitMsMax;

@@ -20,13 +20,13 @@ export type FrameListenerOptions = {
   readonly guard: AccessGuard;
   /** Lets callers verify where their socket leads. Empty = this node has not joined a cluster. */
   readonly clusterId: () => string;
-  /** By the paths of their methods. */
+  /** Handlers by method path. */
   readonly handlers: ReadonlyMap<string, StreamHandler>;
   /** The longest frame of a caller that was let through. */
   readonly frameBytesMax: number;
 };
 
-/** What an unknown caller may make this node hold, and for how many milliseconds. */
+/** Memory and time limits for a caller that is not yet authenticated. */
 const openingBytesMax = 8 * 1024;
 const openingMsMax = 10_000;
 

@@ -12,7 +12,7 @@ type Held = { readonly request: LoadRequest; readonly lease: number };
 
 export class HeldLeases {
   readonly #connection: Pick<ClientConnection, "giveBack">;
-  /** By stamp and key. Stamps are unique only within a shard. */
+  /** Keyed by stamp and key, since stamps are unique only within a shard. */
   readonly #held = new Map<string, Held>();
 
   constructor(connection: Pick<ClientConnection, "giveBack">) {

@@ -33,7 +33,7 @@ export class OutgoingFrames {
     this.#onSent = onSent;
   }
 
-  /** Whether so many responses are queued that the stream should read no more requests. */
+  /** Whether the response queue is full, so that the stream should stop reading requests. */
   get full(): boolean {
     return this.results.length >= limits.sessionReplyBytesMax;
   }

@@ -69,7 +69,7 @@ type RequestStreamParts = {
 type Open = {
   readonly tag: number;
   answered: boolean;
-  /** Where it stands among the others. */
+  /** This entry's index in the list. */
   at: number;
 };
 
@@ -160,7 +160,7 @@ export class RequestStream {
     });
   }
 
-  /** Accepts no more operations, answers the running ones and ends the stream. */
+  /** Stops accepting operations, completes those in progress, and closes the stream. */
   finish(): void {
     this.#ending = true;
     this.#stream.pause();
@@ -467,7 +467,7 @@ export class RequestStream {
     if (request.kind !== "step") this.#recordUnanswered(tag);
   }
 
-  /** The trace of the operation's caller. One that cannot be read does no harm. */
+  /** Returns the caller's trace context. A malformed context is ignored. */
   #traceOf({ traceAt, traceEnd }: OperationFrame): TraceContext | undefined {
     if (traceEnd - traceAt !== traceContextBytes) return undefined;
     return new Uint8Array(this.#reader.buffer.subarray(traceAt, traceEnd));

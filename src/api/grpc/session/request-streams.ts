@@ -29,7 +29,7 @@ export class RequestStreams {
     this.#streams.add(requests);
   }
 
-  /** Lets every stream answer its running operations, then ends it. */
+  /** Closes each stream once its running operations have completed. */
   finish(): void {
     for (const stream of this.#streams) stream.finish();
   }

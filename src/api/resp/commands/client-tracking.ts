@@ -113,7 +113,7 @@ async function begin(client: Client, options: TrackingOptions): Promise<Reply> {
   let isBroken = false;
   const tracker: Tracker = {
     ...options,
-    // As in Redis, a client is notified of keys in all databases, as far as it may read them.
+    // As in Redis, a client is notified of keys in all databases that it may read.
     follows: (namespace) =>
       client.may("read", namespace) && (!client.isImporter || namespace === client.namespace),
     own: new OwnChanges(),

@@ -38,7 +38,7 @@ function flagsOf({ followed, transaction, tracker, waits }: Client): string {
   return flags.join("") || "N";
 }
 
-/** Fields in the order of Redis. Tools read them; those about its buffers are 0 here. */
+/** Formats the fields in Redis's order, since tools parse them. Buffer fields are always 0. */
 export function lineOf(client: Client): string {
   const { id, address, localAddress, name, since, database, followed, lastCommand, version } =
     client;

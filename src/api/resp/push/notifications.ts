@@ -25,7 +25,7 @@ const eventOfCause: Readonly<Record<RemovalCause, Omit<KeyEvent, "key">>> = {
 /** Messages that leave together, and the bytes of those that may wait for their turn. */
 const batchMax = 1024;
 const waitingBytesMax = 16 * 1024 * 1024;
-/** About what a waiting message costs beside its bytes. */
+/** The approximate memory overhead of a queued message. */
 const messageBytes = 256;
 
 export class Notifications implements RemovalListener {

@@ -14,7 +14,7 @@ const prefixOf = (pattern: string): string =>
 
 /** Patterns and names have one character for each byte. */
 export class PatternIndex<Value> extends Map<string, Value> {
-  /** By the length of the prefix, then by the prefix, then by the pattern. */
+  /** Nested by prefix length, prefix and pattern. */
   readonly #lengths = new Map<number, Map<string, Map<string, Entry<Value>>>>();
 
   override set(pattern: string, value: Value): this {

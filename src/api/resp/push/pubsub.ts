@@ -28,7 +28,7 @@ export type Subscriber = {
   readonly kind: "cluster" | "proxy";
   readonly followed: Followed;
   readonly caller: { readonly name: string | undefined } | undefined;
-  /** Bytes of the names, with what it costs to keep them. */
+  /** The size of the subscribed names, including overhead. */
   followedBytes: number;
   push(message: Reply): void;
   may(action: "read", namespace: string): boolean;
@@ -100,7 +100,7 @@ export class PubSub {
     return here + there;
   }
 
-  /** The same without waiting. A message that does not arrive is lost. */
+  /** Publishes without waiting. Undelivered messages are not retried. */
   send(messages: readonly Published[]): void {
     this.publish(messages).catch(() => undefined);
   }
@@ -142,7 +142,7 @@ export class PubSub {
     return receivers;
   }
 
-  /** The subscribers of a channel, and those of the patterns that may match it. */
+  /** Yields the subscribers of a channel and of the patterns that may match it. */
   *#candidates(
     channel: Uint8Array,
     isSharded: boolean,
@@ -153,7 +153,7 @@ export class PubSub {
     if (!isSharded) yield* [...this.#followers.pattern.candidates(name)];
   }
 
-  /** How many subscribers in the cluster a message would reach. Those of other nodes may lag. */
+  /** How many subscribers in the cluster a message would reach. Counts from other nodes may lag. */
   subscribers({ namespace, channel, isSharded }: Audience): number {
     let count = this.remote.count(channel, isSharded, (user) => this.#mayRead(user, namespace));
     for (const { glob, value: followers } of this.#candidates(channel, isSharded)) {
@@ -185,7 +185,7 @@ export class PubSub {
     return names.length > 0 ? rows : rows.filter(({ count }) => count > 0);
   }
 
-  /** The same for the subscribers of all nodes. */
+  /** Collects the subscription rows of all nodes. */
   rowsEverywhere(
     kind: ChannelKind,
     names: readonly Uint8Array[],

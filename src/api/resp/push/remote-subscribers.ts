@@ -68,11 +68,11 @@ type Table = {
   bytes: number;
 };
 
-/** What a name costs besides its characters. */
+/** The memory overhead per name. */
 const nameBytes = 200;
 const checkMs = 500;
 const updateBytesMax = 256 * 1024;
-/** Of one node's names. Further ones are not counted. */
+/** The size limit of one node's name table. Further names are not counted. */
 const tableBytesMax = 32 * 1024 * 1024;
 /** Longer names are not replicated. */
 const nameLengthMax = 64 * 1024;

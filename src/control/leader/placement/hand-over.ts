@@ -40,7 +40,7 @@ type ReleaseItem = ReleaseRequest["items"][number];
 
 /** The result of checking all shards. */
 type Findings = {
-  /** By reason. */
+  /** Grouped by reason. */
   readonly begin: Map<string, BeginHandOver["items"][number][]>;
   readonly transfer: Transfer["items"][number][];
   readonly split: Omit<Split, "kind">[];
@@ -149,7 +149,7 @@ export class HandOvers {
     const isMerged = sameMember(to, shard.primary) && mergeOf(state.underWay) !== undefined;
     if (ready && released !== undefined && !isMerged) {
       const { lastSequence } = released;
-      // A shard that its primary released to itself is to be split.
+      // A primary releases a shard to itself in order to split it.
       if (sameMember(to, shard.primary)) findings.split.push({ expect, lastSequence });
       else findings.transfer.push({ expect, to, lastSequence });
       return true;
@@ -265,7 +265,7 @@ function releasesByNode({ state }: LeaderView, proposals: ProposalTracker): Map<
   for (const shard of state.shards) {
     const node = shard.primary?.node;
     const isBegun = handOverOf(state.operations, shard) !== undefined;
-    // What is proposed for the shard now begins its hand-over, or ends it.
+    // The shard's current proposal starts or ends its handover.
     if (node === undefined || isBegun === proposals.isShardBusy(shard.id)) continue;
     counts.set(node, (counts.get(node) ?? 0) + 1);
   }

@@ -40,11 +40,11 @@ export class MovePace {
 
 /** Paces transfers that are identified by a number. */
 export class Pace {
-  /** Since when a transfer has been in progress. */
+  /** The start time of each transfer in progress. */
   #began: ReadonlyMap<number, Instant> = new Map();
   #pausedUntil: readonly Instant[] = [];
 
-  /** How many more may begin now, beside those that are in progress. */
+  /** Returns how many more transfers may start now. */
   room(underWay: readonly number[], { roster, time }: LeaderView): number {
     const began = new Map(underWay.map((id) => [id, this.#began.get(id) ?? time.now]));
     const pauses = [...this.#began]

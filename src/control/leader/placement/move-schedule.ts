@@ -25,7 +25,7 @@ const topic = "joins of moves";
 
 /** The moves of one leadership. */
 export class MoveSchedule {
-  /** Since when the target of a move has been away, by operation. */
+  /** When each move's target became unavailable, by operation. */
   readonly #awaySince = new Map<number, Instant>();
   readonly #pace = new MovePace();
 
@@ -142,7 +142,7 @@ class Transfers {
     if (isFill) this.#fills.set(node, (this.#fills.get(node) ?? 0) + 1);
   }
 
-  /** @param isAsked whether an operator waits for the move that is to begin */
+  /** @param isAsked whether an operator is waiting for the new move */
   hasRoom(node: NodeId, isAsked: boolean): boolean {
     const all = this.#all.get(node) ?? 0;
     if (!isAsked) return all < limits.transfersPerNodeMax;

@@ -77,8 +77,9 @@ function splitFew({ state, roster }: LeaderView, proposals: ProposalTracker): bo
 }
 
 /**
- * Whether the shards may stem from those that a small cluster gets by itself: splits keep every
- * boundary. The state does not say who chose their number, so a chosen 16 or 32 passes for it.
+ * Whether the shards may derive from a small cluster's default layout; splits preserve every
+ * boundary. The state does not record whether the count was explicit, so an explicit 16 or 32 also
+ * matches.
  */
 function mayHaveBegunSmall(shards: readonly Shard[]): boolean {
   const boundaries = new Set(shards.map(({ slots }) => slots.lo));

@@ -10,7 +10,7 @@ import type { LeaderView } from "../roster.js";
 import { Pace } from "./move-pace.js";
 import { type PlannedMove, planRoles } from "./rebalance.js";
 
-/** The first version in which a shard says that its primary was asked for. */
+/** The first cluster version that records whether a shard's primary was chosen explicitly. */
 const versionNeeded = 3;
 /**
  * How long a node must have been there before it leads more. Doubled for each outage within the

@@ -137,7 +137,7 @@ class Board {
   readonly #placements: Placement[];
   /** The shards that may still be moved, by the nodes that have replicas of them. */
   readonly #movable = new Map<NodeId, Set<Shard>>();
-  /** By node and shard: how many other nodes come before this one on the ring. */
+  /** For each node and shard, the number of nodes that precede the node on the ring. */
   readonly #ranks = new Map<NodeId, Map<ShardId, number>>();
   readonly #ranked = new Map<string, Candidates>();
   readonly #counts = { copy: new Map<NodeId, number>(), role: new Map<NodeId, number>() };
@@ -149,7 +149,7 @@ class Board {
 
   /**
    * @param site replicas elsewhere stay where they are
-   * @param request only roles are to be balanced, automatically
+   * @param request set for automatic balancing of primary roles only
    */
   constructor(state: ControlState, site: Site, request?: RolesGoal) {
     this.#isFair = request !== undefined;
@@ -234,7 +234,7 @@ class Board {
     return isNeeded && has - 1 >= Math.floor(max) && gets + 1 <= Math.ceil(min);
   }
 
-  /** Of the shards that suit best, the one for which `to` comes first on the ring. */
+  /** Among the best candidates, chooses the shard for which `to` ranks first on the ring. */
   #choose(kind: "copy" | "role", from: NodeRecord, to: NodeRecord): PlannedMove | undefined {
     const { led, others } = this.#candidates(kind, from, to);
     const wantsRole = this.#of("role", to.id) < Math.floor(this.#share("role", to));
@@ -363,7 +363,7 @@ class Board {
   }
 }
 
-/** The node that would lead the shard if nobody had asked for another, while it could. */
+/** The node that would be primary without the explicit choice, as long as it is eligible. */
 function chosenOver({ chosen }: Shard, { nodes }: ControlState): NodeId | undefined {
   // ⚑ chosen-primary-stays
   return chosen && nodes.get(chosen.over)?.state === "ACTIVE" ? chosen.over : undefined;

@@ -38,7 +38,7 @@ export class ReplicaRepair {
   #isGiving: (node: NodeId) => boolean = () => false;
   /** Replicas per node, counted when a shard has too many: then many others may have, too. */
   #counted: { shards: readonly Shard[]; copies: ReadonlyMap<NodeId, number> } | undefined;
-  /** Since when a live spare replica is kept for its loss report, by shard and member. */
+  /** When the wait for each live spare replica's loss report began, by shard and member. */
   #awaitedSince: ReadonlyMap<string, Instant> = new Map();
 
   /**
@@ -172,9 +172,9 @@ export class ReplicaRepair {
   }
 
   /**
-   * Whether to keep a spare replica because it may still report what was lost. The wait is limited:
-   * a replica that was live for long without a report cannot make one, or made it before this
-   * leader came.
+   * Whether to keep a spare replica because it may still report lost writes. The wait is limited: a
+   * replica that has long been live without reporting either cannot report, or reported to an
+   * earlier leader.
    */
   #awaitsReport(
     shard: Shard,
@@ -321,9 +321,7 @@ function hasSpareReplicas(
   return sites.every((site) => countAt(site, live, state.nodes) >= site.copies);
 }
 
-/**
- * Whether the shard has a primary that will stay: one that leaves needs replicas to hand over to.
- */
+/** Whether the shard's primary is staying. A departing primary needs replicas to hand over to. */
 function isSettled(shard: Shard, state: ControlState): boolean {
   if (shard.primary === undefined || shard.pendingOp !== undefined) return false;
   return state.nodes.get(shard.primary.node)?.state === "ACTIVE";

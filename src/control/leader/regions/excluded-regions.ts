@@ -14,7 +14,7 @@ const topic = "left-out";
 
 /** The regions that writes may have to do without, as one leadership sees them. */
 export class ExcludedRegions {
-  /** Since when all in-sync replicas of a shard have been in one region. */
+  /** When each shard's in-sync replicas became confined to one region. */
   readonly #aloneSince = new Map<ShardId, Instant>();
 
   plan({ state, time }: LeaderView, proposals: ProposalTracker): void {

@@ -5,12 +5,12 @@ import { after, type Duration, type Instant } from "../../../base/time.js";
 import type { LeaderView } from "../roster.js";
 
 const cooldownMs: Duration = 5000;
-/** The same while a node there is missing: it may never come back. */
+/** The cooldown while a home node is missing, since it may never return. */
 const incompleteCooldownMs: Duration = 60_000;
 
 /** The home region as one leadership sees it. */
 export class Failback {
-  /** Since when the same nodes of this region have been there. */
+  /** The region's live nodes, and when that set last changed. */
   #present: { readonly names: string; readonly since: Instant } | undefined;
 
   /** The home region if primaries may go there; undefined = not now, or there is none. */

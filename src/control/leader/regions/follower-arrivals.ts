@@ -28,7 +28,7 @@ export class FollowerArrivals {
     return this.#positions.answered(from, response);
   }
 
-  /** Ends the round if it is over: its responses count until the next call. */
+  /** Closes the round if it is complete. Its responses are valid until the next call. */
   check(time: PlanTime): void {
     const isOver = this.#positions.isOver(time, true);
     this.#responses = isOver ? this.#positions.finish() : new Map();

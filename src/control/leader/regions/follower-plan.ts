@@ -17,18 +17,18 @@ import { FollowingRegion } from "./following-region.js";
 
 type Change = ChangeFollowers["items"][number];
 
-/** How long a follower stays beside a replica, which may fall out of sync again. */
+/** How long a read replica is kept alongside a backup, which may fall out of sync again. */
 const overlapMs: Duration = 10_000;
 /** A follower that takes longer to arrive may have no room: no others are moved meanwhile. */
 const slowMs: Duration = 30_000;
 /** Only one entry that spreads followers at a time. */
 const topic = "followers spread anew";
 
-/** The regions' followers as one leadership plans them. */
+/** Plans each region's read replicas for one leader term. */
 export class FollowerPlan {
   readonly #arrivals: FollowerArrivals;
   readonly #pace = new Pace();
-  /** Since when a shard has had followers that may go. */
+  /** When each shard began to have surplus read replicas. */
   readonly #spareSince = new Map<ShardId, Instant>();
 
   constructor(term: Term) {

@@ -8,13 +8,13 @@ import { tolerance } from "../placement/placement.js";
 
 export type Followed = {
   readonly shard: Shard;
-  /** Its followers in the region, apart from those that will go. */
+  /** The shard's read replicas in the region, excluding those due for removal. */
   readonly by: readonly Member[];
   /** Whether one of them may be replaced now. */
   readonly isFree: boolean;
 };
 
-/** Another follower for the shard. An older one, on a fuller node, can then go. */
+/** A new read replica, which allows an older one on a fuller node to be removed. */
 export type AddedFollower = { readonly shard: Shard; readonly to: Member };
 
 /**

@@ -15,7 +15,7 @@ import { Loads, NodeTopology } from "../placement/placement.js";
 
 export type FollowingRegionOptions = {
   readonly region: string;
-  /** Those that may follow. */
+  /** The nodes eligible to host read replicas. */
   readonly nodes: readonly NodeRecord[];
   readonly state: ControlState;
   /** Nodes whose replicas do not count any more. */
@@ -61,7 +61,7 @@ export class FollowingRegion {
     return join;
   }
 
-  /** The followers that the shard can do without. Of too many, those on the fullest nodes go. */
+  /** Returns the shard's surplus read replicas, preferring those on the fullest nodes. */
   replaced(shard: Shard): Replaced {
     const here = followersOf(shard).filter(this.#isHere);
     if (shard.inSync.some(this.#isHere)) return { spare: here, successors: [] };
@@ -72,7 +72,7 @@ export class FollowingRegion {
     return { spare: here.filter((member) => !hasMember(successors, member)), successors };
   }
 
-  /** Among equals, the one that came first. */
+  /** Ties go to the earliest member. */
   #fullestFirst(members: readonly Member[]): readonly Member[] {
     const { loads } = this.#counted();
     return members.toSorted((a, b) => loads.relative(b.node) - loads.relative(a.node));

@@ -26,8 +26,8 @@ export function isBehind(
 }
 
 /**
- * The same by the log, for a leader that was not there: all replicas are fenced, and each other
- * node of their regions is fenced, too, or has come back since.
+ * Derives the same from the log, for a leader elected later: all replicas are fenced, and each
+ * other node of their regions is fenced, too, or has come back since.
  */
 export function wasBehind({ inSync }: Shard, { nodes, history }: ControlState): boolean {
   if (inSync.length === 0) return false;

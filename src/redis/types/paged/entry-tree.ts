@@ -24,7 +24,7 @@ export type Entry = {
 
 /** An index in a tree. It is valid until the tree changes. */
 export type Spot = {
-  /** How many entries are before it. */
+  /** The number of preceding entries. */
   readonly index: number;
   /** Whether `seek` found its key, or `seekPlace` an entry. */
   readonly isFound: boolean;

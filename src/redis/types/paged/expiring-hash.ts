@@ -13,7 +13,7 @@ import type { Trees } from "./trees.js";
 export type Deadline = {
   /** Whole milliseconds of shard time, which decides: it never goes back, even across failovers. */
   readonly at: number;
-  /** The same in milliseconds since 1970, as the client gave it and wants it back. */
+  /** The deadline as a Unix time in milliseconds, exactly as the client specified it. */
   readonly wall: number;
 };
 

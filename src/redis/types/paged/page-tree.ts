@@ -34,7 +34,7 @@ const joinedMax = (pageMax * 3) / 4;
 /** Rows of an internal page, however long their keys. With one, each split would add a level. */
 const rowsMin = 2;
 
-/** What an item says of a tree. */
+/** The tree metadata stored in the owning item. */
 export type TreeState = {
   /** The number of its top page, if it has any entries. */
   root: number;
@@ -43,7 +43,7 @@ export type TreeState = {
   size: number;
 };
 
-/** What a tree asks of its collection. */
+/** A tree's interface to its collection. */
 export type TreeHost = {
   /** A number that no page of the item has had. */
   newPage(): number;
@@ -173,7 +173,7 @@ export class PageTree implements EntryTree<PathSpot> {
     const bytes = this.#bytes(page);
     const isLast = index === this.size;
     const cut = isLast ? bytes.length : index === 0 ? 0 : middleOf(bytes, at, entry.length);
-    // What is added at an end gets a page of its own, so that the others stay full.
+    // An entry added at either end starts a new page, so that existing pages stay full.
     const isRight = cut === bytes.length || at > cut;
     const right = pooledCopy(bytes, cut);
     const other = isRight ? spliced(right, at - cut, entry) : right;
@@ -390,8 +390,8 @@ export class PageTree implements EntryTree<PathSpot> {
   }
 
   /**
-   * Joins a small leaf with the one behind it, or else before it, if they fit into one page. The
-   * later one keeps its number: a scan that removes what it has seen is about to ask for it.
+   * Merges a small leaf with its successor, or else its predecessor, if both fit in one page. The
+   * later leaf keeps its number, since a scan that deletes as it goes will request it next.
    */
   #join(parent: Position): void {
     const rows = this.#bytes(parent.page);
@@ -455,7 +455,7 @@ function entriesBelow(rows: Uint8Array): number {
   return entries;
 }
 
-/** Where to cut a leaf that gets an entry at an index: in the middle, or beside a large entry. */
+/** Chooses where to split a leaf on insertion: in the middle, or next to a large entry. */
 function middleOf(bytes: Uint8Array, at: number, added: number): number {
   if (added > pageMax / 2) return at;
   let [cut, next] = [0, entryEnd(bytes, 0)];

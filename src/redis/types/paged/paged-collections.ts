@@ -38,7 +38,7 @@ function scoredIn(page: Uint8Array, keyAt: number, keyEnd: number): Scored {
   return [textIn(page, keyAt + scoreOrderBytes, keyEnd), scoreIn(page, true, keyAt)];
 }
 
-/** What all collections with names have in common: entries in the order of these. */
+/** The base of collections whose entries are sorted by name. */
 class PagedNames {
   readonly trees: Trees;
   protected readonly tree: PageTree;

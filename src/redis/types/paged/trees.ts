@@ -5,7 +5,7 @@ import type { StepPages } from "../../../model/step.js";
 import type { Work } from "../work.js";
 import { PageTree, type TreeHost, type TreeState } from "./page-tree.js";
 
-/** What the collection's item says of its pages. */
+/** The page metadata stored in the collection's item. */
 export type PagedState = {
   readonly nextPage: number;
   readonly trees: TreeState[];

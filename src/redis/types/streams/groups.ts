@@ -42,7 +42,7 @@ function keyOf(kind: string, ...names: readonly string[]): Uint8Array {
   return writer.finishPooled();
 }
 
-/** The same with the last bit raised: behind all keys that begin so. */
+/** Returns the key with its last bit raised, which sorts after all keys with this prefix. */
 function behind(key: Uint8Array): Uint8Array {
   const next = key.slice();
   for (let at = next.length - 1; at >= 0; at--) {
@@ -118,7 +118,7 @@ export class Groups {
     if (this.#facts.size > before) this.#stream.hasNewConsumer = true;
   }
 
-  /** Removes a consumer and what is pending for it. Returns how much that was. */
+  /** Removes a consumer and its pending entries. Returns the number of entries. */
   removeConsumer(group: string, name: string): number {
     const spot = this.#facts.seek(keyOf("c", group, name));
     if (!spot.isFound) return 0;

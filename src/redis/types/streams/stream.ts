@@ -52,7 +52,7 @@ export class Stream {
   maxDeletedId = lowestId;
   /** How many entries there ever were. */
   entriesAdded = 0;
-  /** Whether one of its groups has got a consumer since it was opened. */
+  /** Whether any group has gained a consumer since the stream was opened. */
   hasNewConsumer = false;
 
   constructor(trees: StreamTrees, work: Work) {
@@ -204,7 +204,7 @@ export class Stream {
 }
 
 function fieldsIn(value: Uint8Array): Uint8Array[] {
-  // What was read stays as it is when the page changes.
+  // Copy the value, so that later changes to the page do not affect the result.
   const reader = new Reader(pooledCopy(value));
   const fields: Uint8Array[] = [];
   while (reader.remaining > 0) fields.push(reader.bytes());

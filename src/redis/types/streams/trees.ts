@@ -8,7 +8,7 @@ import type { Entry, EntryTree, Spot } from "../paged/entry-tree.js";
 /** The trees of one stream, by number. */
 export type StreamTrees = { at(number: number): EntryTree };
 
-/** How many a stream has. */
+/** The number of trees per stream. */
 export const streamTrees = 3;
 
 class WholeTree implements EntryTree {
@@ -72,7 +72,7 @@ class WholeTree implements EntryTree {
   }
 }
 
-/** The same as a single value. */
+/** A stream's trees, stored as a single value. */
 export class WholeTrees implements StreamTrees {
   readonly #trees: WholeTree[];
 
