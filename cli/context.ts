@@ -26,7 +26,7 @@ import type { Terminal, TerminationSignal } from "./terminal.js";
 /** Options before or after any verb. */
 export type GlobalOptions = {
   readonly endpoints: readonly string[] | undefined;
-  /** undefined = as the profile or the environment says. */
+  /** If undefined, the profile or the environment applies. */
   readonly endpointsOnly: true | undefined;
   readonly output: OutputFormat;
   /** undefined = the verb's own default. */
@@ -153,7 +153,7 @@ export class Context implements AsyncDisposable {
   }
 
   /**
-   * Milliseconds of a duration. A bare number has always meant milliseconds. A note says so, since
+   * Converts a duration to milliseconds. A bare number means milliseconds, and prints a note, since
    * users may expect seconds.
    * @param name the text before it on the command line, such as `--ttl `
    */
@@ -170,7 +170,7 @@ export class Context implements AsyncDisposable {
   }
 
   /**
-   * Lets a person think again. Scripts continue without a prompt.
+   * Asks an interactive user for confirmation. Scripts continue without a prompt.
    * @throws {UsageError} when the response is no
    */
   async confirmed(prompt: string): Promise<void> {
@@ -193,8 +193,8 @@ export class Context implements AsyncDisposable {
   }
 
   /**
-   * Waits for work of unknown length. After a second, it shows what for.
-   * @param goesOn shown if the user interrupts: what continues without the command
+   * Awaits work of unknown duration, showing its description after a second.
+   * @param goesOn describes the work that continues in the background after an interrupt
    */
   async during<Result>(what: string, work: Promise<Result>, goesOn?: string): Promise<Result> {
     using _progress = this.progress({ what, total: undefined, goesOn });
@@ -211,9 +211,7 @@ export class Context implements AsyncDisposable {
     return this.during(what, work, `interrupted while ${what}; the outcome is unknown`);
   }
 
-  /**
-   * While `work` runs, Ctrl-C calls `stop`, and the verb ends by itself with its results so far.
-   */
+  /** While `work` runs, Ctrl-C calls `stop`, and the command finishes with its results so far. */
   async stoppable<Result>(stop: () => void, work: Promise<Result>): Promise<Result> {
     this.#stop = stop;
     try {

@@ -45,7 +45,7 @@ export function exitCodeOfSignal(signal: TerminationSignal): ExitCode {
   return signal === "SIGINT" ? exitCodes.interrupted : exitCodes.terminated;
 }
 
-/** A failure, as it is reported. */
+/** A failure in the form in which it is reported. */
 export type Failure = {
   readonly exitCode: ExitCode;
   /** A code of docs/reference/errors.md, or USAGE, INTERRUPTED or OUTPUT. */

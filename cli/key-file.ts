@@ -7,7 +7,7 @@ import { fileText } from "./saved-file.js";
 
 export type KeyFileFlag = { readonly keyFile?: boolean };
 
-/** The help of `--key-file`. Command lines are visible to everybody on the machine. */
+/** The help text of `--key-file`. Command lines are visible to all users of the machine. */
 export const keyFileHelp = "treat each <key> as a file containing the key; `-` reads stdin";
 
 /**

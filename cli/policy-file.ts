@@ -179,7 +179,7 @@ export function policyRecord({ cluster = {}, namespaces = [], users }: Policy): 
   };
 }
 
-/** The text of the file. It means the same to YAML 1.1 parsers, such as Helm's. */
+/** Formats a policy as YAML that YAML 1.1 parsers, such as Helm's, read identically. */
 export function policyYaml(policy: Policy): string {
   const document = new Document(policyRecord(policy), { compat: "yaml-1.1" });
   visit(document, {

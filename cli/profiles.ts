@@ -27,7 +27,7 @@ export type Profile = {
 
 type Env = Readonly<Record<string, string | undefined>>;
 
-/** Where the profiles are: in the user's configuration folder. */
+/** The path of the profiles file in the user's configuration directory. */
 export function profilesPath(env: Env): string {
   const folder = env["XDG_CONFIG_HOME"] || join(env["HOME"] || homedir(), ".config");
   return join(folder, "holdfast", "profiles.json");

@@ -195,7 +195,7 @@ function report(error: unknown, args: readonly string[], terminal: Terminal): Ex
   return failure.exitCode;
 }
 
-/** Verbs of other tools, and what does the same here. */
+/** Commands of other tools, and their equivalents here. */
 const elsewhere: Readonly<Record<string, string>> = {
   del: "delete",
   rm: "delete",
@@ -216,7 +216,7 @@ const elsewhere: Readonly<Record<string, string>> = {
   namespaces: "namespace list",
 };
 
-/** @param args in which an unknown verb may follow a known one, as in `node ls` */
+/** @param args the arguments, in which an unknown verb may follow a known one, as in `node ls` */
 function hintFor(error: unknown, args: readonly string[], verbNames: readonly string[]): unknown {
   const isVerb = error instanceof CommanderError && error.code === "commander.unknownCommand";
   const verb = isVerb ? (/'(.+?)'/.exec(error.message)?.[1] ?? "") : "";

@@ -48,16 +48,16 @@ export type ClusterSize = {
 };
 
 const mib = 1024 ** 2;
-/** Keys never spread quite evenly, and a namespace is full when one node's part is. */
+/** Keys are never spread perfectly, and a namespace is full once one node's share is. */
 const unevenKeys = 1.05;
 /** Memory for each byte of a budget: fragmentation, and nodes with more replicas than others. */
 export const memoryPerBudget = 1.12 / 0.9;
-/** Beyond this part of a core, requests wait for each other. */
+/** Above this CPU utilization, requests start to queue. */
 const busyMax = 0.6;
 
 /**
- * Microseconds of a node for a request, for the message that carries it, and for each KiB. They are
- * fitted to `bench:size` on a slow machine, which measures a write together with its replica.
+ * CPU microseconds per request, per message and per KiB. They are fitted to `bench:size` on a slow
+ * machine, which measures a write together with its replica.
  */
 const costsUs = {
   read: { request: 17, message: 100, kib: 5.5 },

@@ -48,7 +48,7 @@ export function processTerminal(): Terminal {
     process.stderr.write(`cachectl: ${new OutputError(error).message}\n`);
     process.exit(1);
   });
-  // Nobody can read the error.
+  // There is nowhere left to report the error.
   process.stderr.on("error", () => {});
   const isFile = !process.stdout.isTTY && isFileOrDevice(1);
   return {
@@ -61,7 +61,7 @@ export function processTerminal(): Terminal {
     errIsTerminal: process.stderr.isTTY === true,
     env: process.env,
     input: () => buffer(process.stdin),
-    // A script may have a terminal, too, but reads what is printed.
+    // A script may also have a terminal, but it captures the output.
     ask:
       process.stdin.isTTY && process.stdout.isTTY && process.stderr.isTTY ? promptUser : undefined,
     onInterrupt: (interrupted) => {
@@ -81,7 +81,7 @@ export function processTerminal(): Terminal {
 
 async function promptUser(prompt: string): Promise<boolean> {
   const lines = createInterface({ input: process.stdin, output: process.stderr });
-  // Ctrl-C and Ctrl-D close it, and then the question may never settle.
+  // Ctrl-C and Ctrl-D close the prompt, after which the question may never settle.
   const closed = new Promise<string>((resolve) => lines.once("close", () => resolve("")));
   const response = lines.question(`${prompt} [y/N] `).catch(() => "");
   try {

@@ -13,7 +13,7 @@ export type Call<Options> = { readonly args: readonly string[]; readonly options
 
 export type Verb<Options> = (context: Context, call: Call<Options>) => Promise<ExitCode>;
 
-/** Makes a verb the action of a command. */
+/** Registers a function as a command's action. */
 export type RegisterVerb = <Options>(
   command: Command,
   verb: Verb<Options>,
@@ -48,7 +48,7 @@ export function integerOption(min: number, max: number): (text: string) => numbe
   };
 }
 
-/** A parser for one of several words. */
+/** Creates a parser for an enumerated option. */
 export function choiceOption<Choice extends string>(
   choices: readonly Choice[],
 ): (text: string) => Choice {

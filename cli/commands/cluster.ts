@@ -96,7 +96,7 @@ function addBackup(cluster: Command, register: RegisterVerb): void {
   });
 }
 
-/** What blocks the next cluster version; undefined if there is nothing to report. */
+/** Describes what blocks the next cluster version; undefined if there is nothing to report. */
 export function upgradeText(view: VersionView): string | undefined {
   const { nextVersion, nextVersionWaitsFor: waits } = view;
   if (nextVersion === null) return undefined;

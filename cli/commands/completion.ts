@@ -4,7 +4,7 @@
 import tab from "@bomb.sh/tab/commander";
 import type { Command } from "commander";
 
-/** Call this last: it reads the verbs that the program has. */
+/** Call this last, since it reads the program's registered commands. */
 export function addCompletion(program: Command): void {
   tab(program, { completionCommandName: "completion" });
 }

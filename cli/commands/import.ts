@@ -33,7 +33,7 @@ type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
 type Forced = { readonly force?: boolean };
 
 const uses = { namespace: true };
-/** Milliseconds after which a follower repeats a state whose numbers alone have changed. */
+/** How often progress output repeats a state in which only the numbers have changed. */
 const repeatMs = 10_000;
 
 export function addImport(program: Command, register: RegisterVerb): void {
@@ -184,7 +184,7 @@ async function followUntilEnd(context: Context, importer: Importer): Promise<Exi
   );
 }
 
-/** Without what changes all the time: numbers, and the examples behind a colon. */
+/** Strips the volatile parts of a status: numbers, and the examples after a colon. */
 function summaryOf(text: string): string {
   return text.replace(/\d+|(?<=\n.*): .*/g, "");
 }

@@ -87,7 +87,7 @@ function withName(command: Command): Command {
 }
 
 /**
- * A node of the cluster, or one that was removed.
+ * Finds a current or removed node by name.
  * @throws {NotFoundError} when there never was such a node
  */
 export async function nodeNamed(context: Context, name: string): Promise<NodeView> {

@@ -71,7 +71,7 @@ function isSilent({ pid, state }: NodeView): boolean {
   return pid === null && state !== "GONE";
 }
 
-/** Whether it serves all its primaries, as far as it reports that. */
+/** Whether the node reports that it serves all its primaries. */
 function isServing({ pid, primaries, serving }: NodeView): boolean {
   return primaries === 0 || serving === primaries || (serving === null && pid !== null);
 }

@@ -78,8 +78,7 @@ function addCancel(operation: Command, register: RegisterVerb): void {
 }
 
 /**
- * Lets scripts repeat a change. Returns undefined when it was refused because its result is already
- * there.
+ * Makes a change idempotent for scripts. Returns undefined if it was rejected as already applied.
  * @throws {CacheError} every other refusal
  */
 export async function unlessSo<Result>(

@@ -10,7 +10,7 @@ import type { RegisterVerb } from "../verb.js";
 import { addRecover } from "./recover.js";
 import { addVoterChanges } from "./voters.js";
 
-/** A node that did not answer. */
+/** A node that did not respond. */
 type Silent = { readonly node: string; readonly address: string; readonly error: string };
 
 /** Milliseconds that one node may take. */
@@ -41,8 +41,8 @@ export function addRaft(program: Command, register: RegisterVerb): void {
 type Target = { readonly node: string; readonly address: string };
 
 /**
- * Asks every known node. The endpoints are always asked too, since the addresses that nodes use
- * among themselves may not be reachable from here.
+ * Queries every known node. The endpoints are always queried too, since the addresses that nodes
+ * use among themselves may not be reachable from here.
  */
 async function viewsOf(context: Context): Promise<readonly (RaftView | Silent)[]> {
   const endpoints = context.client.endpoints;

@@ -117,7 +117,8 @@ function checkFlags(flags: Flags): void {
 }
 
 /**
- * Creates the namespace, or resets and flushes an existing one. Waits until every shard runs it.
+ * Creates the namespace, or resets and flushes an existing one. Waits until every shard has applied
+ * it.
  */
 async function prepare(context: Context, flags: Flags): Promise<void> {
   const { admin } = context.client;

@@ -187,8 +187,7 @@ async function installed(
 }
 
 /**
- * The shards' present state. The records name the primary of each. Whether it really serves the
- * shard comes from the nodes.
+ * The shards' current state. The map lists each primary; the nodes report whether it is serving.
  */
 async function present(context: Context, ids: readonly number[]): Promise<readonly ShardStatus[]> {
   const [shards, status] = await context.ask("shards", (admin, how) =>

@@ -151,7 +151,7 @@ function usersTable(users: readonly UserView[]): string {
     textOf(grants) || "–",
     tokens.map(tokenText).join(", ") || "–",
   ]);
-  // It always exists, but the cluster has a record of it only once it got a token.
+  // This user always exists, but has a record only once a token has been issued.
   if (!users.some(({ name }) => name === adminName)) {
     rows.unshift([adminName, textOf([{ role: "admin", namespaces: "*" }]), "–"]);
   }

@@ -114,7 +114,7 @@ async function reached(
   });
 }
 
-/** If the leader changes, the new one is asked. */
+/** If the leader changes, query the new one. */
 const none = (): undefined => undefined;
 
 /** The Raft status of the leader, if there is one, and the names of all nodes. */

@@ -42,8 +42,8 @@ export class Outcomes {
 }
 
 /**
- * Runs a request until it succeeds or its time is up, by default ten seconds. Attempts that the
- * client repeats by itself count as failures. Redirects to the current owner do not.
+ * Runs a request until it succeeds or times out, by default after ten seconds. The client's
+ * internal retries count as failures. Redirects to the current owner do not.
  * @param request must call `options` before every operation, so that all share one deadline
  * @returns whether it succeeded
  * @throws errors that a retry cannot fix: defects and final refusals

@@ -16,7 +16,7 @@ export class TraceReader implements AsyncDisposable {
   #at = 0;
   #rest = "";
   #ended = false;
-  /** The share of the file that was read before the current lines, and including them. */
+  /** The fraction of the file read, excluding and including the current lines. */
   #shareBefore = 0;
   #shareAfter = 0;
   #refill: Promise<void> | undefined;

@@ -62,8 +62,8 @@ export class TraceText {
   }
 
   /**
-   * The next piece, or undefined at the end. It has one character for each byte, of UTF-8 if the
-   * file names its encoding.
+   * Returns the next chunk, or undefined at the end. Each character represents one byte, in UTF-8
+   * if the file declares its encoding.
    * @throws {UsageError} when the file is truncated, damaged or not text
    */
   async next(): Promise<string | undefined> {

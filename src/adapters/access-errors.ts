@@ -3,7 +3,7 @@
 
 import { CacheError } from "../sdk/index.js";
 
-/** Makes a function that warns once of each kind of access error, and ignores other errors. */
+/** Creates a function that warns once per kind of access error, and ignores other errors. */
 export function accessWarner(namespace: string): (error: unknown) => void {
   const warned = new Set<string>();
   return (error) => {

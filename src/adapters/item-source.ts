@@ -9,11 +9,11 @@ import { type Cache, CacheError, type Codec, type NamespaceClient } from "../sdk
  */
 export type CacheSource = Cache | (() => Promise<Cache>);
 
-/** Where to find the items. */
+/** The namespace that stores an adapter's items. */
 export type ItemNamespace<Value> = {
   readonly namespace: string;
   readonly codec: Codec<Value>;
-  /** The settings that a namespace for such items should have, as `cachectl` takes them. */
+  /** The recommended namespace settings, in `cachectl` syntax. */
   readonly settings?: string;
   /** Whether another program creates the namespace, so that no warning is needed. */
   readonly isCreatedElsewhere?: boolean;

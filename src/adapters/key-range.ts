@@ -2,10 +2,10 @@
 
 import type { Key, NamespaceClient } from "../sdk/index.js";
 
-/** How many keys are worked on at the same time. */
+/** The number of keys processed per batch. */
 export const portionMax = 500;
 
-/** The keys with a prefix, in portions. A key may come twice while a shard is split. */
+/** Yields batches of the keys with a prefix. A key may appear twice during a shard split. */
 export async function* portionsOf<Value>(
   items: NamespaceClient<Value>,
   prefix: string,

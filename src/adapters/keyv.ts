@@ -189,7 +189,7 @@ function prefixOf(namespace: string | undefined): string {
   return namespace ? `${namespace}:` : "";
 }
 
-/** Marks the items of a namespace of Keyv, so that one step clears it, however large it is. */
+/** The tag of a Keyv namespace's items, so that one invalidation clears it regardless of size. */
 function tagOf(namespace: string): string {
   return `keyv:${namespace}`;
 }

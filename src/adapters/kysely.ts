@@ -30,7 +30,7 @@ export { queryStats } from "./query/statement-stats.js";
 watchPools(DefaultConnectionProvider);
 watchPinning(SingleConnectionProvider);
 
-/** The parts of Kysely's interfaces that matter here, as versions 0.27 to 0.29 have them. */
+/** The relevant parts of Kysely's interfaces, as of versions 0.27 to 0.29. */
 type Driver = {
   init(...more: unknown[]): Promise<void>;
   acquireConnection(...more: unknown[]): Promise<Connection>;
@@ -106,7 +106,7 @@ class CachedDriver implements Driver, Savepoints {
     return this.#driver.init(...more);
   }
 
-  /** The real connection is taken only when a query needs it. */
+  /** The underlying connection is acquired only when a query needs it. */
   async acquireConnection(...more: unknown[]): Promise<Connection> {
     return new CachedConnection(this.#queries, (work) => this.#withConnection(work, more));
   }

@@ -169,7 +169,7 @@ class CachedClient {
   readonly #cache: QueryCache;
   readonly #transactions: PrismaTransactions;
   readonly #decimals = new Decimals();
-  /** By the extensions of a derived client, a hash of the columns that they add to results. */
+  /** Maps a derived client's extensions to a hash of the columns that they add to results. */
   readonly #needs = new WeakMap<object, string>();
 
   constructor(cache: CacheSource, client: Client, options: QueryCacheOptions) {
@@ -184,7 +184,7 @@ class CachedClient {
     const schema = engine?.adapter && (engine.adapter.options?.schema ?? "public");
     this.#tables = new PrismaTables(models, schema, engine?.inlineSchema ?? "");
     this.#cache = new QueryCache(cache, options, {
-      // The same call gives other fields by another schema, as in the middle of a deployment.
+      // The same call returns different fields under another schema, as during a deployment.
       kind: `prisma ${hashOf([models, engine?.inlineSchema, client._clientVersion])}`,
       ask: (sql, values = []) => this.#ask(sql, values),
       decoders: () => ({ others: engine?.adapter?.options?.userDefinedTypeParser }),
@@ -270,7 +270,7 @@ function textOf(args: unknown): string {
   return `${sql ?? text ?? ""}`;
 }
 
-/** The arguments without their values, so that statistics group like those of SQL statements. */
+/** The arguments without their values, so that statistics group as they do for SQL statements. */
 function shapeOf(args: unknown): string {
   if (Array.isArray(args)) return `[${[...new Set(args.map(shapeOf))].join(", ")}]`;
   if (args?.constructor !== Object) return "?";

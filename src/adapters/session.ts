@@ -27,7 +27,7 @@ type StoredCookie = {
   /** Milliseconds from a visit to the expiry. */
   readonly originalMaxAge?: number | null | undefined;
 };
-/** The part of the base class that makes the session of a request from what the store has read. */
+/** The base class method that builds a request's session from stored data. */
 type SessionFactory = { createSession(request: object, data: object): object };
 type Done<Result = void> = (error?: unknown, result?: Result) => void;
 
@@ -41,7 +41,7 @@ class Sessions {
   readonly #source: ItemSource<StoredSession>;
   readonly #prefix: string;
   readonly #ttl: Ttl;
-  /** The versions of sessions that were read, by the objects that stand for them. */
+  /** The versions of loaded sessions, keyed by session object. */
   readonly #versions = new WeakMap<object, number>();
 
   constructor(cache: CacheSource, options: SessionStoreOptions) {
@@ -60,7 +60,7 @@ class Sessions {
     return session;
   }
 
-  /** A request continues with `session`, which was made of `data`. */
+  /** Records that a request uses `session`, which was built from `data`. */
   opened(session: object, data: object): void {
     const version = this.#versions.get(data);
     if (version !== undefined) this.#versions.set(session, version);
@@ -147,7 +147,7 @@ export function sessionStore<Store>(
   options: SessionStoreOptions = {},
 ): Store & { close(): Promise<void> } {
   const sessions = new Sessions(cache, options);
-  // The base class comes from the application: it must be the one of its own express-session.
+  // The base class must come from the application's own copy of express-session.
   const Base = session.Store as unknown as new () => EventEmitter & SessionFactory;
 
   class SessionStore extends Base {

@@ -22,7 +22,7 @@ const float = new DataView(floatBytes.buffer);
 
 const two28 = 2 ** 28;
 
-/** Up to this many bytes, a loop copies faster than the platform. */
+/** Up to this many bytes, a loop copies faster than a native call. */
 const shortMax = 32;
 /** Up to this many characters, ASCII text is written in place, with its length in one byte. */
 const shortTextMax = 64;
@@ -341,7 +341,7 @@ export class Reader {
       if (byte >= 0x80) continue;
       if (value > Number.MAX_SAFE_INTEGER) throw new DecodeError("integer exceeds 2^53");
       this.#at = at;
-      // Small numbers need no memory of their own, if the engine can tell that they are whole.
+      // V8 stores small numbers unboxed if it can tell that they are integers.
       return scale < two28 ? value | 0 : value;
     }
     this.#take(8);

@@ -5,7 +5,7 @@
 
 const slabBytes = 16 * 1024;
 const pooledBytesMax = slabBytes / 4;
-/** Up to this many bytes, a loop copies faster than the platform. */
+/** Up to this many bytes, a loop copies faster than a native call. */
 const loopBytesMax = 48;
 /** The threshold when the whole source is copied, which needs no view. */
 const wholeLoopBytesMax = 12;

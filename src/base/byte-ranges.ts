@@ -1,7 +1,7 @@
 // Compares and copies byte ranges in place, four bytes at a time. For a short range, creating a
 // subarray costs more than the copy. Hot path: bench:mix.
 
-/** Up to this many bytes, a loop copies faster than the platform. */
+/** Up to this many bytes, a loop copies faster than a native call. */
 const shortMax = 320;
 
 export const emptyView: DataView = new DataView(new ArrayBuffer(0));

@@ -1,8 +1,8 @@
 // Splits JSON text into its parts without parsing numbers, which would lose precision.
 
 /**
- * The members of an object, or the elements of an array by their places, each as it is written.
- * undefined = the text is neither, or no JSON.
+ * Returns the source text of each object member or array element, by name or index. Returns
+ * undefined for other values and for invalid JSON.
  */
 export function jsonParts(text: string): ReadonlyMap<string, string> | undefined {
   try {

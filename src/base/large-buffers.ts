@@ -2,7 +2,7 @@
 // collection, so without reuse a process holds hundreds of megabytes of them until its next full
 // collection.
 
-/** Smaller buffers are not worth it. */
+/** Smaller buffers are not worth reusing. */
 export const largeBufferBytes = 1024 * 1024;
 /** Room for the headers around a value whose size is a power of two. */
 const headerBytes = 128 * 1024;
@@ -20,7 +20,7 @@ export type LargeBufferHost = {
 const spares: { readonly bytes: number; readonly buffer: Spare }[] = [];
 let host: LargeBufferHost | undefined;
 
-/** Turns reuse on, as only nodes do; undefined = off. */
+/** Enables reuse, which only nodes do. Pass undefined to disable it. */
 export function reuseLargeBuffers(given: LargeBufferHost | undefined): void {
   host = given;
   spares.length = 0;

@@ -17,7 +17,7 @@ export class Latencies {
     this.counts[bucket] = (this.counts[bucket] ?? 0) + count;
   }
 
-  /** Adds what another has counted. */
+  /** Adds the counts of another histogram. */
   merge({ counts, totalMs }: Latencies): void {
     this.totalMs += totalMs;
     for (const [at, count] of counts.entries()) this.counts[at] = (this.counts[at] ?? 0) + count;

@@ -14,7 +14,7 @@ export class RateBucket {
    * @param burst the most that may happen at once, at least 1
    */
   change(perSecond: number, burst: number, now: Instant): void {
-    // A new bucket is full: it has not been used for long.
+    // A new bucket starts full, as if it had long been idle.
     if (this.#at === longAgo) this.#tokens = Math.max(1, burst);
     else this.#refill(now);
     this.#perMs = perSecond / 1000;
@@ -23,13 +23,13 @@ export class RateBucket {
     this.#at = now;
   }
 
-  /** How often it may happen now. */
+  /** Returns the number of available tokens. */
   available(now: Instant): number {
     this.#refill(now);
     return Math.floor(this.#tokens);
   }
 
-  /** May take more than there is: then the next ones wait longer. */
+  /** The balance may go negative, which delays later callers. */
   take(now: Instant, count = 1): void {
     this.#refill(now);
     this.#tokens -= count;

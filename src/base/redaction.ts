@@ -73,7 +73,7 @@ function textsIn(input: unknown, seen: Set<unknown>): string[] {
 }
 
 /**
- * What to call an unknown field in a message. In YAML's `{ … }`, the commas of an unquoted password
+ * The name to report for an unknown field. In YAML's `{ … }`, the commas of an unquoted password
  * turn its parts into fields without a value.
  */
 export function unknownFieldName(given: object, name: string): string {

@@ -47,7 +47,7 @@ export class RingBuffer<T> {
     return this.#slots[(this.#head + index) & (this.#slots.length - 1)];
   }
 
-  /** Replaces the element at a position that it has. */
+  /** Replaces the element at an existing index. */
   set(index: number, value: T): void {
     this.#slots[(this.#head + index) & (this.#slots.length - 1)] = value;
   }

@@ -1,7 +1,7 @@
 // Decodes all user-supplied text files: UTF-8 or UTF-16, with or without a byte-order mark, as
 // editors and PowerShell save them.
 
-/** The bytes are in no encoding that is read here. The message says so without their content. */
+/** The bytes are in an unsupported encoding. The message does not reveal their content. */
 class EncodingError extends Error {
   override readonly name = "EncodingError";
 
@@ -11,7 +11,7 @@ class EncodingError extends Error {
 }
 
 /**
- * The text of a file, without the mark. Line ends stay as they are.
+ * Decodes a file, dropping the byte order mark and preserving line endings.
  * @throws {EncodingError} when it is neither UTF-8 nor UTF-16
  */
 export function savedText(bytes: Uint8Array): string {
@@ -22,7 +22,7 @@ export function savedText(bytes: Uint8Array): string {
   }
 }
 
-/** Recognizes UTF-16 by its mark, or by the zeros beside the first letters. */
+/** Detects UTF-16 by its byte order mark, or by zero bytes next to the first characters. */
 function encodingOf(bytes: Uint8Array): string {
   const [first, second, third, fourth] = bytes;
   if ((first === 0xff && second === 0xfe) || (second === 0 && !fourth)) return "utf-16le";

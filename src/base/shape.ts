@@ -76,7 +76,7 @@ export const bits8: Shape<number> = {
   read: (reader) => reader.u8(),
 };
 
-/** Any number, in eight bytes, under the brand that the field asks for. */
+/** An eight-byte float with the field's branded type. */
 export function double<T extends number = number>(): Shape<T> {
   return {
     write: (writer, value) => writer.f64(value),
@@ -410,8 +410,8 @@ export type Sparse<T> = Struct<T> & {
 };
 
 /**
- * Fields that mostly have their usual values. A leading byte says which other values follow, so
- * there are at most eight. Append new fields.
+ * Fields that usually have their default values. A leading bitmap byte marks the others, so there
+ * can be at most eight. Add new fields at the end.
  */
 export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F>> {
   type Values = StructOf<F>;
@@ -605,7 +605,7 @@ function checked<T>(shape: Shape<T> & { wrong(value: T): string | undefined }): 
 
 /** The encoding of a standalone message. */
 export type Message<T> = {
-  /** @param room about how many bytes it will have, if they are many */
+  /** @param room the approximate encoded size, if it is large */
   encode(value: T, room?: number): Uint8Array;
   /** Like `encode`, for bytes that are not stored for long; see byte-pool.ts. */
   encodePooled(value: T, room?: number): Uint8Array;

@@ -74,7 +74,7 @@ export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V
     }
     const isEnd = at === keys.length && index === this.#parts.length - 1;
     if (isEnd && keys.length >= partMax) {
-      // Keys mostly grow, so leave this part full and start a new one.
+      // Keys usually ascend, so leave this part full and start a new one.
       return this.#replaced(index, [part, { keys: [key], values: [value] }], this.size + 1);
     }
     const grown = { keys: keys.toSpliced(at, 0, key), values: values.toSpliced(at, 0, value) };

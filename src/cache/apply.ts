@@ -273,7 +273,7 @@ function putItem(
   record: Omit<SetRecord, "namespace" | "dedupe">,
   context: ApplyContext,
 ): void {
-  // A load that is running comes too late now.
+  // Any load in flight is now outdated.
   // ⚑ set-ends-load
   if (state.leases.size > 0) state.leases.end(hashOf(namespace.id, record.key));
   state.put(namespace, record.key, record, context.sequence, context.now);
@@ -335,7 +335,7 @@ function applyDelete(
   state.leases.end(hash);
 }
 
-/** The item expires now, and loads that began earlier come too late. */
+/** Expires the item now, and rejects loads that began earlier. */
 function applySoftenKey(state: ShardState, record: SoftenKeyRecord, context: ApplyContext): void {
   if (state.dirty.has(record.namespace, record.key)) {
     applyDelete(state, { ...record, kind: "delete" }, context, "deleted");

@@ -16,7 +16,7 @@ import type { RequestIdentity } from "../model/data-request.js";
 import { type Sequence, type ShardTime, shardTime, sequence as toSequence } from "../model/ids.js";
 import { type DedupeRow, OutcomeRows } from "./outcome-rows.js";
 
-/** The memory of a request: none, its outcome, or that its row may have been dropped. */
+/** The result of looking up a request: unknown, its outcome, or possibly already discarded. */
 export type DedupeLookup =
   | { readonly kind: "new" }
   | { readonly kind: "known"; readonly row: DedupeRow }
@@ -34,7 +34,7 @@ type Session = {
   floor: number;
   /** The highest number seen. */
   highest: number;
-  /** The time of the first TIME record after its last mutation; undefined = none came yet. */
+  /** The time of the first TIME record after the session's last mutation, if any. */
   silentSince: ShardTime | undefined;
   readonly rows: OutcomeRows;
   /** Its neighbours in the order of the last mutation. */
@@ -84,7 +84,7 @@ export class DedupeTable {
     return this.lookup(identity) === fresh;
   }
 
-  /** @param result what a step returned, if that is remembered */
+  /** @param result the step's result, if it is stored */
   record(dedupe: Dedupe, version: Sequence, insync: boolean, result?: Uint8Array): void {
     const { clientId, requestSeq, ackedUpTo, outcome } = dedupe;
     const session = this.#sessionOf(clientId) ?? this.#begin(clientId);
@@ -117,7 +117,9 @@ export class DedupeTable {
     return (silentSince ?? this.#awaitedSince ?? now) + this.#limits.sessionMs <= now;
   }
 
-  /** Applies a TIME record: counts the silence of recent sessions, and ends long silent ones. */
+  /**
+   * Applies a TIME record: starts the idle period of recent sessions, and expires long-idle ones.
+   */
   pass(now: ShardTime): void {
     let recent = this.#newest;
     for (; recent !== undefined && recent.silentSince === undefined; recent = recent.older) {
@@ -209,7 +211,7 @@ export class DedupeTable {
     return table;
   }
 
-  /** Mostly the client that wrote last, so that the Map need not be asked. */
+  /** Caches the last writer's session, which usually avoids a Map lookup. */
   #sessionOf(client: string): Session | undefined {
     return this.#newest?.client === client ? this.#newest : this.#sessions.get(client);
   }
@@ -291,7 +293,7 @@ function decodeSession(reader: Reader): Session {
     const insync = from.bool();
     const outcome = decodeMutationOutcome(from);
     const result = from.version < stepsSince ? undefined : from.optional((one) => one.bytes());
-    // The rest of the tables need not be kept for it.
+    // Avoid retaining the rest of the tables' buffer.
     session.rows.add(seq, { outcome, version, insync, result: result?.slice() });
   });
   return session;

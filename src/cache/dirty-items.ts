@@ -13,18 +13,18 @@ const dirtyRow = struct({
   /** The record that wrote the item. */
   version: counter<Sequence>(),
   isGone: flag,
-  /** Whether the key was invalidated since: the item dies as soon as it is clean. */
+  /** Whether the key has since been invalidated. If so, the item is removed once it is clean. */
   isKilled: flag,
   /** The expiry that it gets once it is clean; 0 = never. */
   expiresAt: double<ShardTime>(),
   /** Shard time of the first change that the origin lacks. */
   since: double<ShardTime>(),
-  /** Its footprint. */
+  /** The item's footprint. */
   bytes: counter(),
 });
 type DirtyRow = ValueOf<typeof dirtyRow>;
 
-/** The rows in the order of their first change, and the fences, as tables contain them. */
+/** The serialized rows, in order of first change, and the fences. */
 export const dirtyTables = struct({
   namespaces: list(struct({ id: counter<NamespaceId>(), rows: list(dirtyRow) })),
   /** Namespaces whose origin rejects batches from before the shard's last data loss. */
@@ -72,7 +72,7 @@ export class DirtyItems {
   }
 
   get(id: NamespaceId, key: Uint8Array): DirtyRow | undefined {
-    // Usually there is none, and the key need not become text.
+    // There are usually no dirty items, which avoids converting the key to a string.
     return this.#namespaces.get(id)?.byKey.get(byteText(key));
   }
 
@@ -81,13 +81,13 @@ export class DirtyItems {
     return this.#namespaces.get(id)?.byKey.values() ?? [];
   }
 
-  /** How many there are of a namespace, and their footprints together. */
+  /** Returns the count and total footprint of a namespace's dirty items. */
   sizeOf(id: NamespaceId): { readonly items: number; readonly bytes: number } {
     const rows = this.#namespaces.get(id);
     return { items: rows?.byKey.size ?? 0, bytes: rows?.bytes ?? 0 };
   }
 
-  /** Adds a row, or replaces that of an earlier change, whose place in the order it keeps. */
+  /** Adds a row, or replaces the key's earlier row while keeping its position. */
   note(id: NamespaceId, row: DirtyRow): void {
     const rows = this.#namespaces.get(id) ?? { byKey: new Map(), bytes: 0 };
     const name = byteText(row.key);

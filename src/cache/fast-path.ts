@@ -52,8 +52,8 @@ export function pagesOfPlain(state: ShardState, item: PlainItem): DraftPages | u
 }
 
 /**
- * Makes the set its record, at its `time` and `stamp`. Returns the evictions that must be logged
- * before it; undefined = the set needs `evaluate`. The listener has checked its identity and its
+ * Turns the set into a record, at its `time` and `stamp`. Returns the evictions that must be logged
+ * before it; undefined if the set needs `evaluate`. The listener has checked its identity and its
  * time to live.
  */
 export function decidePlain(state: ShardState, item: PlainItem): readonly Eviction[] | undefined {
@@ -112,7 +112,7 @@ function isReplaceable(
   const { items } = state;
   if (state.isDirty(namespace, present)) return false;
   if (!items.hasExtras(present)) return true;
-  // Extras may also hold just an old stamp, as those of most items that a step has modified.
+  // Extras may hold only an old stamp, as they do for most items modified by a step.
   return (
     (hasOwnTags || !items.isTagged(present)) && !hasOptionalFields(items.optionalFields(present))
   );

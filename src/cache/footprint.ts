@@ -13,7 +13,7 @@ const indexShareBytes = 8;
 /** Bytes charged for a tag besides its text. */
 const tagHeaderBytes = 2;
 
-/** Bytes charged for extra fields: with tags, or with only others, such as a grace. */
+/** The bytes charged for extras that include tags, and for other extras such as a grace period. */
 const taggedBytes = 20;
 const rareBytes = 12;
 
@@ -23,7 +23,7 @@ export type ItemLengths = {
   readonly tags: readonly string[];
   /** Whether the item has any of the kept fields of model/data-record.ts. */
   readonly rare: boolean;
-  /** Its pages, which have a footprint of their own. */
+  /** The item's pages, which have their own footprint. */
   readonly pages?: PagesOf | undefined;
 };
 

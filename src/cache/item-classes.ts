@@ -15,7 +15,10 @@ type Position = {
   readonly room: Uint8Array | undefined;
 };
 
-/** The next items of a class. Only a choice of namespaces leaves out unfreed dead ones. */
+/**
+ * Returns the next items of a class. Unfreed dead items are omitted only when filtering by
+ * namespace.
+ */
 export function walkClass(state: ShardState, only: ItemClass, at: Position): WalkChunk {
   if (only === "durable" || typeof only === "object") {
     const ids = only === "durable" ? state.durable : only;

@@ -6,7 +6,7 @@ import { largeItemBytes } from "../model/statistics/item-sample.js";
 export class LargeSizes {
   /** Footprints by hash. On a collision, the latest write wins. */
   readonly sizes = new Map<number, number>();
-  /** Σ of them. */
+  /** The sum of all sizes. */
   bytes = 0;
   /** No item is larger. */
   bound = 0;
@@ -21,7 +21,7 @@ export class LargeSizes {
     return this.bound;
   }
 
-  /** An item has another footprint. 0 = it was not there, or is gone. */
+  /** Records a change in an item's footprint. 0 means that the item is absent. */
   change(hash: number, before: number, after: number): void {
     if (before < largeItemBytes && after < largeItemBytes) return;
     if (after >= this.bound) this.bound = after;

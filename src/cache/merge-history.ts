@@ -18,7 +18,7 @@ const strand = struct({
 type Strand = ValueOf<typeof strand>;
 
 export const historyTables = struct({
-  /** Later sequences are those of the whole shard. */
+  /** Later sequences belong to the merged shard. */
   through: counter<Sequence>(),
   /** In the order of their slots. */
   strands: list(strand),
@@ -39,7 +39,7 @@ export class MergeHistory {
     this.#writeTimes = before === undefined ? new Map() : before.#writeTimes;
   }
 
-  /** The history of a shard that is made of these parts, given in the order of their slots. */
+  /** Builds the history of a shard merged from these parts, given in slot order. */
   static of(
     parts: readonly (StoreHistory & { readonly past: MergeHistory })[],
     through: Sequence,

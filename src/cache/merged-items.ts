@@ -17,8 +17,8 @@ import { WaitingItems } from "./waiting-items.js";
 export type MergedState = StoreHistory & { readonly state: ShardState };
 
 /**
- * Gives an empty shard the tables of the parts, and returns their items. The result depends only on
- * what is equal on all replicas of the parts.
+ * Merges the parts' tables into an empty shard, and returns their items. The result depends only on
+ * state that is equal on all replicas of the parts.
  * @param at no part has a later sequence or time
  */
 export function mergeInto(
@@ -47,7 +47,10 @@ export function mergeInto(
   return new WaitingItems(sources, [{ state: merged, part: 1 }]);
 }
 
-/** A part that was released earlier may lack a config. It learns it now, with all that it kills. */
+/**
+ * A part that was released earlier may lack a config. Apply it now, including the invalidations
+ * that it implies.
+ */
 function mergeNamespaces(merged: ShardState, parts: readonly MergedState[], last: Sequence): void {
   const views = parts.flatMap(({ state }) => state.namespaces.views());
   for (const view of views.sort((a, b) => a.version - b.version)) {

@@ -112,7 +112,7 @@ export class NamespaceTable {
   /**
    * Applies a config from a record, unless a newer one is present. The first config of a namespace,
    * and each of a new generation, invalidates everything. This also holds after a cold start, since
-   * a load that began before this replica's history comes too late.
+   * a load that began before this replica's history must be rejected.
    */
   configure(config: ResolvedNamespace, at: { sequence: Sequence; counts: boolean }): void {
     const { id, version, generation } = config;
@@ -149,7 +149,7 @@ export class NamespaceTable {
     return true;
   }
 
-  /** Adds a used namespace, replacing what has the same id. */
+  /** Adds a used namespace, replacing any with the same id. */
   add(namespace: Namespace): void {
     namespace.allow(this.#allowance);
     namespace.lead(this.#leads, this.#mayEvict);
@@ -161,7 +161,7 @@ export class NamespaceTable {
   }
 
   /**
-   * Lets them use the common budgets and orders of the node's shards, or their own.
+   * Switches the namespaces between the node's shared budgets and orders and their own.
    * @param mayEvict false during a handover. Other shards then cannot evict a namespace's excess,
    * so it leaves the shared budget.
    */
@@ -179,14 +179,16 @@ export class NamespaceTable {
     }
   }
 
-  /** Takes them out of the common budgets, since their items are passed on or replaced. */
+  /**
+   * Removes the namespaces from the shared budgets before their items are transferred or replaced.
+   */
   leaveBudgets(): void {
     for (const id of this.#idle.keys()) this.#countIdle(id, -1);
     for (const used of this.#used.values()) this.#leaveBudget(used);
     this.#leads = false;
   }
 
-  /** A used namespace is dropped. Its items stay until they are freed. */
+  /** Drops a used namespace. Its items stay until they are freed. */
   retire(used: Namespace): void {
     this.#leaveBudget(used);
     this.unname(used.settings);

@@ -42,7 +42,7 @@ export type NewItem = {
 /** Items of a dropped store, which are freed gradually. */
 type Remains = { readonly index: HashIndex; readonly owners: readonly number[]; at: number };
 
-/** If memory runs out nevertheless, items may use this part of what they used then. */
+/** If memory still runs out, items are limited to this fraction of their usage at that time. */
 const partOnceFull = 0.95;
 /** When this part of memory is in use, new items need space that others have freed. */
 const nearlyFull = 0.97;
@@ -95,7 +95,7 @@ export class NodeMemory {
   readonly #vacant: number[] = [];
   readonly #remains: Remains[] = [];
   readonly #orders = new Map<NamespaceId, NodeOrder>();
-  /** The indexes of replicas whose items leave the node's orders, and how far each has come. */
+  /** The indexes of replicas whose items leave the node's orders, and the progress of each. */
   readonly #leaving = new Map<HashIndex, number>();
   readonly #range: Handle[] = [];
   readonly #moved = (from: Handle, to: Handle) => {
@@ -202,7 +202,7 @@ export class NodeMemory {
     this.#vacant.push(number);
   }
 
-  /** Reserves memory for the item that is created next. False = there is none. */
+  /** Reserves memory for the next item. Returns false if out of memory. */
   keepRoom(key: number, item: ItemContent, version: Sequence): boolean {
     const { room } = this.layout;
     const content = this.layout.contentOf(key, item, version);
@@ -210,9 +210,7 @@ export class NodeMemory {
     return isRetained || this.#recordFull();
   }
 
-  /**
-   * Reserves memory for several items that are created next, or for none. False = there is none.
-   */
+  /** Reserves memory for all of the next items or for none. Returns false if out of memory. */
   keepRoomForAll(items: readonly NewItem[], version: Sequence): boolean {
     const [only] = items;
     if (items.length === 1 && only !== undefined) {

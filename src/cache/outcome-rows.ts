@@ -16,7 +16,7 @@ export type DedupeRow = {
   readonly result?: Uint8Array | undefined;
 };
 
-/** The numbers of a row: of the request, version, in-sync, status, value and expiry. */
+/** The fields per row: request number, version, in-sync flag, status, value and expiry. */
 const rowLength = 6;
 
 const statuses: readonly MutationOutcome["status"][] = [

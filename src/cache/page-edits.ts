@@ -12,7 +12,7 @@ import type { Namespace } from "./namespace.js";
 import type { NewItem } from "./node-memory.js";
 import type { ShardState } from "./shard-state.js";
 
-/** A page has nothing that its item does not have, so its stamp is its version. */
+/** A page needs no metadata beyond its item's, so its stamp is simply its version. */
 export function pageItem(value: Uint8Array, stamp: Sequence): NewItem["item"] {
   const { expiresAt, tags, graceMs, sourceVersion, insync, pages } = rareFields.usual;
   return { value, stamp, expiresAt, tags, graceMs, sourceVersion, insync, pages };
@@ -39,7 +39,7 @@ export function fitsInPlace(
   return items.isEditable(page, length, peak) && items.hasEpochCode(sequence);
 }
 
-/** Divides a record's pages into those that need memory and the others. It changes none. */
+/** Separates the pages of a record that need new memory from the rest, without changing any. */
 export function planPages(
   state: ShardState,
   namespace: Namespace,
@@ -54,7 +54,7 @@ export function planPages(
     if (change.kind === "write") written.push({ key, item: pageItem(change.value, sequence) });
     if (change.kind !== "edit") continue;
     const page = state.find(namespace, key);
-    // This replica is still being filled, and gets the page as it is after this record.
+    // This replica is still being filled, and will receive the page with this record applied.
     if (page === none) continue;
     if (fitsInPlace(state, page, change.edits, sequence)) inPlace.push(change);
     else {
@@ -65,7 +65,7 @@ export function planPages(
   return { written, inPlace };
 }
 
-/** It cannot be undone, so call it only when the rest of the record is certain to fit. */
+/** Edits cannot be undone, so call this only when the rest of the record is certain to fit. */
 export function editInPlace(
   state: ShardState,
   namespace: Namespace,
@@ -83,7 +83,7 @@ export function editInPlace(
   }
 }
 
-/** A page's contents, to be read at once. */
+/** A view of a page's contents, which must be read immediately. */
 export function viewOf({ items }: ShardState, page: Handle): Uint8Array {
   items.locate(page);
   const { source, start, length } = items;
@@ -109,7 +109,7 @@ export function persistentPage(page: Uint8Array): Uint8Array {
   return isPageBuffer(page) ? pooledCopy(page) : page;
 }
 
-/** Memory with any contents, valid until {@link reusePageBuffers}. */
+/** Returns uninitialized memory, valid until {@link reusePageBuffers}. */
 export function pageBuffer(length: number): Uint8Array {
   if (pageBuffersUsed + length > pageBuffers.byteLength) return pooledBytes(length);
   pageBuffersUsed += length;

@@ -15,12 +15,12 @@ type Group = {
   root: Uint8Array | undefined;
   /** The last record when the item left; undefined = it was not here yet. */
   leftAt: Sequence | undefined;
-  /** How many pages are here, and the greatest number that one of them may have. */
+  /** The number of stored pages, and an upper bound on their page numbers. */
   count: number;
   top: number;
 };
 
-/** The pages of one shard's items, by what their keys begin with. */
+/** The pages of one shard's items, grouped by key prefix. */
 export class PageGroups {
   readonly #groups = new Map<string, Group>();
   /** Groups whose owning item is absent. */
@@ -36,8 +36,8 @@ export class PageGroups {
   }
 
   /**
-   * A page has come, perhaps before its item.
-   * @param leftAt what the shard that gave it knows of its item
+   * Records a new page, which may arrive before its item.
+   * @param leftAt the source shard's information about the owning item
    */
   entered(namespace: Namespace, key: Uint8Array, leftAt?: Sequence): void {
     const id = pagesIdIn(key);
@@ -58,7 +58,7 @@ export class PageGroups {
     this.#forgetEmpty(group);
   }
 
-  /** An item with pages has come. */
+  /** Records the arrival of an item with pages. */
   claim(namespace: Namespace, { id }: PagesOf, root: Uint8Array): void {
     const text = pagesIdIn(id);
     const group = this.#groups.get(text) ?? this.#add(namespace, id.slice(), text);
@@ -67,7 +67,7 @@ export class PageGroups {
     this.#alone.delete(group);
   }
 
-  /** An item with pages has left, unless another one has them now: it may have been renamed. */
+  /** Releases a removed item's pages, unless a rename has passed them to another item. */
   release({ id }: PagesOf, root: Uint8Array, last: Sequence): void {
     const group = this.#groups.get(pagesIdIn(id));
     if (group?.root === undefined || !bytesEqual(group.root, root)) return;
@@ -108,7 +108,7 @@ export class PageGroups {
     }
   }
 
-  /** The keys that pages here may have; some are not. For the shards after a split. */
+  /** Yields all possible page keys, some of which are absent. Used after a split. */
   *keys(): Generator<{ readonly namespace: Namespace; readonly key: Uint8Array }> {
     for (const group of this.#groups.values()) {
       for (; group.count > 0 && group.top >= 0; group.top--) {

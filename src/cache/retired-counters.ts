@@ -28,7 +28,7 @@ export class RetiredCounters {
     }
   }
 
-  /** A namespace was deleted, and all its counters with it. */
+  /** Discards the counters of a deleted namespace. */
   forget(namespace: NamespaceId): void {
     this.#byNamespace.delete(namespace);
   }

@@ -15,7 +15,7 @@ import { staleness } from "./expiry/stale.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 
-/** The items of one step: those that are described, and those that are only examined. */
+/** The limits per step on items described and on items only examined. */
 const describedPerStep = 128;
 const lookedPerStep = 4096;
 /** Up to this many items, a namespace is found by its order. A walk would mostly meet others. */
@@ -107,7 +107,7 @@ function* takeAt(
   }
 }
 
-/** The largest items, each for itself, and a sample of the other large ones. */
+/** Takes the largest items individually, and a sample of the other large items. */
 function* sampleLarge(
   state: ShardState,
   namespace: Namespace,
@@ -142,7 +142,7 @@ function* sampleLarge(
   return [...named, ...weighted(others, total)];
 }
 
-/** Lets the items of a sample stand for this many items and bytes together. */
+/** Weights a sample so that it represents this many items and bytes. */
 function weighted(
   sample: readonly SampledItem[],
   total: { readonly items: number; readonly bytes: number },

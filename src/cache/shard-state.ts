@@ -39,7 +39,7 @@ import { WriteTimes } from "./write-times.js";
 /** The cluster version from which on a shard may have more than its share. */
 const commonBudgetsSince = 3;
 
-/** Items that have yet to come after a split or merge; see waiting-items.ts. */
+/** Items awaiting transfer after a split or merge; see waiting-items.ts. */
 export type ItemSupply = {
   claim(
     child: ShardState,
@@ -108,9 +108,9 @@ export class ShardState {
   accounts: readonly RoomAccount[] = noAccounts;
   /** Whether it is being handed over, so that no record may follow. */
   isReleased = false;
-  /** The last record before it began to lead. Another replica answered the reads until then. */
+  /** The last record before this replica became primary and began to serve reads. */
   ledSince = 0 as Sequence;
-  /** No item is left that an invalidation up to this sequence has killed. */
+  /** All items invalidated at or below this sequence have been freed. */
   sweptTo = Number.POSITIVE_INFINITY;
   /** History inherited from the shards that were merged into this one. */
   past = new MergeHistory();
@@ -180,7 +180,7 @@ export class ShardState {
     return state && namespace && { state, namespace };
   }
 
-  /** Takes some items of a namespace out of the node's order, wherever they stand there. */
+  /** Takes some items of a namespace out of the node's order, regardless of their position. */
   withdrawSome({ owner, order }: Namespace): void {
     const range: Handle[] = [];
     this.#withdrawnTo = this.index.range(this.#withdrawnTo, range, withdrawalStep) % walkEnd;
@@ -197,7 +197,7 @@ export class ShardState {
     this.namespaces.nameAll();
   }
 
-  /** The item under a key, dead or alive; {@link none} without one. */
+  /** The item under a key, dead or alive; {@link none} if absent. */
   find(namespace: Namespace, key: Uint8Array, hash = hash32(key, namespace.seed)): Handle {
     const { index, items } = this;
     // ⚑ lookup-stores-deferred
@@ -224,7 +224,7 @@ export class ShardState {
     return isRetained || this.isDirty(namespace, item);
   }
 
-  /** The last record that may have deleted a key. A merge stands for all that came before it. */
+  /** The last record that may have deleted a key. A merge counts for all earlier deletes. */
   deletedAt(hash: number): Sequence {
     // ⚑ merge-ends-loads
     return Math.max(this.keyStamps.at(hash), this.past.tables.through) as Sequence;
@@ -241,7 +241,7 @@ export class ShardState {
     return Math.max(deleted, namespace.killOf(present), softened) as Sequence;
   }
 
-  /** Whether records have killed the item, by an invalidation or after its expiry and grace. */
+  /** Whether records have invalidated the item, or expired it beyond its grace period. */
   isDead(namespace: Namespace, item: Handle): boolean {
     if (this.isPage(namespace, item)) return this.#isPageDead(namespace, item);
     const isRetained =
@@ -254,7 +254,7 @@ export class ShardState {
     return pageOwner !== 0 && this.items.owner(item) === pageOwner;
   }
 
-  /** A page is dead when its item is, or has left. */
+  /** A page is dead if its item is dead or gone. */
   #isPageDead(namespace: Namespace, page: Handle): boolean {
     const group = this.pages.of(this.items.key(page));
     if (group?.root === undefined) return group?.leftAt !== undefined;
@@ -329,7 +329,7 @@ export class ShardState {
     } else {
       const wasPersistent = this.items.expiresAt(present) === 0;
       const item = this.#replace(namespace, present, key, hash, fields, version);
-      // A repeated item keeps its rank, but volatile orders must learn of a TTL that came or went.
+      // A repeated item keeps its rank, but volatile orders must learn of an added or removed TTL.
       const hasChanged = wasPersistent !== (this.items.expiresAt(item) === 0);
       if (hasChanged && !this.isPage(namespace, item)) namespace.order.hit(item);
     }
@@ -401,8 +401,8 @@ export class ShardState {
   }
 
   /**
-   * Gives an item to another shard on this node, where it ranks behind earlier ones. False = that
-   * one lacks its namespace, so it was freed.
+   * Transfers an item to another local shard, ranked after earlier items. If that shard lacks the
+   * namespace, frees the item and returns false.
    * @param isContinued whether that shard continues from this one's records. If not, an item that
    * has left here may still be there, and need its pages.
    * @param retimed how far this shard's clock is behind, and the item's expiry by the other one
@@ -676,7 +676,7 @@ export class ShardState {
     return item;
   }
 
-  /** An item has another footprint. 0 = it was not there, or is gone. */
+  /** Records a change in an item's footprint. 0 means that the item is absent. */
   #account(namespace: Namespace, hash: number, before: number, after: number): void {
     const bytes = after - before;
     namespace.grow(Math.sign(after) - Math.sign(before), bytes);

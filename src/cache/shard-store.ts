@@ -450,7 +450,7 @@ export class CacheShardStore implements ShardStore {
     const state = this.#state;
     const steps = sampleItems(state, request);
     // After a split or a full catch-up, this state no longer knows which tags were invalidated. It
-    // would mark killed items as survivors.
+    // would mark invalidated items as survivors.
     while (this.#state === state && state.leads) {
       const step = steps.next();
       if (step.done === true) return step.value;
@@ -534,7 +534,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   usage(): ShardUsage {
-    // Items that are aside are mostly taken back, in place of new ones.
+    // Items set aside are usually restored instead of new ones being allocated.
     return usageOf(this.#aside === undefined ? [this.#state] : [this.#state, this.#aside]);
   }
 
@@ -603,7 +603,7 @@ export class CacheShardStore implements ShardStore {
     return waiting;
   }
 
-  /** Returns all that it has, and is empty from now on. */
+  /** Returns the store's state, and leaves the store empty. */
   #giveUpState(): ShardState {
     this.#state.deferred?.finish();
     const left = this.#state;
@@ -642,8 +642,8 @@ export class CacheShardStore implements ShardStore {
   }
 
   /**
-   * Drops the stamps of tags that are no longer needed. A stamp is needed as long as an item is
-   * here that it killed. With too many tags, the items are checked sooner.
+   * Drops the stamps of tags that are no longer needed. A stamp is needed while any item that it
+   * invalidated remains. With too many tags, the items are checked sooner.
    */
   #forgetTags(mayHasten: boolean): void {
     if (this.#state.floors.areNeeded) return;
@@ -651,7 +651,7 @@ export class CacheShardStore implements ShardStore {
     const tagsMax = Math.min(limits.tagsRememberedMax, memory.tagsMax);
     const through = tags.leaving(limits.tagsRememberedMax, memory.tagsMax);
     if (through === 0) return;
-    // Without its stamp, a killed item would be alive again.
+    // Without the stamp, an invalidated item would be revived.
     if (this.#sweeper.clearedTo >= through) {
       tags.forget(through, (id, stamp) => namespaces.get(id)?.stamps.recordForgotten(stamp));
     } else if (mayHasten && (tags.size > tagsMax || memory.tags.size > memory.tagsMax)) {

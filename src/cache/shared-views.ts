@@ -12,7 +12,7 @@ export class SharedViews {
   /** For each namespace, the latest first. */
   readonly #views = new Map<NamespaceId, ResolvedNamespace[]>();
 
-  /** The common object for all configs equal to this one. */
+  /** Returns the interned object for this config. */
   shared(view: ResolvedNamespace): ResolvedNamespace {
     const existing = this.#views.get(view.id);
     const equal = existing?.find((one) => one === view || isEqual(one, view));

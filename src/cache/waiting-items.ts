@@ -11,7 +11,7 @@ import type { ItemSupply, ShardState } from "./shard-state.js";
 /** A former state, which is no longer used elsewhere. */
 export type ItemSource = {
   readonly state: ShardState;
-  /** Moves an item to its shard and returns that; undefined = it was freed. */
+  /** Moves an item and returns its new shard, or undefined if the item was freed. */
   readonly give: (item: Handle) => ShardState | undefined;
 };
 
@@ -116,7 +116,7 @@ export class WaitingItems implements ItemSupply {
     return true;
   }
 
-  /** Items in the node's order keep their places there, so they go in any order, as pages do. */
+  /** Items in the node's order keep their positions, so, like pages, they can move in any order. */
   #moveHottest(source: ItemSource, max: number): void {
     const { state, give } = source;
     let rest = max;

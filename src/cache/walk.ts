@@ -66,10 +66,10 @@ class RunWriter {
 }
 
 /**
- * The live items from hash `from` on, until about `maxBytes` are reached. Has at least one
- * hash, unless none is left, and never splits one. Includes expired items until a TIME record
- * kills them. If many items are dead, a chunk may be empty although the walk continues.
- * @param withDead also those that invalidations and time have killed, but that are not freed yet
+ * The live items from hash `from` on, until about `maxBytes` are reached. Covers at least one hash,
+ * unless none is left, and never splits one. Includes expired items until a TIME record removes
+ * them. If many items are dead, a chunk may be empty although the walk continues.
+ * @param withDead whether to include invalidated and expired items that are not yet freed
  */
 export function walkFrom(
   state: ShardState,

@@ -15,11 +15,11 @@ type Transaction = {
   /** The transaction's targets, held until it is visible to readers. */
   hidden: Targets;
   isVisible: boolean;
-  /** For the second invalidation, once the replicas have it. */
+  /** Targets for the second invalidation, once the replicas have the transaction. */
   readonly kept: Targets | undefined;
   /** The targets seen so far, while they are few. Each covers all later changes to that target. */
   named: Targets | undefined;
-  /** How many targets it has in each namespace. */
+  /** The number of targets in each namespace. */
   readonly counts: Map<string, number>;
   /** Namespaces in which one invalidation of everything stands for all its changes. */
   readonly covered: Set<string>;
@@ -34,7 +34,7 @@ export type ChangeFeedOptions = {
   readonly from: LogPosition;
   /** How many replicas loaders read from. */
   readonly replicas: number;
-  /** Whether another worker may continue from what is confirmed. Default: true */
+  /** Whether another worker may continue from the confirmed position. Default: true */
   readonly hasSuccessors?: boolean;
 };
 
@@ -55,7 +55,7 @@ export class ChangeFeed {
   #filling: Batch = { id: 1, targets: new Targets() };
   /** Targets in transactions that readers do not see. */
   #hidden = 0;
-  /** How many items the cache has of the namespaces that the last transaction changes. */
+  /** The item counts of the namespaces that the last transaction changes. */
   readonly #items = new Map<string, number>();
   #awaitedItems: string | undefined;
   /** All batches up to this one have receipts; so do those in `early`. */
@@ -93,8 +93,8 @@ export class ChangeFeed {
 
   /** Up to here, the database may forget its log. */
   get forgettable(): LogPosition {
-    // This worker remembers what waits for a replica. If no other can continue from here, a replica
-    // that is gone must not fill the primary's disk.
+    // This worker tracks the changes that await a replica. If no successor can resume from here, a
+    // dead replica must not fill the primary's disk.
     return this.#hasSuccessors ? this.#confirmed : this.#invalidated;
   }
 
@@ -120,7 +120,7 @@ export class ChangeFeed {
     return unsent > unsentMax;
   }
 
-  /** A namespace of which the feed has to know how many items it has; undefined = none. */
+  /** A namespace whose item count the feed needs, if any. */
   get awaitedItems(): string | undefined {
     return this.#awaitedItems;
   }
@@ -135,7 +135,7 @@ export class ChangeFeed {
     return this.#replicas[replica]?.awaited;
   }
 
-  /** A transaction begins in the log, by its 32-bit id. Its commit is at a later position. */
+  /** Starts the transaction with this 32-bit id. Its commit is at a later WAL position. */
   begin(id: number, commit: LogPosition): void {
     this.#push(id, undefined);
     this.#items.clear();
@@ -214,7 +214,7 @@ export class ChangeFeed {
     this.#settle();
   }
 
-  /** The primary database answered with this snapshot. */
+  /** Handles a snapshot from the primary database. */
   seen(snapshot: Snapshot): void {
     for (const transaction of this.#transactions) {
       const { id, isVisible, hidden } = transaction;
@@ -301,7 +301,7 @@ export class ChangeFeed {
   /** Moves the confirmed position over all transactions that are done with. */
   #settle(): void {
     const hasReceipt = (batch: number): boolean => {
-      // The database forgets what is confirmed. If the worker died without it, the old value would
+      // The database discards confirmed WAL. If the worker died without it, the old value would
       // stay in the cache forever ⚑.
       // ⚑ confirm-after-receipts
       return this.#received >= batch;

@@ -32,7 +32,7 @@ export function snapshotOf(text: string): Snapshot {
 
 const idRange = 1n << 32n;
 
-/** Whether readers see a committed transaction, by the 32-bit id that stands in the log. */
+/** Whether a committed transaction is visible, given its 32-bit id from the WAL. */
 export function isShown({ oldest, next, running }: Snapshot, transaction: number): boolean {
   let id = next - (next % idRange) + BigInt(transaction);
   // The log and the snapshot are about the same time, so the nearest id is meant.

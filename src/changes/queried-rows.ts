@@ -14,7 +14,7 @@ export type QueriedTable = {
   readonly any: string;
   /** The tag of results that have only tags of single rows. */
   readonly all: string;
-  /** The columns that tell the rows apart; none = rows have no tags. */
+  /** The columns that identify a row. If empty, rows have no tags. */
   readonly key: readonly string[];
   readonly tagOf: (key: readonly string[]) => string;
   /** Other columns by which results select rows. The list may grow. */
@@ -68,7 +68,7 @@ export class QueriedRows {
     });
   }
 
-  /** All rows may be others. */
+  /** Handles a change that may affect every row. */
   emptied(feed: ChangeFeed): void {
     const { namespace, any, all } = this.table;
     feed.change(namespace, (to) => {
@@ -79,7 +79,7 @@ export class QueriedRows {
 
   #addValue(to: Targets, { name, all, tagOf }: QueriedColumn, row: Row): void {
     const value = row[name];
-    // A value that the WAL lacks could be any. NULL equals none.
+    // A value missing from the WAL could be anything, whereas NULL matches nothing.
     if (value === undefined) this.#add(to, all);
     else if (value !== null) this.#add(to, tagOf(value));
   }

@@ -27,7 +27,7 @@ export class ReplicaWait {
     this.#done = from;
   }
 
-  /** Up to here, everything was invalidated after the replica had it. */
+  /** The position up to which all changes were invalidated after the replica replayed them. */
   get done(): LogPosition {
     return this.#done;
   }
@@ -37,7 +37,7 @@ export class ReplicaWait {
     return this.#waiting.find(({ batch }) => batch === undefined)?.end;
   }
 
-  /** What ends at `end` has been invalidated once. */
+  /** Records the first invalidation of the changes that end at `end`. */
   add(end: LogPosition, targets: Targets): void {
     let last = this.#waiting.at(-1);
     if (targets.size === 0) {
@@ -63,7 +63,7 @@ export class ReplicaWait {
     }
   }
 
-  /** Removes what has its second receipt. */
+  /** Removes the entries whose second invalidation has a receipt. */
   settle(hasReceipt: (batch: number) => boolean): void {
     for (let first = this.#waiting[0]; first?.batch !== undefined; first = this.#waiting[0]) {
       if (!hasReceipt(first.batch)) return;

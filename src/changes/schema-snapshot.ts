@@ -3,7 +3,7 @@
 
 /** A table that stores a mapped table's rows: the table itself, a partition or a child table. */
 export type StoredPart = {
-  /** The database's number of it. */
+  /** The table's OID. */
   readonly oid: string;
   /** The name in SQL syntax. */
   readonly name: string;
@@ -15,9 +15,9 @@ export type StoredPart = {
   readonly loggedAs: string | null;
   /** Whether the publication leaves out some rows. */
   readonly isFiltered: boolean;
-  /** The columns whose old values the log has; null = all. */
+  /** The columns whose old values appear in the WAL; null means all. */
   readonly identity: readonly string[] | null;
-  /** Changes when all its rows are written again, if the log may lack what happened meanwhile. */
+  /** Changes when the table is rewritten in a way that the WAL may not record. */
   readonly file: string | null;
   /** Changes when it leaves the table that it is a part of, be it for a moment. */
   readonly joined: string | null;
@@ -31,7 +31,7 @@ export type SchemaSnapshot = {
   readonly columns: readonly string[];
   /** The columns of the primary key, each with how its values are compared; undefined = unknown. */
   readonly key: readonly { readonly name: string; readonly kind: string | null }[];
-  /** Changes with everything that can make all rows look different. */
+  /** Changes with anything that can alter the representation of all rows. */
   readonly shape: string;
   /** The labels of enumerations in its columns. */
   readonly labels: readonly string[];

@@ -40,7 +40,7 @@ export function slotLine(prefix: string, history: LogHistory): string {
   return `${slotFamily(prefix, history)}${hexOf(JSON.stringify(past), 1)}`;
 }
 
-/** How the names of all slots for one cache cluster begin. */
+/** Returns the name prefix shared by all slots of one cache cluster. */
 export function slotFamily(prefix: string, { cache }: Pick<LogHistory, "cache">): string {
   return `${prefix}_${hexOf(cache, 1)}${hexOf(cache, 2)}_`;
 }

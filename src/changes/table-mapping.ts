@@ -17,8 +17,8 @@ export type TableMapping = {
 export type RowChange = { readonly before: Row | undefined; readonly after: Row | undefined };
 
 /**
- * Adds what a change makes outdated: the key and the tags of the row before and after it. If the
- * log does not contain a column that is needed, that is the whole namespace.
+ * Adds the targets that a change invalidates: the row's old and new key and tags. If the WAL lacks
+ * a required column, adds the whole namespace.
  */
 export function addOutdated(to: Targets, mapping: TableMapping, change: RowChange): void {
   const { namespace, key, tags } = mapping;

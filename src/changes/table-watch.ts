@@ -40,7 +40,7 @@ export function nextWatchStep({ isChanged, reach, cleared, isNamed }: WatchFacts
   return isNamed ? "rest" : "name";
 }
 
-/** Whether a worker that ends may leave its place in the log to the next one. */
+/** Whether a stopping worker may hand its WAL position to its successor. */
 export function mayLeave(facts: WatchFacts): boolean {
   // The next one takes the namespaces for cleared, as the name of the slot says ⚑.
   // ⚑ leave-what-is-cleared

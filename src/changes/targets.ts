@@ -16,7 +16,7 @@ export class Targets {
     return this.#size;
   }
 
-  /** Grows with every target that was not there, or not contained in another. */
+  /** Increases with every target that was not already present or covered by another. */
   get additions(): number {
     return this.#additions;
   }

@@ -13,7 +13,7 @@ export type Holding = {
   readonly evicts: boolean;
 };
 
-/** A holding that uses less of its allowance than this needs little more than it has. */
+/** A holding below this fraction of its allowance needs little more than it has. */
 const fullFrom = 0.9;
 /**
  * Every namespace keeps this part of its share. If memory is still short, new replicas stay away,

@@ -3,5 +3,5 @@
 
 import type { SpokenVersions } from "../model/cluster-version.js";
 
-/** The versions of a node whose hello names none. */
+/** The versions assumed for a node whose hello lists none. */
 export const firstReleaseVersions: SpokenVersions = { oldest: 1, newest: 1 };

@@ -2,10 +2,10 @@
 
 import type { NodeView } from "../api/console/view.js";
 
-/** The colours that app.css has. */
+/** The number of colours defined in app.css. */
 const coloursMax = 8;
 
-/** Gives the number of a node's colour; undefined = unknown nodes. */
+/** Returns a node's colour index, or undefined for an unknown node. */
 export type ColourOf = (node: string | null) => number | undefined;
 
 const attributes: readonly ((node: NodeView) => string)[] = [

@@ -24,7 +24,7 @@ type Listener = {
 /** Milliseconds of silence after which a node counts as lost. It sends a sign of life every 500. */
 const silenceMs = 1300;
 const tickMs = 100;
-/** Milliseconds to wait after no node has answered. */
+/** The retry delay after all nodes have failed to respond. */
 const pauseMs = 500;
 const tokenKey = "holdfast-token";
 
@@ -32,7 +32,7 @@ export class Link {
   readonly #listener: Listener;
   /** The node in use. Empty = the one that served the page. */
   #base = "";
-  /** Its name, once reported. */
+  /** The node's name, once reported. */
   #node = location.host;
   #others: readonly string[] = [];
   #wake: () => void = () => undefined;
@@ -60,7 +60,7 @@ export class Link {
     return sessionStorage.getItem(tokenKey) !== null;
   }
 
-  /** Follows one node after the other, for as long as the page is open. */
+  /** Streams from one node at a time, failing over for as long as the page is open. */
   async run(): Promise<void> {
     const tried = new Set<string>();
     for (;;) {

@@ -3,7 +3,7 @@
 import type { ShardView } from "../api/console/view.js";
 import { plural } from "./format.js";
 
-/** The end of a sentence that begins with the shard. @param silent nodes that do not answer */
+/** Describes a shard, as a phrase that follows its name. @param silent unresponsive nodes */
 export function shardText(
   { primary, copies, joining, serves }: ShardView,
   silent: ReadonlySet<string>,

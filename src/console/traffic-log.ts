@@ -16,7 +16,7 @@ export type Series = {
   readonly bytes: readonly (number | null)[];
   readonly items: number;
   readonly failures: number;
-  /** When the last of them was, as "5 min ago (NO_PRIMARY)"; empty = there were none. */
+  /** The time of the last failure, such as "5 min ago (NO_PRIMARY)"; empty if none. */
   readonly failedWhen: string;
   /** Milliseconds between two values. */
   readonly stepMs: number;

@@ -31,7 +31,7 @@ type Call = Parameters<CallServer>[0];
 const version = 2;
 /** Milliseconds between two requests to a node. */
 const pollMs = 200;
-/** Milliseconds for which a reader is expected to come again. */
+/** How long after a read further reads are expected. */
 const readersMs = 10_000;
 /** Milliseconds after which a response is too old to be useful. */
 const responseMs = 5000;
@@ -49,7 +49,7 @@ export class AgeDriver {
   #requestedAt: Instant = longAgo;
   /** When a read last used a staleness proof. */
   #usedAt: Instant = longAgo;
-  /** Nodes to ask before their turn. */
+  /** Nodes to poll ahead of schedule. */
   readonly #expedited = new Set<NodeId>();
   /** Facts derived from the shards' records, and the records. */
   #shards: ControlState["shards"] = [];
@@ -63,7 +63,7 @@ export class AgeDriver {
     this.#responses = new AgeResponses(options.self.incarnation);
   }
 
-  /** Asks the primaries when it is time. */
+  /** Polls the primaries that are due. */
   tick(now: Instant): void {
     if (this.#options.state().clusterVersion < version) return;
     if (!this.#isDue(now)) {
@@ -97,7 +97,7 @@ export class AgeDriver {
     this.#options.wake();
   }
 
-  /** Answers the open requests. Call it behind the records of the turn. */
+  /** Responds to pending requests. Call this after sending the turn's records. */
   respond(): void {
     if (this.#open.length === 0) return;
     this.#follow();
@@ -115,12 +115,12 @@ export class AgeDriver {
     return this.#proofs.of(shard, (epoch, last) => replica.has(epoch, last));
   }
 
-  /** How old the data behind a proof is by now, at most; in milliseconds. */
+  /** An upper bound on the current age of a proof's data, in milliseconds. */
   ageOf(proof: AgeProof): number {
     return ageOf(proof, this.#present(), this.#options.state().settings.slackMs);
   }
 
-  /** Readers need newer proofs of this node's shards: asks it at the next tick. */
+  /** Polls a node at the next tick, because readers need fresher proofs for its shards. */
   expedite(node: NodeId): void {
     this.#expedited.add(node);
   }

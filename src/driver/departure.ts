@@ -26,7 +26,7 @@ const stepMs = 25;
 /** How long a departing node waits for the others to take over its work. */
 export type Timeouts = {
   readonly until: Instant;
-  /** For a shard of which only this node has a live replica, while another one can get it. */
+  /** The deadline while this node has a shard's only live replica and another node can take it. */
   readonly untilCopied: Instant;
 };
 
@@ -82,7 +82,7 @@ function wouldMiss({ primary, inSync }: Shard, self: NodeId, state: ControlState
   return stays && inSync.some((member) => member.node === self);
 }
 
-/** Whether the shard would be gone with this node, although another node could take it. */
+/** Whether the shard would be lost with this node, although another node could take it. */
 function isLastReplica({ inSync }: Shard, self: NodeId, { nodes }: ControlState): boolean {
   const stays = (node: NodeId): boolean => node !== self && nodes.get(node)?.state === "ACTIVE";
   return inSync.some(({ node }) => node === self) && !inSync.some(({ node }) => stays(node));

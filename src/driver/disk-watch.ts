@@ -23,7 +23,9 @@ type Sync = {
   readonly covers: Unsynced | undefined;
 };
 
-/** A sync hangs after this time, plus what a slow disk needs for all that is still unsynced. */
+/**
+ * A sync counts as hung after this time, plus an allowance for the unsynced bytes on a slow disk.
+ */
 const hangMs: Duration = 1500;
 const slowBytesPerMs = 20_000;
 /** The extra time for a sync that delays no reply. */

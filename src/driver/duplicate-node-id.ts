@@ -16,7 +16,7 @@ export type DuplicateNodeIdsOptions = {
   readonly node: NodeOptions;
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
-  /** Whether this node has no cluster yet, and is to found one with a node of that name. */
+  /** Whether this node has no cluster yet and will bootstrap one with the given node. */
   readonly isBootstrapping: (guest: NodeId) => boolean;
   /** Whether the leader confirmed this process within a lease. */
   readonly holdsLease: () => boolean;
@@ -34,9 +34,9 @@ const responseFormat = message(struct({ process: text(), address: text(), holdsL
 
 /** A guest of whose name another process is connected. */
 type Conflict = {
-  /** When the guest last came. */
+  /** When the new process last connected. */
   cameAt: Instant;
-  /** When the other one was first asked without any response since. */
+  /** When the first unanswered probe was sent to the existing process. */
   unansweredSince: Instant | undefined;
   isAsking: boolean;
   refusal: string | undefined;
@@ -60,7 +60,7 @@ export class DuplicateNodeIds {
   readonly #conflicts = new Map<string, Conflict>();
   /** Peers that know another process of this name, and when they last reported it. */
   readonly #doubts = new Map<NodeId, Instant>();
-  /** Where this node reached which processes, the latest last. */
+  /** The processes that this node has reached and their addresses, most recent last. */
   readonly #observations = new Map<
     NodeId,
     { readonly process: string; readonly address: string }[]
@@ -134,7 +134,8 @@ export class DuplicateNodeIds {
   }
 
   #receive(guest: PeerProcess, others: readonly PeerProcess[]): Admission {
-    // Other clusters may have the same names and still call this address: it learns none from them.
+    // Other clusters may use the same ids and still call this address, so learn no addresses from
+    // them.
     // ⚑ founder-looks-where-it-was-told
     if (this.#options.isBootstrapping(guest.node)) return "beside";
     const admission = this.#evaluate(guest, others);

@@ -6,7 +6,7 @@ import type { Duration, Instant } from "../base/time.js";
 import type { Confirmation, Heartbeat } from "../control/lease/message.js";
 import type { NodeId } from "../model/ids.js";
 
-/** How much later than the interval a heartbeat may follow the one before. */
+/** The longest gap between heartbeats, as a multiple of the interval. */
 const lateShare = 1.25;
 
 type Holder = {
@@ -25,7 +25,7 @@ export class HeldConfirmations {
   }
 
   /**
-   * Records a heartbeat that needs no round. Its confirmation can wait if that of the one before
+   * Records a heartbeat that needs no round. Its confirmation can wait if the previous confirmation
    * has arrived, and is recent: then most of the lease is left.
    */
   onHeartbeat(heartbeat: Heartbeat, now: Instant, heartbeatMs: Duration): void {

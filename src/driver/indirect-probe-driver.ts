@@ -14,7 +14,7 @@ export type IndirectProbeDriverOptions = {
   readonly send: (to: NodeId, message: LeaseMessage) => void;
 };
 
-/** The process that answers. */
+/** Identifies the responding process. */
 const presence = message(struct({ incarnation: counter<Incarnation>() }));
 const nothing = new Uint8Array();
 

@@ -106,14 +106,14 @@ export class LeaderDriver {
     this.#coordinator.receive(from, message, now, readIndex);
   }
 
-  /** The read index that a heartbeat itself proves, if it does. */
+  /** The read index that a heartbeat alone proves, if any. */
   #readIndexFor(from: NodeId, message: LeaseMessage): LogIndex | undefined {
     if (message.kind !== "heartbeat" || message.raftTerm === undefined) return undefined;
     // A node that relinquished its lease gets no new one until another node has taken over.
     if (message.gaveUpThrough > 0) return undefined;
     const { raft, machine } = this.#options;
     const node = machine.state.nodes.get(from);
-    // An earlier process may have had another store, which is the one that votes.
+    // The voting store may be a different one, which belonged to an earlier process.
     if (node?.incarnation !== message.incarnation) return undefined;
     return raft.readIndexFor({ id: from, storeId: node.storeId }, message.raftTerm);
   }

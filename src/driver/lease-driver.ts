@@ -94,8 +94,8 @@ export class LeaseDriver {
 
   /**
    * Whether this process lost its lease so long ago that its region is probably partitioned:
-   * usually, an election fits into a lease. In a cluster without a home region it is never so:
-   * requests wait there, since a busy machine alone may delay an election.
+   * usually, an election fits into a lease. Always false without a home region: requests wait
+   * there, since a busy machine alone may delay an election.
    */
   isCutOff(): boolean {
     const { leaseMs, home } = this.#options.state().settings;
@@ -153,7 +153,7 @@ export class LeaseDriver {
     this.expedite();
   }
 
-  /** Ends all leases here at once and reports it, so that remaining shards fail over now. */
+  /** Relinquishes all local leases, so that the remaining shards fail over immediately. */
   giveUp(): void {
     this.#holder.giveUp();
     this.beat(this.#options.clock.now());

@@ -22,7 +22,9 @@ export class LossNotices {
     this.#received.set(from, id);
   }
 
-  /** Answers may have been lost: to this call, or by default to any that has arrived so far. */
+  /**
+   * Records that the response to this call, or by default to any call so far, may have been lost.
+   */
   add(peer: NodeId, id?: number): void {
     const lastCall = id === undefined || this.#unsent.has(peer) ? this.#received.get(peer) : id;
     if (lastCall !== undefined) this.#unsent.set(peer, lastCall);

@@ -36,9 +36,9 @@ export type NodeOptions = {
   readonly self: { readonly id: NodeId; readonly storeId: StoreId };
   /** The random ID of this process, which is sent to peers. Default: none is sent. */
   readonly process?: string;
-  /** The address for others, "host:port". */
+  /** The advertised address, as "host:port". */
   readonly address: string;
-  /** Where it listens, for messages to people. Default: at `address`. */
+  /** The listen address, for use in messages. Defaults to `address`. */
   readonly listen?: string;
   readonly httpAddress: string;
   readonly region: string;
@@ -51,7 +51,7 @@ export type NodeOptions = {
   readonly busyShare?: () => number;
   /** A lower bound of the small requests that it can serve per second, for slow machines. */
   readonly requestsPerSecondMin?: number;
-  /** Whether items count after an outage of any length, whatever their namespace says. */
+  /** Whether items stay fresh after an outage of any length, regardless of namespace settings. */
   readonly trustsOutages?: boolean;
   /**
    * The first voters of the cluster, the same on every node. Empty if only their names are known.

@@ -48,7 +48,7 @@ import { type TickDepth, Ticker } from "./ticker.js";
 
 /** The part of an admin command's time that may pass without a leader, so it is refused in time. */
 const leaderWaitShare = 0.5;
-/** Milliseconds for which a node tries to report what a deposed primary lost. */
+/** How long a node keeps trying to report a deposed primary's lost records. */
 const lossReportMs = 60_000;
 
 export class NodeDriver {
@@ -226,7 +226,7 @@ export class NodeDriver {
     this.#ticker.start();
   }
 
-  /** Stops at once, like a crash, but ends everything that waits. */
+  /** Stops immediately, like a crash, but fails all pending requests. */
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -276,7 +276,7 @@ export class NodeDriver {
     return this.#bootstrap.waitsFor;
   }
 
-  /** Voters whose data directory is not the one that votes, so that their votes are lost. */
+  /** Voters whose data directory differs from the registered one, so that they cannot vote. */
   get lostVotes(): readonly NodeId[] {
     return this.#lostVotes.in(this.machine.state);
   }
@@ -304,7 +304,7 @@ export class NodeDriver {
     return this.#raft.status();
   }
 
-  /** Whether this node leads, as far as it knows, and its state shows everything in its log. */
+  /** Whether this node believes that it is the leader, and has applied its whole log. */
   get isUpToDate(): boolean {
     const { role, appliedIndex, lastIndex } = this.#raft.status();
     return role === "leader" && appliedIndex === lastIndex;
@@ -385,7 +385,7 @@ export class NodeDriver {
     return this.isCutOff() && this.#process?.regions.isFar(node) === true;
   }
 
-  /** Reads that a replica here has answered instead of the primary. */
+  /** The number of reads served by a local replica instead of the primary. */
   copyReads = 0;
 
   /** The staleness bounds of the local replicas; undefined while there are none. */
@@ -498,7 +498,7 @@ export class NodeDriver {
     if (!this.#stopped) this.#ticker.review(clock.now(), hasActivity);
   };
 
-  /** Carries out the effects of all cores, once a turn. False = those of heartbeats were all. */
+  /** Performs all cores' effects, once per turn. Returns false if there were only heartbeats. */
   #settle(): boolean {
     if (this.#stopped) return false;
     const now = this.options.ports.clock.now();
@@ -599,7 +599,7 @@ export class NodeDriver {
 
   #sendLease(to: NodeId, message: LeaseMessage): void {
     if (to === this.self && message.kind === "heartbeat") {
-      // At once, so that the ReadIndex round that it needs begins in this turn.
+      // Deliver immediately, so that its ReadIndex round starts in this turn.
       this.#leaderDriver.receive(to, message, this.options.ports.clock.now());
       this.#schedule();
       return;

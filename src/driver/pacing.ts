@@ -39,7 +39,7 @@ export class Pacing {
   /** Whether a listener asked to be called again, and how late the latest tick since was. */
   #isWatched = false;
   #lateMs: Duration = 0;
-  /** What Raft's present timing is based on. */
+  /** The settings from which Raft's current timing was derived. */
   #timedFor: Pick<Settings, "leaseMs" | "home"> & { readonly mayIdle: boolean };
   /** Whether that timing lets heartbeats be as rare as those for leases. */
   #mayBeQuiet = false;
@@ -56,7 +56,7 @@ export class Pacing {
     if (isWaiting !== undefined) this.#waiters.push(isWaiting);
   }
 
-  /** Records how late a tick is. Call it for each. */
+  /** Records a tick's delay. Call this for every tick. */
   ticked(lateMs: Duration): void {
     this.#lateMs = Math.max(this.#lateMs, lateMs);
   }

@@ -139,7 +139,7 @@ export class PeerCalls {
   readonly #lateResponses = new Map<number, LateResponse>();
   readonly #large: LargeMessages;
   readonly #notices = new LossNotices((to, lastCall) => this.#sendNotice(to, lastCall));
-  /** Open calls by peer, so that one that stalls cannot use up the limit of the others. */
+  /** Pending calls per peer, so that a stalled peer cannot exhaust the others' limit. */
   readonly #counts = new Map<NodeId, number>();
   #lastId: number;
 
@@ -179,7 +179,7 @@ export class PeerCalls {
     });
   }
 
-  /** @param id of the call that is sent or answered */
+  /** @param id the id of the call being sent or responded to */
   #send(to: NodeId, kind: "call" | "answer", id: number, payload: Uint8Array): boolean {
     if (payload.length <= wholeMessageBytesMax) {
       return this.#transport.send(to, "bulk", { kind, payload });
@@ -335,7 +335,7 @@ function requestResend(call: OpenCall | undefined, reason: ResendReason): void {
 }
 
 /**
- * @throws {DecodeError} after notifying the caller, so that the malformed answer is reported too
+ * @throws {DecodeError} after notifying the caller, so that the malformed response is reported too
  */
 function answered<Result>(
   request: PeerCall<Result>,

@@ -31,7 +31,7 @@ export class PeerDirectory {
     const before = this.#state;
     this.#state = state;
     const { transport } = this.#options.ports;
-    // First, since nodes that do not support the new version must get no message in it.
+    // Do this first, since nodes that do not support the new version must get no message in it.
     if (state.clusterVersion !== before.clusterVersion) transport.setVersion(state.clusterVersion);
     if (state.clusterId !== undefined && state.clusterId !== before.clusterId) {
       transport.setCluster(state.clusterId);

@@ -21,7 +21,7 @@ export type RegionWatchOptions = {
 
 export class RegionWatch {
   readonly #options: RegionWatchOptions;
-  /** The nodes in other regions that are asked regularly. */
+  /** The nodes in other regions that are polled regularly. */
   #requested: ReadonlySet<NodeId> = new Set();
   /** When each node was first polled since its last response; absent if it has responded since. */
   readonly #silentSince = new Map<NodeId, Instant>();
@@ -33,7 +33,7 @@ export class RegionWatch {
     this.#options = options;
   }
 
-  /** Whether no other region answers, and this one has no majority of the voters. */
+  /** Whether no other region responds, and this one has no majority of the voters. */
   get isCutOff(): boolean {
     return this.#isCutOff;
   }
@@ -71,7 +71,7 @@ export class RegionWatch {
   /** @param lateMs how late this tick is */
   tick(now: Instant, lateMs: Duration): void {
     if (lateMs > lateMsMin) {
-      // Answers may wait to be read.
+      // Responses may be waiting to be read.
       for (const [node, since] of this.#silentSince)
         this.#silentSince.set(node, after(since, lateMs));
     }

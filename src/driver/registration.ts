@@ -17,7 +17,7 @@ const attemptMs = 2000;
  * time, since each repetition may add an entry to the log that this node is waiting for.
  */
 const arrivalMs = { first: 2000, max: 60_000 };
-/** Milliseconds until it asks again while the node's earlier process may live. */
+/** The retry delay while the node's previous process may still be alive. */
 const refusedMs = 50;
 /**
  * After this many milliseconds without a known leader, a registered process registers again, which

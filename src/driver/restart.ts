@@ -32,7 +32,7 @@ const unusable = "cannot read the shutdown checkpoint; starting empty";
 
 type RestartPorts = Pick<NodePorts, "checkpoints" | "clock" | "logger">;
 
-/** Writes this process's shutdown checkpoint, and restores that of the previous process. */
+/** Writes this process's shutdown checkpoint, and restores the previous process's. */
 export class Restart {
   readonly #ports: RestartPorts;
   readonly #onDamage: () => void;
@@ -103,7 +103,7 @@ export class Restart {
     };
     checkpoints.read(take, (error) => {
       if (this.#reading !== reading) return;
-      // Damage among the evictable items costs only those.
+      // Damage in the evictable section loses only evictable items.
       reader.finish();
       const reason = shards.missing() && (error?.message ?? shards.missing());
       if (reason !== undefined) {

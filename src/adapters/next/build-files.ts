@@ -28,7 +28,7 @@ export class BuildFiles {
   /** @param context of the read, as Next.js gives it */
   async read(key: string, context: object): Promise<BuiltPage | undefined> {
     if (this.#cache === undefined) this.#cache = this.#open();
-    // It rejects kinds of entries that no build has, and keys outside of its folder.
+    // The file cache rejects entry kinds that builds never contain, and keys outside its directory.
     return (await this.#cache?.get(key, context).catch(() => undefined)) ?? undefined;
   }
 

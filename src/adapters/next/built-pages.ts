@@ -76,7 +76,7 @@ export class BuiltPages {
 
   /** A page was rendered again. The built one must not return when the new one is evicted. */
   async replace(key: string, context: object): Promise<void> {
-    // A write does not say of which kind the built page is: the new one may be a redirect.
+    // A write does not reveal the prebuilt page's kind, since the new entry may be a redirect.
     const reads = pageKinds.map((kind) => this.#files.read(key, { ...context, kind }));
     if (!(await Promise.all(reads)).some(Boolean)) return;
     const tags = [this.#tagOf(key)];

@@ -9,7 +9,7 @@ export type TakenStamp = { readonly prefix: string; readonly stamp: number; read
 const stampsMax = 32;
 
 export class RecentStamps {
-  /** Oldest first. The first one that was ever taken stays. */
+  /** Oldest first. The very first stamp is never dropped. */
   readonly #stamps: TakenStamp[] = [];
 
   get first(): TakenStamp | undefined {
@@ -19,14 +19,15 @@ export class RecentStamps {
   add(taken: TakenStamp): void {
     const stamps = this.#stamps;
     if (stamps.push(taken) <= stampsMax) return;
-    // Drops the one that leaves the smallest gap for its age, so that recent stamps stay dense.
+    // Drop the stamp whose removal leaves the smallest gap for its age, so that recent stamps stay
+    // dense.
     const gaps = stamps
       .slice(2)
       .map(({ at }, before) => (at - (stamps[before]?.at ?? 0)) / (taken.at - at + 1));
     stamps.splice(1 + gaps.indexOf(Math.min(...gaps)), 1);
   }
 
-  /** The newest one that was taken by this time. */
+  /** Returns the newest stamp taken at or before this time. */
   before(time: number): TakenStamp | undefined {
     return this.#stamps.findLast(({ at }) => at <= time);
   }

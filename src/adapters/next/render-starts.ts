@@ -5,7 +5,7 @@ import type { RenderStart } from "./next-items.js";
 
 const keysMax = 10_000;
 const startsPerKeyMax = 16;
-/** A render that begins later than this after a read does not follow it. */
+/** A render that starts more than this long after a read is unrelated to it. */
 const delayMsMax = 10_000;
 
 export class RenderStarts {
@@ -28,7 +28,7 @@ export class RenderStarts {
   }
 }
 
-/** Drops the read that is closest to its predecessor, which then stands for it. */
+/** Drops the read that is closest to its predecessor, which then represents it. */
 function thin(starts: RenderStart[]): void {
   const gaps = starts.slice(1, -1).map(({ at }, before) => at - (starts[before]?.at ?? 0));
   starts.splice(1 + gaps.indexOf(Math.min(...gaps)), 1);

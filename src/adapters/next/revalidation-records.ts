@@ -48,7 +48,7 @@ const recordMs = entryMsMax + 24 * 3_600_000;
 const keyedLengthMax = 16_384;
 /** The cluster's ages are up to 3 % too long. */
 const ageTolerance = 0.97;
-/** Allows for time that an entry's age does not include, such as that of its write. */
+/** Allows for time that an entry's age does not include, such as the duration of its write. */
 const ageMarginMs = 60_000;
 const earlierCallsMax = 8;
 
@@ -60,8 +60,8 @@ export async function applyRevalidation(
 ): Promise<void> {
   const kind = durations === undefined || durations.expire === 0 ? "expired" : "stale";
   const expire = durations?.expire;
-  // Links do not carry `expire`, so another region would apply that of its own last revalidation.
-  // Without a record it expires the entries at once.
+  // Links do not carry `expire`, so another region would apply the value from its own last
+  // revalidation. Without a record it expires the entries at once.
   const isShort = remainingMs({ expire, ageMs: 0 }) < (items.rules?.ttlMaxMs ?? 0);
   const supersedesRemote = kind === "stale" && isShort && isLinked(items);
   const write = async (tag: string): Promise<void> => {
@@ -82,7 +82,7 @@ function callsToKeep(record: RevalidationRecord, next: Call): Call[] {
   const lastOverdue = all.findLastIndex((call) => remainingMs(call) <= 0);
   const calls = all.slice(Math.max(0, lastOverdue));
   if (calls.length <= earlierCallsMax) return calls;
-  // Two calls become one, with the later time and the sooner expiry.
+  // Merge two calls, keeping the later time and the earlier expiry.
   const [older, newer] = calls.splice(-2) as [Call, Call];
   const expire = (newer.ageMs + Math.min(remainingMs(older), remainingMs(newer))) / 1000;
   return [...calls, { ageMs: newer.ageMs, expire }];

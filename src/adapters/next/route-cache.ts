@@ -15,7 +15,7 @@ import {
 import type { Durations } from "./revalidation-records.js";
 import { type CacheControl, type Content, type RouteContent, tagsOf } from "./route-content.js";
 
-/** The options that Next.js passes to a handler's constructor, as far as they are used. */
+/** The options that this handler uses, of those that Next.js passes to its constructor. */
 export type HandlerContext = {
   /** The build's `server` directory. */
   readonly serverDistDir?: string | undefined;
@@ -56,7 +56,7 @@ type Renders = {
    * The start of the earliest render, since a write does not identify the read that preceded it.
    */
   readonly start: RenderStart;
-  /** Reads that found nothing fresh, and whose write has not come yet. */
+  /** Reads that found nothing fresh and are still awaiting their write. */
   pending: number;
 };
 
@@ -203,8 +203,8 @@ function isDue(
 }
 
 /**
- * A response that Next.js serves while it makes a new one. It has no field for that, so the entry
- * is given an age above its time to revalidate.
+ * A response that Next.js serves while it renders a new one. Next.js has no field for that, so the
+ * entry is given an age above its revalidation time.
  */
 function staleEntry(
   { content, ageMs }: ServableItem<RouteContent>,

@@ -6,7 +6,7 @@ export type CacheControl = {
   readonly expire?: number | undefined;
 };
 
-/** A value of Next.js; `kind` says of which type. */
+/** A Next.js cache value; `kind` identifies its type. */
 export type Content = {
   readonly kind: string;
   readonly headers?: Readonly<Record<string, unknown>> | undefined;

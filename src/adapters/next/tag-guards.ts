@@ -56,7 +56,7 @@ export function isLinked(items: Items): boolean {
   return items.rules?.link !== undefined;
 }
 
-/** Options for a record of this region: writing it must not remove those of other regions. */
+/** Options for a region-local record, whose write must not invalidate other regions' records. */
 export function regional(items: Items): SetOptions {
   return isLinked(items) ? { loadStamp: unconditionalStamp } : {};
 }
@@ -65,14 +65,14 @@ export function isValidTag(tag: string): boolean {
   return tag !== "" && tag.isWellFormed() && Buffer.byteLength(tag) <= tagBytesMax;
 }
 
-/** The cluster's tag that expires entries. Other programs can name it, if it is a valid one. */
+/** The cache tag that expires entries. Other programs can invalidate it if it is a valid tag. */
 export function expiryTag(tag: string): string {
   return isValidTag(tag) ? tag : `next:expired:${digest(tag)}`;
 }
 
 /**
- * The cluster's tag that makes entries stale. A soft invalidation of the tag itself would not do:
- * a refused guard does not say whether the invalidation was soft or hard.
+ * The cluster's tag that makes entries stale. A soft invalidation of the tag itself is not enough:
+ * a rejected guard does not reveal whether the invalidation was soft or hard.
  */
 export function staleTag(tag: string): string {
   return `next:stale:${digest(tag)}`;

@@ -79,7 +79,7 @@ export function createUseCacheHandler(
         stale,
         timestamp: clock() - item.ageMs - item.renderMs,
         expire,
-        // Below zero, Next.js serves it once more and makes a new one.
+        // With a negative value, Next.js serves the entry once more and regenerates it.
         revalidate: item.isStale ? -1 : revalidate,
       };
     },

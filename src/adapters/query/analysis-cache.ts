@@ -43,7 +43,7 @@ export class AnalysisCache {
     this.#batch = batch;
   }
 
-  /** The analysis, or why there is none. A promise only if the database has to be asked. */
+  /** Returns the analysis or a failure reason. Asynchronous only if it must query the database. */
   get(sql: string, facts: SessionFacts, board: QueryBoard): NonNullable<Entry["result"]> {
     const entry = this.#entries.get(sql);
     const isCurrent = entry.schemaVersion === board.schemaVersion && entry.session === facts.text;

@@ -22,7 +22,7 @@ export async function askEach(ask: Ask, statements: readonly Statement[]): Promi
 export type SessionFacts = {
   /** The database id, as workers compute it. */
   readonly database: string;
-  /** Where tables without a schema are looked for. */
+  /** The search path for unqualified table names. */
   readonly schemas: readonly string[];
   readonly isReplica: boolean;
   readonly role: string;
@@ -61,7 +61,7 @@ const query = `SELECT (${databaseIdQuery}) AS "id", pg_is_in_recovery()::text AS
     WHERE body ~* $re$${mayChangeSetting}$re$) AS "setters",
   ${decodingColumns}`;
 
-/** Milliseconds after which the database is asked again, and after a failure. */
+/** The refresh interval, and the retry delay after a failure. */
 const validMs = 10_000;
 const againMs = 1000;
 /** Milliseconds for which nothing is cached when connections differ. */
@@ -80,7 +80,7 @@ export class DatabaseSession {
   readonly #ask: Ask;
   readonly #decoders: () => Decoders;
   #facts: SessionFacts | undefined;
-  /** Earlier answers, and when they were replaced. */
+  /** Earlier results, and when each was replaced. */
   readonly #history = new Map<string, number>();
   #asking: Promise<void> | undefined;
   #nextAt = 0;
@@ -96,7 +96,7 @@ export class DatabaseSession {
     this.#ask = ask;
   }
 
-  /** The facts, or why they are not known. A promise only if the database has to be asked first. */
+  /** Returns the facts or a failure reason. Asynchronous only if it must query the database. */
   get(): SessionFacts | string | Promise<SessionFacts | string> {
     const now = performance.now();
     if (now >= this.#nextAt) this.#asking ??= this.#refresh(now);
@@ -113,7 +113,7 @@ export class DatabaseSession {
     this.#spoiled = text;
   }
 
-  /** These functions were called on some connection. */
+  /** Records that these functions were called on some connection. */
   recordCalls(names: Iterable<string>): void {
     for (const name of names) {
       this.#called.add(name);

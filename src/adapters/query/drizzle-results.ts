@@ -55,7 +55,7 @@ export function canSkipDecoding(pool: unknown): boolean {
   return isPgPool(pool) && !pool.options?.["binary"];
 }
 
-/** Makes a query return text. Returns the parsers that it had; undefined = it is unchanged. */
+/** Makes a query return raw text. Returns its original parsers, or undefined if left unchanged. */
 export function skipDecoding({ queryConfig, rawQueryConfig }: PgConfigs): TypeParsers | undefined {
   const types = queryConfig?.types;
   if (!queryConfig || !rawQueryConfig || !types || types === asText) return undefined;

@@ -53,7 +53,7 @@ type Execution = Text & {
   readonly isUndecoded: boolean;
   readonly load: Load<unknown>;
 };
-/** What `$withCache` was called with. */
+/** The arguments of `$withCache`. */
 type OwnConfig = {
   readonly enable?: boolean;
   readonly tag?: string;
@@ -173,7 +173,7 @@ export class CachedSession {
     } else if (queryWithCache !== undefined) {
       const [fields, , , mapper, , own] = more;
       const form = fields === undefined && mapper === undefined ? "raw" : "arrays";
-      // Drizzle would ask its own cache.
+      // Otherwise Drizzle would consult its own cache.
       prepared.cache = undefined;
       const maySkip = classify(sql).isQuery && canSkipDecoding(this.#session.client);
       const types = maySkip ? skipDecoding(prepared) : undefined;

@@ -103,7 +103,7 @@ BEGIN
   PERFORM set_config('holdfast.analysis', result::text, true);
 END $$`;
 
-/** Returns what the server found, or why it found nothing for now. */
+/** Returns the server's analysis, or the reason why it is temporarily unavailable. */
 export async function explain(sql: string, batch: Batch): Promise<Explanation | string> {
   const statement = shiftParameters(sql, parameterOffset);
   const results = await batch([

@@ -12,7 +12,7 @@ import type { QueryCacheOptions, Write } from "./query-types.js";
 import type { ValueClass } from "./result-codec.js";
 import { beginsTransaction, classify, endsWithCommit } from "./sql-words.js";
 
-/** The parts of Kysely's interfaces that matter here, as versions 0.27 to 0.29 have them. */
+/** The relevant parts of Kysely's interfaces, as of versions 0.27 to 0.29. */
 type Compiled = {
   readonly sql: string;
   readonly parameters: readonly unknown[];
@@ -33,7 +33,7 @@ export type WithConnection = <Result>(
   work: (connection: Connection) => Promise<Result>,
 ) => Promise<Result>;
 
-/** What PostgreSQL's driver makes of an interval, once one was seen. */
+/** The PostgreSQL driver's interval class, learned from the first value seen. */
 class Intervals implements ValueClass {
   #prototype: object | undefined;
 
@@ -76,7 +76,7 @@ async function inTransaction<Result>(
 ): Promise<Result> {
   const ask = askOn(connection);
   await ask("BEGIN ISOLATION LEVEL READ COMMITTED");
-  // On a broken connection, the work's own error says more.
+  // On a broken connection, the work's own error is more informative.
   return work(ask).finally(() => ask("ROLLBACK").catch(() => undefined));
 }
 
@@ -96,8 +96,8 @@ const callbackMs = 200;
 
 /**
  * Reports the type parsers of a `pg` connection, at the latest before its next query ends. Kysely
- * hides the client and its results, but passes the SQL on as it is. `pg` takes this one for a query
- * config with a callback; other drivers take it for text, or reject it.
+ * hides the client and its results, but passes the SQL through unchanged. `pg` treats this object
+ * as a query config with a callback; other drivers treat it as text, or reject it.
  */
 async function reportParsers(
   connection: Connection,
@@ -183,7 +183,7 @@ export class Statements {
     return result;
   }
 
-  /** Runs what commits the writes so far. */
+  /** Runs a statement that commits the pending writes. */
   commit<Result>(run: () => Promise<Result>): Promise<Result> {
     const writes = this.#writes;
     this.undone();
@@ -229,7 +229,7 @@ export class CachedConnection implements Connection {
   readonly statements: Statements;
   readonly #queries: QueryCache;
   readonly #withConnection: WithConnection;
-  /** The real one, once it was needed, and how it is released. */
+  /** The underlying connection, acquired on demand, and its release function. */
   #taken: { readonly real: Promise<Connection>; readonly back: () => Promise<void> } | undefined;
   readonly #takenAfter = compilations;
   #isPinned = false;

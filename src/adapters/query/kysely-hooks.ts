@@ -3,7 +3,7 @@
 
 import type { Connection, Listener, WithConnection } from "./kysely-connection.js";
 
-/** How often a connection is taken to get one for the second time. */
+/** The maximum attempts to acquire the same connection twice. */
 const triesMax = 32;
 
 export class ReserveHooks {
@@ -28,7 +28,7 @@ export class ReserveHooks {
     this.#isHooked = true;
   }
 
-  /** Does work with a connection. Statements at all other times are those of hooks. */
+  /** Runs work on a connection. Statements issued at any other time come from hooks. */
   async whileBorrowed<Result>(
     connection: Connection,
     work: (connection: Connection) => Promise<Result>,

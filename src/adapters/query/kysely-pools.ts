@@ -66,7 +66,7 @@ class Pool implements Listener {
   readonly #provide: WithConnection;
   /** undefined = no connection was seen yet. */
   #hasOwnDialect: boolean | undefined;
-  /** Made with the first cached query. */
+  /** Created for the first cached query. */
   #queries: QueryCache | undefined;
   /** What happened before that. */
   #hasWritten = false;
@@ -131,7 +131,7 @@ class Pool implements Listener {
       return work(connection);
     });
 
-  /** Drivers know their connections by identity, so each stays the object that it is. */
+  /** Drivers track connections by identity, so each is instrumented in place. */
   #watch(connection: Connection): void {
     if (watched.has(connection)) return;
     watched.add(connection);

@@ -38,7 +38,7 @@ type Commit = {
 type Outcome = "invalidated" | "absent" | "unknown";
 
 const commitEndQuery = `${walEndQuery}, pg_current_wal_flush_lsn()::text AS flushed`;
-/** How far a near cache may lag by default. */
+/** The default maximum lag of a near cache. */
 const nearLagMs = 1000;
 
 /** Commits that have returned to the application while old results may still be cached. */

@@ -40,7 +40,9 @@ const kindsByType: Readonly<Record<string, KeyKind>> = {
   ...{ smallint: "number", integer: "number", bigint: "number", uuid: "uuid" },
   ...{ text: "text", "character varying": "text" },
 };
-/** By join type, the inputs whose rows have no effect unless they satisfy the join condition. */
+/**
+ * For each join type, the inputs whose rows have no effect unless they satisfy the join condition.
+ */
 const filteredInputs: Readonly<Record<string, readonly string[]>> = {
   ...{ Inner: ["Outer", "Inner"], Semi: ["Outer", "Inner"], "Right Semi": ["Outer", "Inner"] },
   ...{ Left: ["Inner"], Anti: ["Inner"], Right: ["Outer"], "Right Anti": ["Outer"] },
@@ -106,7 +108,7 @@ export class PlanFilters {
     return isNew;
   }
 
-  /** What holds whenever the condition is true. */
+  /** Returns the restrictions that a condition implies. */
   #restrictions(condition: string): Restriction[] {
     const inner = /^\((.*)\)$/s.exec(condition)?.[1] ?? "";
     const [all, any] = [split(inner, " AND "), split(inner, " OR ")];

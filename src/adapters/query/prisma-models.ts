@@ -27,7 +27,7 @@ export type ComputedFields = (
 /** The values to which each column is restricted. */
 type Only = TableUse["only"];
 type Rows = { readonly model: string; readonly use: TableUse };
-/** The pairs of fields that a relation joins: the model's own, and those of the other model. */
+/** The pairs of local and foreign fields that a relation joins. */
 type Link = readonly (readonly [own: string, other: string])[];
 
 const reads: ReadonlySet<string> = new Set(
@@ -36,7 +36,7 @@ const reads: ReadonlySet<string> = new Set(
   ),
 );
 
-/** Names in the arguments of a read, besides those of fields. */
+/** The names in a read's arguments that are not field names. */
 const keywords = new Set(
   `where select include omit orderBy cursor take skip distinct by having
   relationLoadStrategy AND OR NOT some every none is isNot _count _avg _sum _min _max _all`.split(
@@ -53,7 +53,7 @@ export function isRead(operation: string): boolean {
 
 export class PrismaTables {
   readonly #models: PrismaModels["models"];
-  /** The schema of models that name none. */
+  /** The default schema for models that specify none. */
   readonly #schema: string | undefined;
   /** Each model's `@@schema` attribute, which newer clients omit from their models. */
   readonly #schemas = new Map<string, string>();
@@ -99,7 +99,7 @@ export class PrismaTables {
     );
   }
 
-  /** The arguments as the database gets them: a selected computed field stands for its needs. */
+  /** Expands the arguments by replacing each selected computed field with its dependencies. */
   withNeeds(model: string, args: unknown, computedOf: ComputedFields): unknown {
     if (!isPlain(args)) return args;
     const { fields = [] } = this.#models[model] ?? {};
@@ -111,7 +111,7 @@ export class PrismaTables {
         const own = [name, field ? this.withNeeds(field.type, value, computedOf) : value];
         const needs = clause === "select" ? computedOf(model)?.[name]?.needs : undefined;
         if (needs === undefined) return [own];
-        // Under a name of their own, so that they never replace what the caller has selected.
+        // Use separate names, so that these never replace the caller's selection.
         const needed = value ? Object.fromEntries(needs.map((need) => [need, true])) : {};
         return [...(field ? [own] : []), [neededBy + name, needed]];
       });

@@ -87,7 +87,7 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
   };
 }
 
-/** The tags that all results of these tables have, one or the other. */
+/** A set of tags of which every result from these tables has at least one. */
 export function allTagsOf(
   uses: readonly TableUse[],
   facts: SessionFacts,
@@ -141,7 +141,7 @@ class Sources {
     this.versions = analysis.views.map((name) => `${name} ${board.views[name]?.version}`);
   }
 
-  /** Returns why one of them cannot be cached, if so. */
+  /** Returns the reason if any of the tables cannot be cached. */
   addAll(uses: readonly TableUse[]): string | undefined {
     for (const use of uses) {
       const blocker = this.#add(use);

@@ -4,7 +4,7 @@ import type { Ttl } from "../../sdk/index.js";
 
 /** A table that a query reads or writes. */
 export type TableUse = {
-  /** undefined = the search path says which one is meant. */
+  /** If undefined, the search path determines the schema. */
   readonly schema?: string | undefined;
   readonly table: string;
   /** Whether the table may not exist, like the join table of a Prisma relation. */
@@ -23,7 +23,7 @@ export type Join<Source> = {
 
 /** A query that changes nothing. */
 export type ReadQuery = {
-  /** Its SQL, or a summary if `reads` is given. */
+  /** The query's SQL, or a summary if `reads` is given. */
   readonly name: string;
   /** `name` without its values, if it contains any. */
   readonly statement?: string;
@@ -31,7 +31,7 @@ export type ReadQuery = {
   readonly parts: readonly unknown[];
   /** Whether its result is PostgreSQL's text, which each caller decodes. */
   readonly isUndecoded?: boolean;
-  /** Its tables, for an ORM that does not reveal its SQL. */
+  /** The query's tables, for an ORM that does not reveal its SQL. */
   readonly reads?: readonly TableUse[];
   /** Why it is never cached, even if the application names its tables. */
   readonly bypass?: string | undefined;

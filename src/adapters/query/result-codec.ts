@@ -10,10 +10,10 @@ export type ValueClass = {
   readonly read: (text: string) => unknown;
 };
 
-/** The first byte of what was stored: whether objects of such classes are inside. */
+/** The first stored byte indicates whether the value contains instances of such classes. */
 const plainMark = 0;
 const classesMark = 1;
-/** The only field of what stands for such an object; no column has this name. */
+/** The only field of an instance's placeholder. No column can have this name. */
 const stand = "\0class";
 
 /** The result contains a value that would not survive serialization. */
@@ -37,17 +37,17 @@ export class ResultCodec {
   }
 
   /**
-   * A text that is equal for equal values, and only for them. V8's format cannot serve as a key: it
-   * shows how arrays, numbers and strings are laid out, which changes when code is optimized.
+   * Returns a canonical string that uniquely identifies a value. V8's format cannot serve as a key:
+   * it shows how arrays, numbers and strings are laid out, which changes when code is optimized.
    * @throws {Unkeepable}
    */
   keyOf(parts: unknown): string {
     return canonical(this.#pack(parts));
   }
 
-  /** Always new objects: the caller may change them. */
+  /** Always returns new objects, since the caller may modify them. */
   decode(stored: Uint8Array): unknown {
-    // Buffers inside would share the memory of what they were read from.
+    // Copy the input, since nested Buffers would otherwise share its memory.
     const value = deserialize(Buffer.from(stored.subarray(1)));
     return stored[0] === classesMark ? this.#unpack(value) : value;
   }

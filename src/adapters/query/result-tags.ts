@@ -27,7 +27,7 @@ export type Dependency = {
   readonly description: string;
 };
 
-/** Tags of an item, and their bytes, as nodes allow them. */
+/** The server's limits on an item's tag count and tag size. */
 export const tagsMax = 16;
 const tagBytesMax = 256;
 

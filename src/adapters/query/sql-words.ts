@@ -210,7 +210,7 @@ function wordsOf(text: string): string {
 
 /** Whether a statement may change rows or tables, judging by its text alone. */
 export function mayWrite(text: string): boolean {
-  // Rows that are locked stay what they are.
+  // Locking rows does not modify them.
   const words = wordsOf(text).replace(/\bfor\s+(?:no\s+key\s+)?update\b/gi, "");
   if (!/^[\s(]*(?:select|with|values|table|show)\b/i.test(words)) {
     const control = /^\s*(?:begin|start|commit|end|rollback|savepoint|release|(?:re)?set)\b/i;

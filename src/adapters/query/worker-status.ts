@@ -30,7 +30,7 @@ const recheckMs = 20;
 type Progress = {
   /** The WAL position (LSN) up to which changes are invalidated; 0 if unknown. */
   readonly position: bigint;
-  /** Resolves when there may be a later one. */
+  /** Resolves when a newer status may be available. */
   readonly outdated: Promise<void>;
 };
 

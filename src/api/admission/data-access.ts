@@ -11,11 +11,11 @@ export function dataRefusal(
   caller: Caller,
   { kind, namespace }: Pick<DataRequest, "kind" | "namespace">,
 ): CacheError | undefined {
-  // A lease to load a value keeps all others from loading it, and its holder fills the value.
+  // A load lease blocks other loaders, and lets its holder write the value.
   return guard.mayDo(caller, kind === "get" || kind === "scan" ? "read" : "write", namespace);
 }
 
-/** The same check when the reply arrives: a load may wait for a value that is written later. */
+/** Repeats the check when the reply arrives: a load may wait for a value that is written later. */
 export function lateRefusal(
   guard: AccessGuard,
   caller: Caller,

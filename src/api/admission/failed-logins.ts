@@ -23,7 +23,7 @@ export class FailedLogins {
   /**
    * Records a refusal. Returns whether it is the address's first in its window, and so worth a log
    * line.
-   * @param guess what distinguishes a wrong token from others; undefined = there was none
+   * @param guess identifies the invalid token; undefined if none was presented
    */
   add(address: string, guess: string | undefined, now: Instant): boolean {
     const current = this.#windowOf(address, now);

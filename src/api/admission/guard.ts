@@ -22,7 +22,7 @@ export type Credentials = {
   /** The address that it calls from, without the port. */
   readonly address: string;
   readonly token?: string | undefined;
-  /** The user that the token must belong to, where a protocol names one. */
+  /** The user that the token must belong to, if the protocol supplies one. */
   readonly user?: string | undefined;
   /** The subject of the connection's certificate. It counts only without a token. */
   readonly certificate?: CertifiedName | undefined;
@@ -195,8 +195,8 @@ export class Guard {
   }
 
   /**
-   * The namespaces with which a caller may do something now; undefined = all. It is the same object
-   * as long as the caller's roles stay the same.
+   * The namespaces on which a caller may perform an action; undefined means all. Returns the same
+   * object until the caller's roles change.
    * @throws {CacheError} UNAUTHENTICATED once its credentials have expired or are revoked
    */
   view(caller: Caller, action: "see" | "read"): NamespaceView | undefined {

@@ -14,8 +14,8 @@ export type PresentedCertificate = {
 const bearer = /^bearer +(\S+) *$/i;
 
 /**
- * Reads what a request shows.
- * @param certificate asked for only if there is no token, since reading one takes time
+ * Extracts a request's credentials.
+ * @param certificate called only if there is no token, since reading a certificate is slow
  */
 export function shownBy(
   address: string,
@@ -23,7 +23,7 @@ export function shownBy(
   certificate: () => CertifiedName | undefined,
 ): Credentials {
   if (authorization === undefined) return { address, certificate: certificate() };
-  // A header of another kind counts as a wrong token, not as none.
+  // A header with another scheme counts as an invalid token, not a missing one.
   return { address, token: bearer.exec(authorization)?.[1] ?? "" };
 }
 

@@ -66,7 +66,7 @@ export class RateLimiters {
     this.#clock = clock;
   }
 
-  /** The bounds of a new client; undefined = it has none. */
+  /** Returns a new client's rate limiter, or undefined if it is unlimited. */
   open(user: string | undefined): RateLimiter | undefined {
     const { perClient, perUser } = this.#rates;
     const buckets: RateBucket[] = [];

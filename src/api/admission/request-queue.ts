@@ -59,7 +59,7 @@ export class RequestQueue {
     while (this.#bytes > limits.parkedBytesMax) this.#serveOldest();
   }
 
-  /** The whole queue takes one place among those who wait for the share. */
+  /** The whole queue counts as a single waiter for the time share. */
   readonly #serve = (): void => {
     const { share } = this.#parts;
     while (this.#waiting.length > 0 && !share.isSpent) this.#serveOldest();

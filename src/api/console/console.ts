@@ -27,7 +27,7 @@ const keysPath = "/console/keys";
 const itemPath = "/console/item";
 const clientsPath = "/console/clients";
 
-/** The paths that the console answers. Each action has a further permission of its own. */
+/** The paths that the console serves. Each action also requires its own permission. */
 export const consoleRoutes: ReadonlyMap<string, Permission> = new Map<string, Permission>([
   ...pagePaths.map((path) => [path, { scope: "node", action: "none" }] as const),
   [streamPath, { scope: "cluster", action: "see" }],
@@ -56,7 +56,7 @@ export class Console {
     this.#guard = guard;
   }
 
-  /** Answers a request for one of {@link consoleRoutes}. */
+  /** Handles a request for one of {@link consoleRoutes}. */
   async answer(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
     const { headers, socket, method } = request;
     const visit: Visit = { headers, ...connectionOf(socket), nodes: this.#source.nodes() };

@@ -20,7 +20,7 @@ export type KeyBrowserParts = Pick<CacheBackend, "cache" | "invalidations" | "ke
 };
 
 const pageKeys = 100;
-/** A search for a rare prefix returns what it has after this time, with a cursor. */
+/** A search for a rare prefix returns partial results after this time, with a cursor. */
 const searchMs = 2000;
 const elementsMax = 100;
 const valueBytesMax = 64 * 1024;

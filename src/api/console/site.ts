@@ -6,7 +6,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 
-/** The parts of a node's record that say where it can be reached. */
+/** The address fields of a node's record. */
 export type Reached = { readonly address: string; readonly httpAddress: string };
 
 const anyAddress = /^(?:0\.0\.0\.0|\[[0:]+\])$/;
@@ -21,7 +21,7 @@ const thisMachine = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])$/;
 /** Other nodes that a page may reconnect to. Each takes room in a header of the page. */
 const originsMax = 64;
 
-/** Where a node's console is, for browsers; empty = nowhere. */
+/** The browser URL of a node's console; empty if it has none. */
 export function consoleUrl({ address, httpAddress }: Reached, isSecure: boolean): string {
   if (httpAddress === "") return "";
   const [host, port] = partsOf(httpAddress);

@@ -34,11 +34,13 @@ export type ConsoleSource = {
   clients(viewer: Viewer): Promise<ClientsView>;
   /** All nodes that a page may reconnect to. */
   nodes(): readonly Reached[];
-  /** Follows the cluster; `listener` is called about once a second. Returns how to end it. */
+  /**
+   * Watches the cluster, calling `listener` about once a second. Returns a function that stops it.
+   */
   watch(listener: () => void): () => void;
   /**
    * Returns the current views. An unchanged view may be the same object as before.
-   * @param revision of the traffic that the viewer has; 0 = none
+   * @param revision the viewer's current traffic revision; 0 if none
    */
   views(viewer: Viewer, revision: number): Partial<Views> & { readonly revision: number };
   act(action: Action, viewer: Viewer, respond: (error: CacheError | undefined) => void): void;
@@ -163,7 +165,7 @@ export class NodeConsole implements ConsoleSource {
   }
 }
 
-/** Makes a view again only if one of the keys has changed. */
+/** Memoizes a view until one of the keys changes. */
 function remembered<From, View>(make: (from: From) => View) {
   let keys: readonly unknown[] = [];
   let view: View | undefined;

@@ -48,7 +48,7 @@ export type ClusterView = {
 
 export type ShardView = {
   readonly id: number;
-  /** Its slots, both ends included. */
+  /** The inclusive slot range. */
   readonly lo: number;
   readonly hi: number;
   readonly primary: string | null;
@@ -150,7 +150,7 @@ export type NamespaceMemoryView = {
   readonly maxBytes: number;
   readonly items: number;
   readonly bytes: number;
-  /** At a half, one, one and a half, two and four times its size; empty = not known. */
+  /** Estimates at 0.5, 1, 1.5, 2 and 4 times the current size; empty if unknown. */
   readonly curve: readonly {
     readonly maxBytes: number;
     readonly hitRatio: number;
@@ -209,7 +209,7 @@ export type ItemView = {
   readonly shard: number;
 };
 
-/** The Redis connections and slow commands of all nodes, as far as the user may see them. */
+/** The Redis connections and slow commands of all nodes, filtered by the user's permissions. */
 export type ClientsView = {
   /** May exceed the number of listed clients. */
   readonly clientCount: number;
@@ -257,7 +257,7 @@ export type Views = {
   readonly traffic: TrafficView;
   readonly namespaces: readonly NamespaceView[];
   readonly operations: readonly OperationView[];
-  /** null = the caller may not see it. */
+  /** Null if the caller lacks permission. */
   readonly events: readonly EventView[] | null;
   readonly losses: readonly LossView[];
   readonly hotKeys: readonly HotKeyView[];
@@ -279,7 +279,7 @@ export type Action = { readonly requestId: string } & (
       readonly namespace: string;
       readonly version: number;
       readonly config: Readonly<Record<string, string>>;
-      /** Only check it. */
+      /** Validate the change without applying it. */
       readonly isTrial: boolean;
     }
 );

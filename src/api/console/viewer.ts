@@ -8,7 +8,7 @@ export type Viewer = {
   /** The user's name, for the history; undefined = anonymous. */
   readonly name: string | undefined;
   readonly mayOperate: boolean;
-  /** Whether no namespace is hidden from it. */
+  /** Whether the viewer may see every namespace. */
   readonly seesAll: boolean;
   readonly readsAll: boolean;
   sees(namespace: string): boolean;

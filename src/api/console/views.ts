@@ -61,7 +61,7 @@ export function clusterView(
   };
 }
 
-/** A problem as a sentence of its own. A node's name at its beginning stays as it is written. */
+/** Formats a problem as a sentence. A leading node name keeps its case. */
 export function problemText(problem: string, nodes: ReadonlyMap<string, unknown>): string {
   const [first = ""] = /^[^ ,]*/.exec(problem) ?? [];
   if (nodes.has(first)) return `${problem}.`;

@@ -47,7 +47,7 @@ type Lists = {
   readonly stats?: readonly Spaced[];
 };
 
-/** One of namespaces or rows about them. */
+/** The rule for lists of namespaces or of per-namespace rows. */
 const list: AccessRule = {
   ...cluster("see"),
   needs: ({ name = "" }: Partial<Named>) => {
@@ -66,7 +66,7 @@ const list: AccessRule = {
 const items: Readonly<Record<string, AccessRule>> = {
   Get: {
     ...item("read"),
-    // A lease to load a value keeps all others from loading it, and its holder fills the value.
+    // A load lease blocks other loaders, and lets its holder write the value.
     needs: ({ namespace, lease }: Spaced & { readonly lease: number }) => {
       return { action: lease === 0 ? "read" : "write", namespace };
     },
@@ -207,7 +207,7 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
     },
   },
   "cache.v1.PeerService": { Exchange: cluster("peer") },
-  // Orchestrators ask without credentials.
+  // Orchestrators probe without credentials.
   "grpc.health.v1.Health": { Check: open, Watch: open, List: open },
   "grpc.reflection.v1.ServerReflection": { ServerReflectionInfo: cluster("see") },
   "grpc.reflection.v1alpha.ServerReflection": { ServerReflectionInfo: cluster("see") },

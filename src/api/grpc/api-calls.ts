@@ -36,7 +36,7 @@ export class ApiCalls {
     return this.#methods.has(path);
   }
 
-  /** Answers a call whose message is `body`. */
+  /** Handles a call whose request message is `body`. */
   answer(request: IncomingMessage, response: ServerResponse, path: string, body: Buffer): void {
     const entry = this.#methods.get(path);
     if (entry === undefined) throw new CacheError("UNIMPLEMENTED", `unknown method ${path}`);

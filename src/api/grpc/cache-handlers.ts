@@ -119,7 +119,7 @@ export function cacheHandlers(
   };
 }
 
-/** Makes the handler of one operation, from how its request is read and its reply written. */
+/** Creates an operation's handler from its request decoder and reply encoder. */
 function operationsOf(
   context: CallContext,
   backend: CacheBackend,

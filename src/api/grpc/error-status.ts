@@ -25,7 +25,7 @@ export function errorMessage(error: CacheError): cache.v1.Error.$Properties {
   return { code, outcome: outcomes[outcome], retryable, message, ...shard, ...unreached, ...retry };
 }
 
-/** How a stream ends that fails with the error. */
+/** The closing status of a stream that fails with this error. */
 export function errorCloseStatus(error: CacheError): CloseStatus {
   return {
     code: errorTable[error.code].grpcStatus,

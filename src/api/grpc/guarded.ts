@@ -20,7 +20,7 @@ import { type AccessRule, accessRuleOf } from "./access-rules.js";
 import { asCacheError, errorStatus } from "./error-status.js";
 import { MalformedRequest } from "./malformed-request.js";
 
-/** The parts that all server calls have. */
+/** The members common to all server calls. */
 type AnyCall = {
   readonly metadata: Metadata;
   readonly request?: unknown;
@@ -46,7 +46,7 @@ export function provenNode({ shown }: Caller): CertifiedNode | undefined {
 }
 
 /**
- * Lets the caller of a stream through that no gRPC call carries, by its method's rule.
+ * Authorizes the caller of a raw socket stream according to its method's rule.
  * @throws {CacheError} UNAUTHENTICATED or PERMISSION_DENIED when it may not open the stream
  */
 export function admit(guard: AccessGuard, path: string, credentials: () => Credentials): Caller {
@@ -108,7 +108,7 @@ function admitBy(
 ): Caller {
   if (rule.action === "none" || guard.isOpen) return anonymous;
   const caller = guard.authenticate(credentials());
-  // The handler refuses what does not decode.
+  // The handler rejects requests that cannot be decoded.
   if (rule.needs === "each part" || request instanceof MalformedRequest) return caller;
   const { action, namespace } = rule.needs?.((request ?? {}) as never) ?? { action: rule.action };
   const refusal = guard.mayDo(caller, action, namespace);

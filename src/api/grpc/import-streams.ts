@@ -53,7 +53,7 @@ export class ImportStreams {
     });
   };
 
-  /** Ends all streams. Their importers connect again elsewhere. */
+  /** Closes all streams. Their importers reconnect to other nodes. */
   finish(): void {
     for (const call of this.#calls.keys())
       refuse(call, "SHUTTING_DOWN", "this node is shutting down");

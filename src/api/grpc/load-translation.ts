@@ -34,7 +34,7 @@ type LoadMessage = Pick<
   "namespace" | "key" | "readMode" | "lease" | "leaseMs" | "waitMs" | "acceptStale" | "near"
 >;
 
-/** Whether only the primary can answer the read, because of a lease or stale values. */
+/** Whether only the primary can serve the read, because of a lease or stale values. */
 export function isLoad(message: LoadMessage): boolean {
   return message.lease !== LeaseMode.NONE || message.acceptStale || message.waitMs !== 0;
 }

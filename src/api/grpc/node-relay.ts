@@ -27,7 +27,7 @@ import { MalformedRequest } from "./malformed-request.js";
 export type RelayBackend = {
   readonly self: NodeId;
   readonly clusterId: () => string;
-  /** Where this node reaches a member of its cluster; undefined = it is none. */
+  /** The address of a cluster member; undefined if the node is not a member. */
   readonly addressOf: (node: NodeId) => string | undefined;
   /** undefined = without TLS. */
   readonly material: TlsMaterial | undefined;

@@ -92,7 +92,7 @@ export class OriginStreams {
     };
   }
 
-  /** Ends all streams. Their workers connect again elsewhere, or later. */
+  /** Closes all streams. Their workers reconnect later or to other nodes. */
   finish(): void {
     for (const call of this.#calls.keys()) call.end();
   }

@@ -109,7 +109,7 @@ class Watcher {
     });
   }
 
-  /** Sends the changes since the last message, unless the client is still busy with that one. */
+  /** Sends the changes since the last message, unless the client is still receiving it. */
   offer(now: Topology): void {
     if (this.#full) return;
     let seen: NamespaceView | undefined;

@@ -101,7 +101,7 @@ export function deltaUpdate(
   now: Topology,
 ): cache.v1.WatchTopologyResponse.$Properties | undefined {
   const { state, map } = now;
-  // A change cannot say that a shard is gone.
+  // A delta cannot express the removal of a shard.
   // ⚑ merged-map-is-whole
   if (map.shards.length < before.map.shards.length) return fullUpdate(now);
   // ⚑ map-change-has-shards

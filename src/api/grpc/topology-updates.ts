@@ -21,7 +21,7 @@ type Update = { readonly message: Message; readonly bytes: Buffer };
 
 export class TopologyUpdates {
   #latest: ControlState | undefined;
-  /** Updates to the latest state, by the client's previous one. undefined = no change. */
+  /** Updates to the latest state, keyed by the client's previous state; undefined if unchanged. */
   readonly #updates = new Map<ControlState | undefined, Update | undefined>();
 
   /**

@@ -28,7 +28,7 @@ export type CallContext = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly guard: AccessGuard;
-  /** How many requests a client may send; default: any number. */
+  /** Per-client rate limits. Unlimited by default. */
   readonly limiters?: RateLimiters | undefined;
   /** Default: unary calls never queue. */
   readonly queue?: RequestQueue;
@@ -46,7 +46,7 @@ const returnMsMax = 100;
 export type Reply<Response> = {
   ok(response: Response): void;
   fail(error: unknown): void;
-  /** Whether the caller still waits for it. */
+  /** Whether the caller is still waiting for the response. */
   isWanted(): boolean;
   /** The address and port of the caller's connection. */
   readonly peer: string;
@@ -86,7 +86,7 @@ function isSheddable(path: string, request: unknown): boolean {
   return items?.every(({ get, set }) => get ?? set) ?? /\/(?:Get|Set|Scan)$/.test(path);
 }
 
-/** Makes grpc-js's handler of a unary method. */
+/** Creates a grpc-js handler for a unary method. */
 export function unary<Request, Response>(
   context: CallContext,
   work: UnaryWork<Request, Response>,
@@ -139,7 +139,7 @@ function unqueued<Request, Response>(
   };
 }
 
-/** Makes grpc-js's handler of a method that streams its replies. */
+/** Creates a grpc-js handler for a server-streaming method. */
 export function serverStream<Request, Response>(
   context: CallContext,
   work: (call: ServerWritableStream<Request, Response>) => void,
@@ -181,14 +181,14 @@ function malformed(request: MalformedRequest): CacheError {
   return new CacheError("INVALID_ARGUMENT", `malformed request: ${request.reason}`);
 }
 
-/** When a call must be answered on this node's clock: shortly before the caller's deadline. */
+/** The response deadline on this node's clock, shortly before the caller's own deadline. */
 function deadlineOf(call: { getDeadline(): Date | number }, clock: Clock): Instant {
   const deadline = call.getDeadline();
   const at = typeof deadline === "number" ? deadline : deadline.getTime();
   return respondBy(Number.isFinite(at) ? at - clock.wall() : limits.defaultDeadlineMs, clock.now());
 }
 
-/** When to answer a caller that will wait this many more milliseconds. */
+/** The response deadline for a caller with `remaining` milliseconds left. */
 export function respondBy(remaining: number, now: Instant): Instant {
   const budget = Math.min(remaining, deadlineMsMax);
   return after(now, budget - Math.min(returnMsMax, Math.max(0, budget) / 10));

@@ -3,10 +3,10 @@
 
 import { parseCommands, RequestError } from "./json-commands.js";
 
-/** An argument of a command: text, or bytes as they came. */
+/** A command argument, as text or raw bytes. */
 export type Arg = string | Uint8Array;
 
-/** How the response looks: one result, a list, a list of which all or nothing ran, or a stream. */
+/** The response format: a single result, a pipeline's list, a transaction's list, or a stream. */
 export type ResponseForm = "one" | "pipeline" | "multi-exec" | "stream";
 
 export type Asked = {
@@ -62,7 +62,7 @@ function unescaped(part: string): Uint8Array {
 /**
  * The commands of a request.
  * @param body undefined = the method has none
- * @throws {RequestError} when there is none, or one has something other than arguments
+ * @throws {RequestError} when there is no command, or a command has an invalid argument
  */
 export async function readCommands(
   { path, query, database }: Url,
@@ -113,7 +113,7 @@ function nameOf(arg: Arg): string {
   return (typeof arg === "string" ? arg : Buffer.from(arg).toString("latin1")).toLowerCase();
 }
 
-/** Requests of Redis' protocol, one behind the other. */
+/** Encodes commands as consecutive RESP requests. */
 export function encodeCommands(commands: readonly (readonly Arg[])[]): Buffer {
   return Buffer.concat([...encodedParts(commands)]);
 }

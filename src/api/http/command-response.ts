@@ -13,21 +13,21 @@ export type ResponseOptions = {
   /** The number of commands. */
   readonly count: number;
   readonly isBase64: boolean;
-  /** Whether the replies leave as they are. */
+  /** Whether replies are sent as raw RESP. */
   readonly isRaw: boolean;
   /** Headers that are known when the body begins. */
   readonly headers: () => Record<string, string>;
 };
 
-/** Characters of a body that are buffered, so that the headers can describe all of it. */
+/** The number of body characters to buffer, so that the headers can describe the whole body. */
 const pieceLength = 256 * 1024;
-/** Milliseconds after which a silent stream sends a keepalive: proxies end it otherwise. */
+/** The keepalive interval, without which proxies would close an idle stream. */
 const signMs = 15_000;
 const noHeaders = {};
 const cutShort = '{"error":"ERR the node closed the request before responding"}';
 const rawType = { "content-type": "application/octet-stream" };
 
-/** The status for an error of the Redis listener, by its first word. */
+/** HTTP statuses by Redis error prefix. */
 const statusOf: Readonly<Record<string, number>> = {
   NOAUTH: 401,
   WRONGPASS: 401,
@@ -91,7 +91,7 @@ export class CommandResponse extends EventEmitter implements Wire {
     return !response.writableNeedDrain;
   }
 
-  /** The connection has ended before all replies came. */
+  /** Handles a connection that closed before all replies arrived. */
   end(done: () => void): void {
     const { form, response, count } = this.#options;
     if (!this.destroyed && form === "pipeline") {
@@ -129,7 +129,7 @@ export class CommandResponse extends EventEmitter implements Wire {
     else if (++this.#replies === count) this.#finish(200, `${this.#text}]`);
   }
 
-  /** @param resultDepth that of the values that are results of commands */
+  /** @param resultDepth the nesting depth of command results */
   #append({ kind, json, depth }: JsonToken, resultDepth: number): void {
     if (kind !== "close") {
       if (this.#needsComma) this.#text += ",";

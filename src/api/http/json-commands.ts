@@ -4,7 +4,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { limits } from "../../model/limits.js";
 
-/** The request says nothing that could be run. */
+/** The request contains no runnable command. */
 export class RequestError extends Error {
   override readonly name = "RequestError";
 }
@@ -126,7 +126,7 @@ class Parser {
 }
 
 /**
- * The commands of a body. It is a promise only if the body is large.
+ * Parses the commands in a body. Asynchronous only for large bodies.
  * @throws {RequestError} when it has something other than commands, or exceeds a limit
  */
 export function parseCommands(body: Buffer, isList: boolean): string[][] | Promise<string[][]> {

@@ -13,7 +13,7 @@ export type JsonToken = {
   /** The JSON of an error is its text. */
   readonly kind: "value" | "error" | "open" | "close";
   readonly json: string;
-  /** The number of lists around it. */
+  /** The nesting depth. */
   readonly depth: number;
 };
 

@@ -120,7 +120,7 @@ export class RestApi {
     });
   }
 
-  /** Waits until the running requests are answered, but not long. */
+  /** Waits briefly for running requests to complete. */
   async close(): Promise<void> {
     const until = performance.now() + drainMs;
     while (this.#running > 0 && performance.now() < until) await delay(pollMs);
@@ -240,7 +240,7 @@ async function encodedFor({ form, commands }: Asked): Promise<Buffer> {
   return Buffer.concat(parts);
 }
 
-/** @throws {RequestError} when the wanted format is none, or does not go with the rest */
+/** @throws {RequestError} when the requested format is unknown or conflicts with other options */
 function isRawWanted({ headers }: IncomingMessage, form: Asked["form"]): boolean {
   const format = headers["upstash-response-format"] ?? "json";
   if (format === "json" || form === "multi-exec" || form === "stream") return false;

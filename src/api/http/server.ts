@@ -21,12 +21,12 @@ import type { RestApi } from "./rest-api.js";
 export type HttpSources = {
   /** Why the node is not ready to serve, or undefined when it is. */
   readonly notReady: () => string | undefined;
-  /** Why the next node must not be stopped, or undefined when it may. Default: it may. */
+  /** Why the next node must not be stopped yet; undefined (the default) if it may be. */
   readonly unhealthy?: (isLate: boolean) => string | undefined;
   /** @param seen the namespaces that the reader may see; undefined = all */
   readonly metrics: (seen: NamespaceView | undefined) => Promise<string | Uint8Array>;
   readonly metricsType: string;
-  /** Whether the cluster does without this node. Default: it does not. */
+  /** Whether the cluster is running without this node. Defaults to false. */
   readonly isOutside?: () => boolean;
   /** Default: requires no credentials. */
   readonly guard?: AccessGuard;
@@ -68,8 +68,8 @@ export const pages: Readonly<Record<string, Page>> = {
     },
   },
   /**
-   * A node outside of its cluster fails the scrape, so that it counts as down: nothing else that it
-   * shows is about the cluster. People who look for the cause get its figures with `?always`.
+   * A node outside of its cluster fails the scrape, so that it counts as down: its metrics would
+   * not describe the cluster. `?always` returns them anyway, for diagnosis.
    */
   "/metrics": {
     permission: { scope: "node", action: "see" },
@@ -87,11 +87,11 @@ export const pages: Readonly<Record<string, Page>> = {
 /** The default of {@link HttpServer}. */
 const requestMsMax = 5000;
 /**
- * Milliseconds that an idle connection is kept: longer than load balancers do. A client that sends
- * on a connection that ends at that moment cannot know whether the command was run.
+ * The idle timeout, which exceeds that of load balancers. A client that sends just as the
+ * connection closes cannot know whether its command ran.
  */
 const idleMsMax = 75_000;
-/** Checks for slow requests in that time. By default, Node.js checks only every 30 seconds. */
+/** The number of checks per request timeout. By default, Node.js checks only every 30 seconds. */
 const looks = 5;
 
 export class HttpServer {
@@ -133,7 +133,7 @@ export class HttpServer {
     });
   }
 
-  /** Closes once running commands are answered, open connections included. */
+  /** Closes the server and its connections once running commands have completed. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     await this.#sources.commands?.close();

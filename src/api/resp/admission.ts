@@ -17,7 +17,7 @@ export const notSignedIn = "NOAUTH Authentication required.";
 const onlySubscribers =
   "only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
 
-/** Whether a command changes which replies come, and how: that needs a connection that lasts. */
+/** Whether a command changes how replies are delivered, which requires a persistent connection. */
 function changesReplies(command: Command, [, second]: Args): boolean {
   if (["hello", "monitor"].includes(command.name) || (isClientCommand(command) && command.pushes))
     return true;

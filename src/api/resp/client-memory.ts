@@ -29,7 +29,7 @@ export class ClientMemory {
     return this.#bytes;
   }
 
-  /** Records what a client holds now. May disconnect clients, this one too. */
+  /** Records a client's memory usage. This may disconnect any client, including this one. */
   note(holder: Holder, bytes: number): void {
     const before = holder.heldBytes;
     if (Math.abs(bytes - before) < stepBytes && bytes > 0) return;

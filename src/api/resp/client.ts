@@ -73,19 +73,19 @@ export type Client = Subscriber & {
   /** Milliseconds since 1970. */
   readonly since: number;
   readonly services: Services;
-  /** Whether it copies the items of an old Redis; see {@link Visitor.isImporter}. */
+  /** Whether the client is an importer; see {@link Visitor.isImporter}. */
   readonly isImporter: boolean;
   /** Whether its commands must take effect in their order. */
   readonly isOrdered: boolean;
   name: string;
   readonly library: { name: string; version: string };
   version: RespVersion;
-  /** The number of its database, and the namespace that stands for it. */
+  /** The selected database and its namespace. */
   database: number;
   namespace: string;
   /** undefined = it has to sign in. */
   caller: Caller | undefined;
-  /** Whether reads may be answered by replicas of this node. */
+  /** Whether this node's replicas may serve the client's reads. */
   readsReplicas: boolean;
   /** The client's read mode. If undefined, the namespace's mode applies, which may use replicas. */
   readonly readMode: ReadMode | undefined;
@@ -97,12 +97,12 @@ export type Client = Subscriber & {
   watched: WatchedKey[];
   /** Client-side caching state; undefined if the client has not enabled tracking. */
   tracker: Tracker | undefined;
-  /** Its write positions, for read-your-writes on replicas. */
+  /** The client's write positions, for read-your-writes on replicas. */
   readonly readYourWrites: ReadYourWrites;
   readonly written: WrittenShards;
-  /** Its requests that wait. */
+  /** The client's blocked requests. */
   readonly waits: Waits;
-  /** Whether it waits for replies: CLIENT REPLY. It still receives push messages. */
+  /** The CLIENT REPLY mode. Push messages are delivered regardless. */
   wantsReplies: "yes" | "no" | "not the next";
   /**
    * The slot map generation at connection time or at the client's last query; see {@link

@@ -51,7 +51,9 @@ export class ClusterView {
     return this.#ownerOf(this.#options.map().shards[shard]?.primary) === this.#options.self;
   }
 
-  /** Grows when this node's slots change. Call it every tick, so that no change goes unnoticed. */
+  /**
+   * Increases when this node's slots change. Call it every tick, so that no change goes unnoticed.
+   */
   generation(): number {
     const { self, peers } = this.#options;
     const [map, missed] = [this.#options.map(), peers.missed()];
@@ -185,7 +187,7 @@ export class ClusterView {
     return { kind: "text", text: lines.join("") };
   }
 
-  /** All slots, by the nodes that have them. */
+  /** All slots, grouped by owning node. */
   async #parts(home: Slot | undefined): Promise<Part[]> {
     await this.#options.peers.awaitAddresses();
     const byOwner = new Map<NodeId, Shard[]>();
@@ -202,7 +204,7 @@ export class ClusterView {
     });
   }
 
-  /** Where a database keeps all keys in one slot, the shard of that one serves every slot. */
+  /** For a single-slot database, that slot's shard is reported as serving every slot. */
   #shards(home: Slot | undefined): readonly Shard[] {
     const { shards, slotTable } = this.#options.map();
     if (home === undefined) return shards;
@@ -210,7 +212,7 @@ export class ClusterView {
     return own === undefined ? [] : [{ ...own, slots: everySlot }];
   }
 
-  /** A node without a cluster port is reached over this one. */
+  /** A node without a cluster port is reached through this node. */
   #ownerOf(primary: Member | undefined): NodeId {
     const { self, peers } = this.#options;
     return primary !== undefined && peers.addressOf(primary.node) !== undefined
@@ -239,7 +241,7 @@ function joined(shards: readonly Shard[]): Range[] {
   return merged(shards.map(({ slots }) => slots));
 }
 
-/** The ranges in order, with neighbours as one. */
+/** Sorts the ranges and merges adjacent ones. */
 function merged(ranges: readonly Range[]): Range[] {
   const result: Range[] = [];
   for (const range of [...ranges].sort((a, b) => a.lo - b.lo)) {

@@ -42,7 +42,7 @@ export type SlowEntry = {
 
 /** Limits on the arguments stored in an entry, as in Redis. */
 const [argsMax, argBytesMax] = [32, 128];
-/** The most entries, whatever `slowlog-max-len` says. */
+/** The hard limit on entries, regardless of `slowlog-max-len`. */
 const entriesMax = 4096;
 /** Scripts make up their own errors, so the kinds that are counted need a bound. */
 const errorKindsMax = 128;
@@ -52,7 +52,7 @@ export class CommandStats {
   readonly monitors = new Monitors();
   commands = 0;
   errors = 0;
-  /** Microseconds from which on a command is slow; below 0 = none is. */
+  /** The slow log threshold in microseconds. A negative value disables the log. */
   slowUs = 10_000;
   slowLength = 128;
   /** Keyed by command name, or by `command|subcommand`. */
@@ -73,7 +73,7 @@ export class CommandStats {
     return (this.slowUs >= 0 && this.slowUs < 100) || !this.monitors.isEmpty;
   }
 
-  /** A call in a batch was answered with an error. */
+  /** Records an error reply to a command in a batch. */
   failed(name: string, error: Reply): void {
     this.count(name).failed++;
     this.#recordError(error);
@@ -176,7 +176,7 @@ export function callName({ name, parts }: Described, args: Args): string {
     : `${name}|${textOf(second).toLowerCase()}`;
 }
 
-/** The arguments for the log: shortened copies, and none that may be a secret. */
+/** Returns truncated copies of the arguments for the log, omitting possible secrets. */
 function retainedOf({ name }: Described, args: Args): string[] {
   const count = args.length > argsMax ? argsMax - 1 : args.length;
   const retained = args.slice(0, count).map((arg, at) => {

@@ -87,7 +87,7 @@ export class Connection extends ClientState implements Client, Holder {
   #readable: NamespaceView | undefined;
   readonly waits: Waits;
   slotsGeneration: number;
-  /** How often something has arrived. */
+  /** The number of input chunks received. */
   arrivals = 0;
   heldBytes = 0;
   readonly isBrief: boolean;
@@ -99,18 +99,18 @@ export class Connection extends ClientState implements Client, Holder {
   #rateLimiter: RateLimiter | undefined;
   readonly #parser = new RequestParser();
   readonly #due = new RepliesDue(() => this.#wake());
-  /** Made for the first data command whose reply has to wait. */
+  /** Created for the first data command that cannot reply immediately. */
   #pipeline: CommandPipeline | undefined;
   #scripts: ScriptPipeline | undefined;
-  /** The request that is being begun, until it has a reply or a place for one. */
+  /** The request being started, until it has a reply or a position in the reply queue. */
   #call: Call | undefined;
-  /** Bytes that this node's own shards have answered since reading began. */
+  /** The reply bytes produced by local shards since reading began. */
   #fresh = 0;
   /** Whether a request has to end before the next one begins. */
   #isBlocked = false;
   /** Whether the parser's present request has not begun. */
   #isHeld = false;
-  /** Whether reading continues once a reply has come, or the client has taken some. */
+  /** Whether reading is paused until a reply arrives or the client drains some output. */
   #isStopped = false;
   #isPaused = false;
   #isFull = false;
@@ -198,7 +198,7 @@ export class Connection extends ClientState implements Client, Holder {
     this.recheckAccess();
   }
 
-  /** Stops what the client receives without further requests, if it may no longer read it. */
+  /** Stops push messages that the client is no longer allowed to read. */
   recheckAccess(): void {
     const { awaited } = this.waits;
     const denied = awaited && denialOf(this, this.namespace, awaited.command, awaited.args);
@@ -218,7 +218,7 @@ export class Connection extends ClientState implements Client, Holder {
     if (before !== undefined) this.#due.complete(this.#due.openBefore(before), message);
     else if (kind === "invalidation") this.#due.pushInvalidation(message, this.version);
     else this.#due.push(message, this.version);
-    // The change may be that of a later command, and so concern the replies in between.
+    // The change may come from a later command, and so affect the replies in between.
     if (this.#answering && !this.#due.isLast(this.#answering))
       this.#due.push(message, this.version);
     const unread = this.#socket.writableLength + this.#due.bytes;
@@ -283,7 +283,7 @@ export class Connection extends ClientState implements Client, Holder {
     this.#endIfDone();
     this.#send();
     if (this.#isEnding && (this.#isAborted || this.#due.length === 0)) return;
-    // Later ones could overwrite what the client sends after reconnecting.
+    // Commands run any later could overwrite what the client sends after reconnecting.
     setTimeout(() => this.destroy(), limits.defaultDeadlineMs).unref();
     this.#wake();
   }
@@ -376,7 +376,7 @@ export class Connection extends ClientState implements Client, Holder {
     return false;
   }
 
-  /** Lets timers and other clients have their turn. */
+  /** Yields to timers and other clients. */
   #yield(): void {
     if (this.#isYielding) return;
     this.#isYielding = true;
@@ -386,7 +386,7 @@ export class Connection extends ClientState implements Client, Holder {
     });
   }
 
-  /** Finds the next request in what has arrived. */
+  /** Parses the next request from the buffered input. */
   #next(): boolean {
     while (!this.#parser.next()) {
       const chunk = this.#late.shift();
@@ -405,7 +405,7 @@ export class Connection extends ClientState implements Client, Holder {
     return length < limits.sessionOperationsMax && !this.services.data.options.isThrottled();
   }
 
-  /** Takes the next requests as a batch. False = the first one has to run alone. */
+  /** Runs the next requests as a batch. Returns false if the first must run alone. */
   #runBatch(): boolean {
     if (!this.#parser.isBetween || this.transaction !== undefined) return false;
     if (this.#isSkipped || this.wantsReplies !== "yes") return false;
@@ -426,7 +426,7 @@ export class Connection extends ClientState implements Client, Holder {
       return true;
     }
     const command = index.find(parser.bytes, parser.starts[0] ?? 0, parser.ends[0] ?? 0);
-    // A request that had to wait was counted when it came.
+    // A deferred request was already counted on arrival.
     if (this.#rateLimiter !== undefined && !this.#isHeld) {
       const refusal = rateLimitError(this.#rateLimiter, command, parser.args());
       if (refusal !== undefined) {
@@ -534,7 +534,7 @@ export class Connection extends ClientState implements Client, Holder {
       open: (bytes) => this.#open(bytes),
       openBefore: (due, call) => this.#due.openBefore(due, call),
       complete: (due, reply) => this.#complete(due, reply),
-      // The oldest one always has room, since all later replies wait for it.
+      // The oldest reply is always admitted, since all later replies wait for it.
       hasRoomFor: (due) =>
         !this.#isFull && (this.#due.isFirst(due) || this.#due.bytes <= owedBytesMax),
       isAborted: () => this.#isAborted,
@@ -581,7 +581,7 @@ export class Connection extends ClientState implements Client, Holder {
     return this.readsReplicas ? "any" : "linearizable";
   }
 
-  /** Answers a request when its promise is settled. */
+  /** Replies to a request when its promise settles. */
   #await(reply: Promise<Reply>, done: () => void): void {
     const due = this.#open();
     const finish = (value: Reply): void => {
@@ -643,7 +643,7 @@ export class Connection extends ClientState implements Client, Holder {
     else this.#options.writer.reply(reply);
   }
 
-  /** Sends what is due, and continues reading. Once for everything that happens in a turn. */
+  /** Sends ready replies and resumes reading, at most once per turn. */
   #wake(): void {
     if (this.#isAwake) return;
     this.#isAwake = true;
@@ -654,7 +654,7 @@ export class Connection extends ClientState implements Client, Holder {
     });
   }
 
-  /** Sends all replies up to the first one that is not there yet. */
+  /** Sends replies up to the first that is still pending. */
   #send(): void {
     const { writer, memory } = this.#options;
     // A connection that is ending must not wait for its client to read.

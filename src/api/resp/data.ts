@@ -58,15 +58,15 @@ export type DataClient = {
   readonly kind: "cluster" | "proxy";
   /** Client-side caching state; undefined if the client has not enabled tracking. */
   readonly tracker: Tracker | undefined;
-  /** Why it may not write in a namespace. Default: it may. */
+  /** Why the client may not write to a namespace. Writes are allowed by default. */
   denial?(action: "write", namespace: string): ErrorReply | undefined;
   /** Called with a result's size as soon as it arrives, even before it can be sent. */
   received?(bytes: number): void;
-  /** What it has written and read; undefined = it reads at primaries only. */
+  /** The client's read and write history; undefined if it reads only from primaries. */
   readonly readYourWrites?: ReadYourWrites;
   /** Records a completed write, for WAIT and read-your-writes. @param map its version */
   noteWrite?(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
-  /** The mode of its reads outside transactions and scripts; absent = as the namespace says. */
+  /** The read mode outside transactions and scripts. Defaults to the namespace's mode. */
   readonly readMode?: ReadMode | undefined;
   /** Whether it enabled replica reads: READONLY. */
   readonly readsReplicas?: boolean;
@@ -87,7 +87,7 @@ export type DataOptions = {
   readonly imports: ImportGate;
   readonly clock: Clock;
   readonly self: NodeId;
-  /** Unlike that of any other process. */
+  /** Unique across processes. */
   readonly processName: string;
   readonly map: () => ShardMap;
   readonly clusterVersion: () => number;
@@ -105,7 +105,7 @@ export type DataOptions = {
   ) => Pick<ShardDriver, "hasBlockedClients" | "mayServe"> | undefined;
 };
 
-/** The turn of a client that waits for something to do. */
+/** One attempt of a blocked client. */
 export type StepTurn = {
   readonly waitMs: number;
   readonly waitedMs: number;
@@ -123,13 +123,13 @@ export type StepHow = {
   readonly work: StepCall["work"];
   readonly isRead: boolean;
   readonly watched?: readonly Watched[];
-  /** Whether the client keeps what it reads: {@link cachesReads}. */
+  /** Whether the client caches the result; see {@link cachesReads}. */
   readonly keeps?: boolean;
-  /** Whether replicas may answer, in the client's read mode. */
+  /** Whether replicas may serve the step, subject to the client's read mode. */
   readonly isForReplicas?: boolean;
-  /** The metric labels of commands that are separate requests. Default: it is one `step`. */
+  /** The metric labels of commands that are separate requests. Defaults to a single `step`. */
   readonly operations?: readonly OperationLabel[];
-  /** Takes over the messages of its scripts, by the position of each script in the step. */
+  /** Receives each script's deferred messages, with the script's position in the step. */
   readonly defer?: (at: number, publish: () => void) => void;
 };
 
@@ -169,7 +169,7 @@ export class Data {
 
   /**
    * The error that sends a client to another node; undefined = the request is welcome here.
-   * @param isForReplicas whether replicas may answer it
+   * @param isForReplicas whether replicas may serve the request
    */
   redirection(
     { kind, readsReplicas, namespace }: DataClient,
@@ -184,9 +184,9 @@ export class Data {
     // A client is not redirected to another region for a read that a local replica may serve.
     const regionOf = (node: NodeId) => map.nodes.get(node)?.region;
     if (isForReplicas && regionOf(owner) !== regionOf(self)) return undefined;
-    // A node without a cluster port is reached over this one.
+    // A node without a cluster port is reached through this node.
     const address = addressOf(owner);
-    // The client knows the key's own slot, also where the namespace keeps all in another one.
+    // Report the key's own slot, which the client expects, even in a single-slot namespace.
     return address === undefined ? undefined : errorReply(`MOVED ${slotOf(key)} ${address}`);
   }
 
@@ -233,7 +233,7 @@ export class Data {
     return this.#stepHere(client, key, how);
   }
 
-  /** Lets the old server of an import run a step. */
+  /** Relays a step to an import's source server. */
   async #relay(client: DataClient, key: Uint8Array, how: StepHow): Promise<StepResponse> {
     const { imports, clock, tracking } = this.options;
     const { version, namespace, tracker } = client;
@@ -341,7 +341,7 @@ export class Data {
     const { isAborted, replies, isChanged, seen, elsewhere, messages, events } = result;
     if (elsewhere !== undefined && work.kind === "script") {
       answered?.();
-      // It declared no keys, so its first command determined its slot.
+      // The script declared no keys, so its first command determined its slot.
       const again = { ...work, home: elsewhere };
       return this.step(client, elsewhere, { work: again, isRead, watched, keeps });
     }
@@ -511,9 +511,9 @@ function requestOf(
     call,
     operation: operations?.[0],
     isRead,
-    // An imported value that a failover loses would bring back the value from before it.
+    // Losing an imported value in a failover would restore its previous value.
     writeConcern: client.isImporter ? "insync" : undefined,
-    // A read can be retried without one.
+    // Reads can be retried without an identity.
     identity: isRead ? undefined : (repeats ?? turn?.identity),
     readMode: isForReplicas === true ? client.readMode : "linearizable",
     waitMs: turn?.waitMs ?? 0,
@@ -549,7 +549,7 @@ function writtenBy(work: StepCall["work"]): readonly Uint8Array[] {
   return keysOfWork(work, true);
 }
 
-/** The keys of its scripts, and of those of its commands that write, or that do not. */
+/** The keys of the work's scripts, plus those of either its write or its read commands. */
 function keysOfWork(work: StepCall["work"], writes: boolean): readonly Uint8Array[] {
   if (work.kind === "script") return work.keys;
   if ("keys" in work || work.kind === "copies") return [];
@@ -563,7 +563,7 @@ function keysOfWork(work: StepCall["work"], writes: boolean): readonly Uint8Arra
   });
 }
 
-/** The text of a reply that is an encoded string; empty = it is none. */
+/** Decodes an encoded string reply. Returns an empty string for other replies. */
 export function encodedText(reply: Reply): string {
   return Buffer.from(encodedBytes(reply)).toString("latin1").split("\r\n")[1] ?? "";
 }

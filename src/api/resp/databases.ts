@@ -70,7 +70,7 @@ export class Databases {
     );
   }
 
-  /** The namespace of a client's database: another one may have been made since it was selected. */
+  /** The current namespace of a client's database, which may have changed since it was selected. */
   present({ database, namespace }: Database): string {
     if (this.#options.node.state.namespaces.has(namespace)) return namespace;
     return this.namespaceOf(database) ?? namespace;
@@ -90,13 +90,13 @@ export class Databases {
     return [...new Set([...this.all().map(([, name]) => name), ...free.flat()])];
   }
 
-  /** The settings of a namespace, or those that it will have. */
+  /** A namespace's settings, or the settings that it will be created with. */
   configOf(namespace: string): NamespaceConfig {
     const { namespaces } = this.#options.node.state;
     return namespaces.get(namespace)?.config ?? this.#firstConfig(namespace);
   }
 
-  /** The database that a namespace is; undefined = it is none. */
+  /** The database number of a namespace; undefined if it has none. */
   numberOf(namespace: string): number | undefined {
     return namespace === defaultNamespaceName ? 0 : this.configOf(namespace).redisDb || undefined;
   }
@@ -140,7 +140,7 @@ export class Databases {
     return this.namespaceOf(database) === namespace;
   }
 
-  /** Makes the namespace of an unused database. Resolves with whether it exists. */
+  /** Creates the namespace of an unused database. Resolves with whether it exists. */
   begin(namespace: string): Promise<boolean> {
     const pending = this.#beginning.get(namespace);
     if (pending !== undefined) return pending;

@@ -9,7 +9,7 @@ import { takeOver } from "../../stream/read-buffer.js";
 import type { DeferredWrites, WriteTarget } from "./batch/deferred-writes.js";
 import type { Wire } from "./wire.js";
 
-/** Takes over a connection that nothing was read from. Where that cannot be done, it stays. */
+/** Takes over a connection that has not been read from. If that fails, it is left unchanged. */
 export function direct(accepted: Socket, deferred: DeferredWrites): Wire {
   const descriptor = idleDescriptor(accepted);
   const socket = descriptor < 0 ? undefined : takeOver(accepted, true);
@@ -72,7 +72,7 @@ class DirectSocket implements Wire, WriteTarget {
 
   #writeAtOnce(bytes: Uint8Array, start: number, length: number): number {
     if (this.#isBusy) this.#isBusy = idleDescriptor(this.#socket) < 0;
-    // An error destroys the socket, and closes its descriptor, some time before it says so.
+    // An error destroys the socket, and closes its descriptor, some time before it is reported.
     if (this.#isBusy || this.#socket.destroyed) return 0;
     return writeAtOnce(this.#descriptor, bytes, start, length);
   }

@@ -53,11 +53,11 @@ export type KeyspaceOptions = {
   readonly statistics: Pick<NamespaceStatistics, "ask">;
 };
 
-/** Up to this many items, a count examines each, so that it leaves out dead ones. */
+/** Up to this many items, a count checks each item and excludes dead ones. */
 const countedMax = 10_000;
-/** Milliseconds that nodes have to report their sizes; those that hang are left out. */
+/** The timeout for nodes to report their sizes. Unresponsive nodes are omitted. */
 const sizesMsMax = 100;
-/** Milliseconds that FLUSHDB waits for the memory of what it removed, and between checks. */
+/** How long FLUSHDB waits for memory to be freed, and its polling interval. */
 const freedMsMax = 3000;
 const freedPauseMs = 50;
 
@@ -68,13 +68,13 @@ export class Keyspace {
     this.#options = options;
   }
 
-  /** The mode of reads that name none. */
+  /** The namespace's default read mode. */
   readModeOf(namespace: string): ReadMode {
     const record = this.#options.node.state.namespaces.get(namespace);
     return record === undefined ? "linearizable" : readModeOf(record);
   }
 
-  /** Whether the namespace lets replicas answer reads. */
+  /** Whether the namespace lets replicas serve reads. */
   isReadNearby(namespace: string): boolean {
     return this.readModeOf(namespace) !== "linearizable";
   }
@@ -91,7 +91,7 @@ export class Keyspace {
     const mode = { readYourWrites, readMode, isImporter, type: kind };
     const heads = { headBytes: kind || hasTypes ? headBytes : 0 };
     const what = { namespace, cursor, count, ...filter, ...heads, ...mode };
-    // Clients of a cluster ask each node for its own keys.
+    // Cluster clients query each node for its own keys.
     const isOwn = (shard: ShardId) => this.#options.cluster.advertises(shard);
     const request = client.kind === "cluster" ? { ...what, includes: isOwn } : what;
     const response = await new Promise<ScannedKeys | CacheError>((resolve) => {
@@ -151,7 +151,7 @@ export class Keyspace {
     return keys instanceof CacheError ? keys : keys.length;
   }
 
-  /** Items by namespace in the whole cluster. They may include some that are dead. */
+  /** Cluster-wide item counts by namespace, which may include dead items. */
   async sizes(): Promise<ReadonlyMap<string, number>> {
     const rows = await this.#sums("", after(this.#options.clock.now(), sizesMsMax));
     if (rows instanceof CacheError) return new Map();
@@ -172,8 +172,8 @@ export class Keyspace {
   }
 
   /**
-   * Resolves once emptied namespaces have freed so many items that {@link count} is exact again, or
-   * some time has passed.
+   * Resolves once flushed namespaces have freed enough items for {@link count} to be exact, or
+   * after a timeout.
    */
   async freed(namespaces: readonly string[]): Promise<void> {
     const until = performance.now() + freedMsMax;

@@ -80,7 +80,7 @@ export type RedisListenerOptions = {
   readonly logger: Logger;
   /** The version of this release. */
   readonly version: string;
-  /** Where others reach the cluster port, "host:port"; empty = there is none. */
+  /** The advertised "host:port" of the cluster port; empty if there is none. */
   readonly advertised: string;
   readonly isReady: () => boolean;
 };
@@ -189,7 +189,7 @@ export class RedisListener {
     }
   }
 
-  /** The time that clients have in each turn. Requests over HTTP queue for it. */
+  /** The clients' time budget per turn. HTTP requests queue for it. */
   get share(): TurnShare {
     return this.#shared.share;
   }
@@ -221,7 +221,7 @@ export class RedisListener {
     return this.#services.databases.named(bytesOf(number), "proxy");
   }
 
-  /** Whether replicas may answer reads in the namespace. */
+  /** Whether replicas may serve reads in the namespace. */
   isReadNearby(namespace: string): boolean {
     return this.#services.keyspace.isReadNearby(namespace);
   }

@@ -15,20 +15,20 @@ import { andThen, type MaybeAsync } from "./maybe-async.js";
 const partMax = 2000;
 /** After this many changes it is read atomically, as a long operation. */
 const triesMax = 2;
-/** Bytes of all parts together: they wait here for the client. */
+/** The limit on the total size of all parts, which are buffered for the client. */
 const bytesMax = limits.respLongReplyBytesMax;
 const newline = 0x0a;
 
 type Part = {
   readonly reply: Uint8Array;
-  /** Elements of the whole answer, and of this part. */
+  /** The element counts of the whole reply and of this part. */
   readonly total: number;
   readonly count: number;
   /** Changes with the collection. */
   readonly mark: Uint8Array;
 };
 
-/** Runs such a command. @param step asks the shard for one part */
+/** Runs a read in parts. @param step requests one part from the shard */
 export function readLong(
   args: Args,
   step: (work: StepCall["work"]) => MaybeAsync<{ readonly replies: readonly Reply[] } | ErrorReply>,
@@ -75,7 +75,7 @@ async function rest(
   let [items, bytes, from] = [0, 0, 0];
   for (let part = first; ; ) {
     const start = part.reply.indexOf(newline) + 1;
-    // Some answers have two items for each element, and elements that have expired have none.
+    // Some replies have two items per element, and none for expired elements.
     items += Number(fromUtf8(part.reply.subarray(1, start - 2)));
     parts.push(part.reply.subarray(start));
     bytes += part.reply.length;

@@ -4,7 +4,7 @@
 
 export type MaybeAsync<T> = T | Promise<T>;
 
-/** Like `Promise.then`, but synchronous if the value is already there. */
+/** Like `Promise.then`, but synchronous if the value is already available. */
 export function andThen<T, U>(
   value: MaybeAsync<T>,
   next: (value: T) => MaybeAsync<U>,
@@ -12,7 +12,7 @@ export function andThen<T, U>(
   return value instanceof Promise ? value.then(next) : next(value);
 }
 
-/** Like `Promise.all`, but synchronous if all values are already there. */
+/** Like `Promise.all`, but synchronous if all values are already available. */
 export function allOf<T>(values: readonly MaybeAsync<T>[]): MaybeAsync<T[]> {
   return values.some((one) => one instanceof Promise) ? Promise.all(values) : (values as T[]);
 }

@@ -22,17 +22,17 @@ export type NodeInfoOptions = {
   readonly stats: CommandStats;
   readonly pubsub: Pick<PubSub, "count">;
   readonly notifications: Pick<Notifications, "dropped">;
-  /** Unlike that of any other process. */
+  /** Unique across processes. */
   readonly runId: string;
   readonly facts: () => {
     readonly clients: number;
-    /** Clients that wait for something to do. */
+    /** The number of blocked clients. */
     readonly waiting: number;
     readonly clientsMax: number;
     /** Bytes of requests and replies that clients make this node keep. */
     readonly clientBytes: number;
     readonly subscribers: number;
-    /** The keys that they wait for, and those of them that have to exist. */
+    /** The number of keys that clients block on, and how many of those must exist. */
     readonly awaitedKeys: number;
     readonly awaitedStreams: number;
     /** Clients that watch keys. */
@@ -82,7 +82,7 @@ export class NodeInfo {
     this.#options = options;
   }
 
-  /** Lets the counts begin at zero. */
+  /** Resets the counters. */
   reset(): void {
     this.#before = this.#options.facts();
     this.#options.stats.reset();
@@ -97,9 +97,9 @@ export class NodeInfo {
   }
 
   /**
-   * The sections that were asked for; without names, all that Redis returns by default.
-   * @param items items of the whole cluster by namespace, for clients that take it for one server;
-   * undefined = the client came by the cluster port, and asks each node
+   * Formats the requested sections, or Redis's default sections if none is specified.
+   * @param items cluster-wide item counts by namespace, for standalone clients; undefined for
+   * cluster clients, which query each node
    * @param ofDatabase fields that are otherwise in the client's database
    * @param isShown whether the client may see the size of a namespace
    */

@@ -45,7 +45,7 @@ export type Viewer = {
 };
 
 const requestShape = union({
-  /** Where is your cluster port? */
+  /** Requests the receiver's cluster port address. */
   address: struct({}),
   /** Pass this on to your subscribers. */
   publish: struct({ channel: bytes, message: bytes, isSharded: flag }),
@@ -54,13 +54,13 @@ const requestShape = union({
   "forget-scripts": struct({}),
   /** Pass these on to your subscribers. Since cluster version 3. */
   "publish-all": struct({ messages: list(struct({ channel: bytes, message: bytes })) }),
-  /** Pass these on to subscribers who may read their namespace. Since cluster version 4. */
+  /** Messages for subscribers that may read their namespace. Since cluster version 4. */
   messages: struct({
     messages: list(
       struct({ namespace: optional(text()), channel: bytes, message: bytes, isSharded: flag }),
     ),
   }),
-  /** These are my subscribers. Since cluster version 4. */
+  /** The sender's subscriber counts. Since cluster version 4. */
   subscribers: countsUpdate,
 });
 export type PeerRequest = ValueOf<typeof requestShape>;
@@ -103,14 +103,14 @@ export type PeersOptions = {
   readonly rows: (request: RowsRequest) => PeerRows;
 };
 
-/** Milliseconds that other nodes have to answer, and between two rounds of requests. */
+/** The response timeout for other nodes, and the interval between rounds of requests. */
 const responseMs = 1000;
 const roundMs = 1000;
 /** Milliseconds that a client waits for the address of a node. Many give up after a second. */
 const addressWaitMs = 200;
 /**
- * Milliseconds for which a lost node counts as dead. After that, the cluster would have replaced
- * it: if it still leads shards, only this node cannot reach it.
+ * How long a lost node counts as dead. After that, the cluster would have replaced it: if it still
+ * leads shards, only this node cannot reach it.
  */
 const missedMs = 3000;
 /** The interval between checks for lost nodes, unless a client triggers a check. */
@@ -185,7 +185,7 @@ export class Peers {
     return now < lostAt + missedMs;
   }
 
-  /** Asks nodes that have not announced their address. Call it every tick. */
+  /** Queries nodes that have not announced their address. Call it every tick. */
   tick(now: Instant): void {
     if (!isSameBeat(this.#lookedAt, now, pollMs)) {
       this.#lookedAt = now;
@@ -220,7 +220,7 @@ export class Peers {
     return this.broadcast(isOne ? { kind: "publish", ...only } : { kind: "publish-all", messages });
   }
 
-  /** The means to send this node's subscriber counts to the others. */
+  /** The interface for sending this node's subscriber counts to the others. */
   forSubscriberCounts(): Omit<RemoteSubscribersOptions, "names" | "counts"> {
     const { self, map, calls, clock, clusterVersion, isConnected } = this.#options;
     return {
@@ -248,7 +248,7 @@ export class Peers {
   broadcast(what: PeerRequest): Promise<number> {
     const others = this.#others();
     if (this.#silent.size === 0) return this.#ask(what, others);
-    // They get it anyway, in case they are only slow.
+    // Send to unresponsive nodes anyway, in case they are only slow.
     void this.#ask(what, [...this.#silent], 1);
     return this.#ask(
       what,
@@ -256,7 +256,7 @@ export class Peers {
     );
   }
 
-  /** The rows of this node and of all others that answer, with the sum for each name. */
+  /** Collects the rows of all responsive nodes, summed by name. */
   async rows(request: RowsRequest): Promise<PeerRows> {
     const { calls, clock, clusterVersion, rows } = this.#options;
     const all = [...rows(request)];

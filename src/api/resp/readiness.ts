@@ -51,7 +51,7 @@ export class Readiness {
       return;
     }
     this.#unleasedMs += elapsedMs;
-    // An election takes less, and requests wait through it.
+    // An election is shorter than this, and requests wait for it.
     if (this.#unleasedMs < limits.defaultDeadlineMs + fullLease(this.#node.state.settings)) return;
     this.#unleasedMs = 0;
     this.#isDown = !this.#hasServed || !this.#servesStaleReads();

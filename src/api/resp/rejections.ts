@@ -15,7 +15,7 @@ export type RejectionsOptions = {
   readonly metrics: Pick<Metrics, "count">;
 };
 
-/** The request, as far as it is known. */
+/** The known details of a rejected request. */
 export type Rejected = {
   readonly command?: string | undefined;
   readonly namespace?: string | undefined;

@@ -19,7 +19,7 @@ export type ScriptTrace = {
   /** The reply of the original script. */
   readonly reply: Uint8Array;
   readonly messages: readonly ScriptMessage[];
-  /** Its successful calls. An argument that was too long to record is empty. */
+  /** The script's successful calls. An argument that was too long to record is empty. */
   readonly calls: readonly Args[];
 };
 

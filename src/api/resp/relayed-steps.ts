@@ -19,7 +19,7 @@ export type RelayedStep = Pick<StepCall, "version" | "watched" | "work"> & {
   readonly written: readonly Uint8Array[];
   readonly isRead: boolean;
   readonly isOneSlot: boolean;
-  /** Milliseconds that its client waits for something to do; undefined = it does not. */
+  /** How long the client blocks; undefined if the command does not block. */
   readonly waitMs: number | undefined;
   readonly deadline: Instant;
 };

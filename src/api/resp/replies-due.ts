@@ -6,7 +6,7 @@ import { encodedBytes } from "../../resp/reply.js";
 import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
 import type { Call } from "./command-stats.js";
 
-/** A reply that is due. Without one, its request is still running. */
+/** An entry in the reply queue. It has no reply while its request is running. */
 export type Due = {
   reply: Reply | undefined;
   /** Bytes of the running request, and then of its reply. */
@@ -118,7 +118,7 @@ export class RepliesDue {
     return due;
   }
 
-  /** Writes all replies up to the first one that is not there yet. */
+  /** Writes replies up to the first that is still pending. */
   write(writer: ReplyWriter, portion: Portion): void {
     if (this.#all.length === 0) return;
     let written = 0;
@@ -179,7 +179,7 @@ function* writeInParts(writer: ReplyWriter, reply: Reply): Generator<undefined> 
   }
 }
 
-/** About how many bytes a reply has. */
+/** Estimates a reply's size in bytes. */
 function bytesOf(reply: Reply): number {
   if (typeof reply === "string" || reply instanceof Uint8Array) return reply.length;
   if (reply === null || typeof reply !== "object") return 0;

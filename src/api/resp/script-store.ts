@@ -54,7 +54,7 @@ export const digestOf = (source: Uint8Array): string =>
 
 export class ScriptStore {
   readonly #peers: Pick<Peers, "broadcast">;
-  /** Kept apart, since clients that load a script at their start do not expect to lose it. */
+  /** Stored separately, since clients that load a script at startup do not expect to lose it. */
   readonly #loaded = new ScriptCache({ count: 65_536, bytes: 32 * mib });
   readonly #evaluated = new ScriptCache({ count: 1024, bytes: 16 * mib });
 

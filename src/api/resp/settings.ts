@@ -224,7 +224,7 @@ export class Settings {
       const what = "Unknown option or number of arguments for CONFIG SET";
       throw new CommandError(`ERR ${what} - '${name}'`);
     }
-    // Tools set what is true already, to be sure.
+    // Tools often set the current value as a precaution.
     if (present === value) return;
     const own = this.#live[name]?.problem;
     const problem = own === undefined ? problemOf(name, { present, value }) : own(value, client);

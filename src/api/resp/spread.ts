@@ -20,7 +20,7 @@ import { forSlots } from "./slot-rounds.js";
 /** The part of a command that concerns one slot. */
 export type Share = {
   readonly slot: Slot;
-  /** Its first key. */
+  /** The share's first key. */
   readonly key: Uint8Array;
   /** The positions of its keys among the command's arguments. */
   readonly indexes: number[];
@@ -76,8 +76,8 @@ const dollar = 0x24;
 const newline = 0x0a;
 
 /**
- * The reply of the whole command: the first error, if a share has one.
- * @param replies for each share, that of {@link commandOfShare}
+ * Combines the shares' replies, or returns the first error among them.
+ * @param replies the reply to each share's {@link commandOfShare}
  */
 export function joinShares(
   { spread }: ItemCommand,
@@ -90,7 +90,7 @@ export function joinShares(
     const counts = replies.map((one) => fromUtf8(encodedBytes(one).subarray(1, -2)));
     return counts.reduce((sum, count) => sum + Number(count), 0);
   }
-  // The keys of such a command are all its arguments, so a key's position is that of its reply.
+  // Every argument is a key, so a key's position is also the position of its reply.
   const items = new Array<Reply>(shares.reduce((sum, { indexes }) => sum + indexes.length, 0));
   shares.forEach(({ indexes }, at) => {
     const list = encodedBytes(replies[at] ?? null);
@@ -104,7 +104,7 @@ export function joinShares(
   return items;
 }
 
-/** Where an encoded string or null ends. */
+/** Returns the end offset of an encoded string or null. */
 function endOfString(bytes: Uint8Array, start: number): number {
   const headEnd = bytes.indexOf(newline, start) + 1;
   if (bytes[start] !== dollar || bytes[start + 1] === minus) return headEnd;

@@ -29,7 +29,7 @@ export function enqueue(
   }
   const rejection = admitToTransaction(client, transaction, command, args);
   if (rejection !== undefined) return rejection;
-  // The arguments are views of the input buffer, which must not be kept whole for them.
+  // The arguments are views, and must not keep the whole input buffer alive.
   const retained = transaction.failed ? [] : args.map((arg) => arg.slice());
   const { database, namespace } = transaction.selected;
   transaction.queued.push({ command, args: retained, database, namespace });
@@ -37,8 +37,8 @@ export function enqueue(
 }
 
 /**
- * Checks a command that is to be queued, and follows its SELECT. Returns the reply if the command
- * is rejected, and marks the transaction as failed then. Permissions are checked by the caller.
+ * Checks a command before queueing it, and tracks SELECT. If the command is rejected, marks the
+ * transaction as failed and returns the reply. The caller checks permissions.
  */
 function admitToTransaction(
   client: Client,

@@ -173,7 +173,7 @@ class Planner {
     const keys = script.keys.length > 0 ? script.keys : watched;
     const slots = new Set(keys.map(this.#slots.slotsOf(namespace)));
     const [slot = this.#slots.homeOf(namespace)?.slot] = slots;
-    // It finds its slot while it runs, or reads keys of other slots first.
+    // The command determines its slot at run time, or first reads keys of other slots.
     if (slot === undefined || slots.size > 1) return this.#addSingle(queued);
     const [key = emptyBytes] = keys;
     return this.#addPiece(queued, { slot, key }, { command, args, script, unit: this.#ownUnit() });

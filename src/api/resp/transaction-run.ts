@@ -199,7 +199,7 @@ class TransactionRun {
   #hasWritten = false;
   /** Rejections by namespace and slot, or by namespace alone if the slot is unknown. */
   #rejected: Map<string, Map<Slot | undefined, ErrorReply>> | undefined;
-  /** Of scripts. Steps may run in another order than their commands, so messages are held. */
+  /** Messages published by scripts, held because steps may run out of command order. */
   #messages: { readonly position: number; readonly publish: () => void }[] = [];
 
   constructor(client: Client, guard: WatchGuard) {
@@ -213,7 +213,7 @@ class TransactionRun {
   run(stages: readonly Stage[]): MaybeAsync<Reply | undefined> {
     const { step: guarded, isFirst } = this.#guard;
     const first = isFirst ? guarded : undefined;
-    // The rejection of the only step is that of the whole transaction.
+    // If the only step is rejected, so is the whole transaction.
     const isOneStep = stepsOf(stages).length === 1 && !stages.some(isBarrier);
     const runStage = (at: number): MaybeAsync<Reply | undefined> => {
       const stage = stages[at] as Stage;
@@ -253,7 +253,7 @@ class TransactionRun {
     return undefined;
   }
 
-  /** Runs a step and stores its replies. Returns why none of it has run, if so. */
+  /** Runs a step and stores its replies. If nothing ran, returns the reason. */
   #runStep(step: SlotStep, watched: readonly WatchedKey[]): MaybeAsync<Reply | undefined> {
     const { namespace, pieces } = step;
     const isOneUnit = pieces[0]?.unit === pieces[pieces.length - 1]?.unit;
@@ -275,7 +275,7 @@ class TransactionRun {
     return undefined;
   }
 
-  /** Runs the units of a step one by one. Returns why the first has not run, if so. */
+  /** Runs the units of a step one by one. If the first did not run, returns the reason. */
   async #runUnits(step: SlotStep, watched: readonly WatchedKey[]): Promise<Reply | undefined> {
     let noneRan: Reply | undefined;
     for (const [at, part] of unitsOf(step.pieces).entries()) {

@@ -53,7 +53,7 @@ export function failedWatchError(
   return undefined;
 }
 
-/** Where a transaction checks its watched keys. */
+/** Decides where a transaction checks its watched keys. */
 export class WatchGuard {
   readonly watched: readonly WatchedKey[];
   /** The step that checks them atomically; undefined = they are checked beforehand. */

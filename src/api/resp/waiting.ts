@@ -12,18 +12,18 @@ import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/rep
 import { Caller } from "../../service/request-context.js";
 import type { Data, DataClient, StepTurn } from "./data.js";
 
-/** Milliseconds until a primary is asked again. */
+/** The interval at which a blocked request is resent to the primary. */
 const turnMs = 30_000;
 const timedOut: Reply = { kind: "no-list" };
 /** The reply to a client that is unblocked, unless it has just found something. */
 const endings = {
   timeout: timedOut,
   error: errorReply("UNBLOCKED client unblocked via CLIENT UNBLOCK"),
-  // It asks another node again, and would take an early reply for the end of its time.
+  // The client will retry on another node, and would mistake an early reply for a timeout.
   silence: { kind: "encoded", bytes: emptyBytes },
 } satisfies Record<string, Reply>;
 
-/** The requests of one client that wait, one after the other. */
+/** Runs one client's blocking requests, one at a time. */
 export class Waits {
   readonly #id: ClientId;
   #lastSeq = 0;
@@ -32,7 +32,7 @@ export class Waits {
   /** The command that is currently blocked. */
   awaited: { readonly command: ItemCommand; readonly args: Args } | undefined;
 
-  /** @param name of the client, unlike that of any other of the cluster */
+  /** @param name the client's name, unique in the cluster */
   constructor(name: string) {
     this.#id = clientId(name);
   }
@@ -42,7 +42,7 @@ export class Waits {
     return this.#present !== undefined;
   }
 
-  /** Ends the present one, in a usual way or with an error. Returns false if there is none. */
+  /** Unblocks the current request, normally or with an error. Returns false if there is none. */
   end(how: keyof typeof endings | ErrorReply): boolean {
     if (this.#present === undefined) return false;
     this.#present.reply = typeof how === "string" ? endings[how] : how;
@@ -62,7 +62,7 @@ export class Waits {
     return { signal: abort.signal, done };
   }
 
-  /** Runs a command until it finds something, or its time is over; 0 = without end. */
+  /** Runs a command until it has a result or times out. A timeout of 0 blocks indefinitely. */
   async run(
     data: Data,
     client: DataClient,

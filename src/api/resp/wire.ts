@@ -32,7 +32,7 @@ export type Wire = {
 /** A client that its listener has authenticated. */
 export type Visitor = {
   readonly caller: Caller;
-  /** How many requests it may send; undefined = any number. */
+  /** The client's rate limit; undefined if unlimited. */
   readonly rateLimiter: RateLimiter | undefined;
   /** Whether the connection lasts for one request only. */
   readonly isBrief: boolean;

@@ -13,9 +13,7 @@ import type { Data } from "./data.js";
 
 /** Milliseconds between two requests while too few replicas are in sync. */
 const pauseMs = 100;
-/**
- * Epochs of one shard whose last writes are kept apart. With more of them, WAIT promises nothing.
- */
+/** The number of epochs tracked per shard. Beyond this, WAIT guarantees nothing. */
 const epochsMax = 16;
 
 export class WrittenShards {
@@ -42,9 +40,9 @@ export class WrittenShards {
   }
 
   /**
-   * How many replicas beside the primaries have all writes since the last call. Polls until
-   * `wanted` is reached, the timeout expires, or the caller leaves. Below 0 = not even the
-   * primaries have confirmed them.
+   * Counts the backups that have all writes since the last call. Polls until `wanted` is reached,
+   * the timeout expires, or the caller leaves. A negative result means that not even the primaries
+   * have confirmed them.
    */
   async copies(
     data: Data,
@@ -59,7 +57,7 @@ export class WrittenShards {
       const counts = Promise.all(data.options.map().shards.map((one) => this.#count(data, one)));
       const round = await Promise.race([counts, ended]);
       if (round === undefined) return replicas;
-      // Shards that it has not written to count only if there are no others.
+      // Shards without writes from this client count only if it wrote to none.
       const written = round.filter((count) => count !== undefined);
       const { shards } = data.options.map();
       // A merge has given the last shard another id.
@@ -78,7 +76,7 @@ export class WrittenShards {
     return replicas;
   }
 
-  /** The replicas of a shard that have its writes; undefined = it has had none. */
+  /** Counts a shard's replicas that have the client's writes; undefined if there were none. */
   async #count(data: Data, shard: Shard): Promise<number | undefined> {
     const last = (this.#last[shard.id] ?? noSequence) as Sequence;
     if (last === noSequence) return undefined;
@@ -125,6 +123,6 @@ export class WrittenShards {
   }
 }
 
-/** Stands for the replicas of a write that no replica has. */
+/** The replica count of a lost write. */
 const lost = -1;
 const unconfirmed = -2;

@@ -22,10 +22,10 @@ const margin = { part: 1 / 4, bytes: 1024 * 1024, items: 1024 };
 export const noEvictions: readonly Eviction[] = [];
 export const noItems: readonly Handle[] = [];
 
-/** Bytes that must leave the budget before it may have this many more; 0 or less = none. */
+/** The bytes to evict before the budget can grow by this much; 0 or less means none. */
 function lackingBytes(namespace: Namespace, growth: number, largest: number): number {
   const { budget } = namespace;
-  // A write that needs as much itself takes the room that is being made.
+  // A write at least as large as the waiting one may use the space being freed.
   const wanted = growth < budget.wanted.bytes ? budget.wanted.bytes : 0;
   return budget.held.bytes + growth + wanted - budget.bytesMaxWith(largest);
 }

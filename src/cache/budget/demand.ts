@@ -8,7 +8,7 @@ import type { Amount } from "./shared-budget.js";
 export type Demand = {
   /** The amount by which a write grows its namespace. */
   readonly growth: Amount;
-  /** The items that it replaces. Their memory becomes free, and they are never victims. */
+  /** The items that the write replaces. Their memory is freed, and they are never victims. */
   readonly replaced: readonly Handle[];
   readonly now: ShardTime;
   /** The footprint of its largest item. */

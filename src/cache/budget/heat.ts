@@ -16,7 +16,7 @@ export class Heat {
   readonly #entries = new Map<number, Entry>();
   /** The bytes that each item of the sample stands for, at least. */
   #quantum = Number.POSITIVE_INFINITY;
-  /** 2³¹ ÷ that. */
+  /** 2³¹ divided by the value above. */
   #scale = 0;
   #now = 0;
 
@@ -31,7 +31,7 @@ export class Heat {
     if (this.#isSampled(hash, bytes)) this.#enter(owner, hash, bytes, this.#now);
   }
 
-  /** An item has another footprint. 0 = it was not there, or is gone. */
+  /** Records a change in an item's footprint. 0 means that the item is absent. */
   resized(owner: Heated, hash: number, before: number, after: number): void {
     if (owner.hotBytes === 0 || !this.#isSampled(hash, before)) return;
     const entry = this.#entries.get(hash | 0);

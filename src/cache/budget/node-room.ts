@@ -12,19 +12,19 @@ import type { Demand, Shortage } from "./demand.js";
 import type { Budget } from "./shared-budget.js";
 import { type Choice, Victims } from "./victims.js";
 
-/** The part of a node's memory that writes may add beyond their room if they help to empty it. */
+/** The fraction of a node's memory by which writes that help drain it may exceed their grant. */
 const marginPart = 1 / 32;
 /** The part of it that one ranking of the namespaces lasts for. */
 const rankedPart = 1 / 256;
 /** An item of this part of it is not evicted while it is hot and colder ones exist. */
 const hugePart = 1 / 8;
 
-/** Namespaces in the order in which they are evicted, each as one of its shards has it. */
+/** Namespaces in eviction order, each represented by one of its shards. */
 type Ranking = { readonly payers: readonly Holder[]; readonly evictsFixed: boolean; left: number };
 
 const rankings = new WeakMap<RoomAccount, Ranking>();
 
-/** Whether an item of this many bytes definitely fits on all nodes, whatever it replaces. */
+/** Whether an item of this many bytes is certain to fit on all nodes, whatever it replaces. */
 export function hasNodeRoom(
   { accounts }: ShardState,
   namespace: Namespace,
@@ -134,7 +134,7 @@ function take(
   for (let round = 0; round < 3; round++) {
     if (round === 2 && account.terms.hasColderPeer) break;
     const ranking = rankingFor(state, account, round > 0);
-    // The ranking is renewed if it has not sufficed. Huge hot items come last.
+    // The ranking is recomputed if it was insufficient. Huge hot items are evicted last.
     const sparesFrom = round < 2 ? hugeBytes : Number.POSITIVE_INFINITY;
     for (const payer of ranking.payers) {
       if (choice.items.length >= max) return { left: lack.bytes, isCutShort: true };

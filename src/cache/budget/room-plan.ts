@@ -12,7 +12,10 @@ import {
 
 /** A node is full when less than this part is free. */
 const fullPart = 0.05;
-/** From here on, it is full for writes that are large beside a primary's part of the rest. */
+/**
+ * Past this threshold, the node is full for writes that are large relative to a primary's share of
+ * the free space.
+ */
 const nearlyFullPart = 0.2;
 /**
  * The most that one primary, and all together, are granted in advance. Unreachable ones cannot
@@ -34,7 +37,7 @@ const pieces = 16;
 
 export type PlannedReplica = {
   readonly shard: ShardId;
-  /** undefined = no primary draws on a grant for it. */
+  /** Undefined if no primary uses a grant for this replica. */
   readonly primary: NodeId | undefined;
   /** The shard's usage, which a lagging or resynchronizing replica will soon reach. */
   readonly usage: ShardUsage;
@@ -43,7 +46,7 @@ export type PlannedReplica = {
   /** A read replica in another region. It only uses memory that the others leave free. */
   readonly isFollower?: boolean;
   readonly slots: number;
-  /** Its share of the namespaces with a fixed size. */
+  /** The replica's share of the fixed-size namespaces. */
   readonly reserved: number;
 };
 
@@ -54,7 +57,7 @@ export type Claimant = {
   readonly isEvicting: boolean;
   /** The room that it may still use, by all grants that may be in force. */
   readonly held: number;
-  /** Whether it does not confirm, so that this room will not come back soon. */
+  /** Whether the primary is not confirming, so that its grant cannot be reclaimed soon. */
   readonly isSilent: boolean;
 };
 
@@ -72,7 +75,7 @@ export type RoomPlan = {
     RoomTerms,
     "hasColderPeer" | "defersToPeer"
   >)[];
-  /** What more replicas could take without any eviction. */
+  /** The memory available to additional replicas without eviction. */
   readonly freeBytes: number;
   readonly pinnedRoom: number;
   readonly largestWrite: number;

@@ -40,7 +40,7 @@ type Member = {
 /** The combined limit and usage of several shards. */
 export class Budget {
   readonly namespace: NamespaceId;
-  /** Whether several shards may use it. */
+  /** Whether the budget may be shared by several shards. */
   readonly isCommon: boolean;
   /** Σ of their shares, as far as the nodes' memory allows. */
   readonly share = { bytes: 0, items: 0 };
@@ -48,7 +48,7 @@ export class Budget {
   readonly held = { bytes: 0, items: 0 };
   /** The namespace in each of the shards that has used it. */
   readonly members = new Set<Member>();
-  /** Its `max_bytes_pct` if it is in the nodes' pool; 0 = it has a fixed size. */
+  /** The `max_bytes_pct` of a pooled namespace; 0 for a fixed size. */
   weight = 0;
   /** {@link CommonBudgets.grown} at its last hit or write. */
   usedAt = 0;
@@ -56,7 +56,7 @@ export class Budget {
   hitAt = Number.NEGATIVE_INFINITY;
   /** No item of its members is larger. */
   largestBound = 0;
-  /** Their surplus from shards that came or left; see {@link CommonBudgets.reassign}. */
+  /** Excess caused by shards arriving or leaving; see {@link CommonBudgets.reassign}. */
   overdraft = nothing;
   /**
    * The same amount plus headroom for writes, which would otherwise evict while more shards are
@@ -93,7 +93,7 @@ export class Budget {
   }
 
   /**
-   * What must leave so that the budget is kept, and a waiting write fits.
+   * The amount to evict to meet the budget and fit a waiting write.
    * @param isLimited whether the number of items is
    */
   surplus(isLimited: boolean): Amount {
@@ -150,7 +150,7 @@ export class Budget {
    * or exceeds it, raises the limit; otherwise the next small write would evict it.
    */
   bytesMaxWith(itemBytes: number): number {
-    // With all of the pool, only the nodes' memory limits it.
+    // A namespace with the whole pool is limited only by the nodes' memory.
     if (this.weight === 100) return Number.POSITIVE_INFINITY;
     const normal = this.share.bytes + this.#extra.bytes;
     const beside = Math.floor(normal * besidePart);
@@ -187,7 +187,7 @@ export class CommonBudgets {
   /** The bytes that writes have ever added: the clock by which unused namespaces age. */
   grown = 0;
 
-  /** Advances that clock, and returns it. */
+  /** Advances and returns the growth clock. */
   grow(bytes: number): number {
     if (bytes > 0) this.grown += bytes;
     return this.grown;
@@ -197,7 +197,7 @@ export class CommonBudgets {
     return this.#budgets.values();
   }
 
-  /** How far the fullest budget is filled with items that cannot be evicted, from 0 to 1. */
+  /** The highest fraction of any budget that is filled with unevictable items. */
   unevictableRatio(): number {
     let max = 0;
     for (const budget of this.#budgets.values()) {
@@ -240,9 +240,9 @@ export class CommonBudgets {
   }
 
   /**
-   * Runs a change of the shards that the node leads. Shards come and go one by one, so a full one
-   * may be here without the empty ones whose room it uses. The surplus that the change causes
-   * becomes an overdraft, and need not leave. Returns whether any overdraft was set.
+   * Applies a change to the node's set of primaries. Shards move one at a time, so a full shard may
+   * be here without the empty ones whose space it uses. The resulting excess becomes an overdraft
+   * instead of being evicted. Returns whether any overdraft was set.
    * @param spareOf the most that writes may add to a namespace's overdraft
    */
   reassign(change: () => void, spareOf: (namespace: NamespaceId) => Amount): boolean {
@@ -264,7 +264,7 @@ export class CommonBudgets {
     return isSet;
   }
 
-  /** No more shards are expected, so the budgets must be kept again. */
+  /** Enforces the budgets again, since no more shards are expected. */
   endOverdrafts(): void {
     for (const budget of this.#budgets.values()) {
       if (budget.overdraft === nothing) continue;
@@ -302,7 +302,7 @@ function amountOf(of: (measure: keyof Amount) => number): Amount {
   return { bytes: of("bytes"), items: of("items") };
 }
 
-/** The difference, as far as it is positive. */
+/** Subtracts, clamping at zero. */
 export function less(from: Amount, { bytes, items }: Amount): Amount {
   return { bytes: Math.max(0, from.bytes - bytes), items: Math.max(0, from.items - items) };
 }
@@ -311,7 +311,7 @@ export function limitsOf({ maxBytes, maxItems }: StoredConfig): Amount {
   return { bytes: maxBytes, items: maxItems === 0 ? unlimited.items : maxItems };
 }
 
-/** A shard's share, as far as the nodes' memory allows. `eviction: none` keeps all of it. */
+/** A shard's share, capped by the nodes' memory. `eviction: none` keeps all of it. */
 export function shareOf({ config, ...shares }: ResolvedNamespace, allowance: number): Amount {
   const part = config.eviction === "none" ? 1 : allowance;
   return { bytes: Math.floor(shares.shareBytes * part), items: shares.shareItems };

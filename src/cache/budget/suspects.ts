@@ -7,7 +7,7 @@ import type { CommonBudgets } from "./shared-budget.js";
 
 export class Suspects {
   readonly #namespaces: NamespaceTable;
-  /** It lists the suspects among common budgets, for all shards. */
+  /** Tracks the shared budgets that may be exceeded, for all shards. */
   readonly #common: CommonBudgets;
   /** Namespaces that have their own budget. */
   #own: Namespace[] = [];

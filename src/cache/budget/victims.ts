@@ -17,8 +17,8 @@ const expiredMax = { max: 16, slotsMax: 1024 };
 const deadVisitMax = 256;
 
 /**
- * Items that may not leave are moved out of the way as they are met. A choice ends after the usual
- * number of them if the budget is then exceeded by a small part at most: later ones make up for it.
+ * Unevictable items are moved aside as they are encountered. A selection stops after the usual
+ * number of them if the budget is only slightly exceeded; later selections make up the difference.
  */
 const passes = { usual: 64, max: 1024 };
 const slackPart = 1 / 32;
@@ -26,7 +26,7 @@ const slackPart = 1 / 32;
 /** The most victims of one choice that free nothing on the node that lacks room. */
 const unrelatedMax = 16;
 
-/** What must leave. 0 or less = nothing. */
+/** The amount to evict; 0 or less means nothing. */
 export type Lack = { bytes: number; items: number };
 
 const noLack: Lack = { bytes: 0, items: 0 };
@@ -45,7 +45,8 @@ export class Victims {
   /** Whether more could be found later. */
   areCutShort = false;
   /**
-   * Whether items of replicas that give none were in the way. Unlike dirty ones, they get fewer.
+   * Whether items of replicas that supply no victims were skipped. Unlike dirty items, these
+   * decrease over time.
    */
   hasMetStrays = false;
   readonly #writer: Holder;
@@ -188,8 +189,8 @@ export class Victims {
   }
 
   /**
-   * A colder item outside the scope goes too if one of its own nodes is full: that room is soon
-   * needed, and the node's order stays intact.
+   * A colder item outside the scope is also evicted if one of its own nodes is full: that space is
+   * soon needed, and the node's order stays intact.
    */
   #isWorthEvicting(holder: Holder): boolean {
     if (this.#isInScope(holder)) return true;
@@ -207,7 +208,7 @@ export class Victims {
 
   /**
    * Brings the latecomers' part of the victims to the cold end of the node's order, where the
-   * policy judges them. Returns whether any item has come.
+   * policy judges them. Returns whether any item was moved.
    * @param isLast whether that order has nothing more, so that they must give all
    */
   #gather(node: NodeOrder, isLast: boolean): boolean {
@@ -239,7 +240,7 @@ export class Victims {
     return hasCome;
   }
 
-  /** About what this choice will take of a budget with these contents. */
+  /** Estimates how much this selection will evict from a budget with this usage. */
   #need(held: Amount): Amount {
     const [lack, excess, count] = [this.#lack, this.#excess, this.#excessFrom];
     const bytesLeft = Math.max(0, excess.bytes - (count * held.bytes) / held.items);

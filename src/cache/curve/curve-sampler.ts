@@ -29,17 +29,17 @@ export type SampledShard = {
   isOutdated(stamp: number, tags: readonly string[]): boolean;
 };
 
-/** The most keys of a miniature. It aims at half as many, since the sizes of items change. */
+/** The key limit of a miniature cache. The target is half of this, since item sizes change. */
 export const miniatureKeysMax = 32_000;
 
 const largestScale = Math.max(...curveScales);
 /** Makes the sample independent of the index, which uses the hash's first bits. */
 const sampleFactor = 0x9e3779b1;
-/** No sample is made so small, to save time, that the current size has fewer keys. */
+/** Shrinking a sample to save time must leave at least this many keys at the current size. */
 const keysMin = 256;
-/** An adaptive order runs five rules beside its own. */
+/** An adaptive order runs five rules in addition to its own. */
 const adaptiveWork = 6;
-/** Counts are those of the last one to two such periods. */
+/** Counts cover the last one to two periods of this length. */
 const periodMs = 30 * 60_000;
 /** The tags of an item that its miniatures keep. */
 const tagsRetained = 4;
@@ -54,7 +54,7 @@ class Period {
   ms = 0;
   reads = 0;
   misses = 0;
-  /** Reads outside of pauses, and those of them whose keys are sampled. */
+  /** The number of reads outside pauses, and how many of them were sampled. */
   watchedReads = 0;
   sampledReads = 0;
   readonly simulatedMisses = new Float64Array(curveScales.length);
@@ -79,7 +79,7 @@ export class CurveSampler {
   readonly #loading = new Uint32Array(loadSlots);
   readonly #streakHashes = new Uint32Array(streakSlots);
   readonly #streaks = new Uint8Array(streakSlots);
-  /** The shards that had requests recently, with their time then, to tell which items are dead. */
+  /** Recently active shards and their clocks, used to determine which items are dead. */
   readonly #shards = new Map<number, { shard: SampledShard; now: ShardTime }>();
   readonly #isSwept = (lifetime: Lifetime): boolean => {
     const seen = this.#shards.get(lifetime.owner);
@@ -108,7 +108,7 @@ export class CurveSampler {
     return this.#miniatures.reduce((sum, one) => sum + one.tableBytes, this.#loading.byteLength);
   }
 
-  /** A key was read. `item` is {@link none} if the real cache missed it. */
+  /** Records a read. `item` is {@link none} if the real cache missed it. */
   read(shard: SampledShard, hash: number, item: Handle, now: ShardTime): void {
     const period = this.#period;
     period.reads++;
@@ -162,7 +162,7 @@ export class CurveSampler {
     // With slack, so that a size at the border does not change the sample back and forth.
     const weight = Math.max(this.pace.weightMin, this.#weightFor(0.75 * this.keysWanted));
     if (weight < this.#weight) this.#resample(weight);
-    // It must not keep the state of a shard that has left.
+    // Do not retain the state of a shard that has left.
     this.#shards.clear();
     this.#period.ms += ms;
     if (this.#period.ms < periodMs) return;

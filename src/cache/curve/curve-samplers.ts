@@ -8,7 +8,7 @@ import type { CurveCounts } from "../../model/statistics/miss-curve.js";
 import type { ItemLayout } from "../item/item-layout.js";
 import { CurveSampler, miniatureKeysMax, type SampledBudget } from "./curve-sampler.js";
 
-/** If samplers are scarce, a namespace with less than this part of its budget needs none. */
+/** If samplers are scarce, a namespace using less than this fraction of its budget gets none. */
 const filledPart = 1 / 4;
 
 export class CurveSamplers implements CurveObserver {

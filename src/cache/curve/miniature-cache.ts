@@ -30,8 +30,8 @@ export class MiniatureCache {
   readonly #lifetimes: (Lifetime | undefined)[] = [undefined];
   #swept: Handle = none;
   /**
-   * Whether it has evicted nothing since it began or grew. It may then lack a key only because it
-   * was not there when that was written.
+   * Whether the cache has evicted nothing since it started or grew. If so, a key may be missing
+   * only because it was written before then.
    */
   isFilling = true;
 
@@ -80,7 +80,7 @@ export class MiniatureCache {
     this.#lifetimes[keys.find(hash)] = lifetime;
   }
 
-  /** Gives an item another expiry, if it is here. */
+  /** Updates an item's expiry, if it is present. */
   touch(hash: number, expiresAt: ShardTime): void {
     const key = this.#keys.find(hash);
     const lifetime = this.#lifetimes[key];

@@ -46,7 +46,8 @@ export class ArcRule implements Rule {
     const segments = this.#segments;
     const ghosts = this.#ghosts;
     const hash = segments.items.keyHash(item);
-    // With the new item, the cache is full. Each list of ghosts fills up what its segment leaves.
+    // With the new item, the cache is full. Each ghost list gets the capacity that its segment
+    // leaves unused.
     const capacity = segments.size + 1;
     ghosts.limit(0, Math.max(0, capacity - segments.young.size));
     ghosts.limit(1, capacity - ghosts.size(0));

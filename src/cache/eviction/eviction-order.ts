@@ -11,7 +11,7 @@ import type { LateUses } from "./late-uses.js";
  */
 export interface EvictionOrder {
   readonly size: number;
-  /** The memory of its own tables, besides what it stores in the items. */
+  /** The memory used by the policy's tables, excluding fields stored in items. */
   readonly tableBytes: number;
   /** Adds a new item, which was just requested. */
   insert(item: Handle): void;
@@ -41,7 +41,7 @@ export interface EvictionOrder {
   visitHottest(visit: (item: Handle) => boolean): void;
   /**
    * Hashes of the recently most used keys, most used first. Some may be gone. Empty when there are
-   * few items, or `visitHottest` says the same.
+   * few items, or `visitHottest` gives the same result.
    */
   mostUsed(): readonly number[];
   /** The approximate number of recent requests for the item, 0 to 15. */
@@ -54,7 +54,7 @@ export interface EvictionOrder {
 export interface PolicyOrder extends EvictionOrder {
   /** Does the same as `hit` for each use. */
   hitAll(uses: LateUses): void;
-  /** Moves an item that was just used away from the cold end, where a use does not do that. */
+  /** Moves a just-used item away from the cold end, for policies in which an access does not. */
   spare?(item: Handle): void;
   /** Visits the items that `visit` leaves out, since the policy never evicts them. */
   visitExempt?(visit: (item: Handle) => boolean): void;

@@ -42,7 +42,7 @@ export class FrequencySketch {
   #requests = 0;
   /** Words before this one are halved. The table's length when no halving is in progress. */
   #halved = 0;
-  /** What {@link FrequencySketch.addAll} has read ahead. */
+  /** The values prefetched by {@link FrequencySketch.addAll}. */
   fetched = 0;
 
   constructor() {

@@ -41,7 +41,7 @@ const coarse: Layout = {
   stepsMax: 24,
 };
 
-/** The age of a key that its list no longer has, greater than any other. */
+/** The age of a key that has left its list. It exceeds every real age. */
 const unlisted = 0x1_0000;
 
 /** One list: its keys in the table, from the step `oldest` on. */

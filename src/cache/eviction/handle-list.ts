@@ -71,7 +71,7 @@ export class HandleList {
     return true;
   }
 
-  /** The item `to`, which has the links of another one, now replaces it. */
+  /** Relinks the list after an item and its links were copied to `to`. */
   moved(to: Handle): void {
     const items = this.#items;
     const colder = items.colder(to);

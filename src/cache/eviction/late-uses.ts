@@ -15,7 +15,7 @@ export class LateUses {
   readonly items = new Uint32Array(usesMax);
   readonly hashes = new Uint32Array(usesMax);
   count = 0;
-  /** What {@link LateUses.fetch} has read. Unused reads would be left out by the compiler. */
+  /** The values read by {@link LateUses.fetch}, stored so that the compiler keeps the reads. */
   fetched = 0;
 
   get isFull(): boolean {

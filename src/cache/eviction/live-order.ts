@@ -76,8 +76,8 @@ export class LiveOrder implements EvictionOrder {
   /** The previous order, as long as it has items. */
   #old: PolicyOrder | undefined = undefined;
   /**
-   * Accesses not yet applied to the order. It is before anything else happens that depends on them.
-   * Created when there are many items.
+   * Buffered accesses, applied before any operation that depends on them. Created only when there
+   * are many items.
    */
   #late: LateUses | undefined = undefined;
   #policy: EvictionPolicy;

@@ -9,7 +9,7 @@ export class NodeOrder {
   readonly order: LiveOrder;
   /**
    * The owners of items that may be evicted, but are not in the order yet, as after a failover.
-   * Each comes when its turn to leave has.
+   * Each item is added when it is due for eviction.
    */
   readonly latecomers = new Set<number>();
   /** How many replicas have, or had, items of the namespace that are not freed yet. */
@@ -26,7 +26,7 @@ export class NodeOrder {
     this.order = new LiveOrder(items, "none");
   }
 
-  /** Takes the policy of the newest config. A replica that has just taken over may lack that. */
+  /** Adopts the policy of the newest config, which a newly promoted replica may lack. */
   follow(version: number, policy: EvictionPolicy): void {
     if (version < this.#version) return;
     this.#version = version;

@@ -15,7 +15,7 @@ import { TinyLfuRule } from "./tinylfu-rule.js";
 /** If a cache has more than twice as many items, its shadows hold at least about this many keys. */
 const sampledKeys = 1024;
 
-/** How many of the latest keys to leave a shadow are remembered. */
+/** The number of recent evictions that each shadow cache remembers. */
 export const departuresRetained = 1024;
 
 /** Makes the sample independent of other uses of the same hash. */
@@ -64,8 +64,8 @@ const memoryShare = 2;
 /** The votes of one rule count this much more, until others have proved better. */
 const favouredWeight = 5;
 /**
- * Frequencies say something only if this part of the first keys was requested again. Otherwise the
- * latest keys are the best guess.
+ * Frequencies are meaningful only if this fraction of the first keys was requested again. Otherwise
+ * the latest keys are the best guess.
  */
 const repeatedShare = 0.01;
 
@@ -163,7 +163,7 @@ export class RuleTrials {
   }
 
   get seeAll(): boolean {
-    // A miniature of a large cache follows one rule, as that one does.
+    // A miniature of a large cache follows a single rule, like the cache that it models.
     return this.#rate === 1 && this.#items * (this.weight - 1) <= sampledKeys * 2;
   }
 
@@ -179,7 +179,7 @@ export class RuleTrials {
     return set;
   }
 
-  /** How much the votes of each set of rules count. */
+  /** The voting weight of each set of rules. */
   weights(): Float64Array {
     if (this.#isWeighed) return this.#weights;
     this.#isWeighed = true;

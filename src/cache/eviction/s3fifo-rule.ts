@@ -19,7 +19,7 @@ import {
 const smallShare = 0.1;
 /** Ghosts for each item of the cache. */
 const ghostShare = 0.9;
-/** Uses in the small queue that move an item to the main one. */
+/** The number of accesses that promote an item from the small queue to the main queue. */
 const usesToStay = 2;
 
 /** Evicts items with a single request first, then unused ones of the main queue. */

@@ -25,7 +25,7 @@ export type Needs = {
 
 /** With more items, only the table that the current rule needs is kept. */
 const largeItems = 32_768;
-/** From this many items on, the most used are recorded, to be sent to a new replica first. */
+/** With at least this many items, the most used are recorded, to be sent to a new replica first. */
 const notedItems = 4096;
 
 export class SegmentedOrder implements PolicyOrder {

@@ -25,7 +25,7 @@ const listingMax = 16_384;
 export class ShardOrder {
   readonly #items: SharedItems;
   readonly #own: LiveOrder;
-  /** Set before the first item comes. */
+  /** Set before the first item is added. */
   #node: NodeOrder | undefined = undefined;
   #owner = 0;
   #policy: EvictionPolicy;
@@ -36,7 +36,7 @@ export class ShardOrder {
   #gives = false;
   /** Whether its own order chooses victims, and not only keeps a backup's items. */
   #chooses = false;
-  /** Whether the replica is dropped. Its own order is then given up as a whole. */
+  /** Whether the replica has been dropped, in which case its own order is discarded whole. */
   #isRetired = false;
   /** How many of its items are in the node's order. */
   shared = 0;
@@ -94,7 +94,7 @@ export class ShardOrder {
 
   retire(): void {
     this.setRole(false, false);
-    // Its owner's number may soon be another one's.
+    // The owner id may soon be reused.
     this.#isRetired = true;
   }
 
@@ -225,7 +225,7 @@ export class ShardOrder {
     if (this.shared > 0) this.node.order.visitAll(this.#filtered(each, Number.POSITIVE_INFINITY));
   }
 
-  /** Visits items that would be evicted last, as far as they are found soon. */
+  /** Visits the items that would be evicted last, within a bounded search. */
   visitHottest(visit: Visit): void {
     let isWanted = true;
     const until: Visit = (item) => {

@@ -17,9 +17,9 @@ export const windowShare = 0.01;
 export const probationShare = 0.2 * (1 - windowShare);
 
 /**
- * Of the items with at least this many requests, one in 128 stays even if it had no more requests
- * than the other. An attacker could otherwise raise the count of a cold item by keys that share its
- * counters, and this item would block the cache forever.
+ * A candidate with at least this many requests is admitted one time in 128, even if it is no more
+ * frequent than the victim. An attacker could otherwise raise the count of a cold item by keys that
+ * share its counters, and this item would block the cache forever.
  */
 const oftenEnough = 6;
 const chance = 127;

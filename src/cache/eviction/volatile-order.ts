@@ -45,7 +45,7 @@ export class VolatileOrder implements PolicyOrder {
     else this.#addPersistent(item);
   }
 
-  /** Every change of a TTL comes with a use, so this is where items change sides. */
+  /** Every TTL change is also an access, so items move between the two orders here. */
   hit(item: Handle): void {
     const isListed = this.#isListed(item);
     if (isListed === this.#hasTtl(item)) {

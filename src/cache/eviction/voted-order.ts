@@ -17,9 +17,9 @@ const usesMax = 3;
 const entryBytes = 32;
 
 /**
- * Evicts first what the fewest votes keep, weighted by how well each rule does. Rules that lead in
- * turn so share the cache. If a single rule ruled, each change would cost the items that only the
- * last one has kept.
+ * Evicts the items that the fewest rules would keep, weighted by each rule's performance. Rules
+ * that take turns leading therefore share the cache. With a single winner, each switch would lose
+ * the items that only the previous rule kept.
  */
 export class VotedOrder implements EvictionOrder {
   readonly #items: ItemAccess;

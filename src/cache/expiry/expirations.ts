@@ -23,7 +23,7 @@ export class Expirations {
   freeable = 0 as ShardTime;
   #pending: { readonly sequence: Sequence; readonly time: ShardTime }[] = [];
 
-  /** Whether a TIME record has killed an item that ends at this time. */
+  /** Whether a TIME record has expired items that end at this time. */
   killed(endsAt: ShardTime): boolean {
     return endsAt !== 0 && endsAt <= this.through;
   }

@@ -14,14 +14,14 @@ import {
 } from "../../base/shape.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 
-/** A soft invalidation: its record, and the shard time of it. */
+/** The sequence and shard time of a soft invalidation. */
 const softMark = struct({ sequence: counter<Sequence>(), time: double<ShardTime>() });
 export type SoftMark = ValueOf<typeof softMark> & {
-  /** Milliseconds for which the value may be served at least, whatever its own grace is. */
+  /** The minimum time for which the value may be served, regardless of its own grace period. */
   readonly graceMs?: number;
 };
 
-/** The soft invalidations of one namespace, as its tables have them. */
+/** The serialized soft invalidations of one namespace. */
 export const softMarks = struct({
   /** The last one of the whole namespace. */
   whole: optional(softMark),

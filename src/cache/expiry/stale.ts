@@ -16,7 +16,7 @@ export function staleness(
   now: ShardTime,
 ): "stale" | "negative" | "miss" {
   if (item === none || state.isDead(namespace, item)) return "miss";
-  // Only a deleted one is no hit. Its origin still has it, so it must not be loaded.
+  // A dirty item misses only if it is a deletion. The origin still has the row, so do not load it.
   // ⚑ dirty-delete-answers
   if (state.isDirty(namespace, item)) return "negative";
   const { items } = state;

@@ -9,7 +9,7 @@ import type { TagStamps } from "../tags/tag-stamps.js";
 
 const alive = 0 as Sequence;
 
-/** The invalidations that affect a whole namespace, as its tables contain them. */
+/** The serialized invalidations that affect a whole namespace. */
 export type NamespaceStamps = {
   /** The last invalidation of the whole namespace: by record, generation or first config. */
   readonly all: Sequence;
@@ -19,11 +19,11 @@ export type NamespaceStamps = {
   readonly floor: Sequence;
   /** The record that raised the floor. */
   readonly floorRaisedAt: Sequence;
-  /** The last record of any kind that may have killed an item. */
+  /** The last record of any kind that may have invalidated an item. */
   readonly newest: Sequence;
   /**
-   * The last tag invalidation that this replica has forgotten. The items that it killed are gone,
-   * but a tagged value whose load began earlier comes too late.
+   * The latest tag invalidation that this replica has discarded. Its items are gone, but a tagged
+   * value whose load began earlier must be rejected.
    */
   readonly forgotten: Sequence;
 };
@@ -39,8 +39,8 @@ export class InvalidationStamps implements NamespaceStamps {
   /** The namespace's first config. Tables lack it, so it is unknown after a snapshot. */
   createdAt: Sequence | undefined = undefined;
   /**
-   * The invalidation before `all`. Items that it killed may be freed once it is acknowledged, even
-   * if further invalidations follow.
+   * The invalidation before `all`. Items that it invalidated may be freed once it is acknowledged,
+   * even if further invalidations follow.
    */
   #allBefore = 0 as Sequence;
   /**
@@ -51,7 +51,7 @@ export class InvalidationStamps implements NamespaceStamps {
   readonly #owner: TagOwner;
   readonly #tags: TagStamps;
 
-  /** @param tags those of the whole shard */
+  /** @param tags the whole shard's tag table */
   constructor(owner: TagOwner, tags: TagStamps) {
     this.#owner = owner;
     this.#tags = tags;
@@ -79,7 +79,7 @@ export class InvalidationStamps implements NamespaceStamps {
     this.#kills(sequence);
   }
 
-  /** Forgets a tag, and treats all tagged items as dead that it may have killed. */
+  /** Discards a tag, and treats every tagged item that it may have invalidated as dead. */
   raiseFloor(tag: string, floor: Sequence, sequence: Sequence): void {
     this.#tags.drop(this.#owner, tag, sequence);
     if (floor <= this.floor) return;
@@ -88,7 +88,7 @@ export class InvalidationStamps implements NamespaceStamps {
     this.#kills(sequence);
   }
 
-  /** This replica has forgotten a tag's invalidation. No item that it killed is still here. */
+  /** Records that a tag invalidation was discarded after all its items were freed. */
   recordForgotten(stamp: Sequence): void {
     if (stamp > this.forgotten) this.forgotten = stamp;
   }
@@ -111,8 +111,8 @@ export class InvalidationStamps implements NamespaceStamps {
   }
 
   /**
-   * The earliest known record that killed the item, or 0 while it is alive. A tagged item remembers
-   * what it has survived, so the common case is a single comparison.
+   * The earliest known record that invalidated the item, or 0 while it is alive. A tagged item
+   * remembers the last invalidation that it survived, so the common case is a single comparison.
    */
   killOf(items: ItemLayout, item: Handle): Sequence {
     const stamp = items.stamp(item);

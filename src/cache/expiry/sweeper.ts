@@ -8,7 +8,7 @@ import type { Namespace } from "../namespace.js";
 import { itemsAt, newestKill } from "../shard-queries.js";
 import type { ShardState } from "../shard-state.js";
 
-/** The most pending kills. If there are more, only the last is kept. */
+/** The limit on pending invalidations. Beyond it, only the latest is kept. */
 const killsMax = 64;
 
 /** Index slots to check for each expired item that one call may free. */
@@ -17,7 +17,9 @@ const slotsPerItem = 16;
 /** Items checked in one step while a namespace exceeds its share. */
 const reliefStep = 256;
 
-/** Finds expired items by the index, and invalidated ones by a walk after each kill. */
+/**
+ * Finds expired items through the index, and invalidated items by a scan after each invalidation.
+ */
 export class Sweeper {
   readonly #state: ShardState;
   /** The highest acknowledged sequence. */
@@ -27,7 +29,7 @@ export class Sweeper {
   #clearedTo = 0 as Sequence;
   /** The cursor of the current pass; undefined between passes. */
   #cursor: number | undefined = undefined;
-  /** Records that may have killed items, and that no pass has covered yet, ascending. */
+  /** Records that may have invalidated items, and that no pass has covered yet, ascending. */
   #kills: Sequence[] = [];
   #lastKill = 0 as Sequence;
   /** The large items that the current pass checks first, since they free the most. */
@@ -43,14 +45,14 @@ export class Sweeper {
     this.#state = state;
   }
 
-  /** No item is left here that an invalidation up to this sequence killed. */
+  /** All items invalidated at or below this sequence have been freed. */
   get clearedTo(): Sequence {
     const isIdle = this.#cursor === undefined && this.#kills.length === 0;
     // ⚑ freed-by-a-whole-pass
     return isIdle ? this.#acked : this.#clearedTo;
   }
 
-  /** A record that may have killed items was applied. */
+  /** Call this after applying a record that may have invalidated items. */
   note(sequence: Sequence): void {
     this.#lastKill = sequence;
     this.#state.sweptTo = Math.min(this.#state.sweptTo, sequence - 1);
@@ -58,7 +60,7 @@ export class Sweeper {
   }
 
   /**
-   * Frees items killed at or below `acked`. Checks about `max` items, and returns how many it
+   * Frees items invalidated at or below `acked`. Checks about `max` items, and returns how many it
    * freed.
    */
   sweep(acked: Sequence, max: number): number {
@@ -144,7 +146,9 @@ export class Sweeper {
     return freed;
   }
 
-  /** The cursor where the pass continues or starts; undefined when no kill is acknowledged. */
+  /**
+   * The cursor where the pass continues or starts; undefined when no invalidation is acknowledged.
+   */
   #begin(): number | undefined {
     if (this.#cursor !== undefined) return this.#cursor;
     const [first] = this.#kills;

@@ -19,7 +19,7 @@ const unevenBits = 4;
 const bitsMax = 28;
 /** This many items in hash order are no coincidence, and indicate their density. */
 const runMin = 128;
-/** The deepest segment that is made for items which are only expected: some 20 million of them. */
+/** The maximum depth to preallocate for expected items, enough for about 20 million. */
 const expectedBitsMax = 14;
 /** The most slots that one search for expired items examines. */
 const dueSlots = 8192;
@@ -49,11 +49,11 @@ export class HashIndex {
   /** The hash where the search for expired items continues. */
   #dueFrom = 0;
   readonly #matches: Handle[] = [];
-  /** How many of the last items came in ascending order, and their first and last hash, halved. */
+  /** The length of the current ascending run of inserts, and its first and last hash, halved. */
   #run = 0;
   #runFrom = 0;
   #runTo = 0;
-  /** Items that have come in long runs. All others are spread over all hashes. */
+  /** The number of items inserted in long runs. The rest are spread evenly over all hashes. */
   #inRuns = 0;
 
   constructor(items: IndexedItems, table: SegmentTable) {
@@ -68,8 +68,8 @@ export class HashIndex {
   }
 
   /**
-   * The first item that may be at this hash, which is usually the only one; `none` without any.
-   * {@link HashIndex.next} returns the others.
+   * Returns the first candidate for this hash, usually the only one, or `none`. {@link
+   * HashIndex.next} returns the others.
    */
   seek(hash: number): Handle {
     const table = this.#table;
@@ -170,7 +170,7 @@ export class HashIndex {
 
   /**
    * One step of emptying an index that is no longer used: fills `out` with the items of the segment
-   * that begins at `from`, and frees that. Returns where the next one begins, or 2³².
+   * that begins at `from`, and frees the segment. Returns the start of the next segment, or 2³².
    */
   drop(from: number, out: Handle[]): number {
     const segment = this.#segmentOf(from);
@@ -230,9 +230,8 @@ export class HashIndex {
   }
 
   /**
-   * A replica is filled in the order of hashes. Its items would all stand at one end of a segment
-   * that expects them everywhere, and each would pass all before it. So the segment is made as it
-   * will be in the end.
+   * A replica is filled in hash order, so its items would cluster at one end of a segment and each
+   * insert would probe past all earlier ones. Segments are therefore created at their final depth.
    */
   #recordOrder(hash: number): void {
     const half = hash >>> 1;
@@ -272,7 +271,7 @@ export class HashIndex {
     }
   }
 
-  /** Goes through all segments, at most once, and fills `#found` with up to `max` expired items. */
+  /** Visits each segment at most once, and fills `#found` with up to `max` expired items. */
   #findDue(now: number, unit: number, max: number, slotsMax: number): void {
     const table = this.#table;
     const matches = this.#matches;

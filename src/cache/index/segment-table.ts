@@ -5,7 +5,7 @@ import { none } from "../eviction/item-access.js";
 import { neverDue } from "./due-column.js";
 import { IndexPages, pageSlots } from "./slot-pages.js";
 
-/** Words of a record: one line of the processor's cache. */
+/** The words per record: one CPU cache line. */
 const recordWords = 16;
 /** Pages that a record lists. A crowded segment lists further pages in another record. */
 const recordPages = 14;

@@ -47,7 +47,7 @@ export class IndexSegments {
     return this.table.sizes[this.table.row(segment)]! >= pagesMax * pageSlots * loadMax;
   }
 
-  /** Makes room for this many items. False = they are too many for one segment. */
+  /** Reserves space for this many items. Returns false if they exceed one segment. */
   reserve(segment: number, items: number): boolean {
     const pages = pagesFor(items);
     if (pages >= pagesMax) return false;
@@ -67,7 +67,7 @@ export class IndexSegments {
     let placed = false;
     while (region[at + 1] !== none) {
       const there = region[at]!;
-      // From its place on, each item makes room for the previous one.
+      // From the insertion point on, each item shifts by one slot.
       if (placed || there >>> 16 > tag) {
         const pushed = region[at + 1]!;
         region[at] = word;
@@ -84,7 +84,7 @@ export class IndexSegments {
     }
     region[at] = word;
     region[at + 1] = item;
-    // Items that reach the end need more room there, whatever the load.
+    // Items that reach the end need more overflow slots, regardless of the load factor.
     if (slot === slots - 1) this.#resize(segment, slots / pageSlots + 1 + (slots >>> 10));
     else if (size > slots * loadMax) this.#resize(segment, pagesFor(size + 1));
   }
@@ -226,7 +226,7 @@ export class IndexSegments {
           out.push(region[at + 1]!);
           if (out.length >= max) return (word >>> 16) + 1 > columnMax ? -1 : (word >>> 16) + 1;
         } else {
-          // Its expiry was stored as too early, or the unit is not over yet.
+          // The stored expiry was too early, or its time unit has not ended yet.
           const filed = dueUnit(expiresAt);
           region[at] = (word & ~columnMax) | columnOf(filed, base);
           due = Math.min(due, filed, base + columnMax);

@@ -3,7 +3,7 @@
 
 import type { Epoch } from "../../model/ids.js";
 
-/** The code of an epoch that has none, since too many others are in use. */
+/** The placeholder code for an epoch when all real codes are in use. */
 export const uncoded = 63;
 const guessesMax = 64;
 

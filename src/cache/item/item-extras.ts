@@ -13,7 +13,7 @@ import type { Sequence } from "../../model/ids.js";
 import type { ItemCopy } from "../../model/shard-store.js";
 import { footprintOf } from "../footprint.js";
 
-/** The fields that an item has itself. Its time follows from its version (write-times.ts). */
+/** The fields stored in an item. Its time follows from its version (write-times.ts). */
 export type StoredFields = Omit<ItemCopy, "namespace" | "key" | "frequency" | "writtenAt">;
 
 /** The stored fields except the version, which comes from the record's sequence. */
@@ -106,7 +106,7 @@ export function tagCountIn(bytes: Uint8Array, at: number): number {
   return bytes[at + tagsOffset]!;
 }
 
-/** The start of a tagged item's first tag. Each tag has its length before it. */
+/** The start of a tagged item's first tag. Each tag is length-prefixed. */
 export function firstTagIn(bytes: Uint8Array, at: number): number {
   let start = at + taggedHeadBytes;
   for (let varints = 0; varints < 2; start++) if (bytes[start]! < 0x80) varints++;

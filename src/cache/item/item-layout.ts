@@ -66,7 +66,7 @@ const ownerShift = 14;
 const keyShift = 7;
 const keyMask = shortKeyMax;
 const expiresMask = 2 ** 7 - 1;
-/** Owners have numbers from 1 to this one. */
+/** The highest owner id. Ids start at 1. */
 export const ownersMax = 2 ** (32 - ownerShift) - 1;
 
 // Word 5.
@@ -81,7 +81,7 @@ const markMask = 0xff << markShift;
 const insyncBit = 2;
 const extrasBit = 1;
 
-/** Instead of a value length. */
+/** Stored in place of the value length. */
 const large = 1;
 
 /** Times have 39 bits: 17 years of shard time. */
@@ -100,9 +100,7 @@ export class ItemLayout implements SharedItems {
   readonly #large: LargeItems;
   /** The key hash seed of each owner. */
   #seeds = new Uint32Array(64);
-  /**
-   * The last key that was looked up, and its hash as a signed integer, not to be computed again.
-   */
+  /** Caches the last looked-up item and its key hash, as a signed integer. */
   #lastItem: Handle = none;
   #lastHash = 0;
   /** The location of the last value; see {@link locate}. */
@@ -120,7 +118,7 @@ export class ItemLayout implements SharedItems {
     this.room = new ItemRoom(arena, this.#pieces);
   }
 
-  /** Sets the start value for the hashes of an owner's keys. */
+  /** Sets the hash seed for an owner's keys. */
   seedOwner(owner: number, seed: number): void {
     if (owner >= this.#seeds.length) {
       const seeds = new Uint32Array(Math.max(owner + 1, this.#seeds.length * 2));
@@ -136,7 +134,7 @@ export class ItemLayout implements SharedItems {
     return this.room.contentOf(keyLength, fields.value.length, extras.length);
   }
 
-  /** Writes a new item, which is in no list yet. Returns {@link none} without memory for it. */
+  /** Writes a new item, which is in no list yet. Returns {@link none} if out of memory. */
   create(owner: number, key: Uint8Array, fields: ItemContent, version: Sequence): Handle {
     const { value } = fields;
     const epoch = this.#codeOf(version);
@@ -176,7 +174,10 @@ export class ItemLayout implements SharedItems {
     return item;
   }
 
-  /** Overwrites an item's contents, but not its links and mark. False = it needs another slot. */
+  /**
+   * Overwrites an item's contents, but not its links and mark. Returns false if it needs another
+   * slot.
+   */
   overwrite(item: Handle, fields: ItemContent, version: Sequence): boolean {
     if (this.#isLarge(item)) return false;
     this.#locateKey(item);
@@ -245,7 +246,7 @@ export class ItemLayout implements SharedItems {
     this.setShared(to, this.isShared(from));
   }
 
-  /** A slot was copied elsewhere. Returns whether it is an item's, whose owner must be notified. */
+  /** Handles a relocated slot. Returns whether it holds an item, whose owner must be notified. */
   moved(from: Handle, to: Handle): boolean {
     if (this.room.follow(from, to)) return false;
     if (this.#pieces.isPiece(to)) {
@@ -291,7 +292,7 @@ export class ItemLayout implements SharedItems {
     return true;
   }
 
-  /** Whether a record changes only the value and the words of its key's item, and no length. */
+  /** Whether a record changes only the item's value and header words, and no length. */
   isSameSize(item: Handle, plain: PlainItem): boolean {
     const at = (item & slotMask) << 1;
     const words = this.#words[item >>> regionShift]!;
@@ -302,7 +303,7 @@ export class ItemLayout implements SharedItems {
     return sequence - plain.stamp < backMax && this.#codeOf(sequence) !== uncoded;
   }
 
-  /** {@link overwrite} by a record that {@link isSameSize}. */
+  /** Like {@link overwrite}, for a record that satisfies {@link isSameSize}. */
   overwriteSame(item: Handle, plain: PlainItem): void {
     const at = (item & slotMask) << 1;
     const words = this.#words[item >>> regionShift]!;
@@ -338,7 +339,7 @@ export class ItemLayout implements SharedItems {
     return this.#word(item, 4) >>> ownerShift;
   }
 
-  /** Gives an item to another owner, whose hashes must have the same start value. */
+  /** Transfers an item to another owner, which must use the same hash seed. */
   setOwner(item: Handle, owner: number): void {
     const words = this.#words[item >>> regionShift]!;
     const at = ((item & slotMask) << 1) + 4;
@@ -381,7 +382,7 @@ export class ItemLayout implements SharedItems {
     words[at] = isShared ? words[at]! | sharedBit : words[at]! & ~sharedBit;
   }
 
-  /** Whether this replica has answered a read of the item since it was written. */
+  /** Whether this replica has served a read of the item since it was written. */
   wasRead(item: Handle): boolean {
     return (this.#word(item, 5) & readBit) !== 0;
   }
@@ -447,10 +448,7 @@ export class ItemLayout implements SharedItems {
     return at >= 0 && tagCountIn(this.source, at) > 0;
   }
 
-  /**
-   * Finds a tagged item's tags. They begin at `start` in `source`, each with its length before it.
-   * Returns their number.
-   */
+  /** Locates an item's length-prefixed tags at `start` in `source`, and returns their count. */
   locateTags(item: Handle): number {
     const at = this.#locateExtras(item);
     this.start = firstTagIn(this.source, at);
@@ -531,7 +529,7 @@ export class ItemLayout implements SharedItems {
     return this.source.slice(this.start, this.start + this.length);
   }
 
-  /** Writes key and value, each after its length. */
+  /** Writes the length-prefixed key and value. */
   writeContents(item: Handle, writer: Writer): void {
     this.#locateKey(item);
     writer.part(this.source, this.start, this.length);
@@ -549,7 +547,7 @@ export class ItemLayout implements SharedItems {
     const { tags, optionalFields } = this.extras(item);
     this.locate(item);
     const { source, start, length } = this;
-    // Steps make one for every item, and spreading objects is slow.
+    // Steps call this for every item, and spreading objects is slow.
     return {
       value: source.subarray(start, start + length),
       version: this.version(item),
@@ -650,7 +648,7 @@ export class ItemLayout implements SharedItems {
   }
 }
 
-/** Up to this many bytes, a loop copies faster than the platform. */
+/** Up to this many bytes, a loop copies faster than a native call. */
 const shortMax = 48;
 
 function copyInto(to: Uint8Array, start: number, from: Uint8Array): void {

@@ -37,7 +37,7 @@ export class ItemRoom {
     return isShort ? plain : headBytes + plain;
   }
 
-  /** Whether contents of this size can be in this slot, and would not waste much of it. */
+  /** Whether contents of this size fit in the slot without wasting much of it. */
   suits(slot: Handle, content: number): boolean {
     if (content > this.inlineMax) return false;
     const bytes = headerBytes + content;
@@ -46,8 +46,8 @@ export class ItemRoom {
   }
 
   /**
-   * Reserves memory for contents of this size, so that the next write definitely finds it. Replaces
-   * an earlier reservation. False = there is no memory.
+   * Reserves memory so that the next write of this size cannot fail, replacing any earlier
+   * reservation. Returns false if out of memory.
    */
   keep(content: number): boolean {
     // Replacing an item of the same size leaves the reservation unchanged.
@@ -113,7 +113,7 @@ export class ItemRoom {
     this.#first = none;
   }
 
-  /** Follows a slot that has moved. Returns whether it is the reserved one, not an item yet. */
+  /** Tracks a relocated slot. Returns whether it is the reserved slot, which holds no item yet. */
   follow(from: Handle, to: Handle): boolean {
     if (this.#more.follow(from, to)) return true;
     // ⚑ deferred-room-follows-moves

@@ -15,7 +15,7 @@ const ownerWord = 4;
 /** Bytes of every slot before its contents. */
 export const headerBytes = 24;
 
-/** The word of a large item with its first piece. */
+/** The index of the word that points to a large item's first piece. */
 export const firstPieceWord = headerBytes / 4;
 
 /** Reads and writes chains of pieces, identified by their first piece. */

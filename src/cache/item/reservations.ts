@@ -47,13 +47,13 @@ export class Reservations {
     return true;
   }
 
-  /** Removes one. Call it until it returns undefined. */
+  /** Removes one reservation. Call this until it returns undefined. */
   pop(): Reservation | undefined {
     this.#index = undefined;
     return this.#all.pop();
   }
 
-  /** Hands out a part that was reserved for contents of this size; `none` = there is none. */
+  /** Takes a part reserved for contents of this size, or returns `none`. */
   take(part: Part, content: number): Handle {
     const one =
       this.#index === undefined

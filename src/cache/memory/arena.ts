@@ -17,9 +17,9 @@ export type ArenaOptions = {
    * caches. `slotBytesMax` and the most that all slots may take (31 GiB) shrink with them.
    */
   readonly pageBytes?: number;
-  /** Allocates zeroed memory; undefined = there is none. Default: from the system. */
+  /** Allocates zeroed memory, or returns undefined on failure. Defaults to the system allocator. */
   readonly allocate?: AllocateBuffer;
-  /** Whether it takes the addresses for its limit at once, as a node does. Default: false. */
+  /** Whether to reserve address space for the whole limit up front, as nodes do. Default: false. */
   readonly isStocked?: boolean;
 };
 

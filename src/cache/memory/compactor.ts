@@ -5,7 +5,7 @@ import { type Handle, none } from "../eviction/item-access.js";
 import { type Regions, regionPagesMax } from "./regions.js";
 import type { SlotPages } from "./slot-pages.js";
 
-/** Free slots that each size class keeps: one page of them, and one for this many slots. */
+/** Each size class keeps one page of free slots, plus one slot per this many. */
 const slotsPerSpare = 128;
 
 /** Called after the slot `from` was copied to `to`. It must not allocate or free anything. */
@@ -43,7 +43,7 @@ export class Compactor {
     return done;
   }
 
-  /** Makes the slots available again that were being emptied. False = there were none. */
+  /** Cancels compaction and makes its slots available again. Returns false if it was idle. */
   stop(): boolean {
     if (!this.#isActive()) return false;
     if (this.#regions.isLeaving) {

@@ -26,7 +26,7 @@ export class HeldMemory {
     return this.#bytes;
   }
 
-  /** How much more it may hold. Negative after others have used more of the limit. */
+  /** The remaining capacity. Negative if other consumers have taken more of the limit. */
   get roomBytes(): number {
     return this.#bytesMax - this.#aside - this.#bytes;
   }
@@ -71,7 +71,7 @@ export class HeldMemory {
    * the transfer makes it young garbage, which the next small collection frees.
    */
   giveBack(buffer: ArrayBufferLike): void {
-    // V8 counts its 64 MB from the least that there ever was, so the successor comes first.
+    // V8 measures its 64 MB from the low-water mark, so allocate the replacement first.
     if (buffer.byteLength === this.#stockedBytes) this.#restock();
     if (buffer instanceof ArrayBuffer) structuredClone(buffer, { transfer: [buffer] });
   }

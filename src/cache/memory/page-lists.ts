@@ -15,7 +15,7 @@ const unlisted = listCount;
 /** In no list, and not to be listed until released. */
 const withheld = listCount + 1;
 
-/** Doubly linked lists of pages by number; number 0 stands for none. */
+/** Doubly linked lists of pages by number; number 0 means none. */
 export class PageLists {
   /** For each size class, a bitmap of the non-empty page lists. */
   readonly #filled = new Uint16Array(slotUnits.length);

@@ -42,7 +42,7 @@ export class Regions {
   #touched = 0;
   #leaving = 0;
 
-  /** @param bitWords words of `freeBits` for a page */
+  /** @param bitWords the number of `freeBits` words per page */
   constructor(memory: HeldMemory, pageBytes: number, bitWords: number) {
     this.#memory = memory;
     this.#pageBytes = pageBytes;
@@ -59,7 +59,7 @@ export class Regions {
     return this.#leaving !== 0;
   }
 
-  /** Takes a free page; 0 = no memory. */
+  /** Takes a free page. Returns 0 if out of memory. */
   take(): number {
     const number = this.#fullest() || this.#add();
     const region = this.#regions[number];
@@ -123,7 +123,7 @@ export class Regions {
     this.#leaving = 0;
   }
 
-  /** The first used page from `place` on in the region being emptied; 0 = none. */
+  /** The first used page at or after `index` in the region being emptied; 0 = none. */
   leavingPage(index: number): number {
     const taken = this.#at(this.#leaving).taken.indexOf(1, index);
     return taken < 0 ? 0 : this.#leaving * regionPagesMax + taken;

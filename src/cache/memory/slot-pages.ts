@@ -7,7 +7,7 @@ import { listCount, PageLists } from "./page-lists.js";
 import { type Regions, regionPagesMax } from "./regions.js";
 import { slotUnits, unitBytes } from "./size-class.js";
 
-/** Slots of all classes. Pages have numbers (see regions.ts); 0 stands for none. */
+/** Slots of all classes. Pages have numbers (see regions.ts); 0 means none. */
 export class SlotPages {
   readonly #regions: Regions;
   readonly #lists = new PageLists();
@@ -31,7 +31,7 @@ export class SlotPages {
 
   #usedUnits = 0;
 
-  /** @param bitWords words of `Regions.freeBits` for a page */
+  /** @param bitWords the number of `Regions.freeBits` words per page */
   constructor(regions: Regions, pageBytes: number, bitWords: number) {
     this.#regions = regions;
     this.#freeBits = regions.freeBits;
@@ -48,7 +48,7 @@ export class SlotPages {
     return this.#usedUnits * unitBytes;
   }
 
-  /** Takes a slot from one of the fullest pages of the class that have any; `none` without one. */
+  /** Takes a slot from one of the class's fullest pages that has a free slot, or returns `none`. */
   take(sizeClass: number): Handle {
     const page = this.#lists.fullest(sizeClass);
     if (page === 0) return none;
@@ -153,7 +153,7 @@ export class SlotPages {
     for (let sizeClass = 0; sizeClass < slotUnits.length; sizeClass++) {
       const spare = this.#pages[sizeClass]! / pagesPerSpare;
       const surplus = this.#freeSlots[sizeClass]! / this.#capacity[sizeClass]! - spare;
-      // Not a number for slots that are larger than small pages, which compares as false.
+      // This is NaN for slots larger than small pages, so the comparison is false.
       if (surplus > max) {
         max = surplus;
         sparsest = this.#lists.emptiest(sizeClass);

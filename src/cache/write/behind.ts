@@ -23,7 +23,7 @@ import {
 import { roomFor } from "./room.js";
 import { sumOf } from "./set.js";
 
-/** The part of a shard's share that dirty items may fill: whatever else is there can be evicted. */
+/** The fraction of a shard's share that dirty items may fill. Everything else is evictable. */
 const dirtyPart = 1 / 2;
 
 const unread: Evaluation = {

@@ -117,7 +117,7 @@ function contentsOf(fetched: Fetched): Uint8Array | undefined {
   return fetched.kind === "contents" ? fetched.value : undefined;
 }
 
-/** Checks the limits that bound its memory. The commit checks all of them. */
+/** Checks only the limits that bound its memory use. The commit checks all limits. */
 class DetachedView implements StepItems {
   readonly namespace: StepItems["namespace"];
   readonly key: Uint8Array;

@@ -75,7 +75,7 @@ export class ReadAhead {
       return keys.slice(at + 1, at + itemsAtOnce).map((key) => ({ kind: "item", key }));
     }
     if (request.kind !== "page") return [];
-    // The more pages it has needed, the more it will. They are numbered in order of creation.
+    // Prefetch more pages as misses accumulate. Pages are numbered in creation order.
     const misses = this.#pageMisses.get(byteText(request.key)) ?? 0;
     this.#pageMisses.set(byteText(request.key), misses + 1);
     const length = Math.min(misses >> 3, pagesAtOnce);

@@ -90,7 +90,7 @@ export function checkItemTags(tags: readonly string[]): RequestRefusal | undefin
  */
 export function checkRecords(records: readonly DataRecord[]): RequestRefusal | undefined {
   for (const record of records) {
-    // The key of an eviction is that of a stored item.
+    // An eviction always refers to a stored item's key.
     const wrong = record.kind === "evict" ? undefined : dataRecord.wrong?.(record);
     if (wrong !== undefined) return refuse("INVALID_ARGUMENT", `the write is invalid: ${wrong}`);
   }

@@ -16,7 +16,7 @@ import type { ShardState } from "../shard-state.js";
 import type { Decision } from "./decision.js";
 import { refuse } from "./request-check.js";
 
-/** An item that a write stores, and the one that was under its key; `none` = there was none. */
+/** An item that a write stores, and the item that it replaces, or `none`. */
 export type Stored = NewItem & { readonly replaced: Handle };
 
 const nodeFull =
@@ -34,7 +34,7 @@ const shortByItems = 4;
 /**
  * Returns the evictions in a write's own shard that make space for it, or a rejection. Evictions in
  * other shards are recorded in the decision.
- * @param pages those of its items that it writes again
+ * @param pages the pages that the write rewrites
  * @param deleted the items that it removes; `none` for a key without one
  */
 export function roomFor(
@@ -198,7 +198,7 @@ function othersMayLeave(namespace: Namespace): boolean {
   return budget.isCommon && budget.held.items > namespace.heldItems();
 }
 
-/** Refuses a write for now, and has items evicted for it. */
+/** Defers a write, and triggers eviction to make space for it. */
 function wait(state: ShardState, namespace: Namespace, growth: Amount, why: string): Refusal {
   const { budget } = namespace;
   const { wanted } = budget;

@@ -185,7 +185,7 @@ function freshFields({ config }: Namespace): RareFields {
   return { ...rareFields.usual, graceMs: config.ttlGraceMs };
 }
 
-/** The record behind the evictions that make room for it, or why it cannot be stored. */
+/** Returns the record, preceded by the evictions that it needs, or a rejection. */
 function stored(
   decision: Decision,
   { present, live }: Target,

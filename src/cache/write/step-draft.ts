@@ -110,7 +110,7 @@ export class Draft implements StepItem {
     this.wasDeleted = true;
   }
 
-  /** Its entry in the step's record; undefined = it was only read. */
+  /** The item's entry in the step's record; undefined if it was only read. */
   toChange(insync: boolean): GroupChange | undefined {
     const { key, change: kind, expiry: expiresAt } = this;
     if (kind === undefined) return undefined;

@@ -6,7 +6,7 @@ import type { StepKeys } from "../../model/step.js";
 /** A key that the step has used. */
 export type UsedKey = {
   readonly key: Uint8Array;
-  /** Whether the step has set or deleted it. */
+  /** Whether the step has set or deleted the key. */
   readonly isReplaced: boolean;
   readonly exists: boolean;
 };

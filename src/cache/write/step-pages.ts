@@ -38,7 +38,7 @@ class Page {
   applied = 0;
   /** Bytes that the edits take in a record. */
   editBytes = 0;
-  /** Its change in the record; undefined = it was only read. */
+  /** The page's change in the record; undefined if it was only read. */
   change: PageChange["kind"] | undefined = undefined;
   /** Bytes that its item was charged for it before the step. Set by the first change. */
   charged = 0;
@@ -56,7 +56,7 @@ const checkBackMax = 8;
 /** Unapplied edits of a page whose record will not contain them. */
 const pendingMax = 32;
 const lookupKey = pageKey(emptyBytes, 0);
-/** Bytes of an edit besides what it adds. */
+/** The overhead per edit, excluding inserted bytes. */
 const editHeadBytes = 8;
 
 export function tooManyPages(pagesMax: number): CacheError {

@@ -56,7 +56,9 @@ export class ReplicaGate {
     return (this.#held[replica]?.length ?? 0) > 0;
   }
 
-  /** Removes and returns what a replica at this position has the changes for. */
+  /**
+   * Removes and returns the invalidations whose changes a replica at this position has replayed.
+   */
   release(replica: number, replayed: LogPosition): Batch[] {
     const held = this.#held[replica] ?? [];
     // ⚑ link-waits-for-replay

@@ -27,7 +27,7 @@ const mib = 1024 * 1024;
  */
 const automaticPart = 0.9;
 
-/** What such a namespace keeps at least, however much others reserve. */
+/** The minimum size of an automatically sized namespace, regardless of other reservations. */
 export const automaticBytesMin = 16 * mib;
 
 /** The parts of the state that the budget depends on. */
@@ -115,7 +115,7 @@ function sumOfBytes(namespaces: Iterable<NamespaceRecord>): number {
   return sum;
 }
 
-/** The bytes that others cannot have. */
+/** The bytes that are unavailable to other namespaces. */
 function reservedBy({ maxBytes, maxBytesPct }: NamespaceConfig): number {
   return maxBytesPct > 0 ? Math.min(maxBytes, automaticBytesMin) : maxBytes;
 }
@@ -200,9 +200,9 @@ export function settingsRefusal(
 }
 
 /**
- * Gives the namespaces with `max_bytes_pct` their parts of what the nodes have and fixed sizes do
- * not reserve. From cluster version 4 on these parts overlap, and the nodes divide the memory by
- * use. A node counts until it is drained or removed: most of those that fail come back.
+ * Sizes the namespaces with `max_bytes_pct` from the memory that fixed sizes do not reserve. From
+ * cluster version 4 on their shares overlap, and the nodes divide the memory by use. A node counts
+ * until it is drained or removed, since most failed nodes return.
  */
 export function refitAutomatic(draft: Draft): void {
   const following = [...draft.namespaces.values()].filter(({ config }) => config.maxBytesPct > 0);
@@ -223,7 +223,7 @@ export function refitAutomatic(draft: Draft): void {
   const max = Math.min(...rooms);
   if (!Number.isFinite(max)) return;
   const isPool = draft.clusterVersion >= grantsSince;
-  // What others cannot reserve is theirs, even from the part that allows for uneven nodes.
+  // They get the memory that others cannot reserve, even from the margin for uneven nodes.
   const retained = Math.min(
     (isPool ? 1 : following.length) * automaticBytesMin,
     max / automaticPart - reserved,
@@ -241,7 +241,9 @@ export function refitAutomatic(draft: Draft): void {
   }
 }
 
-/** Redis databases that a write has created had a quarter of the memory each. They get the pool. */
+/**
+ * Moves implicitly created Redis databases, which had a quarter of the memory each, to the pool.
+ */
 export function poolDatabases(draft: Draft): void {
   for (const namespace of [...draft.namespaces.values()]) {
     const { name, config } = namespace;
@@ -255,7 +257,7 @@ export function poolDatabases(draft: Draft): void {
   refitAutomatic(draft);
 }
 
-/** Lets namespace `default` of a new cluster follow the nodes' memory. */
+/** Makes a new cluster's `default` namespace scale with the nodes' memory. */
 export function freeFirstNamespace(draft: Draft): void {
   const first = draft.namespaces.get(defaultNamespaceName);
   if (first === undefined) return;

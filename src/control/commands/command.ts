@@ -42,7 +42,7 @@ const expect = shardExpectation;
 const config = namespaceConfig;
 const reason = text();
 
-/** A node; an empty text = none. */
+/** An optional node id, encoded as an empty string if absent. */
 const nodeOrAny = sentAs<NodeId | undefined, string>(text(), {
   to: (node) => node ?? "",
   from: (name) => (name || undefined) as NodeId | undefined,
@@ -92,7 +92,9 @@ const offerItem = struct({
   isFailed: flag,
   /** Whether the node has seen the shard closed for `recovery_timeout`. */
   isOverdue: flag,
-  /** Set if it has seen the shard closed for as long as an exact offer waits for others. */
+  /**
+   * Set once the node has seen the shard closed for the whole period in which offers are compared.
+   */
   isComparisonOver: omittable(since(5, optional(flag), undefined), undefined),
   problem: omittable(since(5, optional(text()), undefined), undefined),
 });
@@ -152,10 +154,10 @@ const command = union({
   "set-node-state": struct({
     node: member,
     state: word(["ACTIVE", "DRAINING", "GONE"]),
-    /** With DRAINING: the leader ends it once the node has kept its lease for a while. */
+    /** With DRAINING: the leader reactivates the node once it has held its lease for a while. */
     resting: flag,
     reason,
-    /** With DRAINING: the process ends, and its node comes back with the replicas that it keeps. */
+    /** With DRAINING: the process is stopping, and the node will return with its checkpoint. */
     returns: omittable(since(3, optional(flag), undefined), undefined),
   }),
   /** Adds joining replicas and drops replicas that are not in sync. Sent by the leader. */
@@ -171,7 +173,7 @@ const command = union({
     /** `lastSequence` comes from the Release. */
     items: list(struct({ expect, to: member, lastSequence: counter() })),
   }),
-  /** Gives up hand-overs: the old primary may have released, so it gets a new epoch. */
+  /** Aborts handovers: the old primary may have released, so it gets a new epoch. */
   "abort-hand-over": struct({ items: list(struct({ expect })), reason }),
   "create-namespace": struct({ name: text(), config }),
   /** Replaces a namespace's config; `expectVersion` undefined = any version. */
@@ -201,7 +203,7 @@ const command = union({
     lostCount: counter(),
   }),
   /**
-   * Asks for moves. With `together` they form one rebalance and the result's value is its id;
+   * Requests moves. With `together` they form one rebalance and the result's value is its id;
    * otherwise it is the id of the first move.
    */
   "begin-moves": struct({
@@ -215,7 +217,7 @@ const command = union({
   "begin-drain": struct({ node: member, reason }),
   /** Cancels an operation and everything that belongs to it. */
   "cancel-operation": struct({ id: counter(), reason }),
-  /** Asks to split a shard: the slots from `at` on become a new shard. */
+  /** Requests a split: the slots from `at` on become a new shard. */
   "begin-split": struct({
     shard: counter<ShardId>(),
     at: counter<Slot>(),
@@ -229,8 +231,9 @@ const command = union({
    */
   split: struct({ expect, lastSequence: counter() }),
   /**
-   * An operator asks another in-sync replica to take over a shard. It names no version of the
-   * shard, so other changes do not conflict with it. `to` undefined = any suitable replica.
+   * An operator asks another in-sync replica to take over a shard. The command carries no shard
+   * version, so other changes do not conflict with it. Without `to`, any suitable replica is
+   * chosen.
    */
   "hand-over-shard": struct({
     shard: counter<ShardId>(),
@@ -309,7 +312,7 @@ const command = union({
       reason,
     }),
   ),
-  /** Lowers `max_bytes` of one namespace and raises that of another. */
+  /** Lowers one namespace's `max_bytes` and raises another's. */
   "move-memory": kindSince(
     3,
     struct({
@@ -361,7 +364,7 @@ const command = union({
       items: counter(),
     }),
   ),
-  /** A node reports what its journal has of closed shards. */
+  /** Reports the data that a node's journal holds for closed shards. */
   offer: kindSince(4, struct({ by: member, items: list(offerItem) })),
   /** The chosen node has replayed its journal, and takes over the closed shard. */
   restore: kindSince(4, struct({ shard: counter<ShardId>(), since: counter<Epoch>(), by: member })),

@@ -93,8 +93,7 @@ function failOver(
   const { to, cold } = item;
   const from = shard.primary;
   const isFirst = shard.ordinal === 0;
-  // Its process ended after it had sealed its replica: it serves no requests, and nothing is
-  // missing.
+  // The primary sealed its replica before exiting, so it serves no requests and nothing is lost.
   // ⚑ sealed-tail-is-kept
   const isSealed = !cold && shard.sealedAt !== undefined && item.keptThrough >= shard.sealedAt;
   // ⚑ failover-ends-operation

@@ -104,8 +104,8 @@ function begin(draft: Draft, shard: Shard, how: Beginning): number {
 }
 
 /**
- * Begins to hand a shard over to the target of its move, in the entry that made the target in sync.
- * Otherwise that would take the leader another entry. It does so when a node has too many already.
+ * Starts the handover to a move's target in the entry that made the target in-sync, which saves an
+ * entry. If a node already has too many handovers, the leader starts it later.
  * @param before the shard's record before that entry
  */
 export function handOverMoved(draft: Draft, move: MoveRecord, before: Shard | undefined): void {
@@ -210,7 +210,7 @@ export function applyAbortHandOver(draft: Draft, command: AbortHandOver): Comman
 }
 
 /**
- * Gives up a shard's hand-over. The primary may have released, so it is installed again at a new
+ * Aborts a shard's handover. The primary may have released, so it is installed again at a new
  * epoch. The new epoch keeps the `takeover` of the present one: a primary that still waits for its
  * predecessor's lease must continue waiting, and a clean epoch would let it serve at once (I7).
  */

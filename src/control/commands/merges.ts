@@ -93,7 +93,7 @@ function standTogether(a: Shard, b: Shard): boolean {
   return isSame && a.inSync.every((member) => hasMember(b.inSync, member));
 }
 
-/** Makes one shard of two. Every in-sync replica of them has all records, and can join them. */
+/** Merges two shards. Every in-sync replica has all their records, and can combine them. */
 export function applyMerge(draft: Draft, { items }: MergeShards): CommandResult {
   const operation = mergeOf(draft.underWay);
   if (operation === undefined) return refused(draft, "CONFLICT", "no merge is under way");

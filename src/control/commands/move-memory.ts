@@ -68,7 +68,7 @@ export function sizeRefusal(
   return `${name} is sized as a percentage of memory; change its max_bytes_pct instead`;
 }
 
-/** The setting which says that there may be no other place that has the items. */
+/** Returns the setting that implies that the items may exist nowhere else. */
 function onlyCopySetting(config: NamespaceConfig): string | undefined {
   if (config.eviction === "none" || isVolatile(config.eviction))
     return `eviction=${config.eviction}`;

@@ -9,7 +9,7 @@ import type { CommandResult, SettleNewcomers } from "./command.js";
 import { done } from "./outcome.js";
 
 /**
- * Whether a registration makes its node a newcomer, or leaves it one.
+ * Whether a node is a newcomer after this registration.
  * @param before the node's record so far
  */
 export function comesAsNewcomer(draft: Draft, before: NodeRecord | undefined): boolean {
@@ -20,7 +20,7 @@ export function comesAsNewcomer(draft: Draft, before: NodeRecord | undefined): b
   return isNew && draft.shards.some(({ epoch }) => epoch > 0);
 }
 
-/** Marks the nodes that came after the first placement, but before the version with newcomers. */
+/** Marks nodes that joined after the first placement, but before newcomers were tracked. */
 export function recordEarlyNewcomers(draft: Draft): void {
   for (const node of [...draft.nodes.values()]) {
     const isLate = draft.shards.every(

@@ -89,8 +89,8 @@ function malformedRegister(draft: Draft, command: Register): Refusal | undefined
 }
 
 /**
- * Takes the node's processes out of every shard, or puts the new one in their place where it has
- * what they held. Returns the shards that lost their primary by it.
+ * Removes the node's processes from every shard, or substitutes the new process where it has their
+ * data. Returns the shards that lost their primary.
  */
 function removeReplicas(draft: Draft, node: NodeId, sealed?: SealedReplicas): ShardId[] {
   const left: ShardId[] = [];
@@ -137,10 +137,11 @@ function inPlaceOf(
   const isSettled = isNamed(primary) || backups.some(isNamed);
   const hasFollowed = followersOf(shard).some(isNamed);
   const isSame = replica.lo === slots.lo && replica.hi === slots.hi;
-  // The shard has begun empty since, under this very process, which ended before it began.
+  // The shard has since been assigned a cold start on this process, which exited before starting
+  // it.
   // ⚑ sealed-before-a-cold-start
   const isGivenUp = shard.beginning === "cold" && replica.last < firstSequence(shard.ordinal);
-  // The same after a recovery: promoted, it would silently start without the restored data.
+  // Likewise after a recovery: if promoted, the replica would silently lack the restored data.
   const isSuperseded = replica.last < (shard.restored?.start ?? 0);
   if (!(isSettled || hasFollowed) || !isSame || isGivenUp || isSuperseded) return removed;
   const next = { node, incarnation: index as Incarnation };

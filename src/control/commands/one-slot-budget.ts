@@ -13,8 +13,8 @@ import type { Refusal } from "./outcome.js";
 type Basis = Pick<ControlState, "nodes" | "namespaces" | "shards" | "clusterVersion">;
 
 /**
- * Explains why a fixed size does not fit beside the other reservations of some node with replicas,
- * to any of which the slot may move. A change that needs no more than before always fits.
+ * Explains why a fixed size does not fit alongside the other reservations of some node with
+ * replicas, to any of which the slot may move. A change that needs no more than before always fits.
  */
 export function oneSlotRefusal(
   basis: Basis,

@@ -21,7 +21,7 @@ export function conflict(message: string): Refusal {
   return { code: "CONFLICT", message };
 }
 
-/** Applies items one after the other; an item that cannot be applied is skipped. */
+/** Applies items in order, skipping any that cannot be applied. */
 export class Batch {
   readonly #draft: Draft;
   readonly #conflicts: ShardId[] = [];
@@ -34,13 +34,13 @@ export class Batch {
 
   /**
    * Applies an item if the shard is in the expected state.
-   * @param apply makes the change, or says why it cannot (then it must have changed nothing)
+   * @param apply makes the change, or returns a reason without changing anything
    */
   item(expect: ShardExpectation, apply: (shard: Shard) => Refusal | undefined): void {
     this.#apply(expect.shard, expected(this.#draft, expect), apply);
   }
 
-  /** Applies an item in whatever state the shard is: `apply` alone decides. */
+  /** Applies an item regardless of the shard's state; only `apply` can reject it. */
   shard(id: ShardId, apply: (shard: Shard) => Refusal | undefined): void {
     this.#apply(id, this.#draft.shard(id) ?? noShard(id), apply);
   }

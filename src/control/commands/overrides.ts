@@ -6,7 +6,7 @@ import { type NamespaceRecord, overridable } from "../state/control-state.js";
 
 type Overrides = NonNullable<NamespaceRecord["overridden"]>;
 
-/** The namespace with the overrides that remain, or begin, when it gets this config. */
+/** Returns the namespace with the overrides that apply under this new config. */
 export function withOverridesAfter(
   namespace: NamespaceRecord,
   config: NamespaceConfig,

@@ -115,7 +115,7 @@ function changeSettings(draft: Draft, declared: SettingsChange): Refusal | undef
   return result.ok ? undefined : result;
 }
 
-/** Keeps what others manage: automatic sizes, the phase of an import, and CONFIG SET. */
+/** Preserves values managed elsewhere: automatic sizes, the import phase, and CONFIG SET. */
 function withComputedValues(declared: Declared, namespaces: Namespaces): Declared {
   const balanced = balancedNames(declared, namespaces);
   return declared.map(({ name, config }) => {

@@ -90,7 +90,7 @@ export function recoveryMember(draft: Draft, { ordinal }: Shard, member: Member)
   return { node, incarnation, storeId, floor: firstSequence(ordinal) };
 }
 
-/** The set of a merged shard. Both parts have the same members, or none. */
+/** The recovery set of a merged shard. Both parts have the same members, or none. */
 export function mergedRecoverySet(parts: readonly Shard[]): Shard["recoverySet"] {
   const members = parts.flatMap(({ recoverySet }) => recoverySet ?? []);
   const lowest = members

@@ -28,9 +28,9 @@ type RegionSettings = Pick<
 const wide = { leaseMs: 3000, inSyncTimeoutMs: 1500 } as const;
 
 /**
- * The settings with the waits that regions far from each other need. Leases that were made longer
- * for a home region get their usual length back when there is none any more. While a slow machine
- * needs longer ones than usual, they get no shorter: its leader does that once it can.
+ * Adjusts timeouts for cross-region latency. Leases extended for a home region return to their
+ * usual duration when it is unset. Leases extended for a slow machine are left for the leader to
+ * shorten.
  */
 export function timedForRegions(settings: Settings, before: Settings): Settings {
   const { home, survive, leaseMs, leaseGoalMs = leaseMs, leaseUsualMs } = settings;
@@ -119,7 +119,7 @@ export function placementRefusal(draft: Draft, before: Settings): Refusal | unde
   return settingsRefusal(draft, settings, `home=${home}, survive=${survive}`);
 }
 
-/** Lets in-sync writes do without regions that are out of reach, or demands them again. */
+/** Suspends or restores the requirement that in-sync writes reach the unreachable regions. */
 export function applyLeaveRegionsOut(draft: Draft, command: LeaveRegionsOut): CommandResult {
   const { settings } = draft;
   const { regions: leftOut, reason } = command;

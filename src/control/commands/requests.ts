@@ -6,7 +6,7 @@ import type { ControlState } from "../state/control-state.js";
 import { type RequestRow, RequestTable } from "../state/request-table.js";
 import type { CommandResult, LoggedCommand } from "./command.js";
 
-/** The response to a request that is known already or invalid; undefined = apply it. */
+/** Returns the response to a duplicate or invalid request, or undefined if it should be applied. */
 export function respondWithoutApplying(
   state: ControlState,
   index: number,

@@ -127,7 +127,7 @@ function isNeeded(draft: Draft, shard: Shard): boolean {
   const sites = sitesOf(draft);
   const { inSync } = shard;
   const replicas = replicasOf(shard);
-  // A replica that is partitioned, or whose node has no room, replaces none.
+  // A replica that is partitioned, or whose node is full, does not count as a replacement.
   if (inSync.filter((member) => isEligible(nodes, member)).length > replicasAt(sites)) return false;
   const holders = new Set(replicas.map(({ node }) => node));
   return [...nodes.values()].every(

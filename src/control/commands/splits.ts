@@ -51,8 +51,8 @@ function fullRefusal(draft: Draft): Refusal | undefined {
 }
 
 /**
- * Makes two shards of one. The primary waited until every in-sync replica had its last record, so
- * any of them can follow it in either shard.
+ * Splits a shard. The primary waited until every in-sync replica had its last record, so any of
+ * them can succeed it in either shard.
  */
 export function applySplit(draft: Draft, command: Split): CommandResult {
   const batch = new Batch(draft);

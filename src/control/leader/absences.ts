@@ -11,7 +11,7 @@ import type { LeaderView } from "./roster.js";
 
 /** The absences at one moment. */
 export type Absent = {
-  /** Their replicas do not count any more. */
+  /** Nodes whose replicas no longer count. */
   readonly lost: ReadonlySet<NodeId>;
   /** The subset that failed less than `return_wait` ago, and were not drained. */
   readonly mayReturn: ReadonlySet<NodeId>;

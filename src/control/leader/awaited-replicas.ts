@@ -6,10 +6,10 @@ import type { ControlState } from "../state/control-state.js";
 import { isEligible } from "../state/registry.js";
 import type { Absent } from "./absences.js";
 
-/** What writes need to be accepted. */
+/** The replica requirements for accepting writes. */
 export type WriteNeeds = { readonly copies: number; readonly regions: number };
 
-/** The most that any namespace and the settings ask for. */
+/** The strictest requirements of any namespace and of the cluster settings. */
 export function needsOf({ namespaces, settings }: ControlState): WriteNeeds {
   let replicaCount = 1;
   for (const { config } of namespaces.values()) {

@@ -26,7 +26,8 @@ export type SuccessorInput<P extends AnsweredPosition> = {
 /**
  * The response of the member to promote: in sync, of a current incarnation, on a node that may
  * serve (the old primary included). Order: ACTIVE before DRAINING, greatest position, another zone
- * than the failed primary's, fewest primaries, id. undefined = no candidate answered; ask again.
+ * than the failed primary's, fewest primaries, id. Returns undefined if no candidate responded; the
+ * caller retries.
  */
 export function chooseSuccessor<P extends AnsweredPosition>(
   request: SuccessorInput<P>,
@@ -53,7 +54,7 @@ export function chooseSuccessor<P extends AnsweredPosition>(
   return inOrder[0]?.answer;
 }
 
-/** How many shards each node is the primary of; nodes without any are left out. */
+/** Counts the primaries on each node, omitting nodes that have none. */
 export function primaryCounts(shards: readonly Shard[]): Map<NodeId, number> {
   const counts = new Map<NodeId, number>();
   for (const { primary } of shards) {

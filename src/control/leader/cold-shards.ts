@@ -169,7 +169,7 @@ export class ColdStarts {
     return probe.areSilent(absent, cluster);
   }
 
-  /** Whether a follower may take over, and is not waited for too long. */
+  /** Whether a read replica may be promoted, and the wait for it has not timed out. */
   #isFollowed(shard: Shard, { state, roster, time }: LeaderView): boolean {
     const { givenUp, onHomeLost } = state.settings;
     if (givenUp === "" && onHomeLost !== "stale") return false;

@@ -21,8 +21,8 @@ export type CoordinatorOptions = {
   /** How many nodes the first placement waits for, for a limited time. */
   readonly expectedNodes: number;
   /**
-   * Makes a plan at every turn, even when nothing has changed since the last one. It would find
-   * nothing to do, which the tests check. Default: false.
+   * Plans in every turn, even if nothing has changed. Tests use this to check that such passes find
+   * no work. Default: false.
    */
   readonly plansAlways?: boolean;
 };
@@ -39,7 +39,7 @@ export type CoordinatorReady = {
   readonly readIndex: readonly number[];
   /** Nodes whose state differs (I4): log an alarm; the named node must stop. */
   readonly divergences: readonly Divergence[];
-  /** Transfer the leadership to this voter: it reaches what this node does not, or is at home. */
+  /** Transfer leadership to this voter, which has better connectivity or is in the home region. */
   readonly successor: NodeId | undefined;
 };
 
@@ -99,7 +99,7 @@ export class Coordinator {
     });
   }
 
-  /** This node no longer leads: it grants and decides nothing. */
+  /** Call this when the node stops being leader. It then grants and decides nothing. */
   stepDown(): void {
     this.#leadership = undefined;
     this.#rounds.reset();
@@ -184,8 +184,8 @@ export class Coordinator {
   }
 
   /**
-   * Lets deadlines pass.
-   * @param voters without them, this node leads wherever it is
+   * Processes expired deadlines.
+   * @param voters if omitted, leadership is never transferred for placement
    */
   tick(now: Instant, voters?: Voters): void {
     const leadership = this.#leadership;

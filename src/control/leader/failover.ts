@@ -161,7 +161,7 @@ type FailoverPlan = {
   readonly questions: readonly PositionRequest[];
 };
 
-/** Whether some shard of the suspect has a candidate that could be asked. */
+/** Whether some shard of the suspect has a candidate that could be queried. */
 function hasSuccessor({ view }: Suspect, { questions }: FailoverPlan): boolean {
   return questions.some(({ shard }) => sameMember(shard.primary, view.member));
 }

@@ -30,7 +30,7 @@ export class IndirectProbe {
     this.#term = term;
   }
 
-  /** Whether the last round is over, so that the next one can begin. */
+  /** Whether the last round is complete, so that the next one can begin. */
   isOver({ state, time }: LeaderView): boolean {
     if (state.clusterVersion < version) return false;
     return time.hasCome(after(this.#requestedAt, everyMs(state.settings.leaseMs)));

@@ -12,7 +12,7 @@ export type Voters = { readonly self: NodeId; readonly ids: readonly NodeId[] };
 
 /** How long the home region must have had a better leader before that one takes over. */
 const cooldownMs: Duration = 3000;
-/** After a transfer that did not work: how long until the next one. */
+/** The retry delay after a failed transfer. */
 const pauseMs: Duration = 5000;
 /**
  * Rounds in which another voter must have reached more than the leader: one response may be lost.

@@ -125,7 +125,7 @@ export class Leadership {
     return true;
   }
 
-  /** Whether the process was asked to stop, or has given its lease up. */
+  /** Whether the process was asked to stop, or has relinquished its lease. */
   isLeaving(member: Member): boolean {
     return this.grantor.heartbeatOf(member)?.leaving === true || this.grantor.gaveUp(member);
   }

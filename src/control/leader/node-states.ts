@@ -25,7 +25,7 @@ type GivenUp = { through: number; times: Instant[] };
 /** The states of nodes during one leadership. */
 export class NodeStates {
   readonly #givenUp = new Map<string, GivenUp>();
-  /** Since when this leader has seen a process drained for relinquishing its lease too often. */
+  /** When this leader first saw a process drained for relinquishing its lease too often. */
   readonly #resting = new Map<string, Instant>();
   /** Shards whose primary was unfenced at this epoch: they resume at a new one. */
   readonly #resume = new Map<ShardId, Epoch>();

@@ -3,7 +3,7 @@
 
 import { earlier, type Instant, never } from "../../base/time.js";
 
-/** The present as one plan sees it. It notes the moments that the plan waits for. */
+/** The current time for one planning pass. Records the deadlines that the pass waits for. */
 export class PlanTime {
   /** For recording start times. Test deadlines with `hasCome`, or no planning pass is scheduled. */
   readonly now: Instant;

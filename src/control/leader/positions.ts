@@ -8,8 +8,8 @@ import type { PositionQuery, PositionReport, PositionResponse } from "../lease/m
 import type { PlanTime } from "./plan-time.js";
 
 /**
- * How long a round waits for candidates that do not answer. In a cluster of several regions they
- * may be on another continent, so the time is doubled while none answers.
+ * How long a round waits for unresponsive candidates. In a cluster of several regions they may be
+ * on another continent, so the time is doubled while none responds.
  */
 const positionWaitMs: { readonly first: Duration; readonly most: Duration } = {
   first: 50,
@@ -34,7 +34,7 @@ export class PositionRounds {
   #lastNumber: number;
   #round: Round | undefined;
   #waitMs = positionWaitMs.first;
-  /** How long a round waits at least, now and in the one before. */
+  /** The minimum wait of the current round and of the previous round. */
   #timeouts = { now: positionWaitMs.first, before: positionWaitMs.first };
 
   /** @param numbersAfter distinguishes these rounds from others of the same leader */

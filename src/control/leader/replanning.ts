@@ -8,7 +8,7 @@ import { isReportAwaited } from "./effective.js";
 import type { PlanTime } from "./plan-time.js";
 import type { Roster, RosterEntry } from "./roster.js";
 
-/** However little happens, a plan is made this often: an overlooked change must not last. */
+/** The longest interval between planning passes, so that a missed change cannot persist. */
 const pauseMsMax: Duration = 30_000;
 
 /** Everything that plans read, apart from time and their own notes. */
@@ -41,14 +41,14 @@ export class Replanning {
 
   /**
    * Records that a planning pass has run.
-   * @param basis from before it, so that whatever it proposed counts as a change
+   * @param basis captured before the pass, so that its own proposals count as changes
    */
   planned(basis: PlanBasis, time: PlanTime): void {
     this.#basis = basis;
     this.#next = earlier(time.next, after(time.now, pauseMsMax));
   }
 
-  /** Something else changed that plans read: a response came, or a request was sent. */
+  /** Reports another change that affects planning, such as a response or a sent request. */
   changed(): void {
     this.#basis = undefined;
   }

@@ -20,7 +20,7 @@ export type RosterEntry = {
   readonly returned: boolean;
   /** Unresponsive for a lease duration, but not yet fenced. */
   readonly missing: boolean;
-  /** It gave up its lease, and no later heartbeat was confirmed. */
+  /** The node relinquished its lease, and no later heartbeat was confirmed. */
   readonly gaveUp: boolean;
 };
 
@@ -62,7 +62,7 @@ export class Roster {
     return view?.live === true && view.heartbeat?.leaving === true;
   }
 
-  /** Whether this process may still come back with its memory. */
+  /** Whether this process may still return with its in-memory data. */
   mayReturn(member: Member): boolean {
     const view = this.current(member);
     return view !== undefined && view.record.state !== "GONE";

@@ -14,7 +14,7 @@ import type { ControlState } from "../state/control-state.js";
 /** Why a node keeps the cluster from the next version. */
 export type UpgradeBlocker = {
   readonly node: NodeId;
-  /** `down`: no connection. `old`: its release does not speak the next version. */
+  /** `down`: no connection. `old`: its release does not support the next version. */
   readonly why: "down" | "old" | "held";
 };
 
@@ -36,7 +36,7 @@ export type NextVersion = {
   readonly obstacles: readonly UpgradeBlocker[];
 };
 
-/** How long every node must have spoken the next version, milliseconds. */
+/** How long every node must have supported the next version. */
 export const upgradePauseMs: Duration = 5000;
 /** How long a new cluster waits to learn the releases of voters that are not connected yet. */
 const bootstrapWaitMs: Duration = 2000;
@@ -88,7 +88,7 @@ export function blockerText({ node, why }: UpgradeBlocker): string {
 /** Raises the version automatically during one leadership. */
 export class Upgrades {
   readonly #newest: ClusterVersion;
-  /** The number of nodes of a new cluster; 0 = this leader did not found it. */
+  /** The node count of a new cluster; 0 if this leader did not bootstrap it. */
   readonly #awaited: number;
   /** When the last obstacle to the upgrade cleared. */
   #clearSince: Instant | undefined;

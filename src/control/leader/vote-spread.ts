@@ -10,7 +10,7 @@ export type VoteSwap = { readonly add: NodeId; readonly remove: NodeId };
 /** With fewer voters there is nothing to spread. */
 const votersMin = 3;
 
-/** Why the votes do not suit this home region; undefined = they do. */
+/** Explains why voter placement does not suit this home region; undefined if it does. */
 export function spreadProblem(
   nodes: Nodes,
   home: string,
@@ -26,7 +26,7 @@ export function spreadProblem(
       return `${home} and ${region} have ${atHome + count} of ${voters.length} votes, no majority`;
     }
   }
-  // With two regions, one of them always is a majority: then home has to be.
+  // With two regions, one always has a majority, and it must be the home region.
   const isPair = isOfTwo(nodes);
   const alone = [...counts].find(([region, count]) => {
     return count >= majority && !(isPair && region === home);
@@ -36,7 +36,7 @@ export function spreadProblem(
 
 /**
  * The next vote to move, so that the votes suit home in the end.
- * @param candidates nodes without a vote that have the log and answer
+ * @param candidates responsive non-voters that are caught up
  */
 export function nextSwap(
   { nodes, settings }: Pick<ControlState, "nodes" | "settings">,

@@ -12,11 +12,11 @@ export type VoterInput = {
   readonly voters: readonly NodeId[];
   /** Voters that appear to be permanently gone. */
   readonly gone: readonly NodeId[];
-  /** Voters that are running, but with another store than the one that votes. */
+  /** Voters that are running with a different store than the membership lists. */
   readonly wiped: readonly NodeId[];
   /** Voters that are about to end, if those that stay are no majority. */
   readonly leaving: readonly NodeId[];
-  /** Nodes without a vote that have the log and answer. */
+  /** Responsive non-voters that are caught up. */
   readonly able: readonly NodeId[];
 };
 
@@ -37,7 +37,7 @@ export function nextVoterStep(
   if (successor !== undefined) return { add: [successor], remove: [first] };
   // A wiped voter does not count. It regains its vote once it has the log.
   if (wiped.length > 0) return { add: [], remove: [first] };
-  // A removal has left an even number, whose majority is as large as that of one more.
+  // A removal left an even number of voters, so adding one does not enlarge the quorum.
   const isEven = voters.length % 2 === 0 && voters.length > votersMin;
   if (isEven && gone.length > 0) return { add: [], remove: gone.slice(0, 1) };
   // Removing one voter from an odd-sized group would not improve fault tolerance.

@@ -16,9 +16,9 @@ export function votersFor(nodes: number): number {
 }
 
 /**
- * The nodes to give a vote next; none when there are enough. The number of voters stays odd, and
- * regions and zones with the fewest voters come first.
- * @param candidates nodes that have the log and answer
+ * The next nodes to promote to voters; none when there are enough. The number of voters stays odd,
+ * and regions and zones with the fewest voters come first.
+ * @param candidates responsive nodes that are caught up
  */
 export function nextVoters(
   state: ControlState,
@@ -108,7 +108,7 @@ export function decisiveRegion(
   return [...counts].find(([, count]) => voters.length - count < majority)?.[0];
 }
 
-/** These nodes, those first that would spread the voters most. */
+/** Sorts nodes by how much they would improve the spread of voters, best first. */
 export function bySpread(
   state: Pick<ControlState, "nodes">,
   voters: readonly NodeId[],

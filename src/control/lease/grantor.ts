@@ -72,13 +72,15 @@ export class LeaseGrantor {
     this.#awaiting.clear();
   }
 
-  /** This heartbeat needs no round: its sender is a witness that this node still led. */
+  /**
+   * Confirms a heartbeat without a round, since its sender proves that this node was still leader.
+   */
   proved(heartbeat: Heartbeat, index: number): void {
     this.#awaiting.delete(memberText(heartbeat));
     this.#rounds.set(heartbeat, { heartbeats: [heartbeat], index });
   }
 
-  /** A round failed; the nodes' next heartbeats ask again. */
+  /** Handles a failed round. The nodes' next heartbeats retry. */
   roundAborted(token: number): void {
     this.#rounds.delete(token);
   }

@@ -10,7 +10,7 @@ import type { Confirmation, Heartbeat, HeartbeatContent } from "./message.js";
 /** When an unconfirmed heartbeat was sent, by both clocks. */
 type Sent = { readonly at: Instant; readonly wall: number };
 
-/** A confirmation. It counts from `mapVersion` on, until either clock is past its end. */
+/** A confirmation, valid from `mapVersion` until either clock passes its expiry. */
 type Grant = {
   readonly mapVersion: MapVersion;
   readonly end: Instant;
@@ -125,7 +125,7 @@ export class LeaseHolder {
   }
 
   /**
-   * Whether this process holds a lease. Ask AFTER the read and before the response, and again
+   * Whether this process holds a lease. Check AFTER the read and before the response, and again
    * before every OK of a write.
    */
   holds(query: LeaseQuery): boolean {

@@ -47,7 +47,7 @@ const primaryReport = struct({
 /** A primary's promise never to serve, ack or change the in-sync set at this epoch again. */
 const releasedShard = struct({
   ...shardAtEpoch.fields,
-  /** The handover it answers. */
+  /** The handover that this release belongs to. */
   operation: counter(),
   lastSequence: counter<Sequence>(),
   /** The shard's time, read at the same instant for all shards of the heartbeat. */
@@ -77,7 +77,7 @@ const lostPermits = struct({
 /** A process' part of the budget of one namespace's origin. */
 const originReport = struct({
   namespace: counter<NamespaceId>(),
-  /** The permits that it has, for running loads or new ones. */
+  /** The permits that the node holds, in use or free. */
   held: counter(),
   /** The permits that it could use now. */
   wanted: counter(),
@@ -116,7 +116,7 @@ const heartbeatContent = struct({
   lagging: flag,
   /** One for every namespace whose origin has a budget. */
   origins: omittable(since(2, optional(list(originReport)), undefined), undefined),
-  /** The node's Raft term when it sent this: then it had not voted for a later leader. */
+  /** The node's Raft term at send time, which proves that it had not voted in a later term. */
   raftTerm: omittable(since(2, optional(counter<Term>()), undefined), undefined),
   memory: omittable(since(5, optional(memoryReport), undefined), undefined),
 });
@@ -146,7 +146,7 @@ const leaseMessage = union(
       heartbeatSeq: counter(),
       /** Milliseconds from the moment the heartbeat was sent. */
       leaseMs: counter(),
-      /** It counts once the node's own map has reached this version. */
+      /** The confirmation is valid once the node's map has reached this version. */
       mapVersion: counter<MapVersion>(),
       serveAfter: list(serveAfter),
       /** The response to the heartbeat's `origins`. */
@@ -197,12 +197,12 @@ const leaseMessage = union(
       struct({
         term: counter<Term>(),
         round: counter(),
-        /** Milliseconds after which a node that has not answered counts as silent. */
+        /** The timeout after which a peer counts as unreachable. */
         withinMs: counter(),
         nodes: list(nodeName),
       }),
     ),
-    /** Repeats the query's term and round, and names the processes that answered the sender. */
+    /** Echoes the query's term and round, and lists the processes that responded to the sender. */
     "hearing-answer": kindSince(
       3,
       struct({

@@ -12,7 +12,7 @@ const lagsMin = 8;
 const lagsAimed = 12;
 /** The most doublings of the usual lease. */
 const doublingsMax = 3;
-/** A single pause means nothing. Two within this time do. */
+/** A single pause is ignored; two within this period count. */
 const recentMs: Duration = 10_000;
 /** Leases are shortened again after this long without lag. */
 const calmMs: Duration = 60_000;
@@ -21,7 +21,7 @@ type Second = { readonly from: Instant; lateMs: Duration };
 
 export type WantedLease = {
   readonly leaseMs: Duration;
-  /** undefined = it is the usual one. */
+  /** Undefined if the lease has its usual duration. */
   readonly leaseUsualMs: Duration | undefined;
 };
 

@@ -61,7 +61,7 @@ export class TakeoverWaits {
     return wait !== undefined && wait.epoch === at.epoch && now >= wait.until;
   }
 
-  /** When the shard may answer at this epoch; undefined if this process did not take it over. */
+  /** When the shard may serve at this epoch; undefined if this process did not take it over. */
   until(at: ShardAtEpoch): Instant | undefined {
     const wait = this.#waits.get(at.shard);
     return wait?.epoch === at.epoch ? wait.until : undefined;

@@ -36,7 +36,7 @@ export class AdaptiveLimit {
     const present = Math.max(1, Math.min(this.#limit, granted));
     this.#loads = Math.min(this.#loads + 1, baselineLoads);
     this.#baselineMs += (tookMs - this.#baselineMs) / this.#loads;
-    // After a hard time, what was usual there must not stay so for long.
+    // After an overload, the inflated baseline must decay quickly.
     if (this.#baselineMs > 2 * tookMs) this.#baselineMs *= 0.95;
     const gradient = Math.min(1, (tolerance * this.#baselineMs) / Math.max(tookMs, 0.001));
     // A limit that is never reached gives no evidence for raising it.

@@ -36,16 +36,14 @@ type Refused = { readonly version: Sequence; readonly message: string };
 
 /** Milliseconds before the next attempt after one failure, and after many. */
 const backoffMs = { first: 100, most: 10_000 };
-/** Milliseconds before the origin is asked again to take an item that it could not take. */
+/** The retry delay for an item that the origin could not accept. */
 const delayMs = 2000;
 
 export class FlushQueue {
   #batch: Batch | undefined;
   #backoffUntil: Instant = longAgo;
   #backoffMs = backoffMs.first;
-  /**
-   * By key: writes that the origin rejected permanently. A newer change of the item is tried again.
-   */
+  /** Permanently rejected writes, by key. A newer change of the item is tried again. */
   readonly #refused = new Map<string, Refused>();
   /** The end of the backoff for each key whose row was locked in the origin. */
   readonly #delayed = new Map<string, Instant>();
@@ -73,8 +71,8 @@ export class FlushQueue {
   }
 
   /**
-   * The name of the batch that is to be sent now. Before all in-sync replicas have its record, its
-   * values may be lost with this primary, and the origin must not have them.
+   * The id of the batch to send now. Until all in-sync replicas have its record, its values may be
+   * lost with this primary, and the origin must not have them.
    */
   due(acked: Sequence): Sequence | undefined {
     const batch = this.#batch;
@@ -110,7 +108,7 @@ export class FlushQueue {
     });
   }
 
-  /** Why the origin refused the item as it is now; undefined = it did not. */
+  /** Why the origin rejected the item's current version; undefined if it did not. */
   refusalOf({ key, version }: Item): string | undefined {
     if (this.#refused.size === 0) return undefined;
     const name = byteText(key);

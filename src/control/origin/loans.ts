@@ -12,9 +12,9 @@ type Sent = { readonly seq: number; readonly permits: number; readonly lost: num
 /** The permits of one process. */
 type Loan = {
   report: Pick<OriginReport, "held" | "wanted">;
-  /** The confirmation that it received last, and all later ones, the oldest first. */
+  /** The last confirmation that the node received, and all later ones, oldest first. */
   sent: Sent[];
-  /** The most that it may have, whichever of them arrive. */
+  /** The most permits that the node may hold, whichever confirmations arrive. */
   held: number;
   /** The lost permits that it knows of. */
   knows: number;
@@ -81,7 +81,7 @@ export class Loans {
     this.#lostRecorded = Math.max(this.#lostRecorded, min);
   }
 
-  /** A process has ended, or must be treated so. Its loads may run until then. */
+  /** Marks a process as dead or presumed dead. Its loads may run up to `until`. */
   ended(member: string, until: Instant): void {
     const loan = this.#loans.get(member);
     if (loan === undefined) return;

@@ -20,7 +20,7 @@ type Load = { readonly address: KeyAddress; startedAt: Instant; until: Instant }
  */
 export type LoadEnd = "worked" | "failed" | "unused";
 
-/** The part of a second's loads that may begin at once. */
+/** The burst size, as a fraction of one second's loads. */
 const burstPart = 0.1;
 /** Loads whose average length counts. */
 const averagedLoads = 50;
@@ -33,7 +33,7 @@ export class Origin {
   /** Keys whose callers wait, in the order of their arrival, and keys that rest meanwhile. */
   readonly #queue = new Set<KeyAddress>();
   readonly #resting = new Set<KeyAddress>();
-  /** Keys whose turn has come. */
+  /** Keys admitted to load. */
   readonly #admitted = new Set<KeyAddress>();
   readonly #failedKeys: FailedKeys;
   readonly #breaker: Breaker;
@@ -155,7 +155,7 @@ export class Origin {
     return this.#queue.has(address) || this.#resting.has(address) || this.#admitted.has(address);
   }
 
-  /** This key has no more waiters. */
+  /** Call this when a key has no more waiters. */
   forget(address: KeyAddress): void {
     this.#queue.delete(address);
     this.#resting.delete(address);

@@ -109,7 +109,7 @@ export class Origins {
     for (const { origin } of this.#states.values()) origin.tick(now);
   }
 
-  /** The keys whose turn has come. */
+  /** Returns the keys admitted to load. */
   admit(now: Instant): readonly KeyAddress[] {
     if (this.#states.size === 0) return noKeys;
     return [...this.#states.values()].flatMap(({ origin }) => [...origin.admit(now)]);

@@ -20,8 +20,7 @@ export type Shares = { readonly shares: readonly number[]; readonly favoured: re
 /**
  * Divides permits among nodes, satisfying the smallest demands first. The remainder is split
  * equally, so that a node already has permits for its first load.
- * @param order the nodes by their places in `wanted`. If a permit cannot be divided among the nodes
- * that want it, the first ones get it
+ * @param order node indexes into `wanted`. Leftover permits go to the earliest
  */
 export function fairShares(
   total: number,

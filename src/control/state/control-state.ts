@@ -45,8 +45,8 @@ const node = joined(
     ...registration.fields,
     state: nodeState,
     /**
-     * Whether this registration came with the storeId of the one before. Unused: a copied machine
-     * has it, too. The first releases hash it with the state.
+     * Whether this registration has its predecessor's storeId. Unused, since a cloned machine has
+     * it too, but early releases include it in the state hash.
      */
     provesPredecessorDead: flag,
     /**
@@ -61,8 +61,8 @@ const node = joined(
     /** Temporarily DRAINING, until the leader reactivates the node. */
     resting: 1,
     /**
-     * An operator drained it: it stays DRAINING, even after a restart or a silence, until an
-     * operator ends that.
+     * Drained by an operator. The node stays DRAINING across restarts and outages until an operator
+     * reactivates it.
      */
     drained: 2,
   }),
@@ -84,8 +84,8 @@ const namespace = struct({
   generation: counter(),
   config: namespaceConfig,
   /**
-   * Whether reads that name no mode follow the config's. Not for a mode that was stored when it had
-   * no effect: applications would suddenly read older values.
+   * Whether the configured read mode is the default for reads. False for a mode stored while it had
+   * no effect, since applications would suddenly read older values.
    */
   hasReadMode: omittable(since(2, optional(flag), undefined), undefined),
   /** No lock with a longer TTL was granted; undefined = none was granted. */
@@ -97,7 +97,7 @@ const namespace = struct({
 });
 export type NamespaceRecord = ValueOf<typeof namespace>;
 
-/** The mode of reads that name none. */
+/** The default read mode. */
 export function readModeOf({ config, hasReadMode }: NamespaceRecord): ReadMode {
   return hasReadMode === true ? config.readMode : "linearizable";
 }

@@ -30,7 +30,7 @@ import { appended, withEntry } from "./ordered.js";
 /** The fields that only bootstrap sets. */
 export type InitialState = Pick<ControlState, "clusterId" | "settings" | "shards">;
 
-/** A control state while the command at `index` changes it. */
+/** A mutable control state, used while applying the command at `index`. */
 export class Draft {
   readonly index: number;
   /** The leader's wall clock, for display only. */

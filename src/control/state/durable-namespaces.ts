@@ -7,7 +7,7 @@ import type { ControlState, NamespaceRecord } from "./control-state.js";
 
 type Namespaces = Pick<ControlState, "namespaces">;
 
-/** Every entry and every shard asks, and a cluster may have thousands of namespaces. */
+/** Cached, since every entry and shard needs this and there may be thousands of namespaces. */
 const known = new WeakMap<ControlState["namespaces"], readonly NamespaceRecord[]>();
 
 /** In the order of their ids. */

@@ -19,7 +19,7 @@ import type { ControlState } from "./control-state.js";
 import { handOverOf, isInProgress } from "./operation.js";
 import { isCurrent } from "./registry.js";
 
-/** The first broken invariant, in words; undefined when all hold. */
+/** Describes the first violated invariant; undefined if all hold. */
 type Broken = string | undefined;
 
 /**
@@ -159,7 +159,7 @@ function brokenOperations(before: ControlState, after: ControlState): Broken {
   return (isSame ? undefined : brokenUnderWay(after)) ?? brokenPending(after);
 }
 
-/** Three places say whether an operation has ended; they must agree. */
+/** Three places record whether an operation has ended; they must agree. */
 function brokenUnderWay({ operations, underWay }: ControlState): Broken {
   let open = 0;
   for (const operation of operations.values()) {
@@ -175,7 +175,7 @@ function brokenUnderWay({ operations, underWay }: ControlState): Broken {
   return open === underWay.size ? undefined : "a finished operation is listed as running";
 }
 
-/** Hand-overs in progress and shards name each other; a shard has one move at a time. */
+/** Handovers and their shards must refer to each other, and a shard has one move at a time. */
 function brokenPending(state: ControlState): Broken {
   let pending = 0;
   for (const shard of state.shards) {

@@ -23,7 +23,7 @@ import { choice, member, type Shard, sameMember } from "../../model/shard-map.js
 const head = struct({
   /** Counts operations from 1. */
   id: counter(),
-  /** Log index of the entry that began it. */
+  /** Log index of the entry that started the operation. */
   beganAt: counter(),
 });
 
@@ -31,7 +31,7 @@ const head = struct({
 const course = {
   /** Why it was begun. */
   reason: text(),
-  /** Log index of the entry that ended it. */
+  /** Log index of the entry that ended the operation. */
   endedAt: optional(counter()),
   /** Why it did not end as requested; empty while it is in flight and when it is done. */
   outcome: text(),
@@ -72,12 +72,12 @@ export const operation = joined(
       parent: counter(),
       phase: word(["queued", "moving", "done", "aborted"]),
     }),
-    /** A node gives all its replicas to others. */
+    /** Moves all replicas off a node. */
     drain: struct({ ...course, node: text<NodeId>(), phase: word(["moving", "done", "aborted"]) }),
     /** Moves that were planned together. */
     rebalance: struct({
       ...course,
-      /** How many moves it began with. */
+      /** The initial number of moves. */
       moves: counter(),
       phase: word(["moving", "done", "aborted"]),
     }),
@@ -95,8 +95,8 @@ export const operation = joined(
       isAutomatic: omittable(since(3, optional(flag), undefined), undefined),
     }),
     /**
-     * Makes one shard of two neighbours. Queued while `other` moves to the nodes of `shard`, and
-     * until their primary has released both to itself. `shard` has the lower id, and keeps it.
+     * Merges two adjacent shards. Queued while `other` moves to the nodes of `shard`, and until
+     * their primary has released both to itself. `shard` has the lower id, and keeps it.
      */
     merge: kindSince(
       3,

@@ -32,7 +32,7 @@ export function sourceOf(cluster: Cluster, shard: Shard): Source {
   // ⚑ exact-offer-first
   const exact = (compares ? ranked : offers).find(({ isExact }) => isExact);
   if (exact !== undefined) {
-    // A journal that was put back from a backup looks exact. Only another one can refute that.
+    // A journal restored from a backup looks exact. Only another journal can disprove that.
     // ⚑ exact-offers-are-compared
     const waits = compares && !notesOf(shard)?.isComparisonOver && !recovery.isOverdue;
     const members = waits ? awaited.filter((node) => isMember(shard, node)) : [];
@@ -58,7 +58,7 @@ export function sourceOf(cluster: Cluster, shard: Shard): Source {
   return best === undefined ? { kind: "empty" } : { kind: "restore", offer: best };
 }
 
-/** Whether every member of the recovery set has a sound journal with no more than this one. */
+/** Whether every member of the recovery set has an intact journal that is not ahead of this one. */
 export function isConfirmed(shard: Shard, chosen: PlainOffer): boolean {
   return (shard.recoverySet ?? []).every(({ node }) => {
     const offer = offersOf(shard).find(({ by }) => by.node === node);
@@ -96,7 +96,7 @@ function awaitedNodes(
   return [...absent, ...failed].map(({ node }) => node);
 }
 
-/** The nodes with damaged journals for which no other member's journal can stand in. */
+/** The nodes whose damaged journals no other member's journal can replace. */
 function unrepairable(
   shard: Shard,
   responses: readonly Offer[],

@@ -14,7 +14,7 @@ import { appended } from "./ordered.js";
  */
 export const generationStep = 2 ** 32;
 
-/** Epochs of a shard that the lost voters may have begun without the surviving one. */
+/** A bound on the epochs that the lost voters may have started without the survivor. */
 const unknownEpochsMax = 4096;
 
 /**

@@ -7,7 +7,7 @@ import type { ControlState } from "./control-state.js";
 import { isEligible, type Registry } from "./registry.js";
 
 const maps = new WeakMap<readonly Shard[], ShardMap>();
-/** Every request asks several times, and a WeakMap is slow. */
+/** Every request looks this up several times, and a WeakMap is slow. */
 let last: ShardMap | undefined;
 
 /** The state's shard map; the same object as long as neither shards nor nodes changed. */

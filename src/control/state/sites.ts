@@ -9,7 +9,7 @@ import { holdsItems } from "./registry.js";
 export type Site = {
   /** undefined = any region. */
   readonly region: string | undefined;
-  /** Replicas of each shard that belong there. */
+  /** The number of replicas per shard that belong at this site. */
   readonly wanted: number;
   /** The replication factor, capped at the number of nodes. */
   readonly copies: number;

@@ -21,7 +21,7 @@ export type HotKey = {
   readonly writes: number;
   readonly bytes: number;
   readonly since: Instant;
-  /** Whether clients are advised to cache it. */
+  /** Whether clients are advised to cache the key. */
   readonly isKept: boolean;
 };
 
@@ -29,7 +29,7 @@ const windowMs = 1000;
 /** A key becomes hot at this fraction of the node's capacity, and stays hot above half of it. */
 const hotFrom = 0.1;
 const staysFrom = 0.05;
-/** How long clients help with a key after it was last hot. */
+/** How long clients keep mitigating a key after it was last hot. */
 const hintMs = 30_000;
 /** The reads per write needed to start caching a value locally, and to continue. */
 const readsToCache = 8;
@@ -52,7 +52,7 @@ export class HotKeys {
   readonly sampler = new KeySampler();
   readonly #busyShare: () => number;
   #hot: readonly Treated[] = [];
-  /** The cost of the requests that the node could answer in a second. */
+  /** The node's capacity, in request cost per second. */
   #ability: number;
   #windowFrom: Instant | undefined;
   #busy = 0;
@@ -65,7 +65,7 @@ export class HotKeys {
    */
   constructor(busyShare: () => number, min = abilityMin) {
     this.#busyShare = busyShare;
-    // Weights are divided by it, and must stay finite to be reported.
+    // Weights are divided by the capacity, and must stay finite to be reported.
     this.#abilityMin = Math.max(min, 0.001);
     this.#ability = min;
   }
@@ -89,7 +89,7 @@ export class HotKeys {
     return undefined;
   }
 
-  /** Judges the last window once it is over. */
+  /** Evaluates the last window once it has ended. */
   tick(now: Instant): void {
     const from = this.#windowFrom;
     if (from !== undefined && now - from < windowMs) return;

@@ -12,11 +12,11 @@ export type KeyUse = {
   readonly key: Uint8Array;
   reads: number;
   writes: number;
-  /** Reads that near caches answered. */
+  /** Reads served by near caches. */
   nearReads: number;
   /** Bytes of the values read and written here. */
   bytes: number;
-  /** Its cost for the node, in units of one small request. */
+  /** The key's cost to the node, in units of one small request. */
   cost: number;
 };
 
@@ -56,7 +56,7 @@ export class KeySampler {
     this.#sample(namespace, key, "writes", bytes);
   }
 
-  /** Counts reads that a near cache answered. They cost nothing here, but make the key heavy. */
+  /** Counts near cache hits, which cost the node nothing but add to the key's weight. */
   near(namespace: ResolvedNamespace, key: Uint8Array, reads: number): void {
     const at = this.#indexOf(namespace, key);
     this.#heaviest.add(at, reads);
@@ -74,7 +74,7 @@ export class KeySampler {
     this.#uses.length = 0;
     this.#cost = 0;
     this.#samples = 0;
-    // Begins with the pace that would have been right, and doubles from there.
+    // Start with the interval that would have suited the last window, and double from there.
     this.#interval = Math.max(1, this.#interval >> 1);
     return { uses, cost };
   }

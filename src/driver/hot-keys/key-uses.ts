@@ -52,7 +52,7 @@ export class KeyUses {
     }
   }
 
-  /** Counts reads that clients' near caches answered. */
+  /** Counts hits in clients' near caches. */
   near(name: string, key: Uint8Array, reads: number): void {
     const namespace = this.#store.resolve(name);
     if (namespace !== undefined) this.#hotKeys.sampler.near(namespace, key, reads);

@@ -20,11 +20,11 @@ export type Segment = {
   readonly first: Sequence;
   /** Why the disk did not return its header. Unlike damage, this may pass. */
   readonly readError?: string;
-  /** `open` = a replica appends to it. The others never change their contents. */
+  /** A replica appends to an `open` segment. In the other states it is immutable. */
   state: "open" | "closed" | "synced" | "failed";
   /** Whether this process has synced it up to the end of its base. */
   hasSyncedBase: boolean;
-  /** What this process has appended. */
+  /** The bytes that this process has appended. */
   bytes: number;
 };
 

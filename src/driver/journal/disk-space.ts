@@ -59,7 +59,7 @@ export class DiskSpace {
     onChange();
   }
 
-  /** Reserves room for a base; false = there is none. */
+  /** Reserves disk space for a base. Returns false if there is not enough. */
   admit(base: Base, expected: number): boolean {
     this.review();
     let free = this.#parts.files.freeBytes();

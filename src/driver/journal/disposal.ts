@@ -141,7 +141,7 @@ function* mayReachInto(
     }
     return false;
   } catch {
-    // What cannot be read now may be readable later.
+    // A segment that is unreadable now may be readable later.
     return true;
   }
 }

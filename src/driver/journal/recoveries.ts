@@ -29,7 +29,7 @@ export type RecoveriesParts = Omit<ReplayParts, "files" | "scratch"> & {
   readonly logger: Logger;
   readonly state: () => ControlState;
   readonly submit: (command: Command, retry: boolean) => void;
-  /** Asks for a call of {@link Recoveries.maintain}. */
+  /** Requests a call to {@link Recoveries.maintain}. */
   readonly onProgress: () => void;
 };
 
@@ -64,7 +64,7 @@ type Attempt = {
 const repeatMs = 500;
 /** Milliseconds until a failed attempt starts over: at first, and at most. */
 const retryMs = { first: 5000, most: 300_000 };
-/** Milliseconds for which an exact offer waits for those of the other members. */
+/** How long an exact offer waits for the other members' offers. */
 const comparisonMs = 30_000;
 /** Shards whose files are read at the same time. */
 const tasksMax = 4;

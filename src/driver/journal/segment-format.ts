@@ -44,7 +44,7 @@ export const frameKinds = {
 } as const;
 export type FrameKind = (typeof frameKinds)[keyof typeof frameKinds];
 
-/** Where the replica stood when a frame was written. */
+/** The replica's position when a frame was written. */
 export type Position = { readonly last: Sequence; readonly time: ShardTime; readonly wall: number };
 
 export const prefixBytes = 12;
@@ -66,7 +66,7 @@ const header = struct({
   mode: word(journalModes),
   slots,
   namespaces: list(counter<NamespaceId>()),
-  /** Whether only its base yields the items from before it. Otherwise its parents do as well. */
+  /** Whether earlier items are available only from the base, and not also from the parents. */
   needsBase: flag,
   parents: list(parent),
   /** Set if the parents were merged, at this position. */

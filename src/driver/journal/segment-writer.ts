@@ -25,7 +25,7 @@ const chunkRoom = new Uint8Array(272 * 1024);
 export class SegmentWriter {
   readonly segment: Segment;
   readonly header: SegmentHeader;
-  /** The bytes of its tables and base, as far as they are written. */
+  /** The bytes written so far for the tables and the base. */
   baseBytes = 0;
   readonly #catalog: Catalog;
   readonly #position: () => Position;
@@ -43,7 +43,7 @@ export class SegmentWriter {
     return this.#cursor === walkEnd;
   }
 
-  /** Whether the base is unfinished, and less than twice the size of the records beside it. */
+  /** Whether the base is unfinished, and less than twice the size of the interleaved records. */
   get isBaseBehind(): boolean {
     return !this.hasBase && this.baseBytes < 2 * (this.segment.bytes - this.baseBytes);
   }

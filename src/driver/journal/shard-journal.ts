@@ -19,7 +19,7 @@ import type { DiskSpace } from "./disk-space.js";
 import type { Position, SegmentHeader } from "./segment-format.js";
 import { SegmentWriter } from "./segment-writer.js";
 
-/** How a new segment gets the items from before it without waiting for its base. */
+/** How a new segment inherits earlier items without waiting for its base. */
 export type Inheritance = Pick<SegmentHeader, "parents" | "merge"> & {
   /** The mode that all parents were written in; undefined = none, or they were ended. */
   readonly mode: JournalMode | undefined;
@@ -43,7 +43,7 @@ export type JournalEnvironment = {
   readonly timers: Timers;
   readonly writer: Pick<SegmentHeader, "storeId" | "incarnation">;
   readonly pace: JournalPace;
-  /** Whether one of these namespaces would be emptied if a power cut took any of its writes. */
+  /** Whether one of these namespaces would be emptied if a power failure lost any of its writes. */
   readonly needsSyncs: (namespaces: readonly NamespaceId[]) => boolean;
   /** Segments may have become obsolete. */
   readonly onClosed: () => void;
@@ -102,7 +102,7 @@ export class ShardJournal implements ReplicaJournal {
   #retryTimer: Timer | undefined;
   #retryMs = retryMs.first;
 
-  /** @param onChange called when `isReady`, `hasFailed` or `safeThrough` changes by itself */
+  /** @param onChange called when `isReady`, `hasFailed` or `safeThrough` changes asynchronously */
   constructor(parts: JournalEnvironment, onChange: () => void, inheritance?: Inheritance) {
     this.#parts = parts;
     this.#onChange = onChange;
@@ -177,7 +177,9 @@ export class ShardJournal implements ReplicaJournal {
     }
   }
 
-  /** Call it when the disk has become nearly full, regularly while it is, and when that is over. */
+  /**
+   * Call this when the disk becomes nearly full, periodically while it is, and when it recovers.
+   */
   followSpace(): void {
     const { store } = this.#replica();
     const writer = this.#writer;

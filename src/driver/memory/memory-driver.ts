@@ -48,7 +48,7 @@ export class MemoryDriver {
   readonly accounts: RoomAccounts;
   /** Takes the place of grants before cluster version 4. */
   readonly allowances = new Allowances();
-  /** Whether a grant has come since the writes that wait were last tried. */
+  /** Whether a grant has arrived since the waiting writes were last tried. */
   isRoomGranted = false;
   /** See {@link RoomPlan.isShort}. */
   isShort = false;
@@ -169,7 +169,7 @@ export class MemoryDriver {
       return;
     }
     const { self, wake } = this.#options;
-    // It is for an earlier process of this node (I15).
+    // The message is for an earlier process of this node (I15).
     if (message.to !== self.incarnation) return;
     if (message.kind === "grant") {
       this.#takeGrant(from, message);

@@ -27,7 +27,7 @@ const shard = within<ShardId>(0, limits.shardsMax - 1);
 const head = { from: counter<Incarnation>(), to: counter<Incarnation>(), number: counter() };
 
 const kinds = union({
-  /** A sample of the reads that the sender has answered. Only a hint for eviction policies. */
+  /** A sample of the reads that the sender has served. Only a hint for eviction policies. */
   reads: struct({ shards: list(struct({ shard, hashes: list(bits32) })) }),
   /** Primary → node: its account there, and its shards with a replica there. */
   report: struct({

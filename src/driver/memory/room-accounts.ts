@@ -11,7 +11,7 @@ import { type Grant, type Report, repeatMs, silentMs } from "./messages.js";
 
 /** Milliseconds between reports to a full node while nothing is written, since items cool down. */
 const refreshMs = 5000;
-/** A change by this part of a node's memory, or a quarter of the room, is reported at once. */
+/** A change by this fraction of a node's memory, or a quarter of the grant, is reported at once. */
 const reportedPart = 1 / 256;
 
 export type LocalReplica = {
@@ -28,7 +28,7 @@ class Link {
   /** The first report that lists the current shards. */
   listedFrom = 0;
   grant: Grant | undefined = undefined;
-  /** The first report that wants a response and has none, and when it was sent. */
+  /** The oldest report still awaiting a response, and its send time. */
   asked = 0;
   unansweredSince: Instant | undefined = undefined;
   sent = { at: longAgo, grown: 0, evicted: 0, wanted: 0, room: 0 };

@@ -33,7 +33,7 @@ type Claim = {
   evictedAt: Instant;
   sent: Grant | undefined;
   sentAt: Instant;
-  /** When the first grant was sent that wants a response and has none. */
+  /** The send time of the oldest grant still awaiting a response. */
   requestedAt: Instant | undefined;
   asked: number;
   /** The grants that the primary may obey, oldest first. */
@@ -45,7 +45,7 @@ export class RoomGrants {
   readonly #send: (to: NodeId, grant: Grant) => void;
   readonly #claims = new Map<NodeId, Claim>();
   #grants = 0;
-  /** Whether a report has come since the last plan. */
+  /** Whether a report has arrived since the last plan. */
   isStale = false;
 
   constructor(self: Member, send: (to: NodeId, grant: Grant) => void) {

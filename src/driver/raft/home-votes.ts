@@ -42,7 +42,7 @@ export class HomeVotes {
     });
   }
 
-  /** The region that votes belong to now: the next home, or the present one. */
+  /** The region for which voters are placed: the requested home, or else the current one. */
   regionAt(now: Instant): string {
     const { home, until } = this.#requested;
     // ⚑ forgotten-home-wish-ends

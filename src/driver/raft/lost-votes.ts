@@ -32,7 +32,10 @@ export class LostVotes {
       .map(({ id }) => id);
   }
 
-  /** Logs a warning for each new one. Called often, since nodes and voters change separately. */
+  /**
+   * Logs a warning for each newly lost vote. Called often, since nodes and voters change
+   * separately.
+   */
   report(state: ControlState): void {
     const voters = this.#options.voters();
     if (this.#seen[0] === state.nodes && this.#seen[1] === voters) return;

@@ -62,8 +62,8 @@ export type CompactionPolicy = {
 };
 
 /**
- * Messages for nodes that cannot read this log: answers, which promise only what exists. Others
- * would lead to entries, or to a leader, that such a node cannot follow.
+ * The messages allowed to nodes that cannot read this log: responses, which promise only what
+ * exists. Others would lead to entries, or to a leader, that such a node cannot follow.
  */
 const harmless: ReadonlySet<MessageKind> = new Set([
   "voteReply",

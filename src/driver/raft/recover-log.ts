@@ -67,12 +67,12 @@ export function recoverLog(options: NodeOptions): RecoveredLog {
   if (isBootstrapped || (agreed.length > 0 && !isLegitimateVoter(bootstrap, self))) {
     return { stored, bootstrap: undefined };
   }
-  // Its Raft core knows no members before the group begins, or it would campaign.
+  // The Raft core gets no members until the group starts, or it would campaign.
   const idle = { ...stored, bootstrap: { voters: [], learners: [] } };
   return { stored: idle, bootstrap: { agreed: agreed.length > 0 ? agreed : undefined, gone } };
 }
 
-/** An initial voter's promises: what it agreed to as voters, and the lost ones as learners. */
+/** Encodes an initial voter's promises: agreed members as voters, and lost members as learners. */
 export function promiseBatch({ agreed, gone }: GivenUp): StoreBatch {
   return firstBatch(agreed ?? [], undefined, gone);
 }

@@ -61,12 +61,12 @@ export type SubmitterOptions = {
 
 /** Milliseconds that the leader has for one attempt. */
 const attemptMs = 1000;
-/** Milliseconds for asking a voter while no leader is known: most only say they do not lead. */
+/** The timeout per voter while no leader is known. Most only reply that they are not the leader. */
 const searchMs = 200;
 /** Milliseconds before the next attempt. */
 const pauseMs = 50;
 
-/** The first cluster version in which nodes come back with replicas that they kept. */
+/** The first cluster version in which nodes restart from checkpoints. */
 const checkpointVersion = 2;
 
 /** `not-leader` guarantees that this attempt did not append the command to the log. */
@@ -114,8 +114,8 @@ export class Submitter {
 
   /**
    * Sends a command to the leader once. Its proposer repeats it until it is applied. Does nothing
-   * while no leader is known, or `limits.offersMax` others are unanswered. Repetitions faster than
-   * a busy leader answers would prevent it from leading at all.
+   * while no leader is known, or `limits.offersMax` others are unanswered. Retrying faster than a
+   * busy leader responds would overwhelm it.
    */
   offer(command: Command, basisIndex: number): void {
     const { clock, leader, self } = this.#options;

@@ -48,7 +48,7 @@ export class VoterAbsences {
     const gone = away.filter(
       (id) => isDrained(id) || now >= after(this.#since.get(id) ?? now, settings.returnWaitMs),
     );
-    // A voter that leaves while others are away would take the majority with it.
+    // A voter that leaves while others are down would break the quorum.
     const leaving = others
       .map(({ id }) => id)
       .filter((id) => !away.includes(id))

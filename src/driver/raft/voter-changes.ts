@@ -52,7 +52,7 @@ export const voterResponse = message(
   ),
 );
 
-/** Before this cluster version, no setting says whether votes are given automatically. */
+/** Before this cluster version, there is no setting for automatic voter management. */
 const settingsVersion = firstVersionOf("change-settings");
 
 /** Before this cluster version, nodes do not announce that they will return. */
@@ -64,7 +64,7 @@ const spreadVersion = 3;
 const silenceMs = 1000;
 
 export class VoterChanges {
-  /** Where votes belong while home moves. */
+  /** Voter placement during a change of home region. */
   readonly home: HomeVotes;
   readonly #options: VoterChangesOptions;
   readonly #absences: VoterAbsences;
@@ -90,7 +90,10 @@ export class VoterChanges {
     );
   }
 
-  /** Asks the leader. `done` gets an error, or undefined once the change is in the log. */
+  /**
+   * Sends a voter change to the leader. `done` gets an error, or undefined once the change is in
+   * the log.
+   */
   ask(
     request: ControlPlaneRequest,
     deadline: Instant,
@@ -110,7 +113,7 @@ export class VoterChanges {
     }
   }
 
-  /** Continues a running change. True = there was something to do. */
+  /** Advances a running change. Returns whether there was any work. */
   maintain(state: ControlState, now: Instant): boolean {
     const { raft } = this.#options;
     const { votersOutgoing, learners } = raft.membership();
@@ -135,7 +138,7 @@ export class VoterChanges {
   /** Reassigns or removes votes that will never be cast. One change at a time. */
   #replaceGone(state: ControlState, now: Instant): boolean {
     const { clusterVersion, settings } = state;
-    // What operators decided stays.
+    // Preserve operators' decisions.
     if (clusterVersion < returnsVersion || settings.autoVoters !== true) return false;
     const { raft, self } = this.#options;
     const status = raft.status();

@@ -22,7 +22,7 @@ export type NamespaceUpdate = {
 /** The changes since the namespaces were `before`. */
 export type LatestUpdate = { readonly before: Namespaces; readonly update: NamespaceUpdate };
 
-/** What one shard's primary has logged of the control state's namespaces. */
+/** Tracks which namespace configs a shard's primary has logged. */
 export class ConfigLog {
   readonly #store: ShardStore;
   /** Configs committed up to this control index are logged at the current epoch; 0 = none. */
@@ -78,7 +78,7 @@ function allNamespaces(after: Namespaces, store: ShardStore): NamespaceUpdate {
   return { changed: [...after.values()], removed: [...removed] };
 }
 
-/** A shard's part of a budget. Where all keys are in one slot, its shard has everything. */
+/** A shard's share of a budget. For a single-slot namespace, the owning shard gets all of it. */
 export function partOf(total: number, { id, config }: NamespaceRecord, slots: SlotRange): number {
   if (!config.oneSlot) return shareOf(total, slots);
   const home = homeSlotOf(id);

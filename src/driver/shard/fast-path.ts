@@ -76,7 +76,8 @@ export class ShardFastPath {
 
   /**
    * Reads as the primary that {@link servesAt}. False = it needs the general path.
-   * @param mayLoad whether somebody could load the value: only hits that need no load are possible
+   * @param mayLoad whether the caller could load the value; if so, only hits that need no load are
+   * served
    */
   read(item: PlainItem, out: ReadResult, now: Instant, mayLoad: boolean): boolean {
     if (!this.lookUp(item, out, now, mayLoad)) return false;
@@ -103,7 +104,8 @@ export class ShardFastPath {
 
   /**
    * Logs a set in the same way. False = it needs the general path, and nothing has changed.
-   * @param mayWait whether the caller answers by {@link awaitReplicas} if the item is `insync`
+   * @param mayWait whether the caller responds through {@link awaitReplicas} if the item is
+   * `insync`
    */
   set(item: PlainItem, now: Instant, mayWait: boolean): boolean {
     const evictions = this.#decide(item, now);
@@ -128,7 +130,7 @@ export class ShardFastPath {
   ): boolean {
     const { store } = this;
     const { links, driver } = this.#parts;
-    // They must be served before the next command runs.
+    // Blocked clients must be served before the next command runs.
     if (this.mayBeAwaited && driver.hasBlockedClients) return false;
     const evictions = kind === "set" ? this.#decide(item, now) : undefined;
     item.expiresAt = expiresAt;
@@ -147,7 +149,9 @@ export class ShardFastPath {
     return record !== undefined && this.#commit(item, [record], undefined, minInSync, now);
   }
 
-  /** Makes a set its own record, and returns the evictions for it. undefined = it needs more. */
+  /**
+   * Turns a set into a record and returns its evictions; undefined if it needs the general path.
+   */
   #decide(item: PlainItem, now: Instant): readonly Eviction[] | undefined {
     item.time = this.replica.shardTime(now);
     item.stamp = this.replica.last();

@@ -11,7 +11,7 @@ import { type HeldFailure, staleRead, unconfirmed } from "./refusals.js";
 
 /** The acknowledgement requirements of a write. */
 export type WritePromise = {
-  /** Whether all in-sync replicas must have it. */
+  /** Whether all in-sync replicas must have the write. */
   readonly insync: boolean;
   readonly minInSync: number;
 };
@@ -49,7 +49,9 @@ export class HeldReplies {
     return this.#waiters.length;
   }
 
-  /** How many calls before have found the same reply waiting first. Call it once a tick. */
+  /**
+   * The number of ticks for which the same reply has been first in the queue. Call once per tick.
+   */
   ticksWaited(): number {
     return this.length === 0 ? 0 : this.#ticks++;
   }

@@ -47,7 +47,7 @@ export class IncomingFrames {
     frames.send();
   }
 
-  /** Takes the messages of a frame whose appends get one response. */
+  /** Processes the messages of a frame whose appends get one response. */
   #takeNumbered(
     from: Member,
     number: number,

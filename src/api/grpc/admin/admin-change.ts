@@ -10,7 +10,7 @@ import { type CallContext, type Reply, unary } from "../unary.js";
 /** The fields that identify a change, so that repetitions are recognized. */
 export type ChangeFields = { readonly requestId: string; readonly basisIndex: number };
 
-/** Makes the handler of a change. `work` calls the service. */
+/** Creates the handler for a mutation. `work` calls the service. */
 export function changeHandler<Request extends ChangeFields>(
   context: CallContext,
   work: (request: Request, options: ChangeTerms, respond: (changed: Changed) => void) => void,
@@ -24,7 +24,7 @@ export function changeHandler<Request extends ChangeFields>(
   );
 }
 
-/** Answers a request. A refusal may be thrown. */
+/** Responds to a request. A rejection may be thrown. */
 export function respondWith<Response>(reply: Reply<Response>, respond: () => Response): void {
   let response: Response;
   try {

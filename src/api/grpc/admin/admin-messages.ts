@@ -36,7 +36,7 @@ const raftRoles: Readonly<Record<Role, cache.v1.NodeStatus.RaftRole>> = {
   learner: RaftRole.LEARNER,
 };
 
-/** @param self the node that answers */
+/** @param self the responding node */
 export function statusMessage(
   status: StatusReport,
   self: string,

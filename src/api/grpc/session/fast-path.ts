@@ -33,7 +33,7 @@ export class SessionFastPath {
   readonly #parts: SessionFastPathParts;
   readonly #plain: FastPath;
   readonly #clientIds = new RepeatedText();
-  /** Where the responses of the batch begin; −1 = there is no batch. */
+  /** The offset of the batch's first response; −1 outside a batch. */
   #from = -1;
   /** The tags of completed requests. A set's tag is stored as its complement. */
   readonly #tags: number[] = [];
@@ -104,7 +104,7 @@ export class SessionFastPath {
     return true;
   }
 
-  /** Ends the batch. Call it before any other answer is written, and before the frame leaves. */
+  /** Ends the batch. Call this before writing any other response or sending the frame. */
   end(): void {
     const from = this.#from;
     if (from < 0) return;
@@ -119,7 +119,7 @@ export class SessionFastPath {
     }
   }
 
-  /** Begins a batch if there is none. undefined = that is not possible, or the name is unknown. */
+  /** Starts a batch if needed. Returns undefined if it cannot, or if the namespace is unknown. */
   #routeOf(namespace: string): FastPathRoute | undefined {
     if (this.#from < 0) {
       if (!this.#plain.begin()) return undefined;

@@ -24,7 +24,7 @@ import {
   writeConcernOf,
 } from "../request-fields.js";
 
-/** Decodes a text that usually equals the previous one, and then reuses it. */
+/** Decodes a string that usually repeats, reusing the previous result when it does. */
 export class RepeatedText {
   readonly #check: (text: string) => string;
   #bytes: DataView = emptyView;

@@ -21,7 +21,7 @@ export type HeldSetsParts = {
 const nobody = -1;
 
 export class HeldSets implements Waiter {
-  /** How many of them the client waits for. */
+  /** The number of sets that the client is still waiting for. */
   open = 0;
   readonly #parts: HeldSetsParts;
   /** The columns, by ticket. A row stays until its shard has decided, even if its caller left. */

@@ -42,7 +42,7 @@ export class OutgoingFrames {
     return !this.#busy && this.results.length === 0;
   }
 
-  /** Sends the waiting answers now, or after the frame that is being sent. */
+  /** Sends the queued responses now, or after the frame that is being sent. */
   send(): void {
     if (this.#busy || this.results.length === 0) return;
     const frame = this.results;
@@ -58,7 +58,7 @@ export class OutgoingFrames {
     this.#stream.write(frame.written, this.#sent);
   }
 
-  /** Sends at the end of this turn, so that answers ready together share a frame. */
+  /** Sends at the end of this turn, so that its responses share a frame. */
   sendSoon(): void {
     if (this.#busy || this.#scheduled) return;
     this.#scheduled = true;

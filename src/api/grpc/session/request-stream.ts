@@ -65,7 +65,7 @@ type RequestStreamParts = {
   readonly onClosed: () => void;
 };
 
-/** An operation that was not answered while its frame was read. */
+/** An operation that did not complete while its frame was being read. */
 type Open = {
   readonly tag: number;
   answered: boolean;
@@ -103,7 +103,7 @@ export class RequestStream {
   readonly #plain: SessionFastPath;
   readonly #namespaces = new RepeatedText(namespaceName);
   readonly #clientIds = new RepeatedText();
-  /** In no order. A Map leaves much garbage where operations come and go. */
+  /** Unordered. A Map would create much garbage as operations are added and removed. */
   readonly #open: Open[] = [];
   readonly #held: HeldSets;
   /** The bytes of unanswered large writes, by tag. */
@@ -240,7 +240,7 @@ export class RequestStream {
     });
   }
 
-  /** Continues after a pause: answers were sent, or a new turn has begun. */
+  /** Resumes reading after responses were sent or a new turn has begun. */
   #resume(): void {
     if (this.#ended || this.#yielding) return;
     if (this.#reader.at < this.#reader.buffer.length) {
@@ -253,7 +253,7 @@ export class RequestStream {
     this.#endIfDone();
   }
 
-  /** The client's near cache has answered reads of a hot key. A malformed report is dropped. */
+  /** Handles a client's report of near cache hits on a hot key. Malformed reports are dropped. */
   #receiveNearReads(bytes: Uint8Array): void {
     try {
       const { namespace, key, reads } = cache.v1.NearReads.decode(bytes);
@@ -323,7 +323,7 @@ export class RequestStream {
     }
   }
 
-  /** Answers a plain read at once. Returns false if the read needs the general path. */
+  /** Serves a plain read synchronously. Returns false if the read needs the general path. */
   #get(tag: number): boolean {
     const reader = this.#reader;
     const item = this.#item;
@@ -434,7 +434,7 @@ export class RequestStream {
     return plainFill(reader, item, namespace, clientId);
   }
 
-  /** @throws {CacheError} when the caller may not do that, or too much is unanswered */
+  /** @throws {CacheError} when permission is denied or too many requests are pending */
   #execute(tag: number, request: DataRequest, epoch: number): void {
     this.#plain.end();
     const refusal = dataRefusal(this.#context.guard, this.#caller, request);
@@ -473,7 +473,7 @@ export class RequestStream {
     return new Uint8Array(this.#reader.buffer.subarray(traceAt, traceEnd));
   }
 
-  /** It is no longer awaited: the last one takes its place. */
+  /** Removes a pending operation by moving the last one into its place. */
   #close(open: Open): void {
     open.answered = true;
     if (open.at < 0) return;
@@ -540,7 +540,7 @@ export class RequestStream {
     this.#leave(tag);
   }
 
-  /** Sends a written answer: with the frame being read, or at the end of the turn. */
+  /** Sends an encoded response with the frame being read, or at the end of the turn. */
   #leave(tag: number): void {
     if (this.#large.size > 0) this.#large.delete(tag);
     if (!this.#reading) this.#out.sendSoon();
@@ -562,7 +562,7 @@ export class RequestStream {
     this.#stream.end();
   }
 
-  /** The frame is malformed, so no tag can be answered. Ends the stream. */
+  /** Closes the stream after a malformed frame, which has no usable tag to respond to. */
   #break(error: unknown): void {
     const failure =
       error instanceof FrameError
@@ -583,7 +583,10 @@ export class RequestStream {
   }
 }
 
-/** The error with the shard's present record, so that the client asks a new primary at once. */
+/**
+ * Attaches the shard's current record to the error, so that the client can go straight to a new
+ * primary.
+ */
 function withShard(error: CacheError, map: ShardMap, id: ShardId): CacheError {
   const shard = map.shards[id];
   return new CacheError(error.code, error.message, {

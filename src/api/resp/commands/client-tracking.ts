@@ -99,7 +99,7 @@ export function track(client: Client, args: Args): Reply | Promise<Reply> {
   }
   requireSwitch(tracker.mode, options.mode);
   requireDisjoint(tracker.prefixes, options.prefixes);
-  // It tracks every key if it has named no prefixes.
+  // Without prefixes, the client tracks every key.
   const isAll = tracker.mode === "bcast" && tracker.prefixes.length * options.prefixes.length === 0;
   const prefixes = isAll ? [] : [...tracker.prefixes, ...options.prefixes].sort();
   Object.assign(tracker, { ...options, prefixes });
@@ -126,7 +126,7 @@ async function begin(client: Client, options: TrackingOptions): Promise<Reply> {
       // If the two have different users by now, the recipient must drop everything, but see no key.
       const keys = recipient !== undefined && mayControl(client, recipient) ? changed : null;
       if (recipient === undefined) {
-        // The second version has no message for it.
+        // RESP2 has no message for this.
         if (!isBroken && client.version === 3) {
           client.push({ kind: "push", items: ["tracking-redir-broken", redirect] });
           isBroken = true;

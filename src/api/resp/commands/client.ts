@@ -151,7 +151,9 @@ function kill(self: Client, args: Args): Reply {
   return own.length === 0 && matches.some((one) => isVisible(one, viewer)) ? notOwn : own.length;
 }
 
-/** Lists the clients of all nodes; over the cluster port, and by their ids, those of this node. */
+/**
+ * Lists the clients of all nodes, or only this node's when called on the cluster port or with ids.
+ */
 async function list(self: Client, args: Args): Promise<Reply> {
   const option = upper(args[2]);
   const values = args.slice(3).map(textOf);
@@ -189,7 +191,7 @@ function reply(self: Client, args: Args): Reply | undefined {
   return mode === "ON" ? ok : undefined;
 }
 
-/** Accepted, since no client is evicted, and reads by clients of Redis count as all others. */
+/** Accepted without effect: clients are never evicted, and Redis reads count like any others. */
 function onOrOff(args: Args): Reply {
   return ["ON", "OFF"].includes(upper(args[2])) ? ok : errorReply(syntaxError);
 }

@@ -12,7 +12,7 @@ import { mayMatchEvents } from "../push/remote-subscribers.js";
 const none = emptyBytes;
 const verbs: { readonly [Kind in ChannelKind]: string } = { channel: "", pattern: "p", shard: "s" };
 
-/** The number that the client follows, as Redis counts them. */
+/** The client's subscription count, as Redis reports it. */
 function countOf({ followed }: Client, kind: ChannelKind): number {
   return kind === "shard" ? followed.shard.size : followed.channel.size + followed.pattern.size;
 }
@@ -62,7 +62,7 @@ function pushing(pushes: Pushes): Pick<ClientCommand, "serve" | "pushes" | "isFo
 function subscribing(kind: ChannelKind): ReturnType<typeof pushing> {
   const row = pushing(follow(kind));
   const serveLater = async (client: Client, args: Args): Promise<Reply> => {
-    // The empty reply first takes its place in the output, and holds back what is pushed after it.
+    // Let the empty reply take its place in the output first, so that later pushes queue behind it.
     await Promise.resolve();
     row.serve(client, args);
     await client.services.pubsub.remote.propagated();
@@ -80,7 +80,7 @@ const publish =
   ({ services, namespace }: Client, [, channel = none, message = none]: Args) =>
     services.pubsub.publish([{ namespace, channel, message, isSharded }]);
 
-/** Clients of a cluster ask each node; all others expect a cluster-wide result. */
+/** Cluster clients query each node; all other clients expect a cluster-wide result. */
 async function pubsub(client: Client, args: Args): Promise<Reply> {
   const name = upper(args[1]);
   const kind = name === "NUMPAT" ? "pattern" : name.startsWith("SHARD") ? "shard" : "channel";

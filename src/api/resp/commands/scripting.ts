@@ -98,8 +98,9 @@ function run(client: Client, argv: Args): MaybeAsync<Reply> {
 }
 
 /**
- * Reads the keys of other slots for a script of Upstash: its sliding window counts under one key
- * and examines that of the window before, which nobody changes any more. undefined = it may not.
+ * Prefetches keys of other slots for an Upstash script, whose sliding window counts under one key
+ * and reads the previous window's key, which no longer changes. Returns undefined if that is not
+ * allowed.
  */
 async function borrow(
   client: Client,

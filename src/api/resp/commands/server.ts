@@ -50,7 +50,7 @@ async function flush(client: Client, args: Args, all: readonly string[]): Promis
     if (failed !== undefined) return errorOf(failed);
   }
   await client.services.keyspace.freed(all);
-  // Clients here that keep values know it before others can see the reply.
+  // Invalidate local tracking clients before the reply becomes visible.
   await client.services.tracking.caughtUp();
   return ok;
 }
@@ -149,7 +149,7 @@ export const serverCommands = clientCommands("server", {
       serve: async (client, args) => {
         const { info, keyspace, databases } = client.services;
         const sections = args.slice(1).map((arg) => textOf(arg).toLowerCase());
-        // Every client asks for all sections when it connects, which must not count keys.
+        // Clients request all sections on connecting, which must not trigger a key count.
         const sizes = () =>
           sections.includes("keyspace") ? keyspace.exactSizes() : keyspace.sizes();
         const items = client.kind === "cluster" ? undefined : await sizes();

@@ -5,7 +5,7 @@ import { type Args, bigintOf, bytesOf, upper } from "../../../redis/types/args.j
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 
-/** Entries that GET returns if the client does not say how many. */
+/** The default number of entries returned by SLOWLOG GET. */
 const defaultCount = 10;
 const noCount = "ERR count should be greater than or equal to -1";
 

@@ -39,7 +39,7 @@ async function replicas(
   const { data } = client.services;
   const present = data.options.clusterVersion();
   if (present < versionNeeded) throw needsVersion("WAIT", { needed: versionNeeded, present });
-  // A transaction waits for the replicas that are in sync, but not for more of them to come.
+  // A transaction waits for the current in-sync replicas, but not for additional ones.
   const mayWait = !client.isExecuting;
   const ending = client.waits.begin(mayWait ? Math.min(ms, timerMsMax) : limits.defaultDeadlineMs);
   try {

@@ -2,7 +2,7 @@
 
 import type { EvictionPolicy, NamespaceConfig } from "../../../model/namespace-config.js";
 
-/** Policies that do not exist here become the nearest one that evicts the same kinds of keys. */
+/** Unsupported policies map to the closest policy that evicts the same kinds of keys. */
 const policies: ReadonlyMap<string, EvictionPolicy> = new Map([
   ["volatile-lru", "volatile-lru"],
   ["volatile-lfu", "volatile-lfu"],

@@ -36,7 +36,7 @@ export class PatternIndex<Value> extends Map<string, Value> {
     return super.delete(pattern);
   }
 
-  /** The patterns whose literal prefix the name has. */
+  /** Yields the patterns whose literal prefix matches the name. */
   *candidates(name: string): Generator<Entry<Value>> {
     for (const [length, prefixes] of this.#lengths) {
       const patterns = prefixes.get(name.slice(0, length));

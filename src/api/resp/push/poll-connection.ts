@@ -16,7 +16,7 @@ export type PollPorts = {
 
 type StreamListener = Parameters<NearConnect>[1];
 
-/** The minimum interval between polls for events, which batches those of a busy node. */
+/** The minimum interval between polls for events, which batches a busy node's events. */
 const intervalMs = 10;
 
 export class PollConnection implements NearConnection {

@@ -21,7 +21,7 @@ export type { ChannelKind };
 /** A client's subscriptions, by kind. Names as in {@link textOf}. */
 export type Followed = { readonly [Kind in ChannelKind]: Set<string> };
 
-/** About the bytes that a name costs beside its characters. */
+/** The approximate memory overhead per name. */
 const nameBytes = 200;
 
 export type Subscriber = {
@@ -163,7 +163,7 @@ export class PubSub {
     return count;
   }
 
-  /** How many names of a kind the subscribers here follow. */
+  /** The number of names of this kind that have local subscribers. */
   count(kind: ChannelKind): number {
     return this.#followers[kind].size;
   }

@@ -21,7 +21,7 @@ import { bytesOf, textOf } from "../../../redis/types/args.js";
 import { PatternIndex } from "./pattern-index.js";
 
 export const channelKinds = ["channel", "pattern", "shard"] as const;
-/** Channels, patterns and sharded channels are apart from each other. */
+/** Channels, patterns and sharded channels have separate name spaces. */
 export type ChannelKind = (typeof channelKinds)[number];
 
 /** The subscribers of one name by their user; an empty user may read everything. */
@@ -50,7 +50,7 @@ export type RemoteSubscribersOptions = {
   readonly counts: (kind: ChannelKind, name: string) => Counts;
 };
 
-/** What one peer still lacks. */
+/** The updates not yet sent to one peer. */
 type Outgoing = {
   /** The incarnations of both processes. */
   readonly pair: string;

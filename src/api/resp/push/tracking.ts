@@ -24,11 +24,11 @@ export type Tracker = {
   /** Whether notifications of its own changes are suppressed. */
   isNoLoop: boolean;
   readonly own: OwnChanges;
-  /** What its last command has changed, until it is notified: {@link Tracking.notifyOwnChanges}. */
+  /** Keys changed by the client's last command, pending {@link Tracking.notifyOwnChanges}. */
   changed: { readonly namespace: string; readonly keys: readonly Uint8Array[] }[];
   /** The response to the next command: CLIENT CACHING. */
   caching: boolean | undefined;
-  /** Whether it caches what its current command reads. */
+  /** Whether the client caches what its current command reads. */
   cachesReads: boolean;
   /** Sends it an invalidation of keys; null = all keys. */
   forget(keys: readonly Uint8Array[] | null): void;
@@ -69,7 +69,7 @@ export class Tracking {
   readonly #readers = new Map<string, Map<Tracker, Reading>>();
   /** Keys by the step in which they expire. */
   readonly #expiring = new Map<number, Set<string>>();
-  /** How often the feed has reported changes. */
+  /** The number of change reports from the feed. */
   #changes = 0;
   #timer: NodeJS.Timeout | undefined;
   /** Clients that get one full invalidation at the end of this turn. */
@@ -172,7 +172,8 @@ export class Tracking {
         if (isHeld && one.ttlMs >= 0) this.#record(tracker, name, 0 as Sequence);
         this.#expireLater(tracker, name, one.ttlMs);
       }
-      // Keys that it has not read after all need no notice, unless it has them from before.
+      // Keys that were not actually read need no invalidation, unless the client cached them
+      // earlier.
       for (const name of keeps) {
         const reading = this.#readers.get(name)?.get(tracker);
         if (reading?.version === undefined) this.#leave(tracker, name);
@@ -214,7 +215,7 @@ export class Tracking {
       this.#leave(tracker, name);
       tracker.forget([seen.key]);
     } else if (reading !== undefined && tracker.mode === "bcast") reading.version = version;
-    // It may still cache another field as of an earlier read.
+    // The client may still cache another field from an earlier read.
     else if (reading !== undefined) reading.version ??= version;
   }
 
@@ -367,7 +368,7 @@ export function invalidation(keys: readonly Uint8Array[] | null): Reply {
   return { kind: "push", items: ["invalidate", keys] };
 }
 
-/** A changed key. Its name as in {@link textOf}. */
+/** A changed key, with its name encoded by {@link textOf}. */
 type ChangedKey = {
   readonly name: string;
   readonly key: Uint8Array;

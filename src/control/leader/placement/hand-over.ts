@@ -33,7 +33,7 @@ import { groupOf } from "./departures.js";
 
 /** A hand-over without a release after this time is given up. */
 const handOverTimeoutMs: Duration = 3000;
-/** How long a shard is left alone after its hand-over was given up. */
+/** The backoff after a shard's handover is aborted. */
 const handOverPauseMs: Duration = 1000;
 
 type ReleaseItem = ReleaseRequest["items"][number];
@@ -54,7 +54,7 @@ type Beginning = {
   readonly load: Map<NodeId, number>;
   /** How many shards each node is handing over. */
   readonly releasing: Map<NodeId, number>;
-  /** How many shards each node leads, those that it is handing over included. */
+  /** The number of primaries on each node, including those being handed over. */
   readonly led: ReadonlyMap<NodeId, number>;
   readonly move: MoveRecord | undefined;
   readonly split: SplitOperation | undefined;
@@ -72,14 +72,14 @@ export class HandOvers {
   #giving: ReadonlySet<NodeId> = new Set();
 
   /**
-   * Whether the node still hands shards over. Whatever else its end causes comes after that, since
-   * callers wait for hand-overs alone.
+   * Whether the node is still handing over shards. Its other shutdown work comes afterwards, since
+   * only handovers make clients wait.
    */
   isGiving(node: NodeId): boolean {
     return this.#giving.has(node);
   }
 
-  /** Proposes what is due and returns the requests to send. */
+  /** Proposes any due changes, and returns the requests to send. */
   plan(
     cluster: LeaderView,
     proposals: ProposalTracker,
@@ -221,7 +221,7 @@ export class HandOvers {
   }
 }
 
-/** Only while no replica is being filled: it would have to begin again. */
+/** A split waits while any replica is being filled, since the transfer would have to restart. */
 function mayBeSplit(
   shard: Shard,
   split: SplitOperation | undefined,

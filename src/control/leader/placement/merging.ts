@@ -22,11 +22,11 @@ import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 import { releaseOf } from "./hand-over.js";
 
-/** A merge is given up when so much time has passed in which none of its shards was moved. */
+/** A merge is abandoned after this long without any of its shards moving. */
 const mergeTimeoutMs: Duration = 10_000;
 /** How long the shards serve before they pause once more. */
 const cooldownMs: Duration = 1000;
-/** It is also given up after this many moves for each replica: something undoes them. */
+/** A merge is also abandoned after this many moves per replica, since something is undoing them. */
 const movesPerReplicaMax = 4;
 
 type Attempt = { readonly id: number; moves: number; movedAt: Instant; pausedAt?: Instant };

@@ -44,7 +44,7 @@ export class MoveSchedule {
     }
   }
 
-  /** Gives up moves whose target has been away as long as lost replicas are awaited. */
+  /** Abandons moves whose target has been down for longer than the wait for lost replicas. */
   #giveUp(
     moves: readonly MoveRecord[],
     { state, roster, time }: LeaderView,

@@ -45,7 +45,7 @@ export class Newcomers {
   }
 }
 
-/** Whether a split was cancelled or has failed since they joined. No other is begun for them. */
+/** Whether a split was cancelled or failed since the newcomers joined. If so, none is retried. */
 function wasSplitGivenUp(newcomers: readonly RosterEntry[], { state }: LeaderView): boolean {
   const joinedAt = Math.min(...newcomers.map(({ member }) => member.incarnation));
   return [...state.operations.values()].some(({ kind, phase, endedAt }) => {

@@ -51,7 +51,7 @@ export class PrimaryBalance {
     }
   }
 
-  /** @param isAwaited whether a node will be back soon: it changes everything once more */
+  /** @param isAwaited whether a node is about to return, which would change the balance again */
   plan(cluster: LeaderView, proposals: ProposalTracker, isAwaited: boolean): void {
     const { state, roster } = cluster;
     if (state.clusterVersion < versionNeeded) return;

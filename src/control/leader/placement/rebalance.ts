@@ -43,8 +43,8 @@ export function planRebalance(state: ControlState, only?: NodeId): readonly Plan
 }
 
 /**
- * The moves of replicas that give these nodes their share, in an automatic rebalance: what
- * operators placed by hand stays.
+ * Plans an automatic rebalance that gives these nodes their share of replicas. Manually placed
+ * replicas stay.
  */
 export function planShares(state: ControlState, nodes: readonly NodeId[]): readonly PlannedMove[] {
   const moves = sitesOf(state).flatMap((site) => {
@@ -129,7 +129,7 @@ function merged(moves: readonly PlannedMove[]): readonly PlannedMove[] {
 /** Shards that a node could give to another, by whether it leads them. */
 type Candidates = { readonly led: Shard[]; readonly others: Shard[] };
 
-/** The places of all replicas while a plan is made. */
+/** The working placement of all replicas during planning. */
 class Board {
   readonly #nodes: readonly NodeRecord[];
   readonly #ring: Ring;
@@ -144,7 +144,7 @@ class Board {
   readonly #totals = { copy: 0, role: 0 };
   readonly #weight: number;
   readonly #tolerance: number;
-  /** Whether a node that has nothing is out of bounds, however small its share is. */
+  /** Whether an empty node always counts as out of balance, however small its share. */
   readonly #isFair: boolean;
 
   /**
@@ -181,7 +181,7 @@ class Board {
     }
   }
 
-  /** Leaves the replicas alone that an operator moved, or made the primary. */
+  /** Pins the replicas that an operator moved or promoted. */
   keepPlacedReplicas(): void {
     for (const [node, shards] of this.#movable) {
       for (const shard of shards) {
@@ -191,7 +191,9 @@ class Board {
     }
   }
 
-  /** All steps towards the shares of the nodes that may take; this board then includes them. */
+  /**
+   * Plans the steps that bring the receiving nodes to their shares, and applies them to the board.
+   */
   steps(kind: "copy" | "role", takes: (node: NodeId) => boolean): readonly PlannedMove[] {
     const moves: PlannedMove[] = [];
     // Every step lowers the total distance from the shares, so this ends.

@@ -13,7 +13,7 @@ const recheckMs: Duration = 1000;
 
 /**
  * The plans to start now: all if they fit into free memory, otherwise those that cannot wait.
- * @param canWait whether the shard's absent replicas may return, and it can do without them so long
+ * @param canWait whether the shard's absent replicas may return, and it can wait for them
  * @param areMoreDue whether these are only some of the missing replicas
  */
 export function affordablePlans(

@@ -54,7 +54,7 @@ function planAt(site: Site, { state, shards, excluding, leaving, joins }: Planni
     const barred = leaving(shard);
     const holders = replicasOf(shard).map(({ node }) => node);
     const counted = holders.filter((node) => counts(node) && node !== barred);
-    // A follower has the data already.
+    // A read replica already has the data.
     const preferred = [...followersOf(shard), ...(placement[shard.id] ?? [])]
       .map(({ node }) => node)
       .filter(counts);
@@ -80,7 +80,7 @@ export function chooseReplicas(
   return planReplicas(state, [shard], excluding)[0]?.join ?? [];
 }
 
-/** Full placements, by the nodes that they were made for. */
+/** Cached full placements, keyed by node set. */
 const placements = new WeakMap<object, Map<string, readonly (readonly Member[])[]>>();
 
 /**

@@ -36,14 +36,14 @@ export class ReplicaRepair {
   #moves: ReadonlyMap<ShardId, MoveRecord> = new Map();
   #sites: readonly Site[] = [];
   #isGiving: (node: NodeId) => boolean = () => false;
-  /** Replicas per node, counted when a shard has too many: then many others may have, too. */
+  /** Replica counts per node, cached when a shard has a surplus, since many others may too. */
   #counted: { shards: readonly Shard[]; copies: ReadonlyMap<NodeId, number> } | undefined;
   /** When the wait for each live spare replica's loss report began, by shard and member. */
   #awaitedSince: ReadonlyMap<string, Instant> = new Map();
 
   /**
-   * Proposes what is due and returns the requests to send.
-   * @param absent the nodes that are not there, or not for long
+   * Proposes any due changes, and returns the requests to send.
+   * @param absent the nodes that are down or about to leave
    * @param isGiving whether a leaving node still hands shards over: its replicas are dropped later
    */
   plan(
@@ -272,7 +272,7 @@ export class ReplicaRepair {
     return draining ?? this.#fullest(excess, state);
   }
 
-  /** The replicas that their sites can do without, and those that belong to none. */
+  /** Returns replicas that are surplus at their site, or that belong to no site. */
   #excess(
     { primary }: Shard,
     spare: readonly Member[],
@@ -297,7 +297,7 @@ export class ReplicaRepair {
 function isStranded(shard: Shard, { state, roster }: LeaderView): boolean {
   if (shard.primary === undefined) return false;
   if (state.nodes.get(shard.primary.node)?.state !== "DRAINING") return false;
-  // A drain moves its replicas one by one; only a node that is about to end cannot wait for that.
+  // A drain moves its replicas one by one; only a node that is about to exit cannot wait for that.
   const isDrained = drainOf(state.underWay, shard.primary.node) !== undefined;
   if (isDrained && !roster.isLeaving(shard.primary)) return false;
   const successors = new Set(roster.active.map(({ record }) => record.id));

@@ -14,7 +14,7 @@ export class ReturnedNodes {
   readonly #open = new Set<NodeId>();
   /** The last index of the history that was read. */
   #readThrough = 0;
-  /** How many nodes belong to the cluster from its beginning. */
+  /** The cluster's initial node count. */
   readonly #expectedNodes: number;
 
   constructor(expectedNodes: number) {

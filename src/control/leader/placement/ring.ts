@@ -58,11 +58,13 @@ export class Ring {
 
 type CachedRing = { readonly nodes: readonly WeightedNode[]; readonly ring: Ring };
 
-/** One for all nodes, and one for each region with followers. */
+/** One ring for all nodes, and one for each region with read replicas. */
 const ringsCached = 16;
 let kept: readonly CachedRing[] = [];
 
-/** Keeps the latest rings: a leader asks for them repeatedly, and large ones are slow to build. */
+/**
+ * Caches recent rings, since the leader needs them repeatedly and large rings are slow to build.
+ */
 export function ringOf(nodes: readonly WeightedNode[]): Ring {
   const isSame = (one: CachedRing): boolean =>
     one.nodes.length === nodes.length &&

@@ -12,7 +12,7 @@ import type { LeaderView } from "../roster.js";
 
 const topic = "left-out";
 
-/** The regions that writes may have to do without, as one leadership sees them. */
+/** Tracks, for one leader term, the regions that writes may have to stop waiting for. */
 export class ExcludedRegions {
   /** When each shard's in-sync replicas became confined to one region. */
   readonly #aloneSince = new Map<ShardId, Instant>();

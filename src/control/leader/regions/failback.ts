@@ -8,12 +8,12 @@ const cooldownMs: Duration = 5000;
 /** The cooldown while a home node is missing, since it may never return. */
 const incompleteCooldownMs: Duration = 60_000;
 
-/** The home region as one leadership sees it. */
+/** Tracks the home region's availability for one leader term. */
 export class Failback {
   /** The region's live nodes, and when that set last changed. */
   #present: { readonly names: string; readonly since: Instant } | undefined;
 
-  /** The home region if primaries may go there; undefined = not now, or there is none. */
+  /** Returns the home region if primaries may move there now, otherwise undefined. */
   region({ state, roster, time }: LeaderView): string | undefined {
     const { home } = state.settings;
     const nodes = roster.all.filter(

@@ -19,9 +19,9 @@ type Change = ChangeFollowers["items"][number];
 
 /** How long a read replica is kept alongside a backup, which may fall out of sync again. */
 const overlapMs: Duration = 10_000;
-/** A follower that takes longer to arrive may have no room: no others are moved meanwhile. */
+/** A read replica that takes longer than this to fill may lack memory, so other moves pause. */
 const slowMs: Duration = 30_000;
-/** Only one entry that spreads followers at a time. */
+/** At most one entry that rebalances read replicas is in flight. */
 const topic = "followers spread anew";
 
 /** Plans each region's read replicas for one leader term. */
@@ -41,7 +41,7 @@ export class FollowerPlan {
   }
 
   /**
-   * Proposes what is due and returns the requests to send.
+   * Proposes any due changes, and returns the requests to send.
    * @param lost nodes whose replicas do not count any more
    */
   plan(
@@ -72,8 +72,8 @@ export class FollowerPlan {
   }
 
   /**
-   * The followers that go now, and those that must arrive before others can go: reads of the region
-   * would go home meanwhile.
+   * Returns the read replicas to drop now, and those that must be filled first so that the region's
+   * reads stay local.
    */
   #drops(
     shard: Shard,
@@ -141,7 +141,7 @@ function isFree(shard: Shard, { roster }: LeaderView, proposals: ProposalTracker
   );
 }
 
-/** A region that is partitioned is left out: it continues with the followers that it had. */
+/** Omits partitioned regions, which keep their current read replicas. */
 function regionsOf(
   { state, roster }: LeaderView,
   lost: ReadonlySet<NodeId>,

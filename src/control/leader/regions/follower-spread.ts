@@ -18,8 +18,8 @@ export type Followed = {
 export type AddedFollower = { readonly shard: Shard; readonly to: Member };
 
 /**
- * At most `max` followers to add so that every node comes nearer to its share by weight. None while
- * all nodes are within `tolerance` of theirs.
+ * Returns up to `max` read replicas to add, bringing each node closer to its weighted share.
+ * Returns none while all nodes are within `tolerance`.
  */
 export function spreadFollowers(
   nodes: readonly NodeRecord[],

@@ -22,7 +22,7 @@ export type FollowingRegionOptions = {
   readonly lost: ReadonlySet<NodeId>;
 };
 
-/** Followers that may go, and those that must have all items before. */
+/** Read replicas that may be dropped, and those that must be complete first. */
 export type Replaced = {
   readonly spare: readonly Member[];
   readonly successors: readonly Member[];

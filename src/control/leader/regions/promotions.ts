@@ -56,7 +56,7 @@ export class Promotions {
     const load = (node: NodeId): number => primaries.get(node) ?? 0;
     const items: PromoteFollowers["items"][number][] = [];
     for (const shard of shards) {
-      // A follower's items from before the last cold start are void.
+      // A read replica's items from before the last cold start are invalid.
       const [best] = (reports.get(shard.id) ?? [])
         .filter(({ tailEpoch }) => tailEpoch >= shard.coldEpoch)
         .sort((a, b) => b.position - a.position || load(a.member.node) - load(b.member.node));
