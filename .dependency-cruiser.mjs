@@ -121,9 +121,9 @@ const worldly = {
     "src/base",
     "src/gen",
   ],
-  "src/purge": ["src/sdk", "src/model", "src/base", "src/gen"],
+  "src/purge": ["src/sdk", "src/near", "src/model", "src/base", "src/gen"],
   "src/postgres": ["src/changes", "src/model"],
-  "src/link": ["src/postgres", "src/sdk", "src/changes", "src/model", "src/base"],
+  "src/link": ["src/postgres", "src/sdk", "src/near", "src/changes", "src/model", "src/base"],
   "src/origin": [
     // The origin worker can host an import. No other worker imports another.
     "src/importer/index",

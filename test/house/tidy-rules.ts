@@ -21,19 +21,8 @@ type Rule = (file: HouseFile) => Finding[];
 /** Folders below src/ by floor; a new folder is a decision, so it is added here on purpose. */
 export const floors = {
   ground: ["base", "wire", "gen", "stream", "tls"],
-  cores: [
-    "model",
-    "compat",
-    "raft",
-    "control",
-    "replication",
-    "cache",
-    "changes",
-    "near",
-    "resp",
-    "ports",
-  ],
-  drivers: ["driver", "service"],
+  cores: ["model", "compat", "raft", "control", "replication", "cache", "changes", "resp", "ports"],
+  drivers: ["near", "driver", "service"],
   /** As deterministic as the cores, but it needs Node's Buffer and the Lua interpreter. */
   engines: ["redis"],
   world: [

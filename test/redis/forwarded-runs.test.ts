@@ -5,9 +5,12 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vite
 import { TurnShare } from "../../src/api/admission/turn-share.js";
 import { BatchExecutor } from "../../src/api/resp/batch/batch-executor.js";
 import { Backoff } from "../../src/api/resp/batch/operation.js";
+import { Data } from "../../src/api/resp/data.js";
 import { RepliesDue } from "../../src/api/resp/replies-due.js";
+import { SlotQueues } from "../../src/api/resp/slot-queues.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
+import { limits } from "../../src/model/limits.js";
 import { slotOf } from "../../src/model/slot.js";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
@@ -91,6 +94,48 @@ it("fails only the commands that have timed out", async () => {
     ]);
     const codes = replies.map((reply) => String(reply).split(" ")[0]);
     expect(codes).toEqual(["-INDETERMINATE", "OK", "-CLUSTERDOWN", "2"]);
+  });
+});
+
+it("reads the large values of an MGET in rounds, before later writes", async () => {
+  using client = open();
+  const keys = [local[0] ?? "", ...new Map(remote.map((key) => [slotOf(utf8(key)), key])).values()];
+  const values = keys.map((key, at) => (at % 3 === 0 ? key : key.padEnd(33_000)));
+  await client.pipeline(keys.map((key, at) => ["SET", key, values[at] ?? ""]));
+  const { run } = Data.prototype;
+  let [running, peak] = [0, 0];
+  async function counted(this: Data, ...args: Parameters<typeof run>) {
+    peak = Math.max(peak, ++running);
+    return Promise.resolve(run.apply(this, args)).finally(() => running--);
+  }
+  vi.spyOn(Data.prototype, "run").mockImplementation(counted);
+  const writes = keys.slice(-3).map((key) => ["SET", key, "later"]);
+  const [read] = await client.pipeline([["MGET", ...keys], ...writes]);
+  expect(read).toEqual(values);
+  expect(peak).toBeLessThan(values.filter((value) => value.length > 100).length - 32);
+
+  vi.spyOn(limits, "respSpreadReplyBytesMax", "get").mockReturnValue(100_000 as never);
+  const replies = await client.pipeline([
+    ["MGET", ...keys],
+    ["DEL", ...keys],
+  ]);
+  expect(replies).toEqual([expect.stringContaining("100000"), keys.length]);
+});
+
+it("does not repeat a lost write after its deadline", async () => {
+  using client = open();
+  interceptRuns(() => "lost");
+  const { releaseAll } = SlotQueues.prototype;
+  function delayed(this: SlotQueues, ...[commands, repeated]: Parameters<typeof releaseAll>) {
+    for (const one of repeated.slice(1)) {
+      one.repeatUntil = Number(one.repeatUntil) - limits.defaultDeadlineMs;
+    }
+    releaseAll.call(this, commands, repeated);
+  }
+  vi.spyOn(SlotQueues.prototype, "releaseAll").mockImplementation(delayed);
+  await eventually(async () => {
+    const replies = await client.pipeline([1, 2].map((value) => ["SET", remote[0] ?? "", value]));
+    expect(replies).toEqual(["OK", expect.stringMatching(/^-INDETERMINATE/)]);
   });
 });
 

@@ -11,7 +11,9 @@
 // Hot path: bench:mix.
 
 import { emptyBytes } from "../../base/bytes.js";
+import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
 import type { Logger } from "../../ports/logger.js";
 import { type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
@@ -27,7 +29,7 @@ import type { Client, Command } from "./client.js";
 import type { Call } from "./command-stats.js";
 import { isScript } from "./commands/scripting.js";
 import { mayMove, moveAcrossSlots } from "./cross-slot-moves.js";
-import type { StepResponse } from "./data.js";
+import { errorOf, type StepResponse } from "./data.js";
 import type { MaybeAsync } from "./maybe-async.js";
 import type { Facts } from "./namespace-facts.js";
 import { isNativeDelete, runNative } from "./plain.js";
@@ -65,6 +67,9 @@ export type PipelineParts = {
 /** A longer command gains little from sharing a step with other clients, and would delay them. */
 const joinedArgsMax = 32;
 const dropped = errorReply("ERR the connection was closed");
+const unconfirmed = errorOf(
+  new CacheError("INDETERMINATE", "the response was lost; the write may have taken effect"),
+);
 
 export class CommandPipeline {
   /** Commands that are in forwarded runs. */
@@ -131,14 +136,15 @@ export class CommandPipeline {
     const rest = run.finish(ms, {
       complete,
       open: (call) => openBefore(last, call),
-      repeat: ({ request, slot, outcome, requestSeq }, args, due, resolve) => {
-        const command = request.candidate.command as ItemCommand;
-        const one = slotCommand(command, args, slot, false, resolve !== undefined);
+      repeat: ({ request, slot, outcome, requestSeq, isRead, isKey }, args, due) => {
+        const one = slotCommand(request.candidate.command as ItemCommand, args, slot, false, isKey);
         one.due = due;
-        one.resolve = resolve;
         one.repeats = outcome === "unknown" ? requestSeq : 0;
+        if (!isRead) one.repeatUntil = this.#now() + limits.defaultDeadlineMs;
         repeated.push(one);
+        return one;
       },
+      queues: this.#queues,
     });
     this.forwarded -= run.commands.length;
     this.#queues.releaseAll(run.commands, repeated);
@@ -195,6 +201,10 @@ export class CommandPipeline {
 
   #facts(): Facts {
     return this.#client.services.data.options.facts.of(this.#client.namespace);
+  }
+
+  #now(): number {
+    return this.#client.services.data.options.clock.now();
   }
 
   #isLocal(slot: Slot): boolean {
@@ -317,10 +327,16 @@ export class CommandPipeline {
 
   #startQueued(queue: SlotCommand[]): Promise<unknown> | undefined {
     const [client, facts, first] = [this.#client, this.#facts(), queue[0] as SlotCommand];
-    if (this.#replies.isAborted()) {
-      for (const one of queue.splice(0)) this.#complete(one, dropped);
+    const isAborted = this.#replies.isAborted();
+    // A write from a run has already started, so only its deadline ends it.
+    if (
+      (isAborted || first.repeats) &&
+      this.#now() >= (first.repeatUntil ?? Number.NEGATIVE_INFINITY)
+    ) {
+      this.#complete(queue.shift() as SlotCommand, isAborted ? dropped : unconfirmed);
       return undefined;
     }
+    if (isAborted) return this.#start(queue.shift() as SlotCommand);
     if (isUnorderedRead(first, client, facts)) {
       const end = queue.findIndex((one) => !isUnorderedRead(one, client, facts));
       return Promise.all(
@@ -468,6 +484,8 @@ function slotCommand(
     resolve: undefined,
     sharedMax: undefined,
     repeats: undefined,
+    repeatUntil: undefined,
+    isPaused: false,
   };
 }
 

@@ -28,6 +28,10 @@ export type SlotCommand = {
   sharedMax: number | undefined;
   /** Set once a run has failed to serve it: its number if it may have taken effect, or else 0. */
   repeats: number | undefined;
+  /** For such a write, the time after which it is no longer worth starting. */
+  repeatUntil: number | undefined;
+  /** Whether it keeps its place, but waits for {@link SlotQueues.resume}. */
+  isPaused: boolean;
 };
 
 export type QueueHost = {
@@ -111,6 +115,17 @@ export class SlotQueues {
     }
   }
 
+  resume(one: SlotCommand): void {
+    one.isPaused = false;
+    this.#host.wake();
+  }
+
+  /** Drops a command, unless it has started. */
+  remove(one: SlotCommand): void {
+    const queue = this.#queues?.get(one.slot) ?? [];
+    if (queue.includes(one)) queue.splice(queue.indexOf(one), 1);
+  }
+
   #isInRun(slot: Slot): boolean {
     return this.#inRuns !== undefined && ((this.#inRuns[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0;
   }
@@ -127,7 +142,7 @@ export class SlotQueues {
     const queue = this.#queues?.get(slot) ?? [];
     try {
       for (let next = queue[0]; next !== undefined; next = queue[0]) {
-        if (!this.#host.mayStart(next)) {
+        if (next.isPaused || !this.#host.mayStart(next)) {
           this.#unstarted.push(slot);
           return;
         }

@@ -111,6 +111,10 @@ export class RunForwarder {
     const deadline = after(begun, limits.defaultDeadlineMs);
     this.#awaited.add(frame);
     this.#inFlight.set(to, (this.#inFlight.get(to) ?? 0) + commands.length);
+    if (hasMoved(frame, this.#node.map())) {
+      this.#end(frame, "declined");
+      return;
+    }
     metrics.count("holdfast_forwards_total", commands.length);
     const onResend = (): void => this.#end(frame, "unknown");
     const decode = (response: Uint8Array): boolean => decodeResponse(response, commands);
@@ -125,10 +129,7 @@ export class RunForwarder {
     const map = this.#node.map();
     if (map === this.#mapSeen) return;
     this.#mapSeen = map;
-    const hasMoved = ({ shard }: RemoteCommand): boolean =>
-      map.shards[shard.id]?.epoch !== shard.epoch;
-    for (const frame of this.#awaited)
-      if (frame.commands.some(hasMoved)) this.#end(frame, "unknown");
+    for (const frame of this.#awaited) if (hasMoved(frame, map)) this.#end(frame, "unknown");
   }
 
   #end(frame: Frame, outcome: RemoteCommand["outcome"]): void {
@@ -148,4 +149,9 @@ export class RunForwarder {
     // frame.
     commands.length = 0;
   }
+}
+
+function hasMoved({ map, commands }: Frame, current: ShardMap): boolean {
+  if (map === current) return false;
+  return commands.some(({ shard }) => current.shards[shard.id]?.epoch !== shard.epoch);
 }

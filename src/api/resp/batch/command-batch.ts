@@ -47,8 +47,9 @@ export class CommandBatch {
   /** For each slot, the number of the last operation that forwarded a read of it. */
   readonly #readIn = new Float64Array(slotCount);
   #number = 0;
-  /** Requests that are left to the caller, so that it can join them. */
+  /** Requests of one client that are left to the caller, so that it can join them. */
   #skips = 0;
+  #skippedClient = 0;
 
   // The current batch.
   #facts!: Facts;
@@ -80,7 +81,7 @@ export class CommandBatch {
     limiter: RateLimiter | undefined,
     earlier: Earlier | undefined,
   ): boolean | PendingRun {
-    if (this.#skips > 0) {
+    if (this.#skips > 0 && client.id === this.#skippedClient) {
       this.#skips--;
       return false;
     }
@@ -198,6 +199,7 @@ export class CommandBatch {
     this.#sameKeyWrites = isSame ? this.#sameKeyWrites + 1 : 0;
     if (this.#sameKeyWrites < sameKeyWritesMax || !mayJoin(command, this.#facts)) return true;
     this.#skips = sameKeyWritesMax + 1;
+    this.#skippedClient = client.id;
     return false;
   }
 
@@ -232,7 +234,10 @@ export class CommandBatch {
     if (this.#run === undefined && !this.#forwarder.isAvailable) return false;
     // Other reads may be served by a local replica.
     if (operation.isRead && client.readMode !== "linearizable") return false;
-    return operation.candidate.form === "data" && operation.candidate.remote.admits();
+    const { form, label, remote } = operation.candidate;
+    // The primary declines writes that wait for replicas.
+    const isAsync = label !== "delete" && route.record.config.writeConcern !== "insync";
+    return form === "data" && (operation.isRead || isAsync) && remote.admits();
   }
 
   /** Whether the keys are in several slots, not all of which can be read here and now. */

@@ -10,15 +10,19 @@ import { CacheError } from "../../../model/cache-error.js";
 import type { MapVersion, Slot } from "../../../model/ids.js";
 import { noSequence } from "../../../model/sequence.js";
 import type { Shard } from "../../../model/shard-map.js";
+import type { ItemCommand } from "../../../redis/commands/command.js";
 import type { Args } from "../../../redis/types/args.js";
-import { encodedBytes, isError, type Reply } from "../../../resp/reply.js";
+import type { Reply } from "../../../resp/reply.js";
 import { ReplyWriter, type RespVersion } from "../../../resp/reply-writer.js";
 import { RequestParser } from "../../../resp/request-parser.js";
 import { RemoteCommand, type Run } from "../../../service/batch/run-frames.js";
 import type { Client } from "../client.js";
 import type { Call } from "../command-stats.js";
 import { errorOf } from "../data.js";
+import { andThen } from "../maybe-async.js";
 import type { Due } from "../replies-due.js";
+import type { SlotCommand, SlotQueues } from "../slot-queues.js";
+import { runShares } from "../spread.js";
 import type { Candidate } from "./operation.js";
 
 /** A client's request, with its place in the run's input and among the local replies. */
@@ -50,13 +54,12 @@ export type RunOutput = {
   /** Reserves a place for a reply before those that remain in the run. */
   open(call?: Call): Due;
   complete(due: Due, reply: Reply): void;
-  /** Repeats a command. Its reply completes `due`, or goes to `resolve`. */
-  repeat(command: RunCommand, args: Args, due: Due, resolve?: (reply: Reply) => void): void;
+  /** Queues a command again. Its reply completes `due`. */
+  repeat(command: RunCommand, args: Args, due: Due): SlotCommand;
+  readonly queues: Pick<SlotQueues, "resume" | "remove">;
 };
 
 const writer = new ReplyWriter();
-/** Bytes of "*1\r\n". */
-const listHeadBytes = 4;
 
 export class PendingRun implements Run {
   readonly namespace: string;
@@ -71,6 +74,7 @@ export class PendingRun implements Run {
   /** The positions in the connection's buffers at which `input` and `#local` begin. */
   #inputAt = 0;
   #outputAt = 0;
+  #hasFailed = false;
 
   constructor(client: Client, mapVersion: MapVersion) {
     this.#client = client;
@@ -121,7 +125,8 @@ export class PendingRun implements Run {
   finish(ms: number, output: RunOutput): Reply {
     const { commands } = this;
     const { stats } = this.#client.services;
-    const isSlow = stats.slowUs >= 0 && 1000 * ms >= stats.slowUs;
+    // One slow log entry stands for the run, since more would add load when the node is slow.
+    let isSlow = stats.slowUs >= 0 && 1000 * ms >= stats.slowUs;
     let written = this.#outputAt;
     for (let from = 0, to = 0; from < commands.length; from = to) {
       const { request } = commands[from] as RunCommand;
@@ -135,6 +140,7 @@ export class PendingRun implements Run {
       }
       if (writer.length > 0) output.complete(output.open(), take());
       this.#separate(from, to, ms, output);
+      isSlow = false;
     }
     this.#writeLocal(written, this.#outputAt + this.#local.byteLength);
     return take();
@@ -159,7 +165,9 @@ export class PendingRun implements Run {
     if (isAnswered && sequence !== noSequence) {
       this.#client.noteWrite(namespace, slot, shard.id, sequence, this.#mapVersion);
     }
-    request.candidate.remote.note(isAnswered);
+    // Later failures may only be consequences of the first.
+    if (!this.#hasFailed) request.candidate.remote.note(isAnswered);
+    this.#hasFailed ||= !isAnswered;
     return isAnswered;
   }
 
@@ -184,27 +192,15 @@ export class PendingRun implements Run {
     const first = commands[0] as RunCommand;
     const call = this.#callOf(first.request, ms);
     const due = output.open(call);
-    let error: Reply | undefined = timeoutOf(commands);
-    const missing = error ? [] : commands.filter(({ outcome }) => outcome !== "answered");
-    let left = missing.length;
-    const finish = (): void => {
-      if (error === undefined) this.#write(from, to);
-      output.complete(due, error ?? take());
-    };
-    if (left === 0) finish();
-    else if (!first.isKey) output.repeat(first, call.args, due);
+    const error = timeoutOf(commands);
+    const missing = commands.filter(({ outcome }) => outcome !== "answered");
+    if (error !== undefined) output.complete(due, error);
+    else if (missing.length > 0 && !first.isKey) output.repeat(first, call.args, due);
     else {
-      for (const command of missing) {
-        const args = [0, command.keyIndex + 1].map((at) => call.args[at] ?? emptyBytes);
-        output.repeat(command, args, due, (reply) => {
-          const list = encodedBytes(reply);
-          if (isError(reply) || list[0] !== 0x2a) error ??= reply;
-          command.reply = viewOf(list);
-          command.replyAt = listHeadBytes;
-          command.replyLength = list.length - listHeadBytes;
-          if (--left === 0) finish();
-        });
-      }
+      for (const command of missing) command.replyLength = 0;
+      this.#write(from, to);
+      if (missing.length === 0) output.complete(due, take());
+      else readMissingKeys(call, missing, take(), due, output);
     }
   }
 
@@ -223,6 +219,41 @@ export class PendingRun implements Run {
       startedAt,
     };
   }
+}
+
+/**
+ * Completes an MGET. Its keys may have been declined for their size, so they are read in rounds.
+ * @param known the reply without those keys
+ */
+function readMissingKeys(
+  { command, args }: Call,
+  missing: readonly RunCommand[],
+  known: Reply,
+  due: Due,
+  output: RunOutput,
+): void {
+  const others = new Set([...args.keys()].slice(1));
+  const parts = missing.map((one) => {
+    const [at, key] = [one.keyIndex + 1, args[one.keyIndex + 1] ?? emptyBytes];
+    const queued = output.repeat(one, [args[0] ?? emptyBytes, key], due);
+    const reply = new Promise<Reply>((resolve) => {
+      queued.resolve = resolve;
+    });
+    queued.isPaused = true;
+    others.delete(at);
+    return { slot: one.slot, key, indexes: [at], queued, reply };
+  });
+  const shares = [...parts, { slot: 0 as Slot, key: emptyBytes, indexes: [...others] }];
+  let started = 0;
+  const whole = runShares(command as ItemCommand, args, shares, () => {
+    const part = parts[started++];
+    if (part !== undefined) output.queues.resume(part.queued);
+    return part?.reply ?? known;
+  });
+  void andThen(whole, (reply) => {
+    for (const { queued } of parts.slice(started)) output.queues.remove(queued);
+    output.complete(due, reply);
+  });
 }
 
 function take(): Reply {
