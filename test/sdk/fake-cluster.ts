@@ -33,6 +33,8 @@ export class FakeCluster implements AsyncDisposable {
   readonly namespaces = new Map<string, FakeNamespace>();
   /** Keys being loaded: other loaders are refused or kept waiting. */
   readonly loading = new Set<string>();
+  /** Tags whose invalidations on a request stream get no response. */
+  readonly stalledTags = new Set<string>();
   readonly history: cache.v1.HistoryRow.$Properties[] = [];
   readonly losses: cache.v1.Loss.$Properties[] = [];
   /** The settings that operators have changed, by name. */

@@ -32,8 +32,9 @@ export class FakeData {
     };
   }
 
-  /** Whether the caller waits for another one's load. Nobody ends it here but a failover. */
-  keepsWaiting({ get }: cache.v1.SessionOperation): boolean {
+  /** Whether the caller waits for a load or a confirmation. Only a failover ends that here. */
+  keepsWaiting({ get, invalidate }: cache.v1.SessionOperation): boolean {
+    if (invalidate?.tags?.some((tag) => this.#cluster.stalledTags.has(tag))) return true;
     return get !== undefined && get !== null && get.waitMs > 0 && this.#isLoading(get);
   }
 

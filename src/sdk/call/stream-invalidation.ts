@@ -43,10 +43,9 @@ export function invalidateOnStream(
       overdue: () => undefined,
       isOvertaken: () => false,
     };
-    // The node waits for other nodes, so a slow response says nothing about its health.
-    const route = { address, epoch: 0, settled: false };
-    const never = Number.POSITIVE_INFINITY;
-    const attempt = new Attempt(owner, operationOf(invalidate), route, now, never);
+    const route = { address, epoch: 0, settled: true };
+    const operation = operationOf(invalidate, timeoutMs);
+    const attempt = new Attempt(owner, operation, route, now, owner.deadline);
     const stopListening =
       signal &&
       whenAborted(signal, () => {
@@ -57,7 +56,10 @@ export function invalidateOnStream(
   });
 }
 
-function operationOf(invalidate: cache.v1.InvalidateRequest.$Properties): Operation {
+function operationOf(
+  invalidate: cache.v1.InvalidateRequest.$Properties,
+  waitMs: number,
+): Operation {
   return {
     // Like a delete, it is idempotent and never shed.
     kind: "delete",
@@ -65,6 +67,8 @@ function operationOf(invalidate: cache.v1.InvalidateRequest.$Properties): Operat
     requestSeq: 0,
     anyReplica: false,
     isApart: true,
+    // The node may wait for others. It must then get further operations, and liveness probes.
+    waitMs,
     write: (to, { tag, deadlineMs }) => writeWhole(to, { tag, deadlineMs, invalidate }),
     read(from, result) {
       expectField(result, resultField.invalidate, "delete");
