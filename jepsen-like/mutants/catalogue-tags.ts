@@ -67,6 +67,14 @@ export const tagMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "skip-reports-old-position",
+    rule: "C3 the receipt of a skip covers all acknowledged changes",
+    at: "skip-covers-acknowledged",
+    change: valued("driver.replica.records.floor"),
+    scenarios: ["skips-receipt-as-fence"],
+    seedsMax: 3,
+  },
+  {
     name: "skip-ignores-loads",
     rule: "C3 a skip rejects earlier loads",
     at: "skip-outdates-loads",

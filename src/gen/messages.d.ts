@@ -15839,7 +15839,10 @@ export namespace cache {
                 /** Invalidates this key if its cached version is below `sequence`. */
                 key?: (Uint8Array|null)|undefined;
 
-                /** Invalidates all items with this tag. */
+                /**
+                 * Invalidates all items with this tag. A shard without such items may omit the event, unless
+                 * it owns the slot of the namespace's name.
+                 */
                 tag?: (string|null)|undefined;
 
                 /** Event wholeNamespace. */
@@ -15901,7 +15904,10 @@ export namespace cache {
                     /** Invalidates this key if its cached version is below `sequence`. */
                     key?: (Uint8Array|null)|undefined;
 
-                    /** Invalidates all items with this tag. */
+                    /**
+                     * Invalidates all items with this tag. A shard without such items may omit the event, unless
+                     * it owns the slot of the namespace's name.
+                     */
                     tag?: (string|null)|undefined;
 
                     /** Event wholeNamespace */

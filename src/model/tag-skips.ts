@@ -25,8 +25,6 @@ export function hashedTag(name: string): HashedTag {
 
 /** A primary's volatile state for one epoch. */
 export type TagSkipping = {
-  /** The filter has the tags of all items from this sequence on; 0 = there is no filter. */
-  readonly base: Sequence;
   /** The last sequence at the last skip. As a load stamp, it may be from before that skip. */
   readonly skippedAt: number;
   /** Discards everything, because the epoch has ended. */
@@ -35,7 +33,7 @@ export type TagSkipping = {
   skipAll(last: Sequence): void;
   /**
    * Scans about `max` items if a new filter is needed. Returns the base of a finished one that
-   * awaits {@link adopt}, and otherwise 0.
+   * awaits {@link adopt}, and otherwise 0. It has the tags of all items from its base on.
    */
   build(last: Sequence, max: number): Sequence;
   adopt(): void;

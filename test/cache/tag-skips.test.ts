@@ -18,21 +18,22 @@ function fixture() {
   shard.recordsPerCheck = Number.POSITIVE_INFINITY;
   const { skips } = shard.store;
   const build = () => {
-    if (skips.build(sequence(shard.last), 64) > 0) skips.adopt();
+    const base = skips.build(sequence(shard.last), 64);
+    if (base > 0) skips.adopt();
+    return base;
   };
   const skip = (tag: string) => skips.skip(id, hashedTag(tag), sequence(shard.last), instant(0));
   return { shard, skips, build, skip };
 }
 
 it("never skips a present tag, and nearly all others, while tags come and go", () => {
-  const { shard, skips, build, skip } = fixture();
+  const { shard, build, skip } = fixture();
   const [items, writes] = [1000, 12_000];
   const bases = new Set<number>();
   let [wrong, needless] = [0, 0];
   for (let at = 0; at < writes; at++) {
     shard.send(setRequest(`key-${at % items}`, "v", { tags: [`é-${at}`] }));
-    build();
-    bases.add(skips.base);
+    bases.add(build());
     if (skip(`é-${Math.max(0, at - items + 1)}`) || skip(`é-${at}`)) wrong++;
     if (at > 5000 && !skip(`é-${at - 5000}`)) needless++;
   }

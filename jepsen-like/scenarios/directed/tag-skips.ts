@@ -10,7 +10,16 @@ import { beginInvalidation } from "./fan-outs.js";
 import { LinkStage } from "./link-stage.js";
 import { fillRequest, loadRequest } from "./load-leases.js";
 import { keep, nearClient, neverNear } from "./near-caches.js";
-import { aboutShard, answerText, call, castOfShard, handTo, settle, successor } from "./parts.js";
+import {
+  aboutShard,
+  answerText,
+  call,
+  castOfShard,
+  getRequest,
+  handTo,
+  settle,
+  successor,
+} from "./parts.js";
 import { threeRegions } from "./regions.js";
 import { stopAll } from "./restarts.js";
 import { keyOf, namespace, SkipStage } from "./skip-stage.js";
@@ -182,6 +191,49 @@ const readReplica: Directed = {
   },
 };
 
+const fence: Directed = {
+  name: "skips-receipt-as-fence",
+  rule: "C3 the receipt of a skip covers all acknowledged changes, for clients that fail back",
+  knobs: threeRegions(),
+  script(stage) {
+    const tags = new SkipStage(stage);
+    const [to = tags.primary] = stage.region("ap");
+    tags.store("old");
+    tags.buildFilter();
+    const lag = stage.drop({ to, replication: aboutShard(tags.shard) }, "strip");
+    tags.invalidate("old");
+    const atLeast = sequence(tags.invalidate("fence")?.sequence ?? 0);
+    const key = utf8(keyOf("old"));
+    const read = call(stage, to, { kind: "get", namespace, key, readMode: "any", atLeast });
+    stage.demand(answerText(read) === "MISS", "I23", `a ${answerText(read)} after the fence`);
+    lag.discard();
+  },
+};
+
+const unrestored: Directed = {
+  name: "skips-unrestored-near-value",
+  rule: "§12 near caches drop the items that a partial checkpoint lacks",
+  knobs: { shards: 1 },
+  script(stage) {
+    const tags = new SkipStage(stage);
+    const item = [namespace, keyOf("old"), "old"] as const;
+    tags.store("old");
+    const near = nearClient(stage);
+    keep(stage, near, item);
+    stopAll(stage);
+    for (const { disk } of stage.others()) disk.damageCheckpoint("last items");
+    stage.cluster.bootAll();
+    awaitWhole(stage);
+    const read = call(stage, tags.primary, getRequest(keyOf("old"), "linearizable", namespace));
+    stage.assume(answerText(read) === "MISS", "the checkpoint lacks the item");
+    tags.store("new");
+    stage.runFor(3000);
+    keep(stage, near, [namespace, keyOf("new"), "new"]);
+    neverNear(stage, near, item);
+    near.stop();
+  },
+};
+
 const evicted: Directed = {
   name: "skips-evicted-near-value",
   rule: "C3 near caches drop evicted items, whose tags a later filter lacks",
@@ -290,6 +342,8 @@ export const tagSkipScenarios: readonly Directed[] = [
   unreplicated,
   unjournaled,
   readReplica,
+  fence,
+  unrestored,
   evicted,
   moved,
   linked,

@@ -1,7 +1,7 @@
 // Decides which tag invalidations a primary need not log, and rejects the loads that they outdate
 // (PROTOCOL §C3). Nothing here is replicated. Hot path: bench:mix.
 //
-// Invariant: the filter has every tag that an item has had at any sequence from `base` on.
+// Invariant: the filter has every tag that an item has had at any sequence from its base on.
 // A filter is scanned, then awaits its replicas, then serves until its successor is adopted.
 
 import { utf8 } from "../../base/bytes.js";
@@ -38,7 +38,6 @@ const scannedPartMax = 0.75;
 const capacityPerItemMax = 16;
 
 export class TagSkips implements TagSkipping {
-  base = noSequence;
   skippedAt = -1;
   readonly #host: Host;
   #filter: TagFilter | undefined = undefined;
@@ -57,7 +56,6 @@ export class TagSkips implements TagSkipping {
 
   reset(): void {
     this.#setFilters(undefined, undefined);
-    this.base = noSequence;
     this.skippedAt = -1;
     this.#stamps.clear();
     this.#forgotten.clear();
@@ -91,7 +89,6 @@ export class TagSkips implements TagSkipping {
   }
 
   adopt(): void {
-    this.base = this.#next?.base ?? noSequence;
     this.#setFilters(this.#next?.filter, undefined);
   }
 

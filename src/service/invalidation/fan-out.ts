@@ -189,12 +189,13 @@ export class FanOut {
         log(slots, epoch, held ?? request.tags, at);
         return;
       }
-      // Sessions and traces wait for the filter's base, from which on no item has had the tags.
-      const { base } = driver.store.skips;
-      const achieved = driver.replica.achieved(base);
+      // The filter's base would cover the tags, but clients also use a receipt as a read barrier.
+      // ⚑ skip-covers-acknowledged
+      const sequence = driver.replica.acked();
+      const achieved = driver.replica.achieved(sequence);
       const part = confirmedPart(
         driver.record,
-        base,
+        sequence,
         achieved,
         isDelivered(driver.shard, achieved),
       );
