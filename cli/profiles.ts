@@ -43,7 +43,7 @@ export function readProfiles(env: Env): Readonly<Record<string, Profile>> {
       return content as Record<string, Profile>;
     }
   } catch {
-    // The parser's text would show a part of the file.
+    // The parser's error message would reveal part of the file.
   }
   throw new UsageError(`cannot parse ${path}; delete it and add the profiles again`);
 }

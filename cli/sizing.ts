@@ -9,7 +9,7 @@ export type Workload = {
   /** Mean bytes of a key and of a value. */
   readonly keyBytes: number;
   readonly valueBytes: number;
-  /** Tags of an item, taken to have 16 bytes each. */
+  /** The tags per item, assumed to be 16 bytes each. */
   readonly tags: number;
   /** Requests a second at the peak, in all regions together. */
   readonly reads: number;
@@ -43,7 +43,7 @@ export type ClusterSize = {
   /** The sum of the namespaces' `max_bytes`. */
   readonly maxBytes: number;
   readonly regions: readonly RegionSize[];
-  /** Whether a third place needs a node that only votes. */
+  /** Whether a third site needs a witness node. */
   readonly needsWitness: boolean;
 };
 

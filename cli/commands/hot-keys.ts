@@ -9,7 +9,7 @@ import { keyText } from "../output/key-text.js";
 import { durationText, sizeText, table } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
 
-/** Milliseconds between refreshes of --watch: nodes measure once a second. */
+/** The refresh interval of --watch. Nodes measure once a second. */
 const pollMs = 1000;
 
 export function addHotKeys(program: Command, register: RegisterVerb): void {

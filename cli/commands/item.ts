@@ -55,7 +55,7 @@ function addGet(program: Command, register: RegisterVerb): void {
 }
 
 type SetFlags = KeyFileFlag & {
-  /** false = --no-ttl. */
+  /** False for --no-ttl. */
   ttl?: GivenDuration | false;
   tag?: readonly string[];
   ifAbsent?: boolean;

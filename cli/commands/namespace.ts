@@ -147,9 +147,7 @@ function addDelete(namespace: Command, register: RegisterVerb): void {
   });
 }
 
-/**
- * The shards that a node leads share its part of max_items, so a few items move among many shards.
- */
+/** A node's primaries share its part of max_items, so a few items are spread over many shards. */
 async function warnOfFewItems(context: Context, { maxItems }: NamespaceConfig): Promise<void> {
   if (maxItems === 0) return;
   const { total } = (await context.client.admin.status()).shards;
@@ -196,7 +194,7 @@ async function effective(context: Context, name: string, change: ChangeView): Pr
   );
 }
 
-/** The namespace once the answering node has applied the change itself. */
+/** The namespace once the responding node has applied the change itself. */
 async function applied(context: Context, name: string, change: ChangeView): Promise<NamespaceView> {
   const deadline = performance.now() + (context.options.timeout ?? 5000);
   for (;;) {

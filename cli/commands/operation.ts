@@ -105,8 +105,8 @@ export type Goal = {
 };
 
 /**
- * Follows a new operation to its end. If it was refused because its goal is reached, or because
- * another operation is on the way there, that is not a failure.
+ * Follows a new operation to completion. A rejection is not a failure if the goal is already
+ * reached or another operation is pursuing it.
  */
 export async function followToEnd(
   context: Context,
@@ -180,7 +180,7 @@ export async function untilEnded(
   }
 }
 
-/** Bytes a second over the last few looks. */
+/** Bytes per second over the last few polls. */
 class Rate {
   readonly #seen: { readonly at: number; readonly bytes: number }[] = [];
 

@@ -13,7 +13,7 @@ import { addVoterChanges } from "./voters.js";
 /** A node that did not respond. */
 type Silent = { readonly node: string; readonly address: string; readonly error: string };
 
-/** Milliseconds that one node may take. */
+/** The timeout per node. */
 const requestMs = 1500;
 
 export function addRaft(program: Command, register: RegisterVerb): void {

@@ -66,7 +66,9 @@ function check({ valueBytes, keyBytes, memory, survive, regions, copies }: Flags
   }
 }
 
-/** Four or more for each node of a region. A power of two gives all shards as many slots. */
+/**
+ * At least four per node in a region. A power of two gives every shard the same number of slots.
+ */
 function shardsFor(regions: ClusterSize["regions"]): number {
   const nodes = Math.max(...regions.map((region) => region.nodes));
   return Math.max(firstShardsFor(nodes), 2 ** Math.ceil(Math.log2(4 * nodes)));

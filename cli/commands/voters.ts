@@ -12,7 +12,7 @@ import { unlessSo } from "./operation.js";
 type Force = { readonly force?: boolean };
 
 const pollMs = 100;
-/** Milliseconds that a change of members may take. */
+/** The timeout for a membership change. */
 const timeoutMs = 15_000;
 
 export function addVoterChanges(raft: Command, register: RegisterVerb): void {

@@ -17,7 +17,7 @@ export type LoadPlan = {
   readonly keys: number;
 };
 
-/** Milliseconds after which a key that cannot be written ends the preparation. */
+/** Preparation fails if a key cannot be written within this time. */
 const fillTimeoutMs = 5000;
 
 /** A load and its measurements so far. */

@@ -2,7 +2,7 @@
 
 import { jsonBytes } from "./json.js";
 
-/** Longer keys are cut. */
+/** Longer keys are truncated. */
 const keyCharactersMax = 60;
 
 export function keyText(key: Uint8Array): string {

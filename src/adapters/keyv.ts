@@ -156,7 +156,7 @@ export class KeyvHoldfast extends EventEmitter {
     return key.startsWith(prefix) ? key : `${prefix}${key}`;
   }
 
-  /** Does something for each of a long list, with a limited number at the same time. */
+  /** Runs a function on each element, with limited concurrency. */
   async #inBatches<One, Result>(
     all: readonly One[],
     work: (one: One) => Promise<Result>,

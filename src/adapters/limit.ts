@@ -4,7 +4,7 @@
 import { isIPv6 } from "node:net";
 import type { Key, LimitOptions, LimitResult } from "../sdk/index.js";
 
-/** The part of a namespace client that it uses. */
+/** The part of a namespace client that the limiter uses. */
 type Limits = { limit(key: Key, options: LimitOptions): Promise<LimitResult> };
 
 /** The request fields that Express and Fastify have in common. */

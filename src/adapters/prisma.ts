@@ -116,9 +116,8 @@ export function holdfastCache(
 }
 
 /**
- * Extensions that were added later run later, and may still change the arguments, as those do that
- * add a tenant's condition. So the extension only marks a request, and the cache answers at the
- * end.
+ * Extensions that were added later run later, and may still change the arguments, for example to
+ * add a tenant filter. So the extension only marks a request, and the cache is consulted last.
  */
 function wrap(executor: Executor): void {
   if (wrapped.has(executor)) return;
@@ -141,7 +140,9 @@ function wrap(executor: Executor): void {
   };
 }
 
-/** Prisma's decimals, once one was seen: each client may have a class of its own. */
+/**
+ * Prisma's Decimal class, learned from the first value seen, since each client may have its own.
+ */
 class Decimals implements ValueClass {
   #made: (new (text: string) => unknown) | undefined;
   #prototype: unknown;

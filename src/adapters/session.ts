@@ -220,8 +220,8 @@ function whenBack(sessions: Sessions, id: string, then: () => void): void {
 }
 
 /**
- * A session as it was found. `touch` renews the item only, so the expiry inside it may be that of
- * an earlier visit. `req.session.save()` would store it again, and end the session.
+ * Returns a stored session. `touch` renews only the item, so the embedded expiry may be outdated;
+ * `req.session.save()` would store it again and end the session.
  */
 function sessionIn(lookup: Lookup<StoredSession> | undefined): StoredSession | undefined {
   if (lookup?.status !== "HIT") return undefined;
@@ -238,13 +238,13 @@ function lifeOf(session: StoredSession, otherwise: Ttl): Ttl | undefined {
   if (expiresAt === undefined) return otherwise;
   const ms = expiresAt - Date.now();
   if (ms > 0) return `${Math.ceil(ms)}ms`;
-  // It ended while a long request was in flight. The end of the request counts as a visit. An
-  // application that ends a session leaves no age above 0.
+  // The session expired during a long request, whose end counts as a visit. A session that the
+  // application ended has no positive age.
   const age = session.cookie?.originalMaxAge ?? 0;
   return age > 0 ? `${Math.ceil(age)}ms` : undefined;
 }
 
-/** Milliseconds since 1970; undefined = the cookie lives as long as the browser. */
+/** The expiry as a Unix time in milliseconds; undefined for a browser session cookie. */
 function expiryOf({ cookie }: StoredSession): number | undefined {
   const expires = cookie?.expires;
   if (!expires || expires === true) return undefined;

@@ -28,7 +28,7 @@ export function hashRange(bytes: Uint8Array, start: number, end: number, seed: n
   return mix32(h);
 }
 
-/** {@link hashRange} of a view, as a signed integer, which needs no memory of its own. */
+/** {@link hashRange} of a view, as a signed integer, which avoids boxing. */
 export function hashIn(view: DataView, start: number, end: number, seed: number): number {
   const blocksEnd = start + ((end - start) & ~3);
   let h = seed | 0;

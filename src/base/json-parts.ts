@@ -44,7 +44,7 @@ function scanned(text: string): ReadonlyMap<string, string> {
   return parts;
 }
 
-/** The place of the quote that ends a string. */
+/** The index of a string's closing quote. */
 function endOfString(text: string, begin: number): number {
   for (let at = text.indexOf('"', begin + 1); ; at = text.indexOf('"', at + 1)) {
     let slashes = 0;

@@ -26,7 +26,7 @@ export function reuseLargeBuffers(given: LargeBufferHost | undefined): void {
   spares.length = 0;
 }
 
-/** A buffer of at least this many bytes, with any contents. */
+/** Returns an uninitialized buffer of at least this size. */
 export function takeLargeBuffer(min: number): ArrayBuffer {
   const bytes = Math.max(largeBufferBytes, sizeClassOf(min - headerBytes)) + headerBytes;
   host?.onTake();

@@ -11,7 +11,7 @@ export class RateBucket {
   /**
    * Changes the rate. Accumulated tokens are kept, up to the new burst size.
    * @param perSecond may be a fraction
-   * @param burst the most that may happen at once, at least 1
+   * @param burst the bucket's capacity, at least 1
    */
   change(perSecond: number, burst: number, now: Instant): void {
     // A new bucket starts full, as if it had long been idle.
@@ -35,7 +35,7 @@ export class RateBucket {
     this.#tokens -= count;
   }
 
-  /** Milliseconds until it may happen again; infinite if never. */
+  /** Milliseconds until a token is available; infinite if never. */
   waitMs(now: Instant): number {
     this.#refill(now);
     return this.#tokens >= 1 ? 0 : (1 - this.#tokens) / this.#perMs;

@@ -1,6 +1,6 @@
 // A growable double-ended queue on a ring, with push and shift in constant time.
 
-/** A queue that has been longer gives its memory back. */
+/** A queue that has grown beyond this releases its memory. */
 const retainedMax = 4096;
 
 /** A queue whose elements can also be read by position. */

@@ -16,7 +16,7 @@ export type Shape<T> = {
   write(writer: Writer, value: T): void;
   /** @throws {DecodeError} when the bytes are malformed */
   read(reader: Reader): T;
-  /** Why the value is refused, as the end of a sentence with its name; undefined = it is valid. */
+  /** Why the value is invalid, as a phrase that follows its name; undefined if it is valid. */
   wrong?(value: T): string | undefined;
 };
 
@@ -43,7 +43,7 @@ type StructOf<F extends Fields> = Flat<
 /** Flattens a type into a single object, which is easier to read in an editor. */
 type Flat<T> = { [Name in keyof T]: T[Name] };
 
-/** A whole number from 0 on, with the field's brand. */
+/** A non-negative integer with the field's branded type. */
 export function counter<T extends number = number>(): Shape<T> {
   return wholeNumber as Shape<T>;
 }
@@ -55,7 +55,7 @@ const wholeNumber: Shape<number> = {
     Number.isSafeInteger(value) && value >= 0 ? undefined : "is not a whole number",
 };
 
-/** A whole number within bounds, both included. */
+/** An integer within inclusive bounds. */
 export function within<T extends number = number>(min: number, max: number): Shape<T> {
   const wrong = (value: T): string | undefined =>
     Number.isSafeInteger(value) && value >= min && value <= max
@@ -131,7 +131,7 @@ export function text<T extends string = string>(allowed?: {
   return checked({ ...plain, wrong });
 }
 
-/** Text, bytes or a list of a length within bounds, both included. */
+/** Text, bytes or a list whose length is within inclusive bounds. */
 export function sized<T extends { readonly length: number }>(
   shape: Shape<T>,
   min: number,
@@ -139,7 +139,7 @@ export function sized<T extends { readonly length: number }>(
 ): Shape<T> {
   const wrong = ({ length }: T) =>
     length >= min && length <= max ? undefined : `has length ${length}, not ${min} to ${max}`;
-  // The elements of a list check themselves when they are read.
+  // A list's elements are validated as they are read.
   const { read } = checked({ ...shape, wrong });
   const { wrong: wrongInside } = shape;
   return { ...shape, read, wrong: (value) => wrong(value) ?? wrongInside?.(value) };
@@ -398,7 +398,7 @@ export function rarely<S extends AnyShape>(shape: S, defaultValue: ValueOf<S>, i
   return { ...shape, usual: defaultValue, introducedIn };
 }
 
-/** Several fields that mostly have their usual values. */
+/** A struct whose fields usually have their default values. */
 export type Sparse<T> = Struct<T> & {
   /** All fields with their usual values. */
   readonly usual: T;

@@ -6,7 +6,7 @@ export class SpaceSaving {
   readonly #weights: Float64Array;
   #used = 0;
 
-  /** @param capacity items that are counted at once. One with more than 1/places of all is found */
+  /** @param capacity the number of counters; any item above 1/capacity of the total is found */
   constructor(capacity: number) {
     this.#hashes = new Uint32Array(capacity);
     this.#weights = new Float64Array(capacity);
@@ -17,7 +17,7 @@ export class SpaceSaving {
     return this.#used;
   }
 
-  /** The place of an item, or −1. */
+  /** Returns an item's counter index, or −1. */
   find(hash: number): number {
     const at = this.#hashes.indexOf(hash);
     return at < this.#used ? at : -1;

@@ -1,7 +1,7 @@
 // Prepares YAML text for the parser, and explains the errors of text pasted from a web page or
 // chat.
 
-/** The parser does not take a lone CR for a line end. */
+/** The parser does not treat a lone CR as a line ending. */
 export function withLineFeeds(text: string): string {
   return text.replace(/\r\n?/g, "\n");
 }

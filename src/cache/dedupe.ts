@@ -155,7 +155,7 @@ export class DedupeTable {
 
   /**
    * The outcomes of merged shards. A request that either may have forgotten counts as forgotten.
-   * @param parts with how far their clocks were behind
+   * @param parts the source tables, each with its clock offset
    */
   static union(
     parts: readonly { readonly table: DedupeTable; readonly behindMs: number }[],
@@ -230,7 +230,7 @@ export class DedupeTable {
     this.#append(session);
   }
 
-  /** Puts a session that is not in the list at its end. */
+  /** Appends a session that is not yet in the list. */
   #append(session: Session): void {
     session.older = this.#newest;
     session.newer = undefined;

@@ -59,7 +59,7 @@ export class DeferredWrites {
     }
   }
 
-  /** False = all are stored now, and this object must not be used again. */
+  /** Returns false once all items are stored, after which this object must not be used. */
   writeSlice(): boolean {
     for (let items = 0, bytes = 0; items < groupSlice.items && bytes < groupSlice.bytes; items++) {
       const hash = this.#order.next().value;

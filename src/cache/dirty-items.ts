@@ -136,7 +136,7 @@ export class DirtyItems {
     this.#fenced.delete(id);
   }
 
-  /** The namespace was deleted. */
+  /** Discards the state of a deleted namespace. */
   forget(id: NamespaceId): void {
     this.#namespaces.delete(id);
     this.#fenced.delete(id);

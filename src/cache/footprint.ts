@@ -10,7 +10,7 @@ const headerBytes = 32;
 /** Bytes charged for an item's share of the index. */
 const indexShareBytes = 8;
 
-/** Bytes charged for a tag besides its text. */
+/** The overhead charged per tag. */
 const tagHeaderBytes = 2;
 
 /** The bytes charged for extras that include tags, and for other extras such as a grace period. */

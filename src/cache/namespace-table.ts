@@ -243,7 +243,7 @@ export class NamespaceTable {
     this.nameAll();
   }
 
-  /** Limits all namespaces to this part of their shares. */
+  /** Limits all namespaces to this fraction of their shares. */
   allow(part: number): void {
     if (part === this.#allowance) return;
     for (const id of this.#idle.keys()) this.#countIdle(id, -1);

@@ -11,9 +11,9 @@ import type { Namespace } from "./namespace.js";
 type Group = {
   readonly id: Uint8Array;
   readonly namespace: Namespace;
-  /** The key of the item that has the pages; undefined = it is not here. */
+  /** The owning item's key; undefined if the item is absent. */
   root: Uint8Array | undefined;
-  /** The last record when the item left; undefined = it was not here yet. */
+  /** The last sequence when the owning item was removed; undefined if it never arrived. */
   leftAt: Sequence | undefined;
   /** The number of stored pages, and an upper bound on their page numbers. */
   count: number;
@@ -83,8 +83,8 @@ export class PageGroups {
   }
 
   /**
-   * Frees pages whose items left at or before `acked`, looking for about `max`. Returns for how
-   * many it has looked.
+   * Frees pages whose items were removed at or before `acked`. Checks about `max`, and returns the
+   * number checked.
    * @param free removes the page with this key, if there is one
    */
   free(acked: Sequence, max: number, free: (of: Namespace, key: Uint8Array) => void): number {

@@ -18,7 +18,10 @@ import type { ShardState } from "./shard-state.js";
 /** The limits per step on items described and on items only examined. */
 const describedPerStep = 128;
 const lookedPerStep = 4096;
-/** Up to this many items, a namespace is found by its order. A walk would mostly meet others. */
+/**
+ * Up to this many items, a namespace is sampled through its eviction order, since a scan would
+ * mostly find other namespaces' items.
+ */
 const fewItems = 1024;
 
 type Stratum = { readonly namespace: Namespace; readonly quota: number; items: SampledItem[] };

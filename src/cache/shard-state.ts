@@ -36,7 +36,7 @@ import { TagSkips } from "./tags/tag-skips.js";
 import { TagStamps } from "./tags/tag-stamps.js";
 import { WriteTimes } from "./write-times.js";
 
-/** The cluster version from which on a shard may have more than its share. */
+/** The first cluster version in which a shard may exceed its share. */
 const commonBudgetsSince = 3;
 
 /** Items awaiting transfer after a split or merge; see waiting-items.ts. */
@@ -86,7 +86,7 @@ export class ShardState {
   leases: LoadLeases;
   links = new LinkLog();
   #writeTimes = new WriteTimes();
-  /** The items that their origin does not have yet. */
+  /** The items not yet flushed to their origin. */
   dirty = new DirtyItems();
   readonly pages = new PageGroups();
   /** The namespaces that replicas journal, in ascending order. */
@@ -106,7 +106,7 @@ export class ShardState {
   leads = false;
   /** On a primary, the memory account for each node with a replica. The local node is last. */
   accounts: readonly RoomAccount[] = noAccounts;
-  /** Whether it is being handed over, so that no record may follow. */
+  /** Whether the shard is being handed over, so that no record may follow. */
   isReleased = false;
   /** The last record before this replica became primary and began to serve reads. */
   ledSince = 0 as Sequence;
@@ -116,7 +116,7 @@ export class ShardState {
   past = new MergeHistory();
   deferred: DeferredWrites | undefined = undefined;
   waitingItems: ItemSupply | undefined = undefined;
-  /** After it was split or merged: the shard that one of its items waits for. */
+  /** After a split or merge, returns the shard to which an item will move. */
   successorFor: ((item: Handle) => ShardState | undefined) | undefined = undefined;
   /** Where {@link withdrawSome} continues. */
   #withdrawnTo = 0;

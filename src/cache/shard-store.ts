@@ -96,7 +96,7 @@ export class CacheShardStore implements ShardStore {
   readonly #steps: StepProgram | undefined;
   #state: ShardState;
   #sweeper: Sweeper;
-  /** The items before a full catch-up, as long as some of them may be taken back. */
+  /** Items from before a full resynchronization, kept while some may still be reused. */
   #aside: ShardState | undefined;
 
   constructor(options: ShardStoreOptions) {
@@ -520,7 +520,7 @@ export class CacheShardStore implements ShardStore {
     state.chooseBudgets();
   }
 
-  /** The cluster has another version. */
+  /** Call this when the cluster version changes. */
   followRules(): void {
     this.#state.chooseBudgets();
   }

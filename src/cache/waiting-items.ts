@@ -108,7 +108,7 @@ export class WaitingItems implements ItemSupply {
     }
   }
 
-  /** Moves up to `max` items, hottest first. True = none waits any more. */
+  /** Moves up to `max` items, hottest first. Returns true once none remain. */
   moveSome(max: number): boolean {
     for (const source of this.#sources) this.#moveHottest(source, max / this.#sources.length);
     if (this.#sources.some(({ state }) => state.index.size > 0)) return false;

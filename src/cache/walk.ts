@@ -30,7 +30,7 @@ const everything: HeldRange = { to: walkEnd, isHeld: () => false };
 /** The most dead items that one chunk skips, since each must be checked. */
 const deadMax = 1024;
 
-/** Writes items from where they lie into a run. */
+/** Encodes items into a run directly from their storage. */
 class RunWriter {
   readonly #state: ShardState;
   readonly #maxBytes: number;
@@ -218,7 +218,7 @@ function frequencyOf(state: ShardState, namespace: Namespace, item: Handle): num
   return state.isPage(namespace, item) ? 0 : namespace.order.frequency(item);
 }
 
-/** An item in memory of its own. */
+/** Returns an independent copy of an item. */
 export function copyOf(state: ShardState, item: Handle): ItemCopy {
   const namespace = state.ownerOf(item);
   const { items } = state;

@@ -3,10 +3,10 @@
 
 import type { Sequence, ShardTime } from "../model/ids.js";
 
-/** The most entries. Some are dropped when there are more. */
+/** The entry limit, beyond which some are dropped. */
 const entriesMax = 1024;
 const entriesRetained = 768;
-/** At first, an entry is dropped if that makes no age longer by more than this part. */
+/** Initially, an entry is dropped if that inflates no age by more than this fraction. */
 const errorMin = 1 / 128;
 
 /**

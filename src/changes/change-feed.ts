@@ -21,16 +21,16 @@ type Transaction = {
   named: Targets | undefined;
   /** The number of targets in each namespace. */
   readonly counts: Map<string, number>;
-  /** Namespaces in which one invalidation of everything stands for all its changes. */
+  /** Namespaces in which one full invalidation covers all of the transaction's changes. */
   readonly covered: Set<string>;
-  /** undefined = it continues. */
+  /** Undefined while the transaction is still being read. */
   end: LogPosition | undefined;
   /** The last batch that contains one of its targets; 0 if none. */
   batch: number;
 };
 
 export type ChangeFeedOptions = {
-  /** Everything before this position is done with. */
+  /** Everything before this position has been processed. */
   readonly from: LogPosition;
   /** How many replicas loaders read from. */
   readonly replicas: number;
@@ -91,7 +91,7 @@ export class ChangeFeed {
     return last !== undefined && last.end === undefined ? this.#read + 1n : this.#read;
   }
 
-  /** Up to here, the database may forget its log. */
+  /** The position up to which the database may discard its WAL. */
   get forgettable(): LogPosition {
     // This worker tracks the changes that await a replica. If no successor can resume from here, a
     // dead replica must not fill the primary's disk.
@@ -108,7 +108,7 @@ export class ChangeFeed {
     return this.#transactions.at(-1)?.id;
   }
 
-  /** Bytes of the log that were read and are not done with. */
+  /** The bytes of WAL that have been read but not fully processed. */
   get lag(): bigint {
     return this.#read > this.#confirmed ? this.#read - this.#confirmed : 0n;
   }
@@ -143,7 +143,7 @@ export class ChangeFeed {
     if (commit > this.#read) this.#read = commit;
   }
 
-  /** The cache has this many items of a namespace: see {@link awaitedItems}. */
+  /** Supplies a namespace's item count; see {@link awaitedItems}. */
   counted(namespace: string, items: number): void {
     if (this.#awaitedItems !== namespace) return;
     this.#awaitedItems = undefined;
@@ -192,7 +192,7 @@ export class ChangeFeed {
     this.#hidden += transaction.hidden.size - before;
   }
 
-  /** The last transaction ends in the log. */
+  /** Ends the current transaction at this WAL position. */
   commit(end: LogPosition): void {
     const transaction = this.#transactions.at(-1);
     if (transaction !== undefined && transaction.end === undefined) {

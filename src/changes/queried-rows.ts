@@ -28,7 +28,7 @@ export type QueriedColumn = {
   readonly tagOf: (value: string) => string;
 };
 
-/** With more rows of a table in one transaction, a single tag stands for them all. */
+/** If a transaction changes more rows of a table than this, a single tag covers them all. */
 const namedRowsMax = 200;
 
 export class QueriedRows {

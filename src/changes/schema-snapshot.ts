@@ -19,7 +19,7 @@ export type StoredPart = {
   readonly identity: readonly string[] | null;
   /** Changes when the table is rewritten in a way that the WAL may not record. */
   readonly file: string | null;
-  /** Changes when it leaves the table that it is a part of, be it for a moment. */
+  /** Changes whenever the table is detached from its parent, even briefly. */
   readonly joined: string | null;
 };
 
@@ -49,7 +49,7 @@ export type Catalogue = {
   readonly tables: readonly SchemaSnapshot[];
 };
 
-/** Why the log lacks changes of a table; undefined = it has all. */
+/** Explains why the WAL omits some of a table's changes; undefined if it has all. */
 export function gapOf(snapshot: SchemaSnapshot): string | undefined {
   const { oid, isComplete, parts } = snapshot;
   const name = nameOf(snapshot);
@@ -73,7 +73,7 @@ export function nameOf({ schema, table }: Pick<SchemaSnapshot, "schema" | "table
 
 /**
  * Whether all rows are as they were, so that no item of the table is outdated.
- * @param empty numbers of the parts that never had a row
+ * @param empty the OIDs of the parts that have never had a row
  */
 export function hasSameRows(
   before: SchemaSnapshot,

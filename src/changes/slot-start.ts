@@ -16,8 +16,8 @@ export type LogHistory = {
   /** The mapping of tables to keys, as text. */
   readonly mapping: string;
   /**
-   * The database, and the publication's number there. PostgreSQL cannot read a log from before the
-   * publication was created, be it for the second time.
+   * The database and the publication's OID. PostgreSQL cannot decode WAL from before the
+   * publication was created or recreated.
    */
   readonly publication: string;
 };
@@ -59,13 +59,13 @@ export type SlotFacts = {
 };
 
 /**
- * - drop: the slot found is worthless
+ * - drop: the existing slot is unusable
  * - create: a temporary slot, from which on no change is missed
  * - stream: from the slot found, or else from the temporary one
  */
 export type SlotStep = "drop" | "create" | "stream";
 
-/** The next step towards a stream of which nothing is missing. */
+/** The next step towards a stream without gaps. */
 export function nextSlotStep({ existing, end, followed, isCreated }: SlotFacts): SlotStep {
   if (existing === undefined) return isCreated ? "stream" : "create";
   // The database has removed a part of the log, so the changes in it are unknown ⚑.

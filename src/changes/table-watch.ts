@@ -8,10 +8,10 @@ export type Reach = (typeof reaches)[keyof typeof reaches];
 
 /**
  * - read: use the current schema snapshot from now on
- * - clear: invalidate the namespaces whose rows may be others
- * - wait: look again soon
+ * - clear: invalidate the namespaces whose rows may have changed
+ * - wait: check again soon
  * - name: copy the slot under the name that belongs to the tables
- * - rest: all is well; look again later
+ * - rest: nothing to do; check again later
  */
 export type WatchStep = "read" | "clear" | "wait" | "name" | "rest";
 
@@ -47,7 +47,7 @@ export function mayLeave(facts: WatchFacts): boolean {
   return nextWatchStep(facts) === "rest";
 }
 
-/** Whether the database may forget the log that was read. */
+/** Whether the database may discard the WAL that has been read. */
 export function mayForget({ isNamed }: Pick<WatchFacts, "isNamed">): boolean {
   // The slot's name records for the next worker which snapshot was used to decode the log. It would
   // not notice that changes were skipped by another one, if the tables are as before by then ⚑.

@@ -55,7 +55,7 @@ export class Targets {
     for (const tag of tags) this.addTag(namespace, tag);
   }
 
-  /** Names whole namespaces instead, if there are more targets than `max`. */
+  /** Falls back to whole namespaces if there are more than `max` targets. */
   limitTo(max: number): void {
     if (this.#size <= max) return;
     for (const namespace of this.#namespaces.keys()) this.addWhole(namespace);

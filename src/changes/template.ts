@@ -33,9 +33,9 @@ export class Template {
   }
 
   /**
-   * The columns' values in a text, in their order. There are several readings if a value contains
-   * the text that stands between two columns: "a/b/c" for "{org}/{id}". Rows with these values need
-   * not give the same text: compare it.
+   * Parses a text into column values, in order. The result is ambiguous if a value contains a
+   * separator, as in "a/b/c" for "{org}/{id}". A row with these values may format differently, so
+   * compare the text.
    */
   readings(text: string): readonly (readonly string[])[] {
     const readings: (readonly string[])[] = [];

@@ -16,8 +16,8 @@ export type Holding = {
 /** A holding below this fraction of its allowance needs little more than it has. */
 const fullFrom = 0.9;
 /**
- * Every namespace keeps this part of its share. If memory is still short, new replicas stay away,
- * rather than evicting everything else.
+ * Every namespace keeps this fraction of its share. If memory is still short, new replicas are not
+ * admitted, rather than evicting everything else.
  */
 const minAllowance = 0.25;
 
@@ -25,7 +25,7 @@ const minAllowance = 0.25;
  * The largest part of their shares that all namespaces may fill so that they fit together; 1 = all
  * of it. A namespace that needs less leaves the rest to the others.
  * @param bytesMax the memory for all
- * @param before the part that they may fill now
+ * @param before the fraction that they may currently fill
  */
 export function allowanceFor(
   holdings: readonly Holding[],
@@ -95,7 +95,7 @@ export class Allowances {
     else this.#peers.delete(peer);
   }
 
-  /** The part that a shard with these replicas may fill. One of them is here. */
+  /** The fraction that a shard with these replicas, one of them local, may fill. */
   of(replicas: readonly Member[]): number {
     let min = this.own;
     // ⚑ least-memory-counts

@@ -18,7 +18,7 @@ type TagStamps<Owner> = {
   endOf(part: number): Sequence;
 };
 
-/** The part of all stamps that is searched at once. */
+/** The fraction of all stamps that is searched at a time. */
 const oldestPart = 1 / 32;
 
 /** Creates the records that limit the number of stamps in one shard. */

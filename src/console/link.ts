@@ -21,7 +21,7 @@ type Listener = {
   readonly onState: (state: LinkState) => void;
 };
 
-/** Milliseconds of silence after which a node counts as lost. It sends a sign of life every 500. */
+/** The timeout after which a node counts as lost. Nodes send a keepalive every 500 ms. */
 const silenceMs = 1300;
 const tickMs = 100;
 /** The retry delay after all nodes have failed to respond. */

@@ -8,7 +8,7 @@ const slotsMax = 180;
 const slotsMin = 15;
 
 export type Series = {
-  /** Requests a second, and milliseconds. null = no requests, or nothing known. */
+  /** Requests per second and latency in milliseconds; null if idle or unknown. */
   readonly rate: readonly (number | null)[];
   readonly p50: readonly (number | null)[];
   readonly p99: readonly (number | null)[];
@@ -95,7 +95,7 @@ export function latestAt(values: readonly (number | null)[]): number {
   return index < 0 ? values.length - 1 : index;
 }
 
-/** How long ago a value was. The last one belongs to a time that is not over, as does "now". */
+/** Describes a value's age. The last value covers the current, incomplete interval. */
 export function whenText(values: readonly unknown[], at: number, stepMs: number): string {
   const seconds = Math.round(((values.length - 1 - at) * stepMs) / 1000);
   if (seconds === 0) return "now";

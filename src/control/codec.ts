@@ -35,7 +35,7 @@ export function encodeLoggedCommand(
   return commandFormat.encode(logged, versionToWrite(logged.command, version));
 }
 
-/** @throws {DecodeError} when the bytes are no logged command */
+/** @throws {DecodeError} when the bytes are not a valid logged command */
 export function decodeLoggedCommand(bytes: Uint8Array): LoggedCommand {
   return commandFormat.decode(bytes);
 }
@@ -47,7 +47,7 @@ export function encodeCommandResult(
   return resultFormat.encode(result, version);
 }
 
-/** @throws {DecodeError} when the bytes are no result */
+/** @throws {DecodeError} when the bytes are not a valid result */
 export function decodeCommandResult(bytes: Uint8Array): CommandResult {
   return resultFormat.decode(bytes);
 }

@@ -22,7 +22,7 @@ export type DuplicateNodeIdsOptions = {
   readonly holdsLease: () => boolean;
   /** Whether this process was asked to stop: another one may already be there to replace it. */
   readonly isLeaving: () => boolean;
-  /** Whether this node leads and cannot exclude that the process lives. */
+  /** Whether this node is the leader and the process may still be alive. */
   readonly mayLive: (member: Member) => boolean;
   /** Called with the address of each process that was received. */
   readonly onArrival: (node: NodeId, address: string) => void;
@@ -42,10 +42,10 @@ type Conflict = {
   refusal: string | undefined;
 };
 
-/** Milliseconds for a response, and for which a peer's suspicion of this process counts. */
+/** The response timeout, and how long a peer's suspicion of this process lasts. */
 const responseMsMax: Duration = 400;
 const doubtMs: Duration = 1500;
-/** Rivalries remembered at once, and addresses for each node. */
+/** The limits on tracked conflicts, and on addresses per node. */
 const conflictsMax = 64;
 const observationsMax = 4;
 
@@ -195,7 +195,7 @@ export class DuplicateNodeIds {
       conflict.isAsking = false;
       if (outcome.kind !== "answered" || outcome.answer.process === process) return;
       conflict.unansweredSince = undefined;
-      // Only the registered process has a lease. Another that lives may still have to give way.
+      // Only the registered process has a lease. Any other live process may still be replaced.
       // ⚑ refused-by-a-lease
       if (!outcome.answer.holdsLease) return;
       conflict.refusal =

@@ -41,7 +41,7 @@ export class HeldConfirmations {
     holder.lastContactAt = now;
   }
 
-  /** Keeps a confirmation until `release`. False = it must leave now. */
+  /** Holds a confirmation until `release`. Returns false if it must be sent now. */
   hold(to: NodeId, confirmation: Confirmation): boolean {
     const holder = this.#holders.get(to);
     if (holder?.patientSeq !== confirmation.heartbeatSeq || holder.held !== undefined) return false;
@@ -50,7 +50,7 @@ export class HeldConfirmations {
     return true;
   }
 
-  /** Sends all that were kept. */
+  /** Sends all held confirmations. */
   release(): void {
     this.#holders.forEach(this.#release);
   }

@@ -92,7 +92,7 @@ export class LeaderDriver {
     this.#coordinator.applied(state, now);
   }
 
-  /** Whether this node leads and cannot exclude that the process lives. */
+  /** Whether this node is the leader and the process may still be alive. */
   mayLive(member: Member): boolean {
     return this.#coordinator.mayLive(member);
   }

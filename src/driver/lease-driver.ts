@@ -18,7 +18,7 @@ import type { ShardTable } from "./shard/shard-table.js";
 
 /** Milliseconds without a lease after which a node counts as partitioned from the majority. */
 const cutOffMs = 1000;
-/** Milliseconds before its time from which on a heartbeat leaves with a tick. */
+/** How early a heartbeat may be sent in order to share a tick. */
 const earlyMs = 25;
 
 export type LeaseDriverOptions = {

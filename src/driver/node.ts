@@ -74,7 +74,7 @@ export class NodeDriver {
   readonly #progressListeners: (() => void)[] = [];
   readonly #stopListeners: (() => void)[] = [];
   readonly #pacing: Pacing;
-  /** Whether more than heartbeats has happened since the last turn that settled everything. */
+  /** Whether anything other than heartbeats has happened since the last fully settled turn. */
   #hasActivity = true;
   #process: RegisteredProcess | undefined;
   #role: RoleState;
@@ -204,7 +204,7 @@ export class NodeDriver {
     });
   }
 
-  /** Whether the peer may be one of another cluster that has the same names. */
+  /** Whether the peer may belong to another cluster with the same node ids. */
   #isBootstrappingWith(peer: NodeId): boolean {
     if (this.#bootstrap.isOpen) return true;
     // With a list of identities, the group is known at once, but not who calls under its names ⚑.
@@ -352,7 +352,7 @@ export class NodeDriver {
       .map((replica) => replica.shard);
   }
 
-  /** Grows whenever a request here waits before it takes effect. */
+  /** Incremented whenever a local request has to wait before taking effect. */
   get writesInWait(): number {
     const shards = this.#process?.shards;
     return shards ? shards.room.waits.begun + shards.longSteps.begun + shards.throttles.begun : 0;
@@ -407,7 +407,7 @@ export class NodeDriver {
     this.#pacing.listen(listener, isWaiting);
   }
 
-  /** Adds a listener for the node's end. Everything that waits must end then. */
+  /** Adds a listener for shutdown, at which all pending work must end. */
   onStop(listener: () => void): void {
     this.#stopListeners.push(listener);
   }

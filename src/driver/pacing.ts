@@ -14,7 +14,7 @@ import type { Pace } from "./ticker.js";
 
 /** The first cluster version in which all nodes expect an idle leader's infrequent heartbeats. */
 const idleSince = 3;
-/** Milliseconds for which a quiet node's heartbeat waits to leave with a response to the leader. */
+/** How long an idle node's heartbeat waits to be sent with a response to the leader. */
 const followMs = 50;
 /** A process that works for this part of the time is not quiet, even if nothing changes. */
 const quietShareMax = 0.05;

@@ -7,7 +7,7 @@ import type { ControlState } from "../control/state/control-state.js";
 import type { NodeId } from "../model/ids.js";
 import type { Logger } from "../ports/logger.js";
 
-/** Milliseconds without any message from another region after which it is out of reach. */
+/** The minimum time without messages after which another region counts as unreachable. */
 const silentMsMin = 600;
 /** A tick delay of at least this many milliseconds does not count as silence of other nodes. */
 const lateMsMin = 75;
@@ -63,7 +63,7 @@ export class RegionWatch {
       if (!this.#silentSince.has(node)) this.#silentSince.set(node, now);
   }
 
-  /** Any message of a node shows that it is within reach. */
+  /** Any message from a node proves that it is reachable. */
   recordContact(node: NodeId): void {
     if (this.#silentSince.size > 0 && this.#silentSince.delete(node)) this.#hasContact = true;
   }

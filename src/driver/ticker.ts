@@ -23,12 +23,12 @@ export type Pace = "busy" | "watchful" | "quiet";
 /** `beat`: heartbeats only. `full`: all deadlines. `tend`: also look for work to begin. */
 export type TickDepth = "beat" | "full" | "tend";
 
-/** Milliseconds between two ticks of a busy node, and the most of a watchful one. */
+/** The tick interval of a busy node, and the longest interval of a watchful node. */
 const tickMs = 25;
 const watchMs = 100;
-/** Milliseconds after a tick from which an idle node ticks again whenever it is awake anyway. */
+/** After this long, an idle node ticks whenever it is awake for another reason. */
 const joinMs = 60;
-/** Milliseconds between the ticks of an idle node that also look for work to begin. */
+/** The interval between an idle node's maintenance ticks. */
 const maintenanceMs = 500;
 
 export type TickerOptions = {
@@ -45,7 +45,7 @@ export class Ticker {
   /** The timer of the next tick, and when that is due. */
   #timer: Timer | undefined;
   #tickAt: Instant = longAgo;
-  /** When the last tick was, and the last one that looked for work to begin. */
+  /** The times of the last tick and of the last maintenance tick. */
   #tickedAt: Instant = longAgo;
   #maintainedAt: Instant = longAgo;
   #isStopped = false;
@@ -81,7 +81,7 @@ export class Ticker {
 
   /**
    * Brings the next tick forward if a turn between two ticks has made that necessary.
-   * @param hasActivity whether more than heartbeats has happened
+   * @param hasActivity whether anything other than heartbeats has happened
    */
   review(now: Instant, hasActivity: boolean): void {
     if (this.pace === "busy") return;

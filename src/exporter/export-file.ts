@@ -19,7 +19,7 @@ import { RdbInput } from "../redis/rdb/rdb-input.js";
 import { opcodes } from "../redis/rdb/rdb-layout.js";
 import { RdbOutput } from "../redis/rdb/rdb-output.js";
 
-/** They are equally long, so the right one can be filled in at the end. */
+/** The headers have equal length, so the correct one can be written at the end. */
 export const formats = { common: "REDIS0011", Redis: "REDIS0012", Valkey: "VALKEY080" } as const;
 
 /** If the disk fails, this class and its output throw a CacheError. */

@@ -55,7 +55,7 @@ export type PhaseRequest = {
   readonly isForced: boolean;
 };
 
-/** What outlasts an importer. */
+/** The import state that persists across importers. */
 export type ImportRecord = { readonly source: string; readonly switchedAt: string | null };
 
 /** Identifies the latest flushes of a namespace. Each number grows with a flush of its kind. */

@@ -6,7 +6,7 @@ import type { RedisServer } from "./redis-server.js";
 
 export type ChangeListener = {
   readonly changed: (key: Uint8Array) => void;
-  /** Anything may have changed. */
+  /** Called when any key may have changed. */
   readonly missed: () => void;
 };
 

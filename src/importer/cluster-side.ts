@@ -29,7 +29,7 @@ type Opening = {
 /** Milliseconds for a node to open a stream: it may wait five seconds itself. */
 const openMsMax = 7000;
 
-/** Connects to any node that answers, and to another one when that has gone. */
+/** Connects to any responsive node, and fails over to another if it goes down. */
 export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
   const server = new RedisServer("the cluster", async (_address, version) => {
     const addresses = livingNodes(cluster);
@@ -51,8 +51,8 @@ export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
 }
 
 /**
- * Resolves once every node that takes part has the namespace's settings, has ended the streams of
- * earlier importers, and runs no write from before.
+ * Resolves once every participating node has the namespace's settings, has closed earlier
+ * importers' streams, and has finished all earlier writes.
  * @throws {Unreachable} naming a node that has not confirmed
  */
 export async function settleNodes(cluster: Cluster, opening: Opening): Promise<void> {

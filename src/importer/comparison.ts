@@ -15,15 +15,15 @@ const expiryMsMax = 60_000;
 /** Arguments of an element, by the command that adds it in any order. */
 const unordered: Readonly<Record<string, number>> = { HSET: 2, ZADD: 2, SADD: 1 };
 
-/** Compares one key. undefined = it is too large, or one side lacks it. */
+/** Compares one key. Returns undefined if it is too large or missing on either side. */
 export async function isEqual({ from, to }: Sides, key: Uint8Array): Promise<boolean | undefined> {
   const [original, copy] = await Promise.all([summaryOf(from, key), summaryOf(to, key)]);
   if (!original || !copy) return undefined;
-  // Namespaces may shorten lives, but no copy may outlive its original.
+  // Namespaces may shorten TTLs, but a copy must not outlive its original.
   return original.digest === copy.digest && copy.expiresAt <= original.expiresAt + expiryMsMax;
 }
 
-/** undefined = it is too large, or is not there: a cache may lack any key. */
+/** Returns undefined if the key is too large or absent, as any key may be in a cache. */
 async function summaryOf(server: RedisServer, key: Uint8Array) {
   const content = await readKey(server, key, { isTracked: true });
   if (content === undefined || content.length > elementsMax) return undefined;
@@ -40,7 +40,7 @@ async function summaryOf(server: RedisServer, key: Uint8Array) {
   return { digest: hash.digest("hex"), expiresAt: content.expiresAt ?? Number.POSITIVE_INFINITY };
 }
 
-/** Leaves out what depends on the moment of the request. */
+/** Omits fields that depend on the time of the request. */
 function elementsOf([name, ...args]: Part): string[] {
   const text = (arg: Arg) => (arg instanceof Uint8Array ? textOf(bytesOf(arg)) : String(arg));
   const texts = args.map(text);

@@ -22,7 +22,7 @@ export class Unreachable extends Error {
 
 type Waiter = { resolve(reply: Uint8Array): void; reject(error: Unreachable): void };
 
-/** Milliseconds of silence after which a server that owes a reply counts as gone. */
+/** The timeout after which a server that owes a reply counts as down. */
 const silenceMsMax = 15_000;
 const pushType = 0x3e;
 const lineEnd = Buffer.from("\r\n");
@@ -41,7 +41,7 @@ export class Connection {
   #lastContactAt = 0;
   #endReason: string | undefined;
 
-  /** @param name of the server, for errors */
+  /** @param name the server's name in error messages */
   constructor(stream: Duplex, name: string) {
     this.#stream = stream;
     this.#name = name;

@@ -25,10 +25,10 @@ export type CopierOptions = Sides & {
 
 /** Keys that are copied at the same time. */
 const atOnce = 128;
-/** Changed keys that are remembered. A pass is cheaper than more of them. */
+/** The limit on tracked changed keys. Beyond it, a full pass is cheaper. */
 const changedMax = 500_000;
 const skippedMax = 10_000;
-/** Milliseconds in which the changes of one key become one copy. */
+/** The window in which a key's changes are coalesced into one copy. */
 const turnMs = 20;
 const checkMs = 1000;
 /** Milliseconds for which a failure is shown. */
@@ -54,7 +54,7 @@ export class Copier {
   readonly skipped = new Map<string, string>();
   /** Keys that the present or last pass has seen. */
   scanned = 0;
-  /** Why the server reports no changes; undefined = it does. */
+  /** Why change notifications are unavailable; undefined if they work. */
   deafness: string | undefined;
   /** How many passes over all keys have begun. */
   passes = 0;
@@ -70,7 +70,7 @@ export class Copier {
   readonly #running = new Map<string, Promise<void>>();
   readonly #pausedUntil = new Map<string, number>();
   #watch: ChangeWatch | undefined;
-  /** Counts the reasons for a pass, and those that one has covered. The first is its beginning. */
+  /** Counts the events that require a full pass, and how many are covered. Startup is the first. */
   #doubts = 1;
   #covered = 0;
   #drains = 0;
@@ -88,7 +88,7 @@ export class Copier {
     return this.#covered === this.#doubts;
   }
 
-  /** Why something has just failed. */
+  /** The reason for a recent failure. */
   get problem(): string | undefined {
     const { reason, at = 0 } = this.#failure ?? {};
     return performance.now() - at < problemMs ? reason : undefined;
@@ -152,7 +152,7 @@ export class Copier {
     };
   }
 
-  /** Anything may have changed. */
+  /** Call this when any key may have changed. */
   doubt(): void {
     this.#options.onChange?.(undefined);
     this.#doubts++;
@@ -266,7 +266,7 @@ export class Copier {
     }
   }
 
-  /** Finds a connection that has died in silence, and replaces it. */
+  /** Detects and replaces a connection that has failed silently. */
   async #check(): Promise<void> {
     const { from } = this.#options;
     try {

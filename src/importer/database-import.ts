@@ -34,12 +34,12 @@ export type DatabaseImportParts = {
 
 export type Progress = Omit<ImportStatus, "namespace" | "importer" | "source" | "answer">;
 
-/** A turn that has changed nothing. After any other error the term has to end. */
+/** A phase change that was rejected without effect. Any other error must end the term. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
 }
 
-/** Milliseconds for which requests are held at most. They wait for five seconds. */
+/** The maximum time to hold requests, which time out after five seconds. */
 const holdMsMax = 3000;
 const comparedAtOnce = 10;
 const examplesMax = 5;
@@ -83,12 +83,12 @@ export class DatabaseImport {
   /** Takes over the import, assuming nothing about what an earlier importer copied. */
   async begin(): Promise<void> {
     const { board, cluster } = this.#parts;
-    // The old server has answered nothing since the way back began, and may lack the last changes.
+    // The source has served nothing since the rollback began, and may lack the latest changes.
     if (this.#namespace.config.import === "returning") await this.#enter("switched");
     await this.forwardEvents().catch(() => undefined);
     this.#openRelay();
     this.#facts.switchedAt = (await board.record(this.#namespace.name))?.switchedAt ?? null;
-    // A node that does not answer now has to before the next turn.
+    // A node that does not respond now must do so before the next phase change.
     await settleNodes(cluster, this.#opening()).catch(() => undefined);
     await this.#copier.listen();
     this.#copier.start(false);
@@ -180,7 +180,7 @@ export class DatabaseImport {
     }
   }
 
-  /** @throws {Refusal} when everything has stayed as it was */
+  /** @throws {Refusal} when the phase change is rejected without effect */
   async turn({ turn, isForced }: PhaseRequest, isWanted: () => boolean): Promise<void> {
     if (this.#isSwitched() === (turn === "switch")) return;
     const wanted = (): void => {
@@ -230,7 +230,7 @@ export class DatabaseImport {
       if (copier.isForward) await verification.recopy();
       return undefined;
     }
-    // The verification may take long, so the conditions are checked on both sides of it.
+    // The verification may take long, so the conditions are checked before and after it.
     await this.#checkConditions();
     await verification.recopy();
     await verification.check();
@@ -331,7 +331,7 @@ export class DatabaseImport {
     const onChange = (key: Uint8Array | undefined): void => {
       if (phase === "following") this.relay.items.changed(key);
     };
-    // If the cluster loses its items, the old server keeps them until an operator goes back.
+    // If the cluster loses its items, the source keeps them until an operator rolls back.
     return new Copier({ ...this.#sides(phase), isForward: phase === "following", onChange });
   }
 

@@ -13,7 +13,7 @@ import { RedisServer } from "./redis-server.js";
 export type DatabaseChoice = {
   /** Defaults to the URL's database, or to all databases if the URL has none. */
   readonly databases?: readonly number[] | undefined;
-  /** For one database. Default: the namespace that clients of Redis select by its number. */
+  /** The target of a single database. Defaults to the namespace with that Redis database number. */
   readonly namespace?: string | undefined;
 };
 

@@ -28,7 +28,7 @@ export type EnrolledDatabase = {
 };
 
 export type EnrollmentParts = Cluster & {
-  /** Whether a finished import begins again. A program that restarts must not do so. */
+  /** Whether to restart a finished import. A process that merely restarts must not do so. */
   readonly isAsked?: boolean;
 };
 

@@ -193,7 +193,7 @@ export class Importer implements AsyncDisposable {
     }
   }
 
-  /** Serves one term after the other, and waits while another importer has one. */
+  /** Runs successive terms, waiting while another importer holds the claim. */
   async #campaign(assignment: Assignment): Promise<void> {
     const { signal } = this.#end;
     while (!signal.aborted && !assignment.isFinished) {

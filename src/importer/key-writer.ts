@@ -21,13 +21,13 @@ import type { RedisServer } from "./redis-server.js";
  */
 export type WriteMode = "in-place" | "replace" | "if-absent";
 
-/** `empty` = it has expired, or has no elements. `kept` = another value was there. */
+/** `empty`: the key has expired or has no elements. `kept`: an existing value was preserved. */
 export type WriteEnd = "written" | "empty" | "kept";
 
-/** Milliseconds after which an unfinished collection leaves, if its importer has died. */
+/** The TTL of an unfinished collection, in case its importer dies. */
 const draftMs = 10 * 60_000;
 
-/** Errors that say nothing about the key. */
+/** Transient errors that are unrelated to the key. */
 const passing = [
   ...["BUSY", "CLUSTERDOWN", "INDETERMINATE", "LOADING", "MASTERDOWN", "MOVED", "ASK", "MISCONF"],
   ...["NOREPLICAS", "READONLY", "TIMEOUT", "TRYAGAIN", "NOAUTH", "WRONGPASS", "ERR max number"],
@@ -79,7 +79,7 @@ function setCommand(
   return tags.length === 0 ? ["SET", ...args] : ["HOLDFAST.SET", ...args, "TAGS", ...tags];
 }
 
-/** A collection while it is written. */
+/** A partially written collection. */
 class Draft {
   readonly #server: RedisServer;
   readonly #key: Uint8Array;

@@ -109,7 +109,7 @@ export class MemberCopies {
     this.#closeIfIdle(name);
   }
 
-  /** @param commands that the whole copy of a large key consisted of; empty for any other key */
+  /** @param commands the commands of a large key's full copy; empty for other keys */
   endWhole(name: string, commands: ReadonlySet<string>): void {
     const access = commands.size === 1 ? accesses.find(({ add }) => commands.has(add)) : undefined;
     this.#large.delete(name);

@@ -13,11 +13,11 @@ import { certificatesIn, keyPairIn, PemError, type PemText } from "../tls/pem.js
 import { Connection, messageOf, Unreachable } from "./connection.js";
 import type { Dial } from "./redis-server.js";
 
-/** How to reach an old server. */
+/** Connection options for a source server. */
 export type OldServerOptions = {
   /** "redis://user:password@host:6379/2", or "rediss://…" with TLS. */
   readonly url: string;
-  /** Counts if the URL has none. */
+  /** Used if the URL has no password. */
   readonly password?: string | undefined;
   /** Paths of PEM files: the authority that signed the server, and the importer's own identity. */
   readonly ca?: string | undefined;
@@ -28,7 +28,7 @@ export type OldServerOptions = {
 export type OldAddress = {
   /** "host:port". */
   readonly address: string;
-  /** undefined = the URL names none. */
+  /** Undefined if the URL specifies no database. */
   readonly database: number | undefined;
   readonly credentials: readonly string[];
   readonly tls: Readonly<Partial<Record<"ca" | "cert" | "key", string>>> | undefined;
@@ -120,7 +120,7 @@ async function socketTo(address: string, { tls, address: first }: OldAddress): P
   const hostOf = (one: string) => one.slice(0, one.lastIndexOf(":")).replace(/^\[|\]$/g, "");
   const host = hostOf(address);
   const endpoint = { host, port: Number(address.slice(address.lastIndexOf(":") + 1)) };
-  // The nodes of a cluster often name each other by addresses that no certificate has.
+  // Cluster nodes often advertise addresses that their certificates do not cover.
   const servername = [host, hostOf(first)].find((name) => isIP(name) === 0);
   const socket =
     tls === undefined
@@ -138,7 +138,7 @@ async function socketTo(address: string, { tls, address: first }: OldAddress): P
   }
 }
 
-/** A percent sign without a code behind it stands for itself. */
+/** A percent sign that is not followed by a code is kept literally. */
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part);

@@ -8,14 +8,14 @@ import type { RedisServer } from "./redis-server.js";
 
 /** Seconds for which a client counts after its last command. */
 const quietSeconds = 5;
-/** What monitors, replicas and idle pools send. */
+/** Commands sent by monitors, replicas and idle pools. */
 const harmless = new Set([
   ...["NULL", "ping", "info", "client", "config", "cluster", "command", "hello", "auth", "select"],
   ...["replconf", "psync", "slowlog", "latency", "memory", "role", "dbsize", "time"],
 ]);
 
 /**
- * Their addresses and last commands; null = the server does not report them.
+ * Lists the source's clients by address and last command; null if it does not report them.
  * @param databases those that are migrated; undefined = all
  */
 export async function oldClientsOf(

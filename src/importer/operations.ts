@@ -17,10 +17,10 @@ export type ImportView = {
 };
 
 const pauseMs = 100;
-/** Milliseconds without an importer after which no caller waits for one. */
+/** How long callers wait while no importer is running. */
 const absentMsMax = 6000;
 
-/** The imports in progress, or that of one namespace. */
+/** Lists the imports in progress, optionally for one namespace. */
 export async function importsOf(cache: CacheClient, only?: string): Promise<ImportView[]> {
   const board = new Board(cache);
   const namespaces = (await cache.admin.namespaces()).filter(isInProgress);
@@ -33,8 +33,8 @@ export async function importsOf(cache: CacheClient, only?: string): Promise<Impo
 }
 
 /**
- * Lets the importer change which side decides. Waits for as long as it still has keys to copy.
- * @throws {CacheError} CONFLICT when it refuses, ORIGIN_FAILED when none runs
+ * Asks the importer to switch the authoritative side, and waits while it has keys to copy.
+ * @throws {CacheError} CONFLICT when the importer refuses, ORIGIN_FAILED when none is running
  */
 export async function turnImport(
   cache: CacheClient,
@@ -71,7 +71,7 @@ export async function turnImport(
 }
 
 /**
- * Lets go of the old server. Before the switch this gives the import up, and empties the namespace.
+ * Detaches from the source. Before the cutover, this aborts the import and empties the namespace.
  * @throws {CacheError} CONFLICT before the switch, unless it is forced
  */
 export async function finishImport(

@@ -116,7 +116,7 @@ function* keysIn(
       if (reader === undefined) throw unknownType(input, type, `${vendor} RDB version ${version}`);
       const key = input.string();
       const parts = reader(input)[Symbol.iterator]();
-      // Without `return`, a user that gives up leaves the reader where it is.
+      // Omit `return`, so that a consumer that stops early does not close the reader.
       const open = { [Symbol.iterator]: () => ({ next: () => parts.next() }) };
       yield { database, key, expiresAt, tags, parts: open };
       skipRest(parts);

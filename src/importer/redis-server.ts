@@ -22,7 +22,7 @@ export type Sides = { readonly from: RedisServer; readonly to: RedisServer };
 
 export type KeyPage = { readonly cursor: bigint; readonly keys: readonly Uint8Array[] };
 
-/** A cursor of a cluster names the node, too. */
+/** For a Redis Cluster, the cursor also encodes the node. */
 const nodesMax = 1024n;
 const pageSize = 128;
 const redirectionsMax = 5;
@@ -31,10 +31,10 @@ export class RedisServer {
   readonly #address: string;
   readonly #dial: Dial;
   readonly #connections = new Map<string, Promise<Connection>>();
-  /** The primary of each slot; undefined = it is no cluster. */
+  /** The primary of each slot; undefined for a standalone server. */
   #owners: string[] | undefined;
   #isClosed = false;
-  /** How many connections have ended. Each time, the server may have restarted. */
+  /** The number of lost connections. Each may indicate a server restart. */
   disconnects = 0;
   /** The commands that it does not know or allow. */
   readonly lacks = new Set<string>();
@@ -50,7 +50,7 @@ export class RedisServer {
     for (const address of new Set([this.#address, ...this.primaries])) {
       try {
         const reply = await (await this.#connection(address, 2)).send(["CLUSTER", "SLOTS"]);
-        // A single server refuses this, and a managed one may not know it.
+        // A standalone server rejects this command, and a managed one may not support it.
         if (errorIn(reply) === undefined) this.#owners = ownersIn(contentOf(reply), address);
         return;
       } catch (error) {
@@ -110,12 +110,12 @@ export class RedisServer {
     return Promise.all(this.primaries.map(ask));
   }
 
-  /** How many keys it has. Some of them may have expired. */
+  /** Returns the key count, which may include expired keys. */
   async count(): Promise<number> {
     return (await this.everywhere("DBSIZE")).reduce<number>((sum, one) => sum + Number(one), 0);
   }
 
-  /** Some keys from a cursor on; 0 = the beginning, and the end. */
+  /** Returns a page of keys. A scan starts and ends with cursor 0. */
   async scan(cursor: bigint, ...options: Command): Promise<KeyPage> {
     const { primaries } = this;
     const nodes = this.isCluster ? nodesMax : 1n;
@@ -199,7 +199,7 @@ function ownersIn(ranges: ParsedReply, requested: string): string[] {
   for (const range of listOf(ranges)) {
     const [lo, hi, primary] = listOf(range);
     const [host, port] = listOf(primary);
-    // A node that knows no name of its own is where it was asked.
+    // If a node reports no host name, use the address at which it was queried.
     const name = textOf(host).replace(/^\?$/, "") || hostOf(requested);
     owners.fill(`${name}:${Number(port)}`, Number(lo), Number(hi) + 1);
   }

@@ -30,7 +30,7 @@ export type Route = "old" | Extract<RelayResponse, { kind: "switched" | "again" 
 
 type Commands = Extract<RelayRequest, { kind: "commands" }>;
 
-/** Milliseconds before its deadline at which a request is no longer begun. */
+/** A request is not started within this time of its deadline. */
 const responseMs = 200;
 /** Idle connections for transactions that watch keys. */
 const sparesMax = 16;
@@ -39,7 +39,7 @@ const firstAlias = 2 ** 51;
 const mayBlock = /^(?:B[LRZ]|XREAD)/i;
 
 export class Relay {
-  /** Requests that the old server has answered. */
+  /** The number of requests served by the source. */
   relayed = 0;
   readonly items: RelayedItems;
   readonly #parts: RelayParts;
@@ -56,13 +56,13 @@ export class Relay {
     this.items = new RelayedItems({ ...parts, runIf, markOf });
   }
 
-  /** Holds further requests back. Resolves once those that have begun are answered. */
+  /** Holds new requests. Resolves once the running ones have completed. */
   async hold(): Promise<void> {
     this.#route = undefined;
     await Promise.all(this.#running);
   }
 
-  /** Lets requests continue, the held ones first. */
+  /** Resumes processing, starting with the held requests. */
   open(route: Route): void {
     this.#route = route;
     for (const release of this.#held.splice(0)) release();
@@ -134,7 +134,7 @@ export class Relay {
     return alias;
   }
 
-  /** Records the keys before, which ends loads, and afterwards, which copies the result. */
+  /** Marks the keys before the write, to cancel loads, and after it, to copy the result. */
   async #writing<T>(keys: readonly (Uint8Array | undefined)[], work: () => Promise<T>): Promise<T> {
     for (const key of keys) this.items.changed(key);
     try {
@@ -202,7 +202,7 @@ export class Relay {
   }
 }
 
-/** A text that changes with the reply of DUMP. @throws {ServerError} when that is an error */
+/** A digest of a DUMP reply. @throws {ServerError} when the reply is an error */
 function markOf(dump: Uint8Array = new Uint8Array()): string {
   if (dump[0] === 0x2d) throw new ServerError(textOf(dump.subarray(1, -2)));
   return isNull(dump) ? "" : createHash("sha1").update(dump).digest("hex");

@@ -20,14 +20,14 @@ export type RelayedItemsParts = {
   readonly onWritten: (key: Uint8Array) => void;
   readonly caughtUp: () => Promise<void>;
   readonly lives: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
-  /** Runs commands unless a watched key has another mark than {@link markOf} gave it. */
+  /** Runs commands unless a watched key's mark differs from its earlier {@link markOf} result. */
   readonly runIf: (
     request: Extract<RelayRequest, { kind: "commands" }>,
   ) => Promise<Extract<RelayResponse, { kind: "replies" }>>;
   readonly markOf: (dump: Uint8Array | undefined) => string;
 };
 
-/** A load that runs, or one that has found nothing. */
+/** A running load, or a completed load that found nothing. */
 type Load = { readonly stamp: number; readonly isAbsent: boolean };
 
 /** The node fills it in. */
@@ -44,12 +44,12 @@ const noValue: data.GetReply = {
   loadStamp: 0,
   servedBy: { node: "import" as NodeId, role: "primary", lagMs: 0 },
 };
-/** Versions and stamps stay below all sequences of shards, so that none is taken for the other. */
+/** Versions and stamps stay below all shard sequences, so that they cannot be confused. */
 const stampsMax = 2 ** 31;
 
 export class RelayedItems {
   readonly #parts: RelayedItemsParts;
-  /** When a key last changed, by its hash. It may refuse too many loads, never too few. */
+  /** The last change by key hash. Collisions can only reject too many loads. */
   readonly #changedAt = new Uint32Array(2 ** 16);
   readonly #loads = new LRUCache<string, Load>({ max: limits.loadWaitersPerNodeMax });
   readonly #outcomes = new LRUCache<string, Promise<data.DataReply>>({ max: 100_000 });
@@ -61,7 +61,7 @@ export class RelayedItems {
     this.#parts = parts;
   }
 
-  /** Ends the loads of a key; undefined = of all. */
+  /** Cancels the loads of a key, or of all keys if undefined. */
   changed(key: Uint8Array | undefined): void {
     if (key === undefined) {
       this.#loads.clear();
@@ -82,7 +82,7 @@ export class RelayedItems {
     const outcome = this.#perform(request);
     this.#outcomes.set(name, outcome);
     outcome.catch((error: { readonly wasSent?: boolean }) => {
-      // An increment that may have counted must not count again.
+      // An increment that may have been applied must not be applied again.
       if (error.wasSent !== true || request.kind !== "increment") this.#outcomes.delete(name);
     });
     return outcome;
@@ -273,7 +273,7 @@ export class RelayedItems {
   }
 }
 
-/** Redis has no versions, so the value stands for its own; 0 = there is none. */
+/** Redis has no versions, so derive one from the value; 0 if the key is absent. */
 function versionOf(value: ParsedReply | undefined): number {
   if (!(value instanceof Uint8Array)) return 0;
   return 1 + (createHash("sha1").update(value).digest().readUInt32LE() % stampsMax);

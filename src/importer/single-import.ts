@@ -33,7 +33,7 @@ export type DatabaseReport = {
   /** Keys that cannot be copied, and some of them with the reason. */
   skipped: number;
   readonly skippedKeys: string[];
-  /** Items that have left the namespace meanwhile, for want of room. */
+  /** Items evicted from the namespace in the meantime. */
   evicted: number;
   /** Keys of the source that the namespace lacks after these evictions, including skipped ones. */
   missing: number;
@@ -47,7 +47,7 @@ export type SingleImportParts = Cluster & {
 
 const atOnce = 128;
 const examplesMax = 20;
-/** Milliseconds for which a failure of either side is sat out. */
+/** How long to keep retrying after a failure on either side. */
 const timeoutMs = 20_000;
 
 /** @throws {CacheError} when a side cannot be used, or fails for long */
@@ -263,7 +263,7 @@ class Intake implements Disposable {
   }
 }
 
-/** @throws {CacheError} ORIGIN_FAILED when a failure does not pass; other errors as they are */
+/** @throws {CacheError} ORIGIN_FAILED when a failure persists; other errors pass through */
 async function withRetries<T>(work: () => Promise<T>): Promise<T> {
   let until: number | undefined;
   for (;;) {

@@ -116,7 +116,8 @@ export class KubernetesApi {
     return {
       name,
       files: recoded(secret.data ?? {}, { from: "base64", to: "utf8" }),
-      // The object goes back with its resourceVersion, so a second controller overwrites nothing.
+      // The object is written back with its resourceVersion, so a second controller overwrites
+      // nothing.
       replace: async (files) => {
         await this.#call("PUT", path, {
           ...secret,

@@ -38,7 +38,7 @@ type Authority = KeyPair & {
 
 export class CertificateSecrets {
   readonly #options: CertificateSecretsOptions;
-  /** The latest `ca.pem`, and since when this process has passed it on. */
+  /** The latest `ca.pem`, and when this process first published it. */
   #published = { bundle: "", at: 0 };
 
   constructor(options: CertificateSecretsOptions) {

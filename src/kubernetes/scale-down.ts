@@ -12,15 +12,15 @@ export type ScaleDownOptions = {
 
 export type ScaleDownAdmin = Pick<AdminClient, "nodes" | "operations" | "setNodeState">;
 
-/** The pods that found the cluster. Fewer replicas mean a stop, not a smaller cluster. */
+/** The pods that bootstrap the cluster. Fewer replicas mean a shutdown, not a smaller cluster. */
 const founders = 3;
 const reason = "fewer replicas";
 
 export class ScaleDown {
   readonly #options: ScaleDownOptions;
   /**
-   * Nodes whose removal has begun. It ends even if the number has risen again, since Kubernetes
-   * takes no termination back; the next pod of that name joins as a new node.
+   * Nodes whose removal has started. It completes even if the replica count rises again, since
+   * Kubernetes never cancels a termination; the next pod with that name joins as a new node.
    */
   readonly #begun = new Set<string>();
 
@@ -36,7 +36,7 @@ export class ScaleDown {
     const nodes = await admin.nodes();
     const refusals: unknown[] = [];
     for (const node of nodes) {
-      // A node that is active again was taken back by an operator, or is a new one.
+      // A node that is active again was reactivated by an operator, or is a new node.
       if (node.state === "GONE" || node.state === "ACTIVE") this.#begun.delete(node.id);
       const isUnwanted = this.#begun.has(node.id) || this.#ordinalOf(node) >= replicas;
       if (!isUnwanted || node.state === "GONE") continue;
@@ -49,7 +49,7 @@ export class ScaleDown {
   async #advance(admin: ScaleDownAdmin, node: NodeView, isDraining: boolean): Promise<void> {
     const { id, state, primaries, backups } = node;
     const isEmpty = state === "DRAINING" && !isDraining && primaries + backups === 0;
-    // A node that no longer answers can hand nothing over.
+    // An unresponsive node cannot hand over its shards.
     if (isEmpty || state === "FENCED") {
       await admin.setNodeState({ node: id, state: "GONE", reason });
       this.#begun.delete(id);

@@ -76,7 +76,7 @@ function denialOfUser(
   return `user ${name} may not ${action} ${where}; that needs the ${needed}`;
 }
 
-/** The namespaces with which a caller may do something. */
+/** The namespaces on which a caller may perform an action. */
 export type NamespaceView = { has(namespace: string): boolean };
 
 /** undefined = all namespaces. The cost of a lookup does not depend on how many there are. */
@@ -91,7 +91,7 @@ function isUnlimited(who: Principal, action: Action): boolean {
   return who.grants.some((one) => one.namespaces === "*" && sufficient.includes(one.role));
 }
 
-/** Whether a grant on these namespaces includes one of them, or with undefined the cluster. */
+/** Whether a grant on these namespaces covers the given one, or the cluster if undefined. */
 function covers(namespaces: string, namespace: string | undefined): boolean {
   if (namespaces === "*") return true;
   if (namespace === undefined) return false;
@@ -99,7 +99,7 @@ function covers(namespaces: string, namespace: string | undefined): boolean {
   return namespace.startsWith(namespaces.slice(0, -1));
 }
 
-/** The grants with some added and some removed. Each stands there once. */
+/** Applies additions and removals to the grants, without duplicates. */
 export function changedGrants(
   grants: readonly Grant[],
   change: { readonly add: readonly Grant[]; readonly remove: readonly Grant[] },

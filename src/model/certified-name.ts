@@ -45,9 +45,9 @@ const processesPattern = /(?:^|, )URI:holdfast:\/\/processes\/(\d{1,2})(?:, |$)/
 const uriPattern = /^URI:holdfast:\/\/(node|user)\/([^/]*)$/;
 
 /**
- * A certificate's subject, from the text that OpenSSL makes of its alternative names; undefined =
- * none of this cluster. The certificate's signature must have been checked.
- * @param validFrom in seconds since 1970. Other authorities do not say when they issue it
+ * Parses a certificate's subject from OpenSSL's text form of its alternative names; undefined if it
+ * has none for this cluster. The signature must already be verified.
+ * @param validFrom in seconds since 1970. Other authorities do not record the issue time
  */
 export function certifiedNameOf(
   alternatives: string,

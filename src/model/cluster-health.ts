@@ -12,14 +12,14 @@ import { decisiveDomain, type Location } from "./failure-domains.js";
 import { rangesText } from "./id-ranges.js";
 import { type NodeDelays, slowNodeProblems } from "./slow-nodes.js";
 
-/** What can be seen of a cluster at one moment. */
+/** A snapshot of a cluster's observable state. */
 export type HealthFacts = {
   readonly shards: {
     readonly total: number;
     readonly serving: number;
     /** Shards with fewer replicas than are wanted and the nodes could hold. */
     readonly underReplicated: number;
-    /** The ids of those that do not serve, and of those that lack a replica; empty = not known. */
+    /** The ids of unavailable and of under-replicated shards; empty if unknown. */
     readonly unserved: readonly number[];
     readonly shortOfCopies: readonly number[];
     /** Shards that refuse in-sync writes, since only one region has their replicas. */

@@ -27,7 +27,7 @@ export type SettingsChange = {
   readonly followers?: number | undefined;
   readonly regionPatienceMs?: Duration | undefined;
   readonly onHomeLost?: "cold" | "stale" | undefined;
-  /** The region that comes after home; empty = the one with most memory. */
+  /** The fallback for the home region. If empty, the region with the most memory. */
   readonly nextRegion?: string | undefined;
   /** A region that is permanently lost; empty = none. */
   readonly givenUp?: string | undefined;
@@ -174,7 +174,7 @@ export function parseClusterSettings(
       problems.push(`unknown setting "${name}"; valid settings: ${clusterSettingNames.join(", ")}`);
       continue;
     }
-    // Regions are named as their nodes name them.
+    // Region names are those that the nodes report.
     const isRegion = name === "home" || name.endsWith("_region");
     const value = isRegion ? text.trim() : text.trim().toLowerCase();
     const parsed = parsers[name](value);

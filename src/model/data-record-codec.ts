@@ -50,7 +50,7 @@ export function decodeDataRecord(reader: Reader): DataRecord {
     key,
     value,
     stamp,
-    // By name: most records are sets, and a spread would take longer than the rest of this.
+    // List the fields explicitly: a spread would cost more than the rest of decoding a set.
     expiresAt,
     tags,
     graceMs,

@@ -51,7 +51,7 @@ export const mutationStatuses = [
   "MISS",
 ] as const;
 
-/** The result of a mutation, remembered so that a retry is answered and not applied again. */
+/** A mutation's result, stored so that a retry gets it without being applied again. */
 const mutationOutcome = struct({
   status: word(mutationStatuses),
   /** An increment's result, or the version that failed a condition; otherwise 0. */
@@ -170,7 +170,7 @@ export type PageEdit = ValueOf<typeof pageEdit>;
 
 export const pageChange = union({
   write: struct({ key: itemKey, value: itemValue }),
-  /** One after the other. On a replica that is still being filled, the page may be missing. */
+  /** Edits, applied in order. On a replica that is still being filled, the page may be missing. */
   edit: struct({ key: itemKey, edits: list(pageEdit) }),
   remove: struct({ key: itemKey }),
 });
@@ -182,7 +182,7 @@ const group = struct({
   /** Whether the step is acknowledged only when all in-sync replicas have it. */
   insync: flag,
   dedupe: optional(dedupe),
-  /** The response to a repetition; undefined = it is too long to remember. */
+  /** The result for retries; undefined if it is too large to store. */
   result: optional(sized(bytes, 0, limits.stepResultBytesMax)),
   /** Its keys and values are not borrowed, so a store may retain them; see `groupSlice`. */
   isOwned: unsent<boolean>(),
@@ -212,7 +212,7 @@ export const dataRecord = union({
       namespace,
       key: itemKey,
       value: itemValue,
-      /** The shard's sequence when the load began. Later invalidations kill the item. */
+      /** The shard's sequence when the load began. Later invalidations apply to the item. */
       stamp,
     }),
     joined(rareFields, struct({ dedupe: optional(dedupe) })),
@@ -223,9 +223,11 @@ export const dataRecord = union({
   evict: keyName,
   /** Changes an item's expiry, but never its stamp or version. */
   touch: struct({ namespace, key: itemKey, expiresAt: recordTime, dedupe: optional(dedupe) }),
-  /** Kills every item of the namespace with this tag and a stamp below the record's sequence. */
+  /**
+   * Invalidates every item of the namespace with this tag and a stamp below the record's sequence.
+   */
   "invalidate-tag": struct({ namespace, tag }),
-  /** Kills every item of the namespace with a stamp below the record's sequence. */
+  /** Invalidates every item of the namespace with a stamp below the record's sequence. */
   "invalidate-namespace": struct({ namespace }),
   /** Raises the lower bound for the stamps of all forgotten tags. Affects only items with tags. */
   "tag-floor": struct({
@@ -234,11 +236,11 @@ export const dataRecord = union({
     tag,
     floor: stamp,
   }),
-  /** Kills items that expire by this shard time, and ends client sessions silent too long. */
+  /** Removes items that expire by this shard time, and expires idle client sessions. */
   time: struct({ now: recordTime }),
   /**
    * Remembers that an identified mutation had no effect, because a condition failed or a touch
-   * missed. Otherwise a delayed repetition could take effect after that answer.
+   * missed. Otherwise a delayed retry could take effect after that response.
    */
   outcome: struct({ dedupe, insync: flag }),
   /**
@@ -261,7 +263,7 @@ export const dataRecord = union({
    * another shard. The record itself changes nothing, since the split may still be cancelled.
    */
   split: struct({ at: counter<Slot>() }),
-  /** Makes all items of the namespace stale whose load began before this record. */
+  /** Marks as stale all items of the namespace whose load began before this record. */
   soften: struct({
     namespace,
     /** Only items with this tag; empty = all. */
@@ -277,7 +279,7 @@ export const dataRecord = union({
   distrust: struct({ namespaces: list(counter<NamespaceId>()) }),
   /**
    * All changes of one step, of different keys in one slot. They are one record, so that no
-   * replica's last sequence can stand between them (PROTOCOL §16). Used since cluster version 2.
+   * replica's last sequence can fall between them (PROTOCOL §16). Used since cluster version 2.
    */
   group,
   /**
@@ -301,12 +303,12 @@ export const dataRecord = union({
   clean: struct({
     namespace,
     items: sized(list(struct({ key: itemKey, version: stamp })), 0, limits.flushItemsMax),
-    /** The origin will never have them: an operator gave them up, and they are removed. */
+    /** An operator discarded these writes, so they are removed without reaching the origin. */
     isDropped: flag,
   }),
   /**
-   * The origin refuses from now on what an earlier life of this shard may still send it. Whatever
-   * was loaded before is outdated, perhaps.
+   * The origin now rejects batches sent before this shard lost data. Items loaded earlier may be
+   * outdated.
    */
   fence: struct({ namespace }),
   /** A group that also changes pages of its items. Used since cluster version 3. */
@@ -322,8 +324,8 @@ export const dataRecord = union({
   /** Like `distrust`, but only for tagged and loaded items. Used since cluster version 4. */
   "distrust-loaded": struct({ namespaces: list(counter<NamespaceId>()) }),
   /**
-   * Every replica journals these namespaces from here on, whatever its control state says by then
-   * (PROTOCOL §21). Used since cluster version 4.
+   * Every replica journals these namespaces from here on, regardless of its control state (PROTOCOL
+   * §21). Used since cluster version 4.
    */
   durable: struct({ namespaces: list(counter<NamespaceId>()) }),
   /** Replaces the positions of all links (PROTOCOL §20). Used since cluster version 5. */
@@ -357,8 +359,8 @@ export type TouchRecord = Of<"touch">;
 
 /**
  * The changes in a record, for callers that only need to know what changed: the changes of a group,
- * and plain changes instead of those of dirty items. Any other record stands for itself. Pages are
- * left out, since they never change without their item.
+ * and plain changes instead of those of dirty items. Any other record is returned unchanged. Pages
+ * are left out, since they never change without their item.
  */
 export function recordsIn(record: DataRecord): readonly DataRecord[] {
   switch (record.kind) {

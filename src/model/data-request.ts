@@ -37,7 +37,7 @@ import type { ReadMode, WriteConcern } from "./namespace-config.js";
 import type { OperationLabel } from "./step.js";
 import { payloadBytes, type StepPayload, type StepProgram } from "./step.js";
 
-/** How long an item lives: milliseconds, without end, or the namespace's default. */
+/** An item's TTL: milliseconds, no expiry, or the namespace's default. */
 export type TtlChoice = number | "none" | "default";
 
 const stepPayload = sentAs<StepPayload, Uint8Array>(bytes, {
@@ -62,9 +62,9 @@ const ttl: Shape<TtlChoice> = {
 export const slotRange = struct({ lo: bits16<Slot>(), hi: bits16<Slot>() });
 
 /**
- * Optional whole numbers of sets and fills, and the greatest allowed. Clients and nodes copy and
- * check them by name, so a new one needs only its row here, its field below, and the code that
- * obeys it.
+ * The optional integer fields of sets and fills, with their maximums. Clients and nodes copy and
+ * check them by name, so a new one needs only its row here, its field below, and the code that uses
+ * it.
  */
 const itemNumbers = { ttlJitterPct: 100, graceMs: limits.ttlMsMax };
 type ItemNumber = keyof typeof itemNumbers;
@@ -145,7 +145,7 @@ const locality = sentAs<boolean | "gap", "no" | "yes" | "gap">(word(["no", "yes"
  */
 const local = omittable(since(4, optional(locality), undefined), undefined);
 
-/** A request that one shard answers. */
+/** A request served by a single shard. */
 export const dataRequest = union({
   get: struct({
     ...item,
@@ -211,8 +211,8 @@ export const dataRequest = union({
     local,
   }),
   /**
-   * A read whose caller can load the value, or accepts a stale one. Only the primary answers it,
-   * since only the primary gives out load leases (PROTOCOL §C4).
+   * A read whose caller can load the value, or accepts a stale one. Only the primary serves it,
+   * since only the primary grants load leases (PROTOCOL §C4).
    */
   load: struct({
     ...item,
@@ -248,7 +248,7 @@ export const dataRequest = union({
    */
   step: struct({
     ...item,
-    /** For the program, which every node has. `key` only names the slot. */
+    /** The input to the step program, which every node has. `key` only selects the slot. */
     call: stepPayload,
     /** Replaces the node's program. A primary uses it to read and commit for a long operation. */
     program: unsent<StepProgram>(),
@@ -260,9 +260,9 @@ export const dataRequest = union({
     isRead: flag,
     ...asWritten,
     ...asRead,
-    /** Milliseconds that its caller waits for something to do. */
+    /** How long the caller is willing to block, in milliseconds. */
     waitMs: omittable(since(3, counter(), 0), 0),
-    /** For how long it has waited already, which decides its place in the queue. */
+    /** The time already waited, which determines the position in the queue. */
     waitedMs: omittable(since(3, counter(), 0), 0),
   }),
   /**
@@ -303,7 +303,7 @@ export const dataRequest = union({
     slot: bits16<Slot>(),
     /** `retry` resends the items; `drop` discards them without writing to the origin. */
     action: word(["list", "retry", "drop"]),
-    /** Only this one; undefined = all. */
+    /** Restricts the action to one key; undefined means all. */
     key: optional(bytes),
   }),
 });
@@ -326,7 +326,7 @@ const servedBy = struct({
 
 /** The terms on which a near cache may keep a value. */
 const nearTerms = struct({
-  /** The most milliseconds; 0 = do not keep it. */
+  /** The maximum time to cache the value, in milliseconds; 0 means do not cache. */
   ttlMs: counter(),
   /** The item's tags, by which it may be invalidated. */
   tags: list(text()),
@@ -334,7 +334,7 @@ const nearTerms = struct({
 
 /** Tells a client that a key is hot. */
 export type HotHint = {
-  /** Milliseconds for which the client should help. */
+  /** How long the client should treat the key as hot, in milliseconds. */
   readonly ms: number;
   /** Whether it should keep the value near; if not, it only spreads its reads over two nodes. */
   readonly keep: boolean;
@@ -361,13 +361,13 @@ export const dataReply = union({
     /** On a miss: the sequence to send with the value that will be loaded. */
     loadStamp: counter(),
     servedBy,
-    /** On a hit, if a near cache asked. */
+    /** Set on a hit for a near cache. */
     near: omittable(optional(nearTerms), undefined),
-    /** The answering replica's last sequence, for a near cache that asked a replica. */
+    /** The serving replica's last sequence, set when a near cache reads from a replica. */
     position: unsent<Sequence>(),
     /** The lease, if the caller should load the value. */
     lease: omittable(optional(loadLease), undefined),
-    /** If the key is hot at the node that answers its client. */
+    /** Set if the key is hot on the node that responds to the client. */
     hot: unsent<HotHint>(),
     /** With LOADING: the value is not being loaded, since the origin's budget is used up. */
     originBusy: omittable(since(2, optional(flag), undefined), undefined),
@@ -407,7 +407,7 @@ export const dataReply = union({
     fence,
     result: bytes,
     achieved,
-    /** Whether every key that it read was there. */
+    /** Whether every key that the step read was present. */
     isWhole: unsent<boolean>(),
   }),
   scan: struct({
@@ -419,8 +419,8 @@ export const dataReply = union({
     slots: slotRange,
   }),
   /**
-   * The write depends on the current item, which has to be loaded first. All other writes are
-   * answered like those of any namespace.
+   * The write depends on the current item, which has to be loaded first. All other writes get the
+   * usual replies.
    */
   behind: struct({ fence }),
   refused: struct({
@@ -474,7 +474,7 @@ export type StepReply = ReplyOf<"step">;
 export type ScanReply = ReplyOf<"scan">;
 export type RefusedReply = ReplyOf<"refused">;
 
-/** A primary's position, for a backup that wants to answer a read. */
+/** A primary's position, for a backup that wants to serve a read. */
 export const position = struct({
   epoch: counter<Epoch>(),
   /** Its last sequence, read while it was certainly the primary. */
@@ -483,7 +483,7 @@ export const position = struct({
 });
 export type PrimaryPosition = ValueOf<typeof position>;
 
-/** A read that a replica may answer instead of the primary, if its mode allows that. */
+/** A read that a replica may serve instead of the primary, if its mode allows that. */
 export type ReplicaRead = GetRequest | ScanRequest | (StepRequest & { readonly isRead: true });
 export type ReplicaReply = GetReply | ScanReply | StepReply;
 
@@ -516,7 +516,7 @@ export function isRead(request: DataRequest): boolean {
     kind === "get" ||
     kind === "load" ||
     kind === "scan" ||
-    // To settle them twice changes nothing more.
+    // Resolving rejected items is idempotent.
     kind === "refused" ||
     (kind === "step" && request.isRead)
   );

@@ -3,7 +3,7 @@
 /** A node whose disk needs attention. */
 export type DiskStatus = {
   readonly node: string;
-  /** Why it is not taking all writes: it hangs, fails or is nearly full. Empty = it is. */
+  /** Why the disk is not accepting all writes: hung, failing or nearly full. Empty if healthy. */
   readonly problem: string;
   /** Folders of journal files that may have acknowledged writes which the cluster lacks. */
   readonly setAside: readonly { readonly path: string; readonly bytes: number }[];

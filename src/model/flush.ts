@@ -8,25 +8,25 @@ export type FlushRow = { readonly key: Uint8Array; readonly value: Uint8Array | 
 
 /** A shard's part of a transaction. */
 export type FlushPart = {
-  /** The origin takes it only if it had no such or higher one for any of the slots. */
+  /** The origin accepts a batch only if its id exceeds the stored id of every slot. */
   readonly batch: number;
   readonly rows: readonly FlushRow[];
-  /** Slots that are raised to this batch, besides those of the rows. */
+  /** Additional slots whose fence is raised to this batch, beyond the rows' own slots. */
   readonly fence: SlotRange | undefined;
 };
 
-/** What became of a transaction. */
+/** The outcome of a flush transaction. */
 export type Flushed = {
   /** Parts with a batch that is not the newest. If there are any, nothing was written. */
   readonly outdated: readonly number[];
-  /** Rows that the origin will never take as they are. */
+  /** Rows that the origin rejected permanently. */
   readonly refused: readonly RefusedRow[];
-  /** Rows that it could not take now, since others hold them. All but these two are written. */
+  /** Rows deferred because they are locked. Rows in neither list were written. */
   readonly delayed: readonly RefusedRow[];
 };
 
 export type RefusedRow = {
-  /** Both counted from 0. */
+  /** Both indexes are zero-based. */
   readonly part: number;
   readonly row: number;
   /** The origin's response. */

@@ -16,7 +16,9 @@ const backslash = 0x5c;
 export function matchesGlob(pattern: Uint8Array, key: Uint8Array): boolean {
   let at = 0;
   let seen = 0;
-  /** Where to continue behind the last star, and the first byte that it does not cover yet. */
+  /**
+   * The pattern position after the last star, and the first input byte that it has not consumed.
+   */
   let behindStar = -1;
   let covered = 0;
   while (seen < key.length) {
@@ -38,7 +40,7 @@ export function matchesGlob(pattern: Uint8Array, key: Uint8Array): boolean {
   return at >= pattern.length;
 }
 
-/** Where the pattern continues behind an element that matches the byte; -1 = it does not match. */
+/** Returns the pattern position after an element that matches the byte, or -1 on a mismatch. */
 function matchOne(pattern: Uint8Array, at: number, byte: number): number {
   const element = pattern[at];
   if (element === questionMark) return at + 1;

@@ -1,6 +1,6 @@
 // Formats lists of ids compactly, as ranges.
 
-/** All of them, for programs: `0-3,7,9-12`. */
+/** Formats all ids in machine-readable form: `0-3,7,9-12`. */
 export function idRanges(ids: readonly number[]): string {
   const parts: string[] = [];
   const sorted = [...new Set(ids)].sort((a, b) => a - b);
@@ -13,7 +13,7 @@ export function idRanges(ids: readonly number[]): string {
   return parts.join(",");
 }
 
-/** Numbers with consecutive ones as ranges: `0–3, 7`; at most `max` pieces. */
+/** Formats numbers as at most `max` ranges, such as `0–3, 7`. */
 export function rangesText(values: readonly number[], max = 6): string {
   const sorted = [...values].sort((a, b) => a - b);
   const pieces: string[] = [];

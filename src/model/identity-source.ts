@@ -50,7 +50,7 @@ export class IdentitySource {
     return this.#last;
   }
 
-  /** The mutation has its outcome, or the caller gave up. It is never sent again. */
+  /** Marks a mutation as completed or abandoned. It is never resent. */
   conclude(requestSeq: number): void {
     const areOpen = this.#areOpen;
     const mask = areOpen.length - 1;

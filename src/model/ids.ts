@@ -67,7 +67,7 @@ function counter(value: number): number {
 
 export const storeId = (text: string): StoreId => text as StoreId;
 export const clusterId = (text: string): ClusterId => text as ClusterId;
-/** The id of a cluster that continues with a lost one's data, and shows that. */
+/** The id of a cluster recovered from a lost one's data. It encodes that relationship. */
 export const successorId = (lost: ClusterId, unique: string): ClusterId =>
   clusterId(`${lost}.${unique}`);
 /** Whether a cluster replaced another one, directly or through others. */

@@ -14,17 +14,17 @@ import { PlainItem } from "./plain-item.js";
 
 type ItemCopy = ValueOf<typeof itemCopy>;
 
-/** What storing an item costs besides its bytes, so that small ones do not count as nothing. */
+/** The fixed cost of storing an item, so that small items are not counted as free. */
 export const itemWeight = 40;
 
-/** Encoded items, one after the other. */
+/** A sequence of encoded items. */
 export class ItemRun implements Iterable<ItemCopy> {
   readonly length: number;
   readonly bytes: Uint8Array;
   /** How many invalid items were left out when it was read. */
   readonly dropped: number;
 
-  /** @param bytes that a store has written, or {@link itemRun} has checked */
+  /** @param bytes data written by a store or validated by {@link itemRun} */
   constructor(length: number, bytes: Uint8Array, dropped = 0) {
     this.length = length;
     this.dropped = dropped;
@@ -49,7 +49,7 @@ export class ItemRun implements Iterable<ItemCopy> {
   }
 }
 
-/** Stands at one item of a run after the other. */
+/** Iterates over the items of a run in place. */
 export class ItemCursor {
   /**
    * Its `sequence` is the item's version. It has the same type as a set, so that both can share
@@ -69,7 +69,7 @@ export class ItemCursor {
     this.#view = bytes === undefined ? this.item.view : viewOf(bytes);
   }
 
-  /** @throws {DecodeError} when the next bytes are no item */
+  /** @throws {DecodeError} when the next bytes are not a valid item */
   next(): void {
     const reader = this.#reader;
     const { item } = this;

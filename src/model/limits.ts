@@ -23,7 +23,7 @@ export const limits = {
   clientIdMax: 64,
   /** Keys that a node treats as hot: each has a tenth of its work, or had it shortly before. */
   hotKeysMax: 32,
-  /** Answers of other nodes' primaries that a node remembers for a moment, and their bytes. */
+  /** Limits on the count and size of remote primaries' responses that a node caches briefly. */
   rememberedReadsMax: 256,
   rememberedReadBytesMax: 16 * mib,
   /** Milliseconds of the longest TTL: 10 years. */
@@ -61,30 +61,32 @@ export const limits = {
    * The limit on a step's changes from version 4, or earlier with one slot. They form one record.
    */
   longStepChangesMax: 65_536,
-  /** Pages of large collections that one step may change besides. */
+  /** The additional pages of large collections that one step may change. */
   stepPagesMax: 16_384,
   /** The limit on a step's pages from cluster version 4. */
   longStepPagesMax: 65_536,
   /** Bytes of keys and values that one step may write: its record must fit into one message. */
   stepBytesMax: 9 * mib,
-  /** The same from cluster version 4, which replicates a record in parts: 64 MiB, with overhead. */
+  /**
+   * The limit from cluster version 4, which replicates a record in parts: 64 MiB, with overhead.
+   */
   longStepBytesMax: 80 * mib,
   /** `stepBytesMax` including tags. The rest of a message is for the lengths and other fields. */
   taggedStepBytesMax: 11 * mib,
-  /** Bytes of a step's result that are remembered for a repetition. */
+  /** The largest step result that is stored for retries. */
   stepResultBytesMax: 4 * kib,
-  /** Arguments of one request of the Redis protocol: more would hold up all others for too long. */
+  /** The maximum arguments per Redis request. More would delay other clients for too long. */
   respWordsMax: 128 * 1024,
   /** Commands of one transaction. */
   respQueuedCommandsMax: 128 * 1024,
   /** Bytes of one argument: a value, with a little more for scripts. */
   respBulkBytesMax: 8 * mib + 64 * kib,
-  /** Bytes of a Lua script: a longer one would hold its node while it is compiled. */
+  /** Bytes of a Lua script: a longer one would block its node while it is compiled. */
   respScriptBytesMax: mib,
-  /** Bytes of a whole request, and of a line that a person types. */
+  /** The size limits of a whole request and of an inline command. */
   respRequestBytesMax: 32 * mib,
   respLineBytesMax: 64 * kib,
-  /** The same for a client that has not signed in: the arguments of HELLO and AUTH are short. */
+  /** The limit for unauthenticated clients: the arguments of HELLO and AUTH are short. */
   respWordsOfStrangersMax: 10,
   respBulkBytesOfStrangersMax: 16 * kib,
   /** Bytes of one reply of a step: it must fit into a message to the node that asked. */
@@ -98,7 +100,7 @@ export const limits = {
    * limit: its requests are not read while replies wait.
    */
   respUnreadBytesMax: 32 * mib,
-  /** Bytes of requests and replies that all such clients together make a node keep. */
+  /** The total request and reply bytes that a node buffers for all such clients. */
   respClientsBytesMax: 256 * mib,
   /** Such clients of one node. Each has a socket, and fewer are served where files are few. */
   respClientsMax: 50_000,
@@ -116,8 +118,8 @@ export const limits = {
    */
   tagsRememberedPerShardMax: 2 ** 20,
   /**
-   * Milliseconds that a load has for a value with tags. After that, invalidations of its tags may
-   * have been forgotten.
+   * The time limit for loading a tagged value. After that, its tags' invalidations may have been
+   * discarded.
    */
   loadMsMax: 10 * 60_000,
   /** Buckets of a shard's key stamps: hash of the key → sequence of the last delete. */
@@ -156,8 +158,8 @@ export const limits = {
   /** Bytes in the replication logs of all replicas on a node. A small node keeps less. */
   replicationLogsBytesMax: 256 * mib,
   /**
-   * Bytes of them for records that every replica has: for near caches, and replicas that are behind
-   * when another primary takes over. About a second of small writes.
+   * The part of that for records that every replica has: for near caches, and replicas that are
+   * behind when another primary takes over. About a second of small writes.
    */
   spareRecordsBytesMax: 32 * mib,
   /** Bytes that a replica sets aside while it rewinds. */
@@ -166,11 +168,11 @@ export const limits = {
   replicationInFlightBytesMax: mib,
   /** Bytes of one snapshot or rewind chunk. */
   catchUpChunkBytes: 128 * kib,
-  /** Moves that one node takes part in at once: each costs it memory, and slows its writes. */
+  /** Concurrent moves per node. Each costs memory and slows the node's writes. */
   transfersPerNodeMax: 1,
   /**
-   * The same for individually requested moves: the limit on replicas that are being filled, and on
-   * these plus replicas that await their handover. The next one can thus be filled meanwhile.
+   * For individually requested moves, the limit on replicas that are being filled, and on these
+   * plus replicas that await their handover. The next one can thus be filled meanwhile.
    */
   askedFillsPerNodeMax: 2,
   askedTransfersPerNodeMax: 4,
@@ -190,8 +192,8 @@ export const limits = {
   /** Milliseconds a node waits for an owner before it refuses with NO_PRIMARY. */
   ownerWaitMs: 1000,
   /**
-   * The same for a caller that waits for another's load anyway, and for clients of Redis, which do
-   * not try again: longer than most failovers.
+   * The wait for Redis clients, which do not retry, and for callers already waiting for a load. It
+   * outlasts most failovers.
    */
   ownerWaitOfLoadsMs: 3000,
   /** Milliseconds for a request without a deadline. */

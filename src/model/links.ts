@@ -97,7 +97,7 @@ export const linkHealth = struct({
 });
 export type LinkHealth = ValueOf<typeof linkHealth>;
 
-/** The lag from which on a link is late. With an error, it only has to outlast a restart. */
+/** The lag at which a link counts as late. With an error, it only has to outlast a restart. */
 const lateMs = 30_000;
 const failingMs = 10_000;
 

@@ -16,7 +16,7 @@ export function homeSlotOf(namespace: NamespaceId): Slot {
   return slotOf(homeTagOf(namespace));
 }
 
-/** The key as it is stored. */
+/** Returns the stored form of a key, prefixed with the tag. */
 export function behind(tag: Uint8Array, key: Uint8Array): Uint8Array {
   const stored = new Uint8Array(tag.length + key.length);
   stored.set(tag);

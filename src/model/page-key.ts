@@ -11,7 +11,7 @@ import { byteTextIn } from "../base/bytes.js";
 import type { Sequence, Slot } from "./ids.js";
 import { tagOf } from "./slot.js";
 
-/** No text in UTF-8 begins with it, and requests with such keys are refused. */
+/** No UTF-8 text starts with this prefix, and requests for such keys are rejected. */
 const mark = [0xff, 0x70] as const;
 const [openBrace, closeBrace] = [0x7b, 0x7d];
 const idBytes = 15;
@@ -52,7 +52,7 @@ export function pageKey(id: Uint8Array, page: number, key = pooledBytes(keyBytes
   return key;
 }
 
-/** False = no key of this length that begins with this byte is a page's. */
+/** Returns false if a key with this length and first byte cannot be a page key. */
 export function mayBePageKey(first: number | undefined, length: number): boolean {
   return length === keyBytes && first === mark[0];
 }

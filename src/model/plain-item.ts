@@ -25,7 +25,7 @@ export class PlainItem implements SetRecord, Dedupe {
   namespace = 0 as NamespaceId;
   /** The key's hash as a signed integer, once a store has looked the key up. */
   hash = 0;
-  /** The store's handle of the item that it has decided to overwrite; 0 = it has to look. */
+  /** The handle of the item that the store will overwrite; 0 if it must be looked up. */
   replaces = 0;
 
   // Fields from the client's request.
@@ -34,7 +34,7 @@ export class PlainItem implements SetRecord, Dedupe {
   ttlJitterPct: number | undefined = undefined;
   writeConcern: WriteConcern | undefined = undefined;
   clientId = noClient;
-  /** Where its text lies in `view`. */
+  /** The position of the client id in `view`. */
   clientAt = 0;
   clientEnd = 0;
   requestSeq = 0;
@@ -49,7 +49,9 @@ export class PlainItem implements SetRecord, Dedupe {
   /** The reply to a forwarded Redis command (resp/reply-code.ts); 0 = it is a native set. */
   replyCode = 0;
 
-  /** Where the whole record lies in `view`, if it came from another node; otherwise both 0. */
+  /**
+   * The position of the whole record in `view` if it came from another node; otherwise both are 0.
+   */
   recordAt = 0;
   recordEnd = 0;
   #key: Uint8Array | undefined = undefined;

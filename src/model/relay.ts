@@ -19,15 +19,15 @@ import { dataReply, dataRequest } from "./data-request.js";
 const args = list(bytes);
 
 const requestShape = union({
-  /** Commands of a client of Redis. Several run as a transaction, and none of them waits. */
+  /** A Redis client's commands. Multiple commands run as a transaction, and none blocks. */
   commands: struct({
     /** The version of the protocol in which the client wants its replies. */
     version: within<2 | 3>(2, 3),
-    /** Names the slot. */
+    /** Selects the slot. */
     key: bytes,
     commands: list(args),
     isRead: flag,
-    /** If one of these has another mark now, nothing is done. */
+    /** If any of these keys' marks has changed, nothing runs. */
     watched: list(struct({ key: bytes, mark: text() })),
     /** The keys that they may change. */
     written: args,
@@ -47,9 +47,9 @@ const responseShape = union({
   replies: struct({ isAborted: flag, replies: args }),
   item: struct({ reply: dataReply }),
   keys: struct({ cursor: counter(), keys: args }),
-  /** Nothing was done: with this version of the namespace's settings, the cluster decides. */
+  /** The request had no effect, because the cluster is authoritative at this settings version. */
   switched: struct({ configVersion: counter() }),
-  /** Nothing was done, and another importer may soon be there. */
+  /** The request had no effect, and another importer may soon be available. */
   again: struct({ reason: text() }),
   failed: struct({ code: errorCode, message: text() }),
 });

@@ -16,7 +16,7 @@ import {
 import type { Duration } from "../base/time.js";
 import { incomingLink } from "./links.js";
 
-/** After what a replica acknowledges a write of a durable namespace (PROTOCOL §21). */
+/** When a replica acknowledges a write to a durable namespace (PROTOCOL §21). */
 export const journalModes = ["off", "written", "synced"] as const;
 export type JournalMode = (typeof journalModes)[number];
 
@@ -64,13 +64,16 @@ export const settings = struct({
   survive: since(2, word(["zone", "region"]), "zone"),
   /** Read replicas of each shard in every region that has no primary or backup of it. */
   followers: since(2, counter(), 1),
-  /** How long a whole region may be silent before its shards begin elsewhere without its data. */
+  /**
+   * How long a whole region may be unreachable before its shards restart elsewhere without its
+   * data.
+   */
   regionPatienceMs: since(2, double(), 60_000),
-  /** The shards then begin empty, or with the followers' items, all of them stale. */
+  /** Whether those shards restart empty, or with the read replicas' items marked stale. */
   onHomeLost: since(2, word(["cold", "stale"]), "cold"),
   /**
-   * The region that comes after home: it holds the other replica, and takes home's place. Empty =
-   * the one with most memory.
+   * The fallback region, which holds the remote replica and replaces home. If empty, the region
+   * with the most memory.
    */
   nextRegion: since(2, text(), ""),
   /** A region that an operator declared lost, so that its data is not awaited. Empty = none. */
@@ -104,7 +107,7 @@ export const settings = struct({
 });
 export type Settings = ValueOf<typeof settings>;
 
-/** The regions that in-sync writes do without. */
+/** The regions that in-sync writes do not wait for. */
 export function leftOutOf({ leftOut }: Pick<Settings, "leftOut">): string[] {
   return leftOut.split(",").filter(Boolean);
 }

@@ -63,7 +63,7 @@ const someMembers = sentAs<readonly Member[] | undefined, readonly Member[]>(lis
   from: (members) => (members.length === 0 ? undefined : members),
 });
 
-/** Why the leader leaves a shard where it is, however uneven that makes the nodes. */
+/** Why the leader must not move a shard, however unbalanced the nodes become. */
 export const choice = struct({
   /** The node that led the shard before. */
   over: text<NodeId>(),
@@ -75,7 +75,7 @@ export const choice = struct({
 });
 export type Choice = ValueOf<typeof choice>;
 
-/** A shard that a merge has taken in, as its primary released it. */
+/** A source shard of a merge, as of its release. */
 const mergedPart = struct({
   slots: slotRange,
   epoch: counter<Epoch>(),
@@ -96,7 +96,7 @@ const merge = struct({
   /** The epochs that may have begun with a loss: these, and all up to `lossesKnownAfter`. */
   lossEpochs: list(counter<Epoch>()),
   lossesKnownAfter: counter<Epoch>(),
-  /** Greater than that of every earlier merge of these slots. */
+  /** Increases with every merge of these slots. */
   count: counter(),
 });
 export type Merge = ValueOf<typeof merge>;
@@ -209,17 +209,17 @@ export const shard = struct({
   sealedAt: omittable(since(2, optional(counter<Sequence>()), undefined), undefined),
   /**
    * Read replicas, for regions without a primary or backup. They receive every record, but are in
-   * no in-sync set and delay no acknowledgement. undefined = none.
+   * no in-sync set and delay no acknowledgement. Undefined if there are none.
    */
   followers: omittable(since(2, someMembers, undefined), undefined),
   /**
-   * The last epoch that began with a follower's items, since no in-sync replica was left. A later
-   * primary that does not have that epoch in its lineage must distrust its items, too.
+   * The last epoch that began with a read replica's items, since no in-sync replica was left. A
+   * later primary that does not have that epoch in its lineage must distrust its items, too.
    */
   staleEpoch: omittable(since(2, optional(counter<Epoch>()), undefined), undefined),
   /** Set while the shard's primary is one that was chosen explicitly. */
   chosen: omittable(since(3, optional(choice), undefined), undefined),
-  /** Nodes to which an operator moved a replica of this very shard; undefined = none. */
+  /** Nodes to which an operator explicitly moved a replica of this shard, if any. */
   pinned: omittable(since(3, optional(list(text<NodeId>())), undefined), undefined),
   /** The last merge of its slots. */
   merge: omittable(since(3, optional(merge), undefined), undefined),
@@ -315,7 +315,7 @@ export function holdersOf(shard: Shard): readonly Member[] {
     : [...replicasOf(shard), ...shard.followers];
 }
 
-/** The shard with these followers. */
+/** Returns the shard with these read replicas. */
 export function withFollowers(shard: Shard, followers: readonly Member[]): Shard {
   return { ...shard, followers: followers.length === 0 ? undefined : followers };
 }
@@ -335,7 +335,7 @@ export function isWithin(slots: SlotRange, range: SlotRange): boolean {
 }
 
 /**
- * Whether what is known of a shard id from that epoch belongs to another shard.
+ * Whether this shard id referred to a different shard at the given epoch.
  * @param present the shard that has the id now
  */
 export function isReplaced(epoch: number, present: Pick<Shard, "idSince"> | undefined): boolean {

@@ -8,7 +8,7 @@ import { slotCount } from "./slot.js";
 
 export class SlotSequences {
   readonly #groupBits: number;
-  /** By group of slots. Allocated on the first write, because many callers only read. */
+  /** Indexed by group of slots. Allocated on the first write, because many callers only read. */
   #highest: Float64Array | undefined;
 
   /**

@@ -81,7 +81,7 @@ export function slotOfText(key: string): Slot {
   return slotOfAscii(key) ?? slotOf(utf8(key));
 }
 
-/** The same; undefined when it has a hash tag, or a character that takes more than one byte. */
+/** Returns an ASCII key's slot; undefined if it has a hash tag or a multi-byte character. */
 export function slotOfAscii(key: string): Slot | undefined {
   let value = 0;
   for (let i = 0; i < key.length; i++) {
@@ -106,7 +106,7 @@ export function slotOfCopied(key: string, to: Uint8Array, at: number): Slot | un
 
 let tags: Uint16Array | undefined;
 
-/** Two bytes that have this slot as a hash tag, for keys that must be in it. */
+/** Returns a two-byte hash tag that maps to this slot. */
 export function tagOf(slot: Slot): readonly [number, number] {
   tags ??= makeTags();
   const tag = tags[slot] ?? 0;

@@ -3,13 +3,13 @@
 /** The delays that a node measured in most of the last few seconds. */
 export type NodeDelays = {
   readonly node: string;
-  /** How late its timers run. */
+  /** How late the node's timers run. */
   readonly eventLoopMs: number;
-  /** How long requests wait for it, in the node or in clients. */
+  /** How long requests queue, in the node or in its clients. */
   readonly queueMs: number;
   /** How long writes wait for its backups. */
   readonly replicationMs: number;
-  /** Whether it or its clients reject requests that have waited too long. */
+  /** Whether the node or its clients reject requests that have waited too long. */
   readonly isShedding: boolean;
 };
 

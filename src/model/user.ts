@@ -33,7 +33,7 @@ export const accessToken = struct({
   id: text(),
   /** SHA-256 of the whole token as 64 hexadecimal digits. The token itself is stored nowhere. */
   hash: text(),
-  /** Milliseconds of wall time from which on it is refused; undefined = never. */
+  /** The expiry as wall time in milliseconds; undefined if the token never expires. */
   expiresAt: optional(double()),
   /** The creation time by the leader's wall clock. Informational only. */
   createdAt: double(),
@@ -50,7 +50,10 @@ export const user = struct({
 export type User = ValueOf<typeof user>;
 export type Users = ReadonlyMap<string, User>;
 
-/** This user always exists and may do everything. Its certificate is the way into a new cluster. */
+/**
+ * This user always exists and may do everything. Its certificate gives initial access to a new
+ * cluster.
+ */
 export const adminName = "admin";
 
 const everything: Grant = { role: "admin", namespaces: "*" };
@@ -111,8 +114,8 @@ export function tokenIdOf(token: string): string | undefined {
 }
 
 /**
- * The token in a text, as that of a file: without the line's end and the mark that programs add.
- * undefined = the text is no token.
+ * Extracts a token from text such as a file's contents, ignoring the line ending and byte order
+ * mark. Returns undefined if it is not a token.
  */
 export function tokenIn(text: string): string | undefined {
   const token = text.trim();

@@ -30,7 +30,7 @@ export class VersionedFormat<T> {
     this.#shape = shape;
   }
 
-  /** Writes what nodes of this cluster version read. */
+  /** Encodes a value in the format of this cluster version. */
   encode(value: T, version: ClusterVersion): Uint8Array {
     const writer = new Writer().at(version).u8(this.#first + version - 1);
     this.#shape.write(writer, value);
@@ -39,7 +39,7 @@ export class VersionedFormat<T> {
 
   /**
    * @throws {NewerFormatError} when a later release wrote it
-   * @throws {DecodeError} when the bytes are no such value
+   * @throws {DecodeError} when the bytes are malformed
    */
   decode(bytes: Uint8Array): T {
     const reader = new Reader(bytes);

@@ -17,7 +17,7 @@ export type NearFields = {
   readonly writtenAt: number;
   /** The node that served the read. */
   readonly node: string;
-  /** If the key is hot: where the reads of this value are counted. */
+  /** The read counter for this value, if the key is hot. */
   readonly hot?: { reads: number } | undefined;
 };
 

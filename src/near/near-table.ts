@@ -39,7 +39,7 @@ export type NearRead = {
 };
 
 const nowhere = new NearShard(shardId(0));
-/** Names with these characters are not kept: different bytes could read as the same text. */
+/** Names with these characters are not cached: different bytes could decode to the same text. */
 const ambiguous = /[\p{Surrogate}\uFFFD]/u;
 
 export class NearTable {
@@ -112,7 +112,7 @@ export class NearTable {
     return { namespace, key, slot, moment: this.#moment, sequence };
   }
 
-  /** Keeps the result of a read, unless a change has overtaken it. */
+  /** Caches the result of a read, unless a change has overtaken it. */
   endRead(read: NearRead, fields: NearFields): void {
     const { namespace, key, slot, moment } = read;
     const changed = this.#changed[slot] ?? 0;
@@ -260,7 +260,7 @@ export class NearTable {
   }
 }
 
-/** The text that stands for a key. Different keys that are not UTF-8 may share one. */
+/** The string form of a key. Different keys that are not UTF-8 may share one. */
 export function nameOf(key: string | Uint8Array): string {
   if (typeof key === "string") return key;
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString("utf8");

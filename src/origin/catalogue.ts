@@ -180,14 +180,14 @@ export async function inspect(database: Database, about: CatalogueQuery): Promis
   return snapshot;
 }
 
-/** The text of {@link inspect} alone, for a moment when it is probably the same as before. */
+/** Returns only the text of {@link inspect}, for when it is probably unchanged. */
 export async function fingerprintOf(database: Database, about: CatalogueQuery): Promise<string> {
   const text = `${snapshots} SELECT ${fingerprint}`;
   const [row] = await database.rows<Pick<Catalogue, "text">>(text, valuesOf(about));
   return row?.text ?? "";
 }
 
-/** Which tables never had a row: they have no byte, nor had they when they were created. */
+/** Finds the tables that have never had a row: their size is zero, and was zero at creation. */
 export async function neverFilled(
   database: Database,
   tables: readonly string[],

@@ -20,9 +20,9 @@ export type OriginInspection = {
   readonly wrongKeys: readonly Uint8Array[];
 };
 
-/** Milliseconds that an invalidation may take, while nodes fail over, too. */
+/** The time allowed for an invalidation, even during a failover. */
 const boundMs = 5000;
-/** Milliseconds for the origin to give an item. */
+/** The timeout for loading an item from the origin. */
 const loadMsMax = 5000;
 const pollMs = 100;
 const readsAtOnce = 8;
@@ -91,10 +91,7 @@ async function compare(
   return isLikeNow === false ? "wrong" : "right";
 }
 
-/**
- * Whether a cached value shows the row: the fields that both have are equal. undefined = they have
- * none in common.
- */
+/** Whether a cached value matches the row in all shared fields; undefined if they share none. */
 export function isLike(cached: Uint8Array, item: SourceItem | undefined): boolean | undefined {
   const value = parsed(fromUtf8(cached));
   if (!isObject(value)) {
@@ -112,14 +109,14 @@ export function isLike(cached: Uint8Array, item: SourceItem | undefined): boolea
 const quarterMs = 15 * 60_000;
 const zonesMs = 14 * 3600_000;
 const time = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d:\d\d(?:\.\d+)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
-/** All numbers of this many digits differ in JavaScript, too. */
+/** JavaScript represents all numbers with this many digits distinctly. */
 const exactDigits = 15;
 /** Values that JavaScript's JSON writes as null. */
 const noJson = /^(?:-?infinity|nan)$/i;
 
 /**
- * Whether a cached field may show a column. Drivers write numbers, times, intervals and bytes in
- * several ways, and what cannot be compared counts as equal.
+ * Whether a cached field may match a column. Drivers format numbers, times, intervals and bytes
+ * differently, so incomparable values count as equal.
  */
 function isSame(cached: unknown, column: unknown): boolean {
   if (isDeepStrictEqual(cached, column)) return true;
@@ -133,7 +130,7 @@ function isSame(cached: unknown, column: unknown): boolean {
     if (names.length !== Object.keys(column).length) return false;
     return names.every((name) => Object.hasOwn(column, name) && isSame(cached[name], column[name]));
   }
-  // An application's driver may have made an object of the column's text.
+  // The application's driver may have parsed the column's text into an object.
   if (typeof cached === "object" || typeof column === "object") return true;
   const [one, other] = [String(cached), String(column)];
   if (one === other) return true;
@@ -169,7 +166,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** The same as JSON.parse, but numbers are the texts that they were; undefined = it is no JSON. */
+/** Like JSON.parse, but keeps numbers as source text. Returns undefined for invalid JSON. */
 function parsed(text: string): unknown {
   const parts = jsonParts(text);
   if (parts === undefined) {

@@ -17,20 +17,20 @@ import {
 } from "./origin-options.js";
 
 export type CheckOptions = {
-  /** Writes nothing to the tables, not even what is undone at once. Default: false */
+  /** Skips all writes to the tables, even those that would be rolled back. Default: false */
   readonly isReadOnly?: boolean;
   /** Called with each skipped check and its reason, which is not a finding about the database. */
   readonly onRemark?: (text: string) => void;
 };
 
-/** Milliseconds for the cache to say which namespaces are written. */
+/** The timeout for asking the cache which namespaces are written. */
 const cacheMsMax = 2000;
 
 /**
- * Everything that keeps a worker with these options from its work. Tries it: opens the worker's
- * connections, reads a row of each table, and writes one and undoes that.
+ * Finds everything that would prevent a worker with these options from running. It opens the
+ * worker's connections, reads a row of each table, and writes a row and rolls it back.
  * @throws {CacheError} INVALID_ARGUMENT when an option is malformed
- * @throws {Error} of the database when it cannot be asked
+ * @throws {Error} the database's error if it cannot be queried
  */
 export async function checkOrigin(
   options: OriginOptions,
@@ -48,7 +48,7 @@ export async function checkOrigin(
   const tables = followedTables(settings);
   const areAllRead = settings.queries === "all";
   if (tables.length > 0 || areAllRead) {
-    // Without what the server lacks, the trial could only fail.
+    // The trial would only fail while a server requirement is unmet.
     const isPossible = !findings.some(({ isNeeded }) => isNeeded);
     if (isPossible) findings.push(...(await logFindings(parts)));
     const others = await queryFindings(database, settings);
@@ -79,11 +79,11 @@ function untried({ tables }: OriginSettings, failure: string): string | undefine
 type Written = {
   readonly all: ReadonlySet<string>;
   readonly isBehind: boolean;
-  /** Why the cache did not answer. */
+  /** Why the cache did not respond. */
   readonly trouble?: string;
 };
 
-/** Namespaces whose writes go to a table. Without the cache, those that say so in the mapping. */
+/** Namespaces whose writes go to a table. If the cache is unavailable, the mapping is used. */
 async function writtenNamespaces(settings: OriginSettings): Promise<Written> {
   const mappings = settings.tables.flatMap((table) => table.mappings);
   const unfollowed = mappings.filter(({ follows }) => !follows).map(({ namespace }) => namespace);

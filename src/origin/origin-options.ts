@@ -84,7 +84,7 @@ export type MappedTable = QualifiedTable & {
 
 /** How a table's rows map to cache items, and how a worker handles them. */
 type SourceMapping = TableMapping & {
-  /** The column that is the item; undefined = the whole row as JSON. */
+  /** The column that holds the item's value; undefined = the whole row as JSON. */
   readonly value: string | undefined;
   readonly follows: boolean;
 };
@@ -105,7 +105,7 @@ export type OriginSettings = {
   readonly replicas: readonly string[];
   readonly slot: string;
   readonly name: string;
-  /** The mapping as text. Another one needs another slot. */
+  /** The mapping as text. A different mapping needs a different slot. */
   readonly mapping: string;
 };
 
@@ -306,7 +306,7 @@ export function followedTables({
   return [...mapped, ...others.map((table) => ({ ...table, mappings: [] }))];
 }
 
-/** Whether a table has the place. */
+/** Whether a table has the given schema and name. */
 export function isAt({ schema, table }: QualifiedTable): (other: QualifiedTable) => boolean {
   return (other) => other.schema === schema && other.table === table;
 }
@@ -323,15 +323,15 @@ function namespaceOf(name: string, context: z.RefinementCtx): string {
   return problem === undefined ? name : reject(context, `is invalid: ${problem}`);
 }
 
-/** Whether user, password and host end where a reader of URLs thinks that they do. */
+/** Whether a URL parser would split the user, password and host as intended. */
 function isReadable(url: string): boolean {
   const [, authority = "", rest = ""] = /^[a-z]+:\/\/([^/?#]*)(.*)$/s.exec(url) ?? [];
-  // A password that has one of these characters would end there.
+  // One of these characters in a password would truncate it.
   const isCut = !authority.includes("@") && /^[^?]*@/.test(rest);
   const isCutInQuery = authority.includes(":") && !authority.includes("@") && rest.includes("@");
   if (isCut || isCutInQuery || rest.includes("#")) return false;
   try {
-    // Without a host, the query names it.
+    // Without a host in the URL, the query string specifies it.
     const { username, password } = new URL(url.replace("@/", "@host/"), "postgres://base");
     return decodeURIComponent(`${username}${password}`) !== undefined;
   } catch {

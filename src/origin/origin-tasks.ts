@@ -77,7 +77,7 @@ export class OriginTasks {
     const source = this.#sources.get(namespace);
     if (load && source !== undefined) {
       this.counts.loads++;
-      // Text that stands for several keys would load one item for all of them.
+      // Invalid UTF-8 could map several keys to one string, and load the same item for all.
       if (!isUtf8(load)) return { notFound: true };
       const item = await source.load(fromUtf8(load), signal);
       if (item === undefined || item.value.length <= limits.valueBytesMax) return resultOf(item);

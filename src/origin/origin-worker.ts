@@ -112,7 +112,7 @@ export class OriginWorker implements AsyncDisposable {
   /** The reason for each current wait, by subject. */
   readonly #waits = new Map<string, string>();
   #feed: ChangeFeed | undefined;
-  /** Whether there is a slot for it, so that the database will report all that is committed. */
+  /** Whether a replication slot exists, so that the database will report every commit. */
   #hasSlot = false;
   #keepsPosition = false;
   #hasWarnedOfStandbys = false;
@@ -147,7 +147,7 @@ export class OriginWorker implements AsyncDisposable {
       describe: () => this.#described(),
       perform: (task) => this.#tasks.perform(task),
     });
-    // Everything that the worker waits for listens to its end.
+    // Every pending operation of the worker listens to this signal.
     setMaxListeners(0, this.#end.signal);
     const importing = this.#import(parts.dial);
     this.#working = Promise.all([this.#work(), this.#inspectPeriodically(), importing]);
@@ -370,7 +370,7 @@ export class OriginWorker implements AsyncDisposable {
       await delay(inspectionEveryMs, undefined, { signal }).catch(() => undefined);
       if (this.#state !== "following") continue;
       for (const namespace of this.#tasks.writesFor) {
-        // It fails while the database or the cache does, which is reported already.
+        // Inspection fails during a database or cache outage, which is reported elsewhere.
         const inspection = await this.inspect(namespace, inspectionSample).catch(() => undefined);
         if (inspection === undefined || inspection.wrong === 0) continue;
         const [key = new Uint8Array()] = inspection.wrongKeys;

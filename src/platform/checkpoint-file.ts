@@ -16,18 +16,16 @@ const endBytes = 8;
 const endWord = 0x68_66_63_31;
 /** Far larger than any part, including the summary of all shards. */
 const partBytesMax = 512 * 1024 * 1024;
-/**
- * Bytes that are read at once: on a busy node, each wait for the disk costs much more than that.
- */
+/** The read size. It is large because each wait for the disk is expensive on a busy node. */
 const readBytes = 4 * 1024 * 1024;
-/** Milliseconds in which parts are taken one after the other. */
+/** How long to process parts before yielding. */
 const takeMs = 10;
 /** Bytes that are gathered for one write. */
 const writeBytes = 4 * 1024 * 1024;
 /** Bytes that are written between two syncs. */
 const syncBytes = 64 * 1024 * 1024;
 
-/** Opens what the last process left in a data directory, if it left anything. */
+/** Opens the previous process's checkpoint in a data directory, if there is one. */
 export async function openCheckpoints(directory: string): Promise<Checkpoints> {
   const path = join(directory, fileName);
   const summary = await summaryIn(path);
@@ -107,7 +105,7 @@ async function readParts(
         if (crc32(part) !== checksum) throw new Error(`damaged at byte ${at}`);
         at += headBytes + part.length;
         if (!take(part)) return;
-        // Between two parts the node has other things to do.
+        // Yield between parts, so that the node can do other work.
         if (performance.now() < pauseAt) continue;
         await new Promise(setImmediate);
         pauseAt = performance.now() + takeMs;
@@ -139,7 +137,7 @@ function partsIn(block: Buffer, at: number): Block {
   }
 }
 
-/** @throws {Error} when it is not as it was written */
+/** @throws {Error} when the part is corrupt */
 async function partAt(file: FileHandle, at: number): Promise<Uint8Array> {
   const head = await bytesAt(file, at, headBytes);
   const length = head.readUInt32LE(0);
@@ -200,7 +198,7 @@ async function writeParts(path: string, parts: Iterator<Uint8Array>): Promise<vo
       head.writeUInt32LE(crc32(next.value), 4);
       gathered.push(head, next.value);
       bytes += headBytes + last;
-      // Between two parts the node has other things to do.
+      // Yield between parts, so that the node can do other work.
       if (bytes >= writeBytes) await flush();
       else await new Promise(setImmediate);
     }

@@ -4,7 +4,7 @@ import { totalmem } from "node:os";
 
 const mib = 1024 * 1024;
 
-/** What most machines can spare, in MiB. */
+/** An amount that most machines can spare, in MiB. */
 const defaultMiB = 1024;
 
 /** The least that a node is useful with, in MiB. */
@@ -17,7 +17,7 @@ const beside = { mib: 250, part: 0.25 };
 
 /**
  * 1 GiB for each node, or less where the machine or container is small: the nodes' items take at
- * most half of it, and leave room for what the processes need besides.
+ * most half of it, and leave room for process overhead.
  * @param nodes how many run here
  * @param bytes the memory of the machine or container
  */
@@ -28,7 +28,7 @@ export function defaultMemory(nodes = 1, bytes = memoryHere()): string {
 }
 
 function memoryHere(): number {
-  // Without a limit, it is 0 or more than there is.
+  // Without a limit, this is 0 or exceeds physical memory.
   const limit = process.constrainedMemory();
   return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
 }

@@ -209,7 +209,7 @@ function attempt(changeMark: () => void): void {
   }
 }
 
-/** If the file system does not report it, failing writes will. */
+/** If the file system does not report free space, failed writes will reveal a full disk. */
 function availableIn(directory: string): number {
   try {
     const { bavail, bsize } = statfsSync(existsSync(directory) ? directory : dirname(directory));
@@ -246,7 +246,7 @@ async function readRange(path: string, at: number, lengthMax: number): Promise<U
   }
 }
 
-/** Outside Linux, the time of the boot stands in. If it seems to change, a recovery only waits. */
+/** Outside Linux, the boot time is used instead. A spurious change only delays a recovery. */
 function currentBootId(): string {
   try {
     return readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();

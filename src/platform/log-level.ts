@@ -1,5 +1,5 @@
 // The log levels of a node.
 
-/** Each includes those after it. */
+/** Each level includes the later ones. */
 export const logLevels = ["debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof logLevels)[number];

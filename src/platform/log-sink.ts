@@ -7,7 +7,7 @@ import { performance } from "node:perf_hooks";
 
 export type LogSinkOptions = {
   readonly fd: number;
-  /** Its path: a new file is begun there when the open one was moved away. Default: never. */
+  /** The log file's path. If set, a new file is created there after the open one is moved. */
   readonly file?: string;
   /** Called when lines are dropped. */
   readonly onLost: (lines: number) => void;
@@ -27,7 +27,7 @@ const fullPipePauseMs = 50;
  * Milliseconds between checks that the file still exists, while there is something to write.
  */
 const pollMs = 1000;
-/** Milliseconds for the last lines of a process. */
+/** The time allowed for flushing the last lines at exit. */
 const flushMsMax = 500;
 
 /** Accepts whole lines. Never throws and never blocks. */
@@ -50,7 +50,7 @@ export class LogSink {
     this.#fd = options.fd;
   }
 
-  /** Looks for the file before the next line is written: it has just been rotated. */
+  /** Rechecks the path before writing the next line. Call this after log rotation. */
   recheck(): void {
     this.#checkAt = 0;
   }

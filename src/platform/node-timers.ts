@@ -2,7 +2,7 @@
 
 import type { Timers } from "../ports/timers.js";
 
-/** The longest delay of setTimeout. It runs longer ones at once. */
+/** The maximum delay of setTimeout. Longer delays fire immediately. */
 const delayMsMax = 2 ** 31 - 1;
 
 /** These timers keep the process alive until they run or are cancelled. */

@@ -9,9 +9,9 @@ import { LogSink } from "./log-sink.js";
 import { makeDirectory } from "./make-directory.js";
 
 export type PinoLogger = Logger & {
-  /** Lines of lower levels are not written from now on. */
+  /** Sets the minimum level to write. */
   setLevel(level: LogLevel): void;
-  /** Begins a new file with the next line if the present one was moved away. */
+  /** Reopens the log file at the next line if it has been moved. */
   reopen(): void;
   /** Writes the lines still in memory and blocks until then. For the end of the process. */
   flush(): void;

@@ -7,7 +7,7 @@ import type { PinoLogger } from "./pino-logger.js";
 /** The text of each field that is given. */
 type Fields = ReadonlyMap<string, string>;
 
-/** Names of fields that differ from what the node runs with. */
+/** The fields that differ from the node's running configuration. */
 export type ReloadReport = {
   readonly inEffect: readonly string[];
   /** These take effect at the next start. */

@@ -6,12 +6,12 @@ const sliceMs = 4;
 export class Slices {
   #endsAt = performance.now() + sliceMs;
 
-  /** Whether others have waited long enough: then `await rest()`. */
+  /** Whether the time slice is used up, so that the caller should yield. */
   get isOver(): boolean {
     return performance.now() >= this.#endsAt;
   }
 
-  /** Resolves once everything that was waiting has had its turn. */
+  /** Yields to the event loop. */
   pause(): Promise<void> {
     return new Promise((resolve) => {
       setImmediate(() => {

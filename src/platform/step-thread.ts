@@ -22,7 +22,7 @@ const lingerMs = 0.5;
 /** Buffers from this size on change threads without being copied. */
 const transferBytesMin = 256 * 1024;
 
-/** Answers a thread's request about the process, as opposed to a read from its shard. */
+/** Handles a thread's request about the process, as opposed to a read from its shard. */
 export type Query = (request: Uint8Array) => Uint8Array;
 
 type Message = { readonly bytes: Uint8Array; readonly kind: "data" | "query" | "outcome" };

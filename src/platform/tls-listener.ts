@@ -17,12 +17,12 @@ export type TlsListenerOptions = {
   readonly logger?: Logger;
 };
 
-/** Milliseconds that a client has for its handshake. */
+/** The handshake timeout. */
 const handshakeMsMax = 5000;
 /** The first byte of every TLS connection. No plain protocol of ours begins with it. */
 const handshakeByte = 0x16;
 
-/** Makes the connections of servers secure. */
+/** Adds TLS to servers' connections. */
 export class TlsListener {
   readonly #options: TlsListenerOptions;
   readonly #handshakes = new HandshakeQueue();
@@ -32,9 +32,9 @@ export class TlsListener {
   }
 
   /**
-   * Wraps a server's listener for connections, as of `net.createServer`. The listener gets sockets
-   * that encrypt, and that know the certificate of the other side if it showed one.
-   * @param protocols what to agree on by ALPN, for example `h2`. Default: nothing
+   * Wraps a connection listener, such as the one passed to `net.createServer`. It then receives TLS
+   * sockets, with the peer's certificate if one was presented.
+   * @param protocols the ALPN protocols to offer, such as `h2`; none by default
    */
   secured(onSocket: OnSocket, protocols: readonly string[] = []): OnSocket {
     const server = this.#server(onSocket, protocols);

@@ -22,7 +22,10 @@ const pollMs = 1000;
 const soonDays = 14;
 const dayMs = 24 * 3_600_000;
 
-/** A peer's clock may be behind by this much, and would refuse a certificate that just began. */
+/**
+ * A peer's clock may be behind by this much, and would refuse a certificate that has just become
+ * valid.
+ */
 const clocksDifferMs = 10_000;
 
 type Loaded = {
@@ -35,7 +38,10 @@ type Loaded = {
   readonly expiresAt: number;
   /** Whether the certificate can't outlast its authority, which needs to be renewed first. */
   readonly isAuthorityFirst: boolean;
-  /** Why no other node could connect with it, although clients may; undefined = they can. */
+  /**
+   * Why the certificate is unusable for peer connections, even if clients accept it; else
+   * undefined.
+   */
   readonly defect: string | undefined;
 };
 
@@ -72,7 +78,7 @@ export class TlsMaterial implements Disposable {
     return this.#loaded.name;
   }
 
-  /** Why no other node could connect to this one; undefined = they can. */
+  /** Why peers could not connect to this node; undefined if they can. */
   get defect(): string | undefined {
     return this.#loaded.defect;
   }
@@ -181,7 +187,7 @@ function materialIn(
     { text: keyText, source: paths.key },
   );
   const [leaf] = chain;
-  // Others accept the certificate only with all that stand between it and an authority of theirs.
+  // Peers accept the certificate only with the full chain to an authority that they trust.
   const path = chainFrom(leaf, [...chain, ...authorities]);
   if (!authorities.some((one) => one.fingerprint256 === path.at(-1)?.fingerprint256)) {
     throw new TlsFileError(`${paths.cert} is not signed by a CA in ${paths.ca}`);
@@ -205,7 +211,7 @@ function materialIn(
   };
 }
 
-/** The extended key usages of a certificate that accepts connections, and that makes them. */
+/** The extended key usages for server and client authentication. */
 const usages = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5.7.3.2" };
 
 function defectOf(path: Chain, { cert, ca }: TlsPaths): string | undefined {
@@ -225,7 +231,7 @@ function contextOf(options: SecureContextOptions, paths: TlsPaths): SecureContex
   try {
     return createSecureContext(options);
   } catch (error) {
-    // OpenSSL's texts name no content of the key.
+    // OpenSSL's error messages do not reveal the key.
     const why = error instanceof Error ? error.message : String(error);
     throw new TlsFileError(`${paths.cert} and ${paths.key} cannot be used together: ${why}`);
   }

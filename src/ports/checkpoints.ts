@@ -10,8 +10,8 @@ export type Checkpoints = {
   /** Why the existing checkpoint cannot be used. */
   readonly damage?: string | undefined;
   /**
-   * Gives every part but the last, in order, each as it was written; its bytes are valid during
-   * the call. Stops when `take` returns false. `done` comes last, with an error when something is
+   * Passes every part except the last to `take`, in order; the bytes are valid only during the
+   * call. Stops when `take` returns false. Finally calls `done`, with an error if the data is
    * damaged.
    */
   read(take: (part: Uint8Array) => boolean, done: (error: StoreError | undefined) => void): void;

@@ -3,8 +3,10 @@
 import type { Instant } from "../base/time.js";
 
 export type Clock = {
-  /** Monotonic. May stand still while the machine is suspended. */
+  /** Monotonic time, which may stop while the machine is suspended. */
   now(): Instant;
-  /** Milliseconds of wall time. May jump: only for people, and for detecting a suspension. */
+  /**
+   * Wall time in milliseconds. It may jump, so use it only for display and to detect suspension.
+   */
   wall(): number;
 };

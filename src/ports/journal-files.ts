@@ -17,21 +17,21 @@ export type JournalFiles = {
   /** Creates and opens a file with a number above all others. @throws {Error} if the disk fails */
   create(): number;
   /**
-   * Returns once the bytes would survive the end of this process, and keeps none of them.
+   * Returns once the bytes would survive a process crash. Does not retain the buffer.
    * @throws {Error} if the disk fails or is nearly full; a part may have been written
    */
   append(file: number, bytes: Uint8Array): void;
   /** Makes the file and everything appended before the call survive a power cut. */
   sync(file: number, done: (error: StoreError | undefined) => void): void;
-  /** Ends the appends to a file. It can still be synced. */
+  /** Closes a file for appends. It can still be synced. */
   close(file: number): void;
-  /** Reads into memory of the caller's own. Fewer bytes than asked for mean that the file ends. */
+  /** Reads into a buffer that the caller owns. A short read indicates the end of the file. */
   read(
     file: number,
     range: { readonly at: number; readonly length: number },
     done: (result: Uint8Array | StoreError) => void,
   ): void;
-  /** Deletes a closed file, after those of earlier calls. On failure, a later process does. */
+  /** Deletes a closed file, in call order. If that fails, a later process deletes it. */
   remove(file: number): void;
   /** A length that the file is known to have had on disk; 0 = unknown. It is stored elsewhere. */
   syncedBytes(file: number, done: (bytes: number) => void): void;

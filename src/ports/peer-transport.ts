@@ -23,7 +23,7 @@ export type PeerFacts = {
   readonly holdsVersion: boolean;
   /** The random name of the process; absent = an earlier release. */
   readonly process?: string;
-  /** The address at which this node reached it; absent = only it has reached this node. */
+  /** The address at which this node reached the peer; absent if only the peer has connected. */
   readonly address?: string;
 };
 
@@ -63,7 +63,7 @@ export type PeerTransport = {
   onLoss(listener: (peer: NodeId) => void): void;
   /**
    * Sets a node's present addresses ("host:port"), the likeliest first. They replace the earlier
-   * ones. The others are tried in turn while the node does not answer.
+   * ones. The others are tried in turn while the node does not respond.
    */
   setAddress(node: NodeId, ...addresses: readonly string[]): void;
   /** Sets whether a node is in another region, so that messages to it should be compressed. */

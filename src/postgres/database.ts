@@ -18,16 +18,16 @@ export const textSettings =
   "SET extra_float_digits = 1; SET bytea_output = 'hex'; " +
   // For short queries, compilation takes a hundred times as long as execution.
   "SET jit = off; " +
-  // Otherwise a write would fail that waits for another one of its row.
+  // Otherwise a write that waits for another write to its row would fail.
   "SET default_transaction_isolation = 'read committed'";
 
 const applicationName = "holdfast-origin";
-/** What to do about a log that lacks changes. */
+/** The advice for a WAL stream that omits changes. */
 export const fix = 'run "holdfast origin check" for the SQL that fixes this';
 
 const connectMsMax = 5000;
 /**
- * Milliseconds for a statement at the server, which ends it, and here, where that costs the
+ * Statement timeouts: on the server, which cancels it, and on the client, which drops the
  * connection.
  */
 const statementMsMax = 25_000;
@@ -62,9 +62,9 @@ export type ListedSlot = SlotState & {
 
 /** A connection in use. */
 type Lease = {
-  /** Nothing is cancelled any more once it resolves. */
+  /** Resolves once no cancellation is pending. */
   readonly calm: () => Promise<void>;
-  /** Whether others may use it next; undefined = depends on its error. */
+  /** Whether the connection can be reused; if undefined, its error decides. */
   isSound: boolean | undefined;
 };
 
@@ -73,7 +73,7 @@ export class Database implements AsyncDisposable {
   /** Cancels queries on the other connections. It connects on demand. */
   readonly #stopper: Pool;
 
-  /** @param connections the most at the same time */
+  /** @param connections the pool size */
   constructor(pg: Pg, url: string, connections: number) {
     this.#pool = new pg.Pool({
       ...connectionTo(url),
@@ -91,7 +91,7 @@ export class Database implements AsyncDisposable {
     for (const pool of [this.#pool, this.#stopper]) pool.on("error", () => undefined);
   }
 
-  /** @param signal ends the statement at the server, too */
+  /** @param signal also cancels the statement on the server */
   async rows<Row extends object>(
     text: string,
     values: readonly unknown[] = [],
@@ -125,7 +125,7 @@ export class Database implements AsyncDisposable {
     return row?.run;
   }
 
-  /** How far a replica has replayed the log; undefined when it is no replica. */
+  /** A replica's WAL replay position; undefined if the server is not a replica. */
   async replayed(signal?: AbortSignal): Promise<LogPosition | undefined> {
     const [row] = await this.rows<{ at: string | null }>(
       "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() END AS at",
@@ -136,7 +136,7 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * The slot with the first of these names that there is, or else the furthest one of its line.
+   * Finds the first existing slot among these names, or else the most advanced slot of its line.
    * @param own the name of temporary slots that workers use themselves
    */
   async slot(names: readonly string[], line: string, own: string): Promise<ListedSlot | undefined> {
@@ -171,7 +171,7 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * What distinguishes a publication from all others, also from earlier ones with its name.
+   * A publication's unique identity, which differs even from earlier ones with the same name.
    * @throws {Error} when there is none
    */
   async publication(name: string): Promise<string> {
@@ -193,7 +193,7 @@ export class Database implements AsyncDisposable {
     return row?.limited ?? false;
   }
 
-  /** Whether a pooler answers instead of the server: it has other numbers for connections. */
+  /** Detects a connection pooler, which reports different process ids than the server. */
   async isPooled(): Promise<boolean> {
     return this.#use(undefined, async (client) => {
       const { rows } = await client.query<{ pid: number }>("SELECT pg_backend_pid() AS pid");
@@ -211,7 +211,7 @@ export class Database implements AsyncDisposable {
     await this.rows("SELECT pg_drop_replication_slot($1)", [name]);
   }
 
-  /** Ends a connection of the same user, whatever it waits for. */
+  /** Terminates a connection of the same user, even if it is blocked. */
   async disconnect(connection: object): Promise<void> {
     const { processID } = connection as { readonly processID?: number | null };
     if (processID) await this.rows("SELECT pg_terminate_backend($1)", [processID]);
@@ -245,7 +245,7 @@ export class Database implements AsyncDisposable {
   /**
    * Runs `work` in a transaction, which it undoes when `work` fails.
    * @param commitError makes the error for a commit that failed
-   * @param signal ends the work's statements, but no commit: its outcome would be unknown
+   * @param signal cancels the work's statements, except a commit, whose outcome would be unknown
    */
   transaction<Result>(
     work: (client: PoolClient) => Promise<Result>,
@@ -279,8 +279,8 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * Borrows a connection from the pool. What still runs there when the signal is aborted is
-   * cancelled at the server: otherwise a locked table would take one connection after the other.
+   * Borrows a pooled connection. When the signal aborts, any running statement is cancelled on the
+   * server; otherwise a locked table would exhaust the pool.
    */
   async #use<Result>(
     signal: AbortSignal | undefined,
@@ -307,7 +307,7 @@ export class Database implements AsyncDisposable {
       throw error;
     } finally {
       await calm();
-      // The server would continue with what it does for a connection that is only closed here.
+      // Closing only the client side would leave the statement running on the server.
       const isOpen = !client.connection.stream.destroyed;
       if (!lease.isSound && isOpen) void this.#stop(client, "pg_terminate_backend");
       client.release(!lease.isSound);
@@ -317,7 +317,7 @@ export class Database implements AsyncDisposable {
   /** Never rejects: the server's own limit ends the statement, too. */
   #stop(client: PoolClient, how: "pg_cancel_backend" | "pg_terminate_backend"): Promise<unknown> {
     const { processID } = client as { readonly processID?: number | null };
-    // Through a pooler, the number may be that of any other connection.
+    // Behind a pooler, this process id may belong to any other connection.
     const own = "pg_stat_activity WHERE pid = $1 AND application_name = $2";
     const stop = `SELECT ${how}(pid) FROM ${own}`;
     return this.#stopper.query(stop, [processID, applicationName]).catch(() => undefined);

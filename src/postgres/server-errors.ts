@@ -2,21 +2,20 @@
 // failed, and whether the connection is still usable.
 
 /**
- * Classes of errors that no row is to blame for: the connection, conflicts with others, the
- * server's resources and state, its operators and its files; and codes for a server that has become
- * a replica, and a table that is gone.
+ * Error classes not caused by a row: connection failures, conflicts, server resources and state,
+ * operator actions and I/O. Also matches a demoted server and a dropped table.
  */
 const besidesRows = /^(?:08|28|40|53|55|57|58|25006|42P01)/;
 /** Errors that may also come after a commit: the connection is ended, or the server is failing. */
 const afterCommit = /^(?:08|57|58|XX)/;
 
-/** PostgreSQL's code of an error; undefined = it did not come from the server. */
+/** Returns an error's SQLSTATE, or undefined if it did not come from the server. */
 export function serverCode(error: unknown): string | undefined {
   const { code, syscall } = (error ?? {}) as {
     readonly code?: unknown;
     readonly syscall?: unknown;
   };
-  // Codes of sockets may look the same, as EPIPE does.
+  // Socket error codes such as EPIPE can look like a SQLSTATE.
   const isServers = typeof code === "string" && syscall === undefined && /^[0-9A-Z]{5}$/.test(code);
   return isServers && code !== "EPIPE" ? code : undefined;
 }
@@ -27,7 +26,7 @@ export function isOfRow(error: unknown): boolean {
   return code !== undefined && !besidesRows.test(code);
 }
 
-/** Whether values cause the error, those of other rows included, and not the table itself. */
+/** Whether the error is caused by values, possibly other rows', rather than by the table itself. */
 export function isOfValue(error: unknown): boolean {
   return /^2[23]/.test(serverCode(error) ?? "");
 }
@@ -43,7 +42,7 @@ export function isRefusedCommit(error: unknown): boolean {
   return code !== undefined && !afterCommit.test(code);
 }
 
-/** Whether the connection still works after a statement that failed so. */
+/** Whether the connection is still usable after this error. */
 export function isUsableAfter(error: unknown): boolean {
   const code = serverCode(error);
   return code !== undefined && !/^(?:08|57P|58|XX)/.test(code);

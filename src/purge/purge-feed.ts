@@ -13,7 +13,7 @@ export type PurgeFeedParts = {
   readonly name: string;
   /** Empty = all. */
   readonly namespaces: readonly string[];
-  /** Where an earlier process stopped. */
+  /** The positions saved by the previous process. */
   readonly positions: SavedPositions;
   readonly purgeTags: (tags: readonly string[]) => void;
   readonly purgeAll: (reason: string) => void;

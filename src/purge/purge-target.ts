@@ -136,7 +136,7 @@ export type CdnOptions = {
   readonly api: HttpTarget;
 };
 
-/** Fastly: one service, by its keys. Documented: 256 keys in a request. */
+/** Purges one Fastly service by key. The documented limit is 256 keys per request. */
 export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): PurgeTarget {
   const at = (action: string): HttpTarget => ({
     ...api,
@@ -162,7 +162,7 @@ export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): PurgeTa
 }
 
 /**
- * Cloudflare: one zone, by its tags. Documented: 100 tags in a request; how many requests it takes
+ * Purges one Cloudflare zone by tag. The documented limit is 100 tags per request; the request rate
  * depends on the plan.
  */
 export function cloudflare({ id, token, api }: CdnOptions, perSecond: number): PurgeTarget {
@@ -175,7 +175,7 @@ export function cloudflare({ id, token, api }: CdnOptions, perSecond: number): P
     purge: async (keys, signal) => {
       const body = keys === undefined ? { purge_everything: true } : { tags: keys };
       const text = await send(target, { method: "POST", headers, body }, signal);
-      // It may refuse with status 200.
+      // The API may report a failure with status 200.
       if (/"success"\s*:\s*false/.test(text)) throw new PurgeError(text.slice(0, 300));
     },
   };

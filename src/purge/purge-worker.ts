@@ -25,7 +25,7 @@ export type PurgeReports = QueueReports & {
 };
 
 export type PurgeStatus = {
-  /** Shards whose invalidations are followed, of how many. */
+  /** The number of shards whose invalidations are followed, and the total. */
   readonly following: { readonly shards: number; readonly of: number };
   /** Purged tags, counted once per target. */
   readonly purged: number;

@@ -14,19 +14,19 @@ export const bootstrapRequest = struct({
 });
 export type BootstrapRequest = ValueOf<typeof bootstrapRequest>;
 
-/** A node's response to another that wants to found the group. */
+/** A node's response to another that wants to bootstrap the group. */
 export const bootstrapStatus = union({
-  /** It knows of no group yet, and is configured to found one with these names. */
+  /** The node has no group yet, and is configured to bootstrap one with these names. */
   new: struct({ self: groupMember, names: list(nodeName) }),
-  /** It has agreed to begin with these voters. That is durable and never changes. */
+  /** The node has agreed to bootstrap with these voters. The agreement is durable and final. */
   agreed: struct({ voters: list(groupMember) }),
   /** It belongs to a group with these voters. Only for peers that send an empty request. */
   member: struct({ voters: list(groupMember) }),
-  /** It belongs to this cluster, which has the asker at that address; empty = nowhere. */
+  /** The node belongs to this cluster, which lists the requester at the given address, if any. */
   cluster: struct({ id: text(), voters: list(groupMember), address: text() }),
   /** Like `new`, with a promise never to bootstrap with these members, whose disks are lost. */
   anew: struct({ self: groupMember, names: list(nodeName), gone: list(groupMember) }),
-  /** It has begun with these voters, and never gives that up. */
+  /** The node has irrevocably started with these voters. */
   begun: struct({ self: groupMember, voters: list(groupMember) }),
 });
 export type BootstrapStatus = ValueOf<typeof bootstrapStatus>;
@@ -39,21 +39,21 @@ export function forEarlierRelease(status: BootstrapStatus): BootstrapStatus {
 
 /** The next step. */
 export type BootstrapStep =
-  /** Store durably that the group begins with these voters, then call `agreed`. */
+  /** Persist the agreement to bootstrap with these voters, then call `agreed`. */
   | { readonly kind: "agree"; readonly voters: readonly GroupMember[] }
   /**
    * Disks were lost before the group started. Persist the promise never to bootstrap with them, and
    * the remaining agreement, then call `gaveUp`.
    */
   | ({ readonly kind: "give-up" } & GivenUp)
-  /** All have agreed, or one has begun, which never goes back: take part. */
+  /** Start the group: all voters have agreed, or one has irrevocably started. */
   | { readonly kind: "begin"; readonly voters: readonly GroupMember[] }
   /** The group exists without this store: remember its voters, and follow. */
   | { readonly kind: "follow"; readonly voters: readonly GroupMember[] }
   /** This node must not take part with its current data. */
   | { readonly kind: "refuse"; readonly reason: string };
 
-/** The most lost disks that are remembered, the latest ones. */
+/** The number of most recently lost disks to remember. */
 const goneMax = 32;
 
 /** The state that an initial voter persists across restarts. */
@@ -148,7 +148,10 @@ export class ClusterBootstrap {
     this.#knew.set(from, knew);
   }
 
-  /** A node does not answer. Its store may have changed since, but an agreement stays valid. */
+  /**
+   * Records that a node did not respond. Its store may have changed since, but an agreement stays
+   * valid.
+   */
   silent(from: NodeId): void {
     if (freshOf(this.#statuses.get(from)) !== undefined) this.#statuses.delete(from);
   }
@@ -164,7 +167,7 @@ export class ClusterBootstrap {
     this.#gone = gone;
   }
 
-  /** Whether this node has agreed to begin with `other`. */
+  /** Whether this node has agreed to bootstrap with `other`. */
   isWith(other: GroupMember): boolean {
     return this.#agreed !== undefined && has(this.#agreed, other);
   }
@@ -256,7 +259,7 @@ export class ClusterBootstrap {
     return undefined;
   }
 
-  /** Whether a cluster has this node here, and not another machine under its name. */
+  /** Whether a cluster's registered address refers to this node, not to another with its id. */
   #isExpectedAt(address: string): boolean {
     // ⚑ follows-where-it-is-expected
     return this.#addresses.includes(address);

@@ -63,14 +63,14 @@ const electionShare = { min: 0.3, max: 0.6 };
 const wideHeartbeats = 6;
 
 /**
- * For an idle group: one heartbeat for each of a default lease's. The shortest timeout still
- * outlasts one that is lost, or a leader that stands still for 250 ms.
+ * For an idle group: one Raft heartbeat per default lease heartbeat. The shortest timeout still
+ * tolerates one lost heartbeat or a 250 ms leader pause.
  */
 const idleTiming: RaftTiming = { heartbeatMs: 75, restMs: 200, electionTimeoutMs: [450, 600] };
 
 /**
- * The timing of a cluster whose nodes all know it. Earlier releases would miss their leader after
- * 300 ms. Short leases and far voters leave no room for it.
+ * The idle timing, which all nodes must support: earlier releases time out after 300 ms. Short
+ * leases and distant voters rule it out.
  */
 export function idleTimingFor(leaseMs: Duration, isWide: boolean): RaftTiming {
   const fits = !isWide && leaseMs * electionShare.max >= idleTiming.electionTimeoutMs[1];

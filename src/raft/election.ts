@@ -12,7 +12,7 @@ import type { Candidacy, RaftState } from "./raft-state.js";
 
 /**
  * How many election timeouts a candidate waits for votes, in its first campaign and in later ones.
- * A voter with a slow disk answers late, and a new campaign would make it restart.
+ * A voter with a slow disk responds late, and a new campaign would make it restart.
  */
 const timeoutFactors = [1, 2, 8, 16] as const;
 

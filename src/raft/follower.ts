@@ -20,7 +20,7 @@ export function onAppend(state: RaftState, message: MessageOf<"append">): void {
   if (!agrees) {
     const hintIndex = state.log.lastNotAbove({ index: prevIndex, term: prevTerm });
     const hintTerm = state.log.termAt(hintIndex) ?? prevTerm;
-    // A refusal promises nothing, so it may leave before anything is durable.
+    // A refusal promises nothing, so it may be sent before anything is durable.
     state.send(message.from, { kind: "appendRejected", prevIndex, hintIndex, hintTerm });
     return;
   }
@@ -37,7 +37,7 @@ export function onCommit(state: RaftState, message: MessageOf<"commit" | "heartb
   if (state.log.matches(commit)) state.learnCommit(commit.index);
 }
 
-/** Commits, and answers that this node is alive. */
+/** Advances the commit index and acknowledges the heartbeat. */
 export function onHeartbeat(state: RaftState, message: MessageOf<"heartbeat">): void {
   onCommit(state, message);
   if (message.commitIndex > state.log.lastIndex) missEntries(state, message);

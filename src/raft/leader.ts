@@ -16,7 +16,7 @@ import type { RaftLeadership, RaftState } from "./raft-state.js";
 import { ReadRounds } from "./read-index.js";
 import { SnapshotSender } from "./snapshot-transfer.js";
 
-/** Takes office: appends this term's no-op. Nothing is accepted or read before it. */
+/** Becomes leader and appends this term's no-op. Nothing is accepted or read before it. */
 export function becomeLeader(state: RaftState): void {
   assert(state.isLegitimate, "R9: only a rightful voter leads");
   const { log, commitIndex } = state;
@@ -168,7 +168,7 @@ export function onAppendRejected(
   progress.becomeProbe(logIndex(Math.max(1, Math.min(prevIndex, common + 1))));
 }
 
-/** A follower is alive. Its response may confirm a read round, or show that appends were lost. */
+/** Handles a heartbeat reply, which may confirm a read round, or show that appends were lost. */
 export function onHeartbeatReply(
   state: RaftState,
   leadership: RaftLeadership,

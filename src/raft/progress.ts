@@ -20,7 +20,7 @@ type Inflight = { readonly lastIndex: LogIndex; readonly bytes: number };
  */
 export class PeerProgress {
   member: GroupMember;
-  /** Only controls the flow. It falls when another store answers, or this one has lost entries. */
+  /** Used only for flow control. It decreases if the follower's store changes or loses entries. */
   match: LogIndex = logIndex(0);
   next: LogIndex;
   /** Acknowledged by the member's own store. Only this index counts for commits (R9). */
@@ -90,7 +90,7 @@ export class PeerProgress {
     this.next = logIndex(last.index + 1);
   }
 
-  /** Records which store answers. With another store than before, everything starts again. */
+  /** Records the responding store. If it has changed, progress is reset. */
   answeredBy(storeId: StoreId, lastIndex: LogIndex): void {
     const changed = this.#storeId !== undefined && this.#storeId !== storeId;
     this.#storeId = storeId;

@@ -56,8 +56,8 @@ export type RaftLeadership = {
 /** How long a node with a slow disk lets others campaign first: time for a vote from that disk. */
 const yieldMs: Duration = 10_000;
 /**
- * The longest election timeouts that the others have for each request for votes. Without one, all
- * remaining voters may have slow disks, and wait for each other.
+ * The number of maximum election timeouts to defer to each vote request. Without a request, all
+ * remaining voters may have slow disks and be waiting for each other.
  */
 const yieldTimeouts = 3;
 
@@ -84,7 +84,7 @@ export class RaftState {
   knownCommit: LogIndex;
   /**
    * The highest index that the leader counts as durable on this disk, if it was ever beyond the end
-   * of the log. The disk is then an older copy of itself (R7).
+   * of the log. The disk was then restored from an older backup (R7).
    */
   owedIndex: LogIndex = logIndex(0);
   /** The hard state of the last finished batch. */
@@ -98,7 +98,7 @@ export class RaftState {
 
   now: Instant;
   lastTickAt: Instant;
-  /** This disk was slow a short while ago: others that could lead go first. */
+  /** This disk was recently slow, so defer to other candidates until this time. */
   yieldsUntil: Instant = longAgo;
   /** Consecutive elections without a winner. */
   campaigns = 0;
@@ -187,7 +187,9 @@ export class RaftState {
     this.yieldsUntil = after(this.now, yieldMs);
   }
 
-  /** Whether others go first: this disk is slow, and one of them leads, or tries to. */
+  /**
+   * Whether to defer to other nodes: this disk is slow, and another node leads or is campaigning.
+   */
   get yields(): boolean {
     const lastContactAt = later(this.leaderContactAt, this.requestedAt);
     const timeoutMs = yieldTimeouts * this.config.electionTimeoutMs[1];

@@ -150,9 +150,10 @@ export class Raft {
   }
 
   /**
-   * The same for a member that was in this leader's term when it asked. Until then it had not
+   * A read index for a member that was in this leader's term when it asked. Until then it had not
    * helped to elect another leader. If it and this node are a majority, no other node had been
-   * elected, and no others need to answer: returns the index. undefined = use `readIndex`.
+   * elected, and no others need to respond: returns the index. If the result is undefined, use
+   * `readIndex`.
    */
   readIndexFor(requester: GroupMember, inTerm: Term): LogIndex | undefined {
     const { leadership, term, commitIndex, memberships, self } = this.#state;

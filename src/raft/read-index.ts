@@ -13,7 +13,7 @@ type Round = {
   readonly acks: Set<NodeId>;
 };
 
-/** The reads of one leadership. Each term has its own. */
+/** The pending reads of one leader term. */
 export class ReadRounds {
   readonly #term: Term;
   #counter = 0;
@@ -56,7 +56,7 @@ export class ReadRounds {
     round.acks.add(from);
   }
 
-  /** Ends the current round if a quorum has answered. */
+  /** Ends the current round if a quorum has responded. */
   confirm(isQuorum: (acks: ReadonlySet<NodeId>) => boolean): ReadState[] {
     const round = this.#round;
     // ⚑ read-needs-quorum

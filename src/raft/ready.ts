@@ -73,7 +73,10 @@ export type ReadState =
  * heartbeats and committed entries do not wait for a slow disk.
  */
 export type Ready = {
-  /** May leave before anything is durable, since they promise nothing about this node's disk. */
+  /**
+   * These may be sent before anything is durable, since they promise nothing about this node's
+   * disk.
+   */
   readonly messages: readonly RaftMessage[];
   readonly hardState: HardState | undefined;
   /** Present when stored entries are replaced, because of conflicting terms or a snapshot. */
@@ -82,7 +85,9 @@ export type Ready = {
   readonly snapshot: Snapshot | undefined;
   /** To append to the stored log, in order, after the truncation. */
   readonly entries: readonly LogEntry[];
-  /** Votes, vote requests and acknowledgements. Must not leave before the batch is durable (R1). */
+  /**
+   * Votes, vote requests and acknowledgements. Must not be sent before the batch is durable (R1).
+   */
   readonly messagesAfterPersist: readonly RaftMessage[];
   readonly readStates: readonly ReadState[];
   /** Present when role, term or leader have changed since the last Ready. */

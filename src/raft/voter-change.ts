@@ -11,7 +11,7 @@ import type { RaftStatus } from "./status.js";
 export const voterRequest = struct({
   add: list(nodeName),
   remove: list(nodeName),
-  /** Change the voters even if those that answer would not be a quorum. */
+  /** Change the voters even if the responsive ones would not form a quorum. */
   force: flag,
 });
 export type VoterRequest = ValueOf<typeof voterRequest>;

@@ -39,7 +39,7 @@ export type Audience = {
   readonly isSharded: boolean;
 };
 
-/** Everything from outside that steps depend on, so that a simulation can repeat them. */
+/** All external dependencies of steps, so that a simulation can reproduce them. */
 export type StepWorld = {
   /** `wall` is for times that clients give as dates. */
   readonly clock: ScriptClock & { wall(): number };

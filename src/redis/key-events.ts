@@ -36,7 +36,7 @@ export function shownLetters(letters: string): string {
   return [...classes, ...[..."nKE"].filter(has)].join("");
 }
 
-/** The setting for what CONFIG SET was given; undefined = it has other letters. */
+/** Parses a CONFIG SET value; undefined if it contains unknown letters. */
 export function settingOfLetters(given: string): string | undefined {
   if (![...new Set(given)].every((letter) => keyspaceEventLetters.includes(letter)))
     return undefined;
@@ -56,7 +56,7 @@ const classOfGroup: Partial<Record<CommandGroup, string>> = {
   stream: "t",
 };
 
-/** The commands whose event has another name than they. An empty name = they have none. */
+/** Commands whose event name differs from their own. An empty name means no event. */
 const otherNames = new Map(
   Object.entries({
     set: "setnx setex psetex getset mset msetnx bitop holdfast.set",
@@ -89,7 +89,7 @@ function optionsOf(name: string, args: Args): Args {
   return args.slice(name === "msetex" ? 2 + 2 * integerOf(args[1]) : 3);
 }
 
-/** The events of a command on one of its keys, but for `del` and `new`. */
+/** The events of a command on one of its keys, except for `del` and `new`. */
 function namesOf(name: string, args: Args, key: Uint8Array, hasTtl: boolean): string[] {
   const isAt = (at: number): boolean => bytesEqual(args[at] ?? new Uint8Array(0), key);
   const end = (arg: Uint8Array | undefined): string => (upper(arg) === "LEFT" ? "l" : "r");
@@ -147,7 +147,7 @@ export function eventsOf(
     if (ttl === undefined && !existed) return [];
     let names = [...further, ...namesOf(command, args, key, Number.isFinite(ttl))];
     if (ttl === undefined && !command.startsWith("rename")) {
-      // Only a command that takes the last element has an event of its own before the key goes.
+      // Only a command that removes the last element emits its own event before the key is deleted.
       const takes = "lshz".includes(own) && !names.some((name) => name.endsWith("store"));
       names = [...(takes ? names : []), "del"];
     }
@@ -155,7 +155,7 @@ export function eventsOf(
       .filter((name) => name !== "")
       .map((name) => ({ letter: classOfEvent.get(name) ?? own, name, key }));
   });
-  // RENAME adds the new key before it says anything else.
+  // RENAME emits the new-key event before any other.
   const isNew = ({ letter }: KeyEvent): number => (letter === "n" ? 1 : 0);
   return group === "generic" ? events.sort((a, b) => isNew(b) - isNew(a)) : events;
 }

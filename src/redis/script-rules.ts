@@ -18,11 +18,11 @@ export function isListing(name: string): name is "scan" | "keys" {
   return name === "scan" || name === "keys";
 }
 
-/** A string of another slot as it was just before the script, which the script may GET. */
+/** A snapshot of a string in another slot, which the script may GET. */
 export type Borrowed = { readonly key: Uint8Array; readonly value: Uint8Array | undefined };
 
 type Declared = {
-  /** A key of its slot; empty = it names none. */
+  /** A key in the script's slot; empty if it declares no keys. */
   readonly home: Uint8Array;
   readonly borrowed?: readonly Borrowed[] | undefined;
 };

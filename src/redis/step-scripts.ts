@@ -22,7 +22,7 @@ import {
 } from "./types/args.js";
 import type { Items } from "./types/items.js";
 
-/** The error for a script that calls what is no command on items. */
+/** The error for a script that calls anything other than a data command. */
 export type Refusal = (name: string) => string;
 
 export type ScriptMessage = {
@@ -38,7 +38,7 @@ export const unknownInScript = "ERR Unknown Redis command called from script";
 
 const wrongArityInScript = "ERR Wrong number of args calling Redis command from script";
 
-/** What scripts need of the step that they run in. */
+/** The interface between scripts and the step that runs them. */
 export type ScriptHost = {
   readonly items: Items;
   /** Messages published by the scripts. They are sent once the step has succeeded. */
@@ -63,12 +63,12 @@ type ScriptWork = {
   readonly keys: Args;
   readonly args: Args;
   readonly isRead: boolean;
-  /** A key of its slot; empty = it names none. */
+  /** A key in the script's slot; empty if it declares no keys. */
   readonly home: Uint8Array;
   readonly borrowed?: readonly Borrowed[] | undefined;
 };
 
-/** A script without keys begins with one of another slot. */
+/** A script without declared keys first accessed a key in another slot. */
 export class ElsewhereError extends Error {
   readonly key: Uint8Array;
 
@@ -104,7 +104,7 @@ export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Rep
       call: (one) => calls.call(one),
       permits: (one) => calls.permits(one),
     });
-    // It has caught the rejection with redis.pcall, only to return it.
+    // The script caught the rejection with redis.pcall, only to return it.
     if (calls.isUnsupported && isError(reply)) throw unsupported(withPrefix(reply.text, "ERR"));
     return reply;
   } catch (error) {
@@ -215,6 +215,6 @@ function ownReply(name: string, args: Args, step: ScriptHost, at: number): Reply
     return errorReply(wrongArityInScript);
   }
   step.messages.push({ channel: first, message: second, isSharded, at });
-  // It is sent only once the script has succeeded, so this counts who would receive it now.
+  // The message is sent only after the script succeeds, so count its current subscribers.
   return step.subscribers(first, isSharded);
 }

@@ -27,17 +27,17 @@ import type { Args } from "./types/args.js";
 import type { SeenKey } from "./types/items.js";
 
 const args = list(bytes);
-/** A key, and how it was when the client began to watch it. */
+/** A key, and its state when the client began to watch it. */
 const watched = struct({ key: bytes, mark: text() });
 export type Watched = ValueOf<typeof watched>;
 
-/** Texts that earlier cluster versions do not know are empty there. */
+/** Fields added in cluster version 3, which are empty in earlier versions. */
 const laterBytes = omittable(since(3, bytes, emptyBytes), emptyBytes);
 
 const stepCall = struct({
   /** The version of the protocol in which the replies are written. */
   version: within<RespVersion>(2, 3),
-  /** If one of these has changed, nothing is done. */
+  /** If any of these keys has changed, the step does nothing. */
   watched: list(watched),
   /** Whether the client caches the keys that it reads or writes, so that they must be reported. */
   isKept: flag,
@@ -51,21 +51,25 @@ const stepCall = struct({
       isRead: flag,
       /** The key used to choose the step's slot; empty if the script declares no keys. */
       home: bytes,
-      /** Strings of other slots as they were just before, which the script may GET. */
+      /** A recent snapshot of strings in other slots, which the script may GET. */
       borrowed: omittable(since(3, list(struct({ key: bytes, value: optional(bytes) })), []), []),
     }),
     /** Returns the current state of keys, for clients that watch them. */
     marks: struct({ keys: args }),
-    /** A read of many elements, from one of them on; −1 = all at once. Since cluster version 3. */
+    /**
+     * Reads a range of elements starting at `from`, or all if it is −1. Since cluster version 3.
+     */
     part: struct({ from: signed, most: counter(), command: args }),
     /**
-     * Commands among which some are EVALSHA or EVALSHA_RO, and the scripts that these name. One
-     * that fails has no effect, and its error is its reply. Since cluster version 3.
+     * Commands that include EVALSHA or EVALSHA_RO, with the scripts that they reference. A failed
+     * script has no effect, and its error is its reply. Since cluster version 3.
      */
     mixed: struct({ commands: list(args), scripts: list(struct({ source: bytes, sha: text() })) }),
-    /** Does nothing, once the replicas have all earlier writes. Since cluster version 3. */
+    /**
+     * A no-op that completes once the replicas have all earlier writes. Since cluster version 3.
+     */
     copies: struct({}),
-    /** Commands of which only the first ones may run and get replies. Since cluster version 3. */
+    /** Commands of which only a prefix may run and get replies. Since cluster version 3. */
     pipeline: struct({ commands: list(args) }),
     /**
      * Reads a key's mark, number of tags, PTTL and DUMP. Since cluster version 5, like the next.
@@ -76,16 +80,16 @@ const stepCall = struct({
   }),
   /** The prefix of stored keys in a single-slot namespace; otherwise empty. */
   tag: laterBytes,
-  /** The namespace's `max_step_elements`. Before there is such a setting, nobody could raise it. */
+  /** The namespace's `max_step_elements`. It cannot be raised in versions that lack the setting. */
   elementsMax: omittable(since(3, counter(), 100_000), 100_000),
-  /** Whether the result names the events of keyspace notifications. */
+  /** Whether the result includes keyspace notification events. */
   isAnnounced: omittable(since(3, flag, false), false),
-  /** Milliseconds that its scripts have, if they may run long; see lua/budget.ts. */
+  /** The time limit for long-running scripts, in milliseconds; see lua/budget.ts. */
   longMs: omittable(since(3, counter(), 0), 0),
 });
 export type StepCall = ValueOf<typeof stepCall>;
 const call = message(stepCall);
-/** Earlier ones begin with the version of Redis' protocol, which is lower. */
+/** Earlier formats start with the RESP version, which is lower. */
 const newestFormat = 16;
 const newestCall = message(stepCall, { what: "a step", format: newestFormat }, 3);
 /** A call format whose result also identifies the script that published each message. */
@@ -110,7 +114,7 @@ export class PreparedCall {
     return new PreparedCall(call.decode(payload), 2);
   }
 
-  /** About the encoded size. Fields of fixed size are left out. */
+  /** The approximate encoded size, excluding fixed-size fields. */
   get length(): number {
     let length = workBytes(this.step.work);
     for (const { key, mark } of this.step.watched) length += sizeOf(key) + sizeOf(mark);
@@ -142,7 +146,7 @@ export class LocalCall extends PreparedCall {
   keepsResult = true;
   #result: StepResult | undefined = undefined;
 
-  /** Returns what stands for the result in the step's reply. */
+  /** Stores the result, and returns a placeholder for the step's reply. */
   keep(result: StepResult): Uint8Array {
     this.#result = result;
     return emptyBytes;
@@ -156,7 +160,7 @@ export class LocalCall extends PreparedCall {
 /** Room for the fields of fixed size. */
 const fixedBytes = 128;
 
-/** The size of a string with its length before it. */
+/** The size of a length-prefixed string. */
 function sizeOf({ length }: Uint8Array | string): number {
   return length + (length < 2 ** 7 ? 1 : length < 2 ** 14 ? 2 : 4);
 }
@@ -205,9 +209,9 @@ const stepResult = struct({
   /** One for each command, as bytes for the client. */
   replies: args,
   isChanged: flag,
-  /** Only for clients that keep values. */
+  /** Present only for tracking clients. */
   seen: list(seenKey),
-  /** A key in the slot where the script belongs; nothing has happened yet. */
+  /** A key in the slot where the script must run instead. The step has had no effect. */
   elsewhere: optional(bytes),
   /** The messages that a script has published. */
   messages: list(
@@ -222,7 +226,9 @@ const stepResult = struct({
 });
 export type StepResult = ValueOf<typeof stepResult>;
 const result = message(stepResult);
-/** Only for calls that ask for events. Others begin with a flag, which is lower. */
+/**
+ * The format for calls that request events. Other results start with a flag, whose value is lower.
+ */
 const announcedResult = message(stepResult, { what: "a result", format: newestFormat }, 3);
 const orderedResult = message(stepResult, { what: "a result", format: orderedFormat }, 4);
 

@@ -20,7 +20,7 @@ const responseShape = struct({
   number: counter(),
   /** Milliseconds of the node's monotonic clock, at which the times of its shards run. */
   at: double(),
-  /** The positions that the asker may not know yet. All others are still the same. */
+  /** The positions that the requester may not know yet. All others are still the same. */
   positions: list(shardPosition),
 });
 export type AgeResponse = ValueOf<typeof responseShape>;

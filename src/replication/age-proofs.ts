@@ -54,12 +54,12 @@ export class AgeProofs {
     return { from: source.from, heard: source.number };
   }
 
-  /** Takes a node's response to the request that was sent at `requestedAt`. */
+  /** Handles a node's response to the request that was sent at `requestedAt`. */
   take(node: NodeId, requestedAt: RequestTime, response: AgeResponse, now: Instant): void {
     const { from, number, at, positions } = response;
     const previous = this.#sources.get(node);
     if (previous !== undefined && previous.from > from) return;
-    // A response that was overtaken is older than what is known.
+    // Ignore a response that arrives after a newer one.
     if (previous?.from === from && previous.number >= number) return;
     const isSame = previous?.from === from;
     const source = isSame ? previous : { from, number, requestedAt, lastContactAt: now, at };

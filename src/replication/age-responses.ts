@@ -20,7 +20,7 @@ export class AgeResponses {
   }
 
   /**
-   * Answers a node's request.
+   * Responds to a node's request.
    * @param positions of all shards that this process serves and the node has replicas of, read
    * after the request arrived
    */

@@ -32,8 +32,8 @@ import type { ResolvedSettings } from "./settings.js";
 import { retainable, roomFor } from "./stream-record.js";
 
 /**
- * How long a replica that had no room waits before it asks for the data again: at first, and at
- * most, doubled each time. Meanwhile its primary evicts, and avoids a wasted transfer.
+ * The initial and maximum exponential backoff before a replica that ran out of memory requests the
+ * data again. Meanwhile its primary evicts, which avoids a wasted transfer.
  */
 const backoffMs = { first: 500, most: 60_000 };
 
@@ -79,7 +79,7 @@ export class Backup {
   /** How long the replica backs off after its next failure to apply a record. */
   #backoffMs = backoffMs.first;
   #ackDue = false;
-  /** Whether the acknowledgement can wait for the next tick, and the bytes that it stands for. */
+  /** Whether the acknowledgement can wait for the next tick, and the bytes that it covers. */
   #ackWaits = false;
   #unackedBytes = 0;
   /** Whether the resume waits for the journal, since the primary counts it as an ack. */
@@ -117,7 +117,7 @@ export class Backup {
     return this.#ackDue;
   }
 
-  /** Whether it has everything that it was sent, and has acknowledged it. */
+  /** Whether the replica has applied and acknowledged everything sent to it. */
   get isIdle(): boolean {
     return !this.#ackDue && this.activity === "following";
   }
@@ -143,7 +143,7 @@ export class Backup {
     return true;
   }
 
-  /** Takes a newer record of the same epoch. */
+  /** Applies a newer shard record of the same epoch. */
   configure(shard: Shard): void {
     this.#shard = shard;
   }
@@ -187,7 +187,7 @@ export class Backup {
     }
   }
 
-  /** Lets deadlines pass. */
+  /** Processes expired deadlines. */
   tick(now: Instant): void {
     const { retryMs } = this.#settings();
     this.#ackWaits = false;
@@ -196,9 +196,7 @@ export class Backup {
     if (!this.#rewind.tick(now)) this.#resume(now);
   }
 
-  /**
-   * Withdraws the acknowledgement that is due, if it says just that the replica has this append.
-   */
+  /** Withdraws the pending ack if it would only acknowledge this append. */
   yieldAck(append: Append): boolean {
     const data = this.#data;
     if (!this.#ackDue || this.staged || !data.complete) return false;
@@ -319,7 +317,7 @@ export class Backup {
     const { to, toRound, previous, last, acked, time } = message;
     const { log } = this.#data;
     const first = log.indexAfter(previous);
-    // Without them here, the other replica will ask the primary.
+    // If the records are not available here, the other replica will request them from the primary.
     if (first === undefined || this.staged || this.#data.last < last) {
       this.#drop(message, "not-here");
       return;
@@ -574,7 +572,10 @@ export class Backup {
   }
 }
 
-/** Whether a reply may wait until all replicas have the record. Most sets are answered at once. */
+/**
+ * Whether a reply may wait until all replicas have the record. Most sets are acknowledged
+ * immediately.
+ */
 function mayBeAwaited({ record }: StreamRecord): boolean {
   if (record.kind === "set") return record.insync;
   return record.kind !== "evict";

@@ -5,11 +5,11 @@ import type { NodeId, ShardId } from "../model/ids.js";
 
 /** Bytes between two refills, each 25 ms. */
 export type CatchUpPace = {
-  /** For a catch-up that begins: many shards may begin at once. */
+  /** The initial allowance, which is small because many shards may start at once. */
   readonly first: number;
   /** While no other work is slowed down. */
   readonly most: number;
-  /** Under strain: a move must end some time. */
+  /** The minimum under overload, so that a move eventually finishes. */
   readonly least: number;
 };
 
@@ -54,10 +54,9 @@ export class CatchUpPacer {
   }
 
   /**
-   * Grants the next allowance, less what was overdrawn. It grows fast until callers feel it. Under
-   * strain each is half the last one; then they grow again, slowly, so that moves do not come in
-   * bursts. While nothing is sent, they return to the first one as slowly: the next shard of a move
-   * follows after a moment.
+   * Grants the next allowance, minus any overdraft. It grows quickly until clients are affected,
+   * halves under overload, and then grows slowly to avoid bursts. While idle it decays just as
+   * slowly to the initial value, since a move's next shard soon follows.
    */
   refill(overloaded = false): void {
     const { first, most, least } = this.#pace;

@@ -47,8 +47,8 @@ export class CheckpointReader {
   }
 
   /**
-   * Takes the next part, and keeps none of its bytes.
-   * @throws {DecodeError} when it is none, or not the next
+   * Processes the next part without retaining its bytes.
+   * @throws {DecodeError} when the part is malformed or out of order
    */
   take(encoded: Uint8Array): void {
     const next = part.decode(encoded);

@@ -35,9 +35,11 @@ export type ReplicationFrame = {
   readonly to: Incarnation;
   /** The fraction of their shares that shards may fill, by the sender's memory; 0 to 1. */
   readonly allowance: number;
-  /** Its place in the sender's stream to that process; 0 = each replica answers for itself. */
+  /**
+   * The frame's number in the stream to that process; 0 if each replica acknowledges individually.
+   */
   readonly number?: number | undefined;
-  /** To frames that went the other way. */
+  /** The acknowledgement of frames received from the peer. */
   readonly answer?: Result | undefined;
   readonly messages: readonly ReplicationMessage[];
 };
@@ -56,7 +58,7 @@ const format = { plain: 3, numbered: 4 };
 const allowanceParts = 1000;
 /** Room for the bytes before a frame's first message, which are written last. */
 const headRoom = new Uint8Array(32);
-/** The memory that an encoder begins with, and the most that it keeps for its next frame. */
+/** An encoder's initial buffer size, and the largest buffer that it reuses. */
 const roomBytes = { first: 1024, most: 512 * 1024 };
 
 /** Writes one frame after the other into the same memory. */
@@ -129,8 +131,8 @@ export function owned<Message extends ReplicationMessage>(message: Message): Mes
 
 /**
  * Keys and values are views of the bytes.
- * @param items those of earlier frames, which are used again for plain sets
- * @throws {DecodeError} when the bytes are no frame
+ * @param items objects from earlier frames, reused for plain sets
+ * @throws {DecodeError} when the bytes are not a valid frame
  */
 export function decodeFrame(
   payload: Uint8Array,
@@ -188,7 +190,7 @@ function encodeMessage(writer: Writer, message: ReplicationMessage): void {
   } else rareMessage.write(writer, message);
 }
 
-/** @throws {DecodeError} when the bytes are no message */
+/** @throws {DecodeError} when the bytes are not a valid message */
 function decodeMessage(
   reader: Reader,
   plain: PlainReader,

@@ -5,7 +5,7 @@ import { type Duration, type Instant, isSameBeat } from "../base/time.js";
 import type { Incarnation, NodeId } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 
-/** A process with idle replicas gets one heartbeat for all of them in this many milliseconds. */
+/** The interval of the single heartbeat that covers all of a process's idle replicas. */
 export const contactMs: Duration = 1000;
 /** Every idle replica gets a heartbeat of its own after this many milliseconds, for its clock. */
 const ownMs: Duration = 5000;
@@ -20,7 +20,7 @@ type Contact = {
 export class Contacts {
   readonly #contacts = new Map<NodeId, Contact>();
 
-  /** A message left that the process answers. */
+  /** Records a sent message that expects a response. */
   recordRequest({ node, incarnation }: Member, now: Instant): void {
     const contact = this.#of(node, incarnation);
     if (contact === undefined) {
@@ -31,20 +31,20 @@ export class Contacts {
     contact.silentSince ??= now;
   }
 
-  /** The process has answered for any of its replicas. */
+  /** Records a response from any of the process's replicas. */
   recordContact({ node, incarnation }: Member): void {
     const contact = this.#of(node, incarnation);
     if (contact !== undefined) contact.silentSince = undefined;
   }
 
-  /** The node was removed: it owes nothing any more. */
+  /** Forgets a removed node and its outstanding responses. */
   forget(node: NodeId): void {
     this.#contacts.delete(node);
   }
 
   /**
    * Whether a replica to which nothing was sent since `sentAt` may skip its heartbeat: others on
-   * its node were asked recently, and answered.
+   * its node responded recently.
    */
   mayIdle(
     { node, incarnation }: Member,
@@ -57,9 +57,9 @@ export class Contacts {
     const { requestedAt, silentSince } = contact;
     // If the node is unresponsive, each replica needs its own heartbeat.
     if (silentSince !== undefined && now - silentSince > everyMs) return false;
-    // Replicas whose own turn has come join the heartbeat that leaves just now.
+    // Replicas that are due share the heartbeat being sent now.
     if (requestedAt === now) return now - sentAt < ownMs;
-    // Beside a busy shard, there may be no heartbeat to join.
+    // Next to a busy shard, there may be no heartbeat to join.
     return isSameBeat(requestedAt, now, contactMs) && now - sentAt < ownMs + contactMs;
   }
 

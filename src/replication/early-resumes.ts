@@ -6,7 +6,7 @@ import { after, type Duration, type Instant } from "../base/time.js";
 import { type Member, sameMember } from "../model/shard-map.js";
 import type { Resume } from "./message.js";
 
-/** Replicas that may wait: more than join a shard at the same time. */
+/** The limit on waiting replicas, which exceeds the number that join a shard at once. */
 const waitingMax = 16;
 
 type Early = { readonly from: Member; readonly resume: Resume; readonly until: Instant };
@@ -23,7 +23,7 @@ export class EarlyResumes {
     return true;
   }
 
-  /** The reports of those that are replicas now. The others wait on. */
+  /** Returns the reports of members that are now replicas. The others keep waiting. */
   take(isReplica: (member: Member) => boolean, now: Instant): readonly Early[] {
     if (this.#waiting.length === 0) return this.#waiting;
     const present = this.#waiting.filter(({ until }) => now < until);

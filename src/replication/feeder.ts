@@ -33,7 +33,7 @@ const noRecords: StreamRecords = [];
 
 /** Milliseconds without progress after which a replica that passes records on counts as lost. */
 const relayMsMax = 1000;
-/** Milliseconds for which its receiver then gets the stream from the primary itself. */
+/** How long the receiver is then fed directly by the primary. */
 const directMs = 10_000;
 
 /** Items sent to a new replica before the walk; finding them takes a fraction of a millisecond. */
@@ -143,7 +143,10 @@ export class Feeder {
     return progress.confirmed || recently;
   }
 
-  /** Continues from the replica's position, by stream or by rewind. False = it needs everything. */
+  /**
+   * Continues from the replica's position, by stream or by rewind. Returns false if it needs a full
+   * resynchronization.
+   */
   goOn(progress: ReplicaProgress, resume: Resume): boolean {
     const data = this.#data;
     if (resume.full) return false;
@@ -172,7 +175,7 @@ export class Feeder {
 
   /**
    * Sends everything: tables now, then the walk. The replica must be in no in-sync set.
-   * @param hasItems the replica was complete once, and will name what it has
+   * @param hasItems the replica was complete once, and will list its items
    */
   beginFull(progress: ReplicaProgress, hasItems: boolean, now: Instant): void {
     progress.state = "walking";
@@ -310,8 +313,8 @@ export class Feeder {
   }
 
   /**
-   * Another replica in a follower's region that was sent everything just now. It passes the records
-   * on, so that they cross regions only once.
+   * Another replica in a read replica's region that was sent everything just now. It relays the
+   * records, so that they cross regions only once.
    */
   #relayOf(progress: ReplicaProgress, now: Instant): ReplicaProgress | undefined {
     if (!progress.isFollower || progress.state !== "streaming") return undefined;
@@ -325,7 +328,7 @@ export class Feeder {
     });
   }
 
-  /** Lets `relay` pass the records on that were taken for a replica. */
+  /** Asks `relay` to forward the records selected for a replica. */
   #sendBy(
     relay: ReplicaProgress,
     progress: ReplicaProgress,

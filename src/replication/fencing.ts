@@ -34,7 +34,7 @@ export class Fence {
     this.#epoch = epoch;
   }
 
-  /** Keeps a message of a higher epoch. False = there is no room. */
+  /** Holds a message of a higher epoch. Returns false if the buffer is full. */
   hold(from: Member, message: ReplicationMessage): boolean {
     if (this.#held.length >= heldMessagesMax) return false;
     this.#held.push({ from, message });

@@ -73,7 +73,7 @@ export class InSyncSet {
       : [this.committed, ...this.#unresolved.sets];
   }
 
-  /** The size of the smallest of them. */
+  /** The size of the smallest possible in-sync set. */
   get leastCount(): number {
     let min = this.committed.length;
     if (this.#unresolved === undefined) return min;
@@ -91,7 +91,7 @@ export class InSyncSet {
     return !this.unresolved && this.#candidates.length + departedOf(this.#shard).length === 0;
   }
 
-  /** Takes the shard's newer record, which resolves proposals under older ones. */
+  /** Applies the shard's newer record, which resolves proposals under older ones. */
   configure(shard: Shard): void {
     this.#shard = shard;
     this.#needed = undefined;
@@ -191,7 +191,7 @@ export class InSyncSet {
 
   #recount(): readonly Member[] {
     const candidates = this.#candidates.map(({ member }) => member);
-    // A recovery would take their journals for complete.
+    // A recovery would treat their journals as complete.
     // ⚑ departed-members-count
     const departed = departedOf(this.#shard);
     this.#needed = withoutMember(

@@ -6,7 +6,7 @@ import { limits } from "../model/limits.js";
 
 /** The limit while replicas lack records, as a fraction of the node's memory for items. */
 const neededPart = 1 / 4;
-/** The part of it for records that every replica has. */
+/** The fraction of the limit for records that every replica already has. */
 const sparePart = 1 / 16;
 
 /** Bytes of the pieces in which logs keep their records, except small logs and large records. */
@@ -54,7 +54,7 @@ export class LogMemory {
     this.#logs += change;
   }
 
-  /** At least this many bytes for records, with any contents. */
+  /** Returns an uninitialized buffer of at least this size. */
   piece(bytes: number): DataView {
     if (bytes > largeBufferBytes) return new DataView(this.#largeBuffer(bytes));
     if (bytes > pieceMax) return this.#largePiece(bytes);

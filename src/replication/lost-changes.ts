@@ -22,7 +22,7 @@ export function lostChanges(data: ReplicaData, common: Sequence): readonly DataR
     }
   }
   if (isWhole && byKey.size <= changesMax) return [...byKey.values()];
-  // The log does not name everything any more, or far too much.
+  // The log no longer lists all changes, or there are far too many.
   return data.store.namespaces().map(({ id }) => ({ kind: "invalidate-namespace", namespace: id }));
 }
 

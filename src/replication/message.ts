@@ -74,7 +74,7 @@ export function lastOf({ records, previous }: Append): Sequence {
 export type Result = {
   readonly first: number;
   readonly last: number;
-  /** The appends of the last frame that it does not acknowledge, by their place among those. */
+  /** The indexes of the last frame's appends that are not acknowledged. */
   readonly exceptions: readonly number[];
 };
 
@@ -121,7 +121,7 @@ export const rareMessage = union(
     /** Primary → replica: you hold records after `common` that this lineage lacks; rewind. */
     diverged: struct({
       ...head,
-      /** Both hold the same up to here. */
+      /** The last sequence that both replicas share. */
       common: streamSequence,
     }),
     /** Replica → primary: asks for the values of these keys, and finally for the tables. */
@@ -129,7 +129,7 @@ export const rareMessage = union(
       ...head,
       /** Index of the first of `names` among all that the replica asks for. */
       offset: counter(),
-      /** Empty = all keys are answered; send the tables. */
+      /** Empty once all keys are fetched, which requests the tables. */
       names: list(rewindName),
     }),
     /**
@@ -138,7 +138,7 @@ export const rareMessage = union(
     "rewind-answer": struct({
       ...head,
       offset: counter(),
-      /** The last sequence of the primary when it read them. */
+      /** The primary's last sequence when it read the items. */
       at: streamSequence,
       answers: list(optional(itemCopy)),
     }),
@@ -147,11 +147,11 @@ export const rareMessage = union(
       ...head,
       /** True: discard everything and start a new walk. False: they end a rewind's responses. */
       full: flag,
-      /** The last sequence of the primary when it exported them. */
+      /** The primary's last sequence when it exported the tables. */
       at: streamSequence,
       time,
       lineage,
-      /** Where `bytes` begin in the whole export of `total` bytes. */
+      /** The offset of `bytes` in the export, whose size is `total`. */
       offset: counter(),
       total: counter(),
       bytes,
@@ -215,7 +215,7 @@ export const rareMessage = union(
       ...head,
       previous: streamSequence,
       sequence: streamSequence,
-      /** Where `bytes` begin in the encoded record of `total` bytes. */
+      /** The offset of `bytes` in the encoded record, whose size is `total`. */
       offset: counter(),
       total: within(0, 2 * limits.longStepBytesMax),
       bytes,

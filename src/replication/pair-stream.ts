@@ -31,7 +31,7 @@ export class Ledger {
     this.#hasEntry = true;
   }
 
-  /** Ends that frame and returns its number; 0 = it has no append, and needs none. */
+  /** Ends the current frame and returns its number, or 0 if it has no appends and needs none. */
   endFrame(): number {
     if (!this.#hasEntry) return 0;
     this.#hasEntry = false;
@@ -41,7 +41,7 @@ export class Ledger {
     return this.#frame++;
   }
 
-  /** Hands out the acks that a response stands for, oldest first. */
+  /** Expands a frame acknowledgement into per-shard acks, oldest first. */
   redeem({ first, last, exceptions }: Result, take: (ack: Ack) => void): void {
     if (last >= this.#frame) return;
     // ⚑ unanswered-frames-count-for-nothing
@@ -75,9 +75,9 @@ export class Ledger {
   }
 }
 
-/** The receiver's side: the consecutive frames that it has not answered yet. */
+/** The receiver's side: the consecutive frames that it has not acknowledged yet. */
 export class PendingAck {
-  /** 0 = it owes none. */
+  /** 0 if no acknowledgement is pending. */
   #first = 0;
   #last = 0;
   #exceptions = noExceptions;
@@ -86,7 +86,9 @@ export class PendingAck {
     return this.#first !== 0;
   }
 
-  /** Whether one response can stand for this frame, too. If not, the owed one must leave first. */
+  /**
+   * Whether the pending acknowledgement can also cover this frame. If not, it must be sent first.
+   */
   extendsTo(frame: number): boolean {
     if (!this.isOwed) return true;
     // ⚑ answer-spans-no-gap

@@ -111,14 +111,14 @@ export class PlainReader {
   readonly #items: PlainItem[];
   #used = 0;
 
-  /** @param items those of earlier frames, which it uses again and adds to */
+  /** @param items a pool of objects from earlier frames, which is reused and extended */
   constructor(bytes: Uint8Array, view: DataView, items: PlainItem[] = []) {
     this.#items = items;
     this.#bytes = bytes;
     this.#view = view;
   }
 
-  /** The record that begins at `start`; undefined = it is another one, or malformed. */
+  /** Reads the plain set at `start`; undefined if the record has another type or is malformed. */
   read(start: number): PlainItem | undefined {
     const bytes = this.#bytes;
     this.#at = start;

@@ -159,7 +159,7 @@ export class Primary {
     return this.#releasing === undefined && this.#inSync.isSettled && this.#feeder.isLevel;
   }
 
-  /** Takes a newer record of the same epoch. */
+  /** Applies a newer shard record of the same epoch. */
   configure(shard: Shard, now: Instant): void {
     assert(shard.epoch === this.#shard.epoch, () => `a primary of ${this.#shard.epoch} goes on`);
     this.#shard = shard;
@@ -189,7 +189,7 @@ export class Primary {
     this.#logged(before, now);
   }
 
-  /** Lets deadlines pass. */
+  /** Processes expired deadlines. */
   tick(now: Instant): void {
     // ⚑ source-waits-for-leader
     this.#discountOwnPause(now);
@@ -233,7 +233,7 @@ export class Primary {
     this.#feeder.requestAcks();
   }
 
-  /** Replicas that have this sequence, this one included. */
+  /** The number of replicas that have this sequence, including the primary. */
   achieved(sequence: Sequence): number {
     let count = this.#data.last >= sequence ? 1 : 0;
     for (const { isFollower, complete, acked } of this.#feeder.all()) {
@@ -262,7 +262,7 @@ export class Primary {
     if (this.#inSync.isCandidate(from)) this.#maintainInSync(now);
   }
 
-  /** Answers a replica that reports its position. */
+  /** Responds to a replica that reports its position. */
   receiveResume(from: Member, resume: Resume, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress === undefined) {
@@ -353,7 +353,7 @@ export class Primary {
     progress.recordContact(now, isProgress);
   }
 
-  /** Answers a rewinding replica. */
+  /** Responds to a rewinding replica. */
   receiveFetch(from: Member, fetch: RewindFetch, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress?.state !== "rewinding" || fetch.round !== progress.round) {

@@ -16,11 +16,11 @@ import type { RetainedItems } from "./retained-items.js";
 /** The progress of one replica. */
 export class ReplicaProgress {
   readonly member: Member;
-  /** Whether it only follows: no acknowledgement ever needs it. */
+  /** Whether this is a read replica, whose acks are never required. */
   isFollower = false;
-  /** Whether it only follows, or is in sync by the shard's record. */
+  /** Whether it is a read replica, or in sync according to the shard's record. */
   isInPlace = false;
-  /** Whether it has named the changes that only it has; see lost-changes.ts. */
+  /** Whether the replica has listed the changes that only it has; see lost-changes.ts. */
   hasNamedLost = false;
   state: ReplicaProgressStatus["state"] = "probing";
   /** The round of the last resume that was answered; 0 = none yet. */
@@ -55,8 +55,8 @@ export class ReplicaProgress {
   /** Hashes of items to send before the walk reaches them, hottest first. */
   hottest: readonly number[] = [];
   /**
-   * Hashes of which that has happened since the replica last reported its position. They are
-   * signed, since larger numbers need memory of their own.
+   * Hashes sent ahead since the replica last reported its position. They are stored signed, since
+   * larger numbers would be boxed.
    */
   readonly sentAhead = new Set<number>();
   /** The items that the replica kept from before the walk; undefined = it began empty. */
@@ -94,7 +94,7 @@ export class ReplicaProgress {
     return this.#chunks.length;
   }
 
-  /** Whether it gets the stream: it reported its position and could continue from there. */
+  /** Whether the replica is streaming: it reported a position from which it could resume. */
   get fed(): boolean {
     return this.state !== "probing" && this.state !== "waiting-for-removal";
   }
@@ -167,13 +167,13 @@ export class ReplicaProgress {
     return this.#sentAt;
   }
 
-  /** Records that a message was sent which the replica should answer. */
+  /** Records a sent message that expects a response. */
   recordRequested(now: Instant): void {
     this.#sentAt = now;
     this.#requestedAt ??= now;
   }
 
-  /** Records a sign of life; `moved` = the replica also made progress. */
+  /** Records contact with the replica. `moved` means that it also made progress. */
   recordContact(now: Instant, moved: boolean): void {
     this.#requestedAt = undefined;
     if (moved) this.#progressAt = now;

@@ -8,7 +8,7 @@ import type { ReplicationMessage } from "./message.js";
 /** This replica's role by the control state's last record. */
 export type ReplicaRole = "primary" | "backup" | "joining" | "follower" | "none";
 
-/** Sends messages in order. It keeps none of their bytes, and calls no replica. */
+/** Sends messages in order, without retaining their bytes or calling back into a replica. */
 export type Send = (to: Member, message: ReplicationMessage) => void;
 
 /** The in-sync set that the primary wants; becomes a ChangeInSync command. */

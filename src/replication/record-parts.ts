@@ -67,7 +67,9 @@ export class IncomingRecord {
     return true;
   }
 
-  /** undefined = parts are missing. @throws {DecodeError} when the bytes are no record */
+  /**
+   * Returns undefined while parts are missing. @throws {DecodeError} when the record is malformed
+   */
   whole(): StreamRecord | undefined {
     const encoded = this.#encoded;
     return this.received < encoded.length ? undefined : decodeStreamRecord(new Reader(encoded));

@@ -24,7 +24,7 @@ export class ReplicaData {
   readonly log: ReplicationLog;
   readonly clock = new ShardClock();
   readonly journal: ReplicaJournal;
-  /** They get each applied record, and keep none of its bytes. */
+  /** Observers receive each applied record, and must not retain its bytes. */
   observers: readonly ((entry: StreamRecord) => void)[] = [];
   lineage: Lineage = [];
   last: Sequence = noSequence;
@@ -132,7 +132,8 @@ export class ReplicaData {
   }
 
   /**
-   * A partial replica has begun an epoch: its items count now, so no other replica may continue.
+   * Call this when a partial replica starts an epoch. Its items are now authoritative, so no other
+   * replica may resume.
    */
   supersedeOthers(): void {
     this.isPartial = false;
@@ -140,7 +141,7 @@ export class ReplicaData {
     this.namesFrom = this.last;
   }
 
-  /** Begins as a part of a replica whose shard was split, at the same position. */
+  /** Initializes one half of a split replica, at the same position. */
   inherit(from: ReplicaData): void {
     this.clock.follow(from.clock);
     this.startAt(from.lineage, from.last, from.cursor);
@@ -149,9 +150,7 @@ export class ReplicaData {
     this.isPartial = from.isPartial;
   }
 
-  /**
-   * Begins as the replica that a merge makes. It shares no history with any replica of the parts.
-   */
+  /** Initializes the result of a merge. It shares no history with any replica of the parts. */
   beginMerged({ epoch, last }: Merge, clock: { time: ShardTime; now: Instant }): void {
     this.clock.beginAt(clock.time, clock.now);
     this.startAt([{ epoch, start: noSequence, inherited: noSequence }], last, walkEnd);
@@ -220,7 +219,7 @@ export class ReplicaData {
     assert(false, () => `I9: record ${sequence} applied after ${this.last}`);
   }
 
-  /** Whether the record may remove items without naming them. */
+  /** Whether the record may remove items without listing their keys. */
   #removesUnnamed(record: DataRecord): boolean {
     if (record.kind === "drop") return true;
     if (record.kind !== "config") return false;

@@ -19,7 +19,7 @@ export type JournaledReplica = {
 export type ReplicaJournal = {
   /** Called once, before anything else. */
   attach(replica: JournaledReplica): void;
-  /** The store has just applied this record. Keeps none of its bytes. */
+  /** Called after the store applies a record. Must not retain its bytes. */
   applied(entry: StreamRecord, previous: Sequence): void;
   /** The store is about to be refilled, although its data is valid. */
   retain(): void;

@@ -170,7 +170,7 @@ export class Replica {
   }
 
   /**
-   * Takes a peer's message, and keeps none of its bytes. Never throws: an invalid one is dropped
+   * Handles a peer's message without retaining its bytes. Never throws: an invalid one is dropped
    * and reported.
    */
   receive(from: Member, message: ReplicationMessage, now: Instant): void {
@@ -193,7 +193,9 @@ export class Replica {
     }
   }
 
-  /** Lets deadlines pass and logs a due TIME record. Call it every 25 ms, or 100 when idle. */
+  /**
+   * Processes expired deadlines and logs a due TIME record. Call it every 25 ms, or 100 when idle.
+   */
   tick(now: Instant): void {
     this.#now = now;
     this.#primary?.tick(now);
@@ -251,8 +253,9 @@ export class Replica {
   }
 
   /**
-   * At a backup that has just received this append: leaves its ack to the response for the frame.
-   * False = that would say something else, or go elsewhere, so it must name the append.
+   * Lets the frame acknowledgement cover an append that this backup has just received. Returns
+   * false if its own ack would differ or go elsewhere, so that the append must be listed as an
+   * exception.
    */
   yieldAck(from: Member, append: Append): boolean {
     const isPrimarys = append.epoch === this.#fence.epoch && sameMember(this.#shard?.primary, from);
@@ -314,12 +317,12 @@ export class Replica {
     this.#primary?.requestAcks();
   }
 
-  /** How far the in-sync backups are; undefined unless this is the primary. */
+  /** The progress of the in-sync backups; undefined unless this is the primary. */
   get backups(): Pick<Primary, "lag" | "replicated" | "dropSlowest"> | undefined {
     return this.#primary;
   }
 
-  /** Replicas that have this sequence, this one included; call it on the primary. */
+  /** The number of replicas that have this sequence, including this one. Primary only. */
   achieved(sequence: Sequence): number {
     return this.#primary?.achieved(sequence) ?? (this.#data.last >= sequence ? 1 : 0);
   }
@@ -446,7 +449,7 @@ export class Replica {
     else if (this.#role !== "none") this.#backup = new Backup({ ...parts, rounds: this.#rounds });
   }
 
-  /** Takes a newer record of the current epoch. */
+  /** Applies a newer shard record of the current epoch. */
   #resume(shard: Shard, now: Instant): void {
     if (this.#role === "primary") {
       assert(this.#primary !== undefined, () => `I6: epoch ${shard.epoch} has a second primary`);
@@ -503,7 +506,8 @@ export class Replica {
   }
 
   /**
-   * The primary's messages count. A follower also takes its records from a replica that has them.
+   * Accepts messages from the primary. A read replica also accepts records relayed by another
+   * replica.
    */
   #maySend(from: Member, { kind }: ReplicationMessage): boolean {
     if (sameMember(this.#shard?.primary, from)) return true;

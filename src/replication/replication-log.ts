@@ -23,7 +23,7 @@ export type LogOptions = {
 };
 
 export type RecordLink = {
-  /** The record before it. */
+  /** The sequence of the preceding record. */
   readonly previous: Sequence;
   /** The record may have removed items without listing their keys, so a rewind cannot cross it. */
   readonly unnamed: boolean;
@@ -89,10 +89,10 @@ export class RecordRun {
   }
 }
 
-/** The numbers that a log keeps of each record, and where each stands. */
+/** The number of index fields per record, and the position of each. */
 const placeLength = 3;
 const [sequenceIn, offsetIn, lengthIn] = [0, 1, 2];
-/** Bytes that an entry costs beside its content. */
+/** The memory overhead per entry. */
 const entryOverheadBytes = placeLength * Float64Array.BYTES_PER_ELEMENT;
 const capacityMin = 16;
 /** The least size of a piece of memory for records. One beyond `pieceMax` gets its own. */
@@ -230,8 +230,8 @@ export class ReplicationLog {
   }
 
   /**
-   * The records from an absolute index on, as far as they lie side by side; undefined as for
-   * {@link at}. It ends with the one that reaches either limit.
+   * Returns contiguous records from an absolute index, up to the one that reaches either limit;
+   * undefined as for {@link at}.
    */
   runFrom(index: number, recordsMax: number, bytesMax: number): RecordRun | undefined {
     if (index < this.#start || index >= this.#end) return undefined;

@@ -5,7 +5,7 @@ import { after, type Duration, type Instant } from "../base/time.js";
 import type { HeldRange, IsHeld } from "../model/shard-store.js";
 import type { Retained } from "./message.js";
 
-/** How long the primary waits for the next names. Later it sends all items. */
+/** How long the primary waits for the next item list before sending all items. */
 const timeoutMs: Duration = 1000;
 
 /** The items that one replica named and still needs. */
@@ -17,7 +17,7 @@ export class RetainedItems {
     this.#until = after(now, timeoutMs);
   }
 
-  /** Names that arrived. */
+  /** Adds a received item list. */
   add({ from, to, items }: Retained, now: Instant): void {
     const byHash = new Map(items.map((item) => [item.hash, item]));
     const isHeld: IsHeld = (hash, version, expiresAt) => {

@@ -17,7 +17,8 @@ export type FetchContext = CatchUpContext & {
 };
 
 /**
- * Answers the first of the names, as many as fit. False = no response: nothing may be logged now.
+ * Returns as many of the requested items as fit. Returns false, without responding, if nothing may
+ * be logged now.
  */
 export function serveFetch(fetch: RewindFetch, context: FetchContext): boolean {
   const { data, outbox, head, member, abandoned, chunkBytes, invalidate } = context;

@@ -85,7 +85,7 @@ export class Rewind {
     return staging.addRecords(message) ? this.#resume(staging, now) : "gap";
   }
 
-  /** Repeats an unanswered request. False = it stayed unanswered too often. */
+  /** Retries an unanswered request. Returns false after too many attempts. */
   tick(now: Instant): boolean {
     if (this.#requestedAt === undefined || now - this.#requestedAt < this.#settings().retryMs)
       return true;

@@ -63,7 +63,7 @@ export const part = message(
 export type Head = ValueOf<typeof head>;
 export type Records = Extract<ReturnType<typeof part.decode>, { kind: "records" }>;
 
-/** The state with which a new process begins a replica, beside its store. */
+/** The state, apart from the store, with which a new process restores a replica. */
 export type RestoredReplica = Head & {
   readonly log: Records;
   /** How many invalid items were left out; see model/invalid-items.ts. */
@@ -77,11 +77,11 @@ export type RestoredReplica = Head & {
  */
 export type SealedParts = Record<"whole" | "essential" | "evictable", Generator<Uint8Array>>;
 
-/** Bytes of a part, about. */
+/** The approximate size of a part. */
 const partBytes = 256 * 1024;
 /** The buffer for parts with many items, instead of one that has to grow repeatedly. */
 const partRoom = partBytes + 16 * 1024;
-/** The most records and bytes of the log that are written down. */
+/** The limits on log records and bytes in a checkpoint. */
 const recordsMax = 4096;
 const recordBytesMax = 1024 * 1024;
 

@@ -20,9 +20,9 @@ import type {
 import type { ReplicaData } from "./replica-data.js";
 import { bytesOfRecord } from "./stream-record.js";
 
-/** Keys asked for in one message. */
+/** The maximum keys per fetch. */
 const namesPerFetchMax = 1024;
-/** Bytes counted for a response or a record beside its content. */
+/** The overhead charged per response or record. */
 const responseOverheadBytes = 128;
 
 /** The records that a replica must discard: the names to ask for, and the clients' loss. */
@@ -78,7 +78,10 @@ function mayHaveBeenAcked(record: StreamRecord["record"]): boolean {
   return record.kind === "set" && !record.insync;
 }
 
-/** The pages that a step changed. They are no loss of their own: their item changed, too. */
+/**
+ * The pages that a step changed. They do not count as separate losses, since their item changed,
+ * too.
+ */
 function pageNamesIn(record: DataRecord): readonly KeyName[] {
   if (record.kind !== "paged-group") return [];
   return record.pages.map(({ key }) => ({ namespace: record.namespace, key }));
@@ -161,7 +164,7 @@ export class Staging {
     return { offset, names };
   }
 
-  /** False = they are not the next answers. */
+  /** Returns false if the response is out of order. */
   addResponse(message: RewindResponse): boolean {
     if (message.offset !== this.#responses.length || this.answered) return false;
     if (message.offset + message.answers.length > this.suffix.names.length) return false;
@@ -206,7 +209,7 @@ export class Staging {
     const tables = this.#tables;
     assert(tables !== undefined && this.complete, "a switch before the fetch horizon");
     data.truncateAfter(this.common);
-    // Until the end of the switch, the journal must not take the store for a whole one.
+    // Until the end of the switch, the journal must not treat the store as complete.
     const { cursor } = data;
     data.cursor = 0;
     // ⚑ rewind-takes-back-tags
@@ -229,7 +232,7 @@ export class Staging {
     data.cursor = cursor;
   }
 
-  /** Installs answers from `next` on that were read up to `sequence`. Returns the new `next`. */
+  /** Installs responses from `next` on that were read up to `sequence`. Returns the new `next`. */
   #installUpTo(sequence: Sequence, next: number, data: ReplicaData): number {
     let cursor = next;
     for (; cursor < this.#responses.length; cursor++) {

@@ -11,7 +11,7 @@ import { streamSequence } from "../model/sequence.js";
 import type { StreamRecord } from "./message.js";
 import { roomForPlain } from "./plain-record.js";
 
-/** Approximate bytes of a record beside key and value, of a page's change, and of an edit. */
+/** The approximate overhead of a record, a page change and an edit. */
 const otherBytes = 96;
 const pageBytes = 32;
 const editBytes = 8;
@@ -66,7 +66,7 @@ export function encodeStreamRecord(writer: Writer, entry: StreamRecord): void {
 /**
  * Keys and values are views of the reader's bytes. Invalid items become deletes, also in the bytes
  * that are logged and passed on.
- * @throws {DecodeError} when the bytes are no record
+ * @throws {DecodeError} when the bytes are not a valid record
  */
 export function decodeStreamRecord(reader: Reader): StreamRecord {
   const start = reader.offset;

@@ -20,10 +20,10 @@ const lengthDigitsMax = 7;
 const ttlDigitsMax = 8;
 
 export class PlainCommands {
-  /** Where the command ends that was found. */
+  /** The end offset of the last command found. */
   end = 0;
   isSet = false;
-  /** Where the last string began. */
+  /** The start offset of the last string. */
   #stringAt = 0;
 
   /** Fills the item with the command at `at`. False = no complete plain command is buffered. */
@@ -84,7 +84,7 @@ export class PlainCommands {
       time = 10 * time + digit;
     }
     item.ttl = unit === seconds ? 1000 * time : time;
-    // A caller that names a time means it.
+    // An explicit TTL is applied exactly.
     item.ttlJitterPct = 0;
     return time === 0 ? -1 : end;
   }

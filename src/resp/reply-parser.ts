@@ -7,7 +7,7 @@ import { ProtocolError } from "./request-parser.js";
 /** The content of a reply. Maps are flat lists, and every kind of text or fraction is bytes. */
 export type ParsedReply = null | number | Uint8Array | ServerError | readonly ParsedReply[];
 
-/** An error that a server has answered. */
+/** An error reply from a server. */
 export class ServerError extends Error {
   override readonly name = "ServerError";
 }
@@ -49,7 +49,7 @@ function valuesIn({ type, size }: Head): number {
   return bulks.includes(type) ? 0 : Math.max(0, size);
 }
 
-/** Cuts what arrives into replies. No byte is examined twice, however small the chunks are. */
+/** Splits the input into replies. No byte is examined twice, however small the chunks are. */
 export class ReplyParser {
   #buffer = emptyBytes;
   #length = 0;
@@ -125,7 +125,7 @@ export function repliesIn(reply: Uint8Array): Uint8Array[] | undefined {
   });
 }
 
-/** The text of a reply that is an error; undefined = it is none. */
+/** Returns an error reply's text, or undefined for other replies. */
 export function errorIn(reply: Uint8Array): string | undefined {
   return reply[0] === 0x2d ? byteText(reply.subarray(1, -2)) : undefined;
 }

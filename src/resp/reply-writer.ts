@@ -10,15 +10,15 @@ import { ok, type Reply } from "./reply.js";
 /** The version of the protocol that a client speaks. */
 export type RespVersion = 2 | 3;
 
-/** Replies are written one behind the other into pieces of this size. */
+/** Replies are written consecutively into chunks of this size. */
 const pieceBytes = 32 * 1024;
-/** A piece with less room left is not continued. */
+/** A chunk with less free space than this is not reused. */
 const roomMin = 1024;
 
 const cr = 0x0d;
 const lf = 0x0a;
 const lineEnd = cr | (lf << 8);
-/** The most bytes around a string. */
+/** The maximum framing overhead of a bulk string. */
 const bulkEnvelopeBytes = 16;
 const shortTextMax = 64;
 const noBytes = new Uint8Array(0);
@@ -79,7 +79,7 @@ export class ReplyWriter {
     else this.#start += taken;
   }
 
-  /** Forgets what was written since it had this length. */
+  /** Truncates the output to this length. */
   cut(length: number): void {
     this.#end = this.#start + length;
   }
@@ -273,8 +273,8 @@ export class ReplyWriter {
 }
 
 /**
- * Replies as bytes, each for itself, in memory that they share.
- * @throws {CacheError} INVALID_ARGUMENT when they are too long together
+ * Encodes each reply separately, in a shared buffer.
+ * @throws {CacheError} INVALID_ARGUMENT when their total size is too large
  */
 export function encodeReplies(
   replies: readonly Reply[],

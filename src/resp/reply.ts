@@ -8,7 +8,7 @@ export type ErrorReply = { readonly kind: "error"; readonly text: string };
 export type Reply =
   /** No value. */
   | null
-  /** A whole number. */
+  /** An integer. */
   | number
   | bigint
   /** A string of bytes, or text in UTF-8. */
@@ -18,23 +18,23 @@ export type Reply =
   /** A short word such as OK. */
   | { readonly kind: "status"; readonly text: string }
   | ErrorReply
-  /** In the second version: a list of keys and values. */
+  /** Sent as a flat array of keys and values in RESP2. */
   | { readonly kind: "map"; readonly entries: readonly (readonly [Reply, Reply])[] }
-  /** Pairs that are no map, since a key may come twice. In the second version: one flat list. */
+  /** Pairs whose keys may repeat, unlike a map's. A flat array in RESP2. */
   | { readonly kind: "pairs"; readonly entries: readonly (readonly [Reply, Reply])[] }
-  /** A map. In the second version: a list of pairs. */
+  /** A map. Sent as an array of pairs in RESP2. */
   | { readonly kind: "rows"; readonly entries: readonly (readonly [Reply, Reply])[] }
-  /** In the second version: a list. */
+  /** Sent as an array in RESP2. */
   | { readonly kind: "set"; readonly items: readonly Reply[] }
-  /** In the second version: its text. */
+  /** Sent as a string in RESP2. */
   | { readonly kind: "double"; readonly value: number }
-  /** In the second version: 1 or 0. */
+  /** Sent as 1 or 0 in RESP2. */
   | { readonly kind: "boolean"; readonly value: boolean }
   /** Human-readable text, sent as a bulk string in RESP2. */
   | { readonly kind: "text"; readonly text: string }
-  /** No list. The second version has a value of its own for it. */
+  /** A null array, which has its own encoding in RESP2. */
   | { readonly kind: "no-list" }
-  /** A message that the client did not ask for. In the second version: a list. */
+  /** An unsolicited message. Sent as an array in RESP2. */
   | { readonly kind: "push"; readonly items: readonly Reply[] }
   /** Bytes that were encoded for this client before. */
   | { readonly kind: "encoded"; readonly bytes: Uint8Array };

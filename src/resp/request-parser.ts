@@ -6,7 +6,7 @@ import { pooledCopy } from "../base/byte-pool.js";
 import { emptyView, viewOf } from "../base/byte-ranges.js";
 import { limits } from "../model/limits.js";
 
-/** The client does not speak the protocol. Nothing behind this can be read. */
+/** The client violated the protocol, so no further input can be parsed. */
 export class ProtocolError extends Error {
   override readonly name = "ProtocolError";
 }
@@ -18,7 +18,7 @@ const dollar = 0x24;
 const space = 0x20;
 const zero = 0x30;
 const noBytes = new Uint8Array(0);
-/** Places of arguments that are kept for the next request. */
+/** The number of argument positions retained for the next request. */
 const defaultArgs = 64;
 
 const {
@@ -26,7 +26,7 @@ const {
   respBulkBytesMax: bulkBytesMax,
   respRequestBytesMax: requestBytesMax,
 } = limits;
-/** Below this length, for which Redis has room, a string that is too long is read and dropped. */
+/** An oversized string below this length, which Redis would accept, is read and discarded. */
 const announcedMax = 512 * 1024 * 1024;
 
 /** The last borrowed buffer, which all sockets share. */
@@ -51,15 +51,15 @@ export class RequestParser {
   #from = 0;
   #at = 0;
   #end = 0;
-  /** Whether the parser made the buffer, so that it may write behind `#end`. */
+  /** Whether the parser owns the buffer, so that it may write past `#end`. */
   #isOwn = false;
   /** Whether the buffer is borrowed from a socket. If so, no request has been started in it. */
   #isBorrowed = false;
-  /** Arguments that the current request still lacks; −1 = its first line is still to come. */
+  /** The number of arguments still to read; −1 until the request's header has been read. */
   #missing = -1;
   /** The length of the next argument; −1 until its header line has been read. */
   #length = -1;
-  /** Bytes to come of an argument of a refused request, its end included. */
+  /** The bytes still to discard from a rejected request's argument, including its terminator. */
   #unwanted = 0;
 
   /** Bytes of the request that {@link next} found. */
@@ -67,7 +67,7 @@ export class RequestParser {
     return (this.ends[this.count - 1] ?? 0) - (this.starts[0] ?? 0);
   }
 
-  /** Bytes that it keeps for a request whose rest is still to come. */
+  /** The bytes buffered for an incomplete request. */
   get heldBytes(): number {
     return this.#end === this.#from ? 0 : this.#buffer.length;
   }
@@ -104,7 +104,7 @@ export class RequestParser {
     this.#at = at;
   }
 
-  /** Lets go of the requests that were read: most clients are idle most of the time. */
+  /** Releases the memory of parsed requests, since most clients are usually idle. */
   rest(): void {
     if (this.#end !== this.#from) {
       this.own();
@@ -123,7 +123,7 @@ export class RequestParser {
     this.ends.length = 0;
   }
 
-  /** Takes the first bytes of a buffer that others reuse; see {@link own}. It must be empty. */
+  /** Borrows the first bytes of a reused buffer; see {@link own}. The parser must be empty. */
   borrow(bytes: Uint8Array, length: number): void {
     if (borrowed.bytes !== bytes) borrowed = { bytes, view: viewOf(bytes) };
     this.#buffer = bytes;
@@ -271,7 +271,7 @@ export class RequestParser {
     return true;
   }
 
-  /** Reads a line of a sign and a number. undefined = it is not complete. */
+  /** Reads a line with a type byte and a number. Returns undefined if it is incomplete. */
   #number(sign: number, wrong: string, tooLong: string): number | undefined {
     const bytes = this.#buffer;
     let at = this.#at + 1;

@@ -34,7 +34,7 @@ type Item = {
   /** When it was last softly invalidated, which makes it stale; infinite = never. */
   readonly softenedAt: number;
   readonly graceMs: number;
-  /** Whether it records that the origin has no value. Plain reads miss it. */
+  /** Whether this is a negative entry, which plain reads treat as a miss. */
   readonly isNegative: boolean;
   /** The tags and the namespace that can invalidate it: see {@link scopesOf}. */
   readonly scopes: readonly string[];
@@ -50,16 +50,16 @@ type Keeping = Pick<cache.v1.SetRequest, "tags" | "ttlJitterPct" | "graceMs">;
 const { FillResponse, GetRequest, GetResponse, SetResponse, TouchResponse } = cache.v1;
 const { LeaseMode } = GetRequest;
 
-/** Milliseconds for which an absent value is remembered: the default of a new namespace. */
+/** The negative caching TTL, which matches a new namespace's default. */
 export const negativeMs = 1000;
 const never = Number.POSITIVE_INFINITY;
 
 export class FakeStore {
   readonly #namespaces: Set<string>;
-  /** Whether naming a namespace creates it. */
+  /** Whether namespaces are created on first use. */
   readonly #takesAll: boolean;
   readonly #items = new Map<string, Item>();
-  /** The last invalidation of each key and scope. It keeps out values loaded before. */
+  /** The last invalidation of each key and scope. Values loaded earlier are rejected. */
   readonly #stamps = new Map<string, number>();
   /** Load leases by key: while one runs, no other caller loads the key. */
   readonly #leases = new Map<string, { readonly stamp: number; readonly until: number }>();
@@ -67,7 +67,7 @@ export class FakeStore {
   /** Milliseconds since the fake was created. */
   now = 0;
 
-  /** @param namespaces those that exist. undefined = every name that is used */
+  /** @param namespaces the existing namespaces; if undefined, any name is accepted */
   constructor(namespaces: readonly string[] | undefined) {
     this.#takesAll = namespaces === undefined;
     this.#namespaces = new Set(namespaces ?? [defaultNamespaceName]);

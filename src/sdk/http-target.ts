@@ -11,7 +11,7 @@ export type HttpTarget = {
 /** For messages about a URL that does not parse. */
 export const encodingHint = "in a password, write # / ? as %23 %2F %3F";
 
-/** undefined = it is no valid HTTP or HTTPS URL. */
+/** Returns undefined unless the input is a valid HTTP or HTTPS URL. */
 export function httpTargetOf(given: string): HttpTarget | undefined {
   const [, scheme, credentials, rest] = /^(https?:\/\/)(?:([^/?#]*)@)?([^/].*)$/s.exec(given) ?? [];
   const url = `${scheme}${rest}`;
@@ -23,7 +23,7 @@ export function httpTargetOf(given: string): HttpTarget | undefined {
   }
   if (!credentials) return { url, authorization: undefined };
   const pair = credentials.includes(":") ? credentials : `${credentials}:`;
-  // A percent sign without a code stands for itself.
+  // A percent sign that is not followed by a code is kept literally.
   const bytes = String.fromCharCode(...new TextEncoder().encode(pair)).replace(
     /%([0-9a-f]{2})/gi,
     (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)),

@@ -215,7 +215,8 @@ export class Invalidator {
         const input = { attempt, attemptsMax: settings.attemptsMax, now: now(), deadline };
         const again = error.retryable && failureOf(error) !== undefined;
         const delay = again && !options.signal?.aborted ? nextDelay(input, backoff) : undefined;
-        // Another attempt could not finish in time, and its timeout would say less than this error.
+        // Another attempt could not finish in time, and its timeout would be less informative than
+        // this error.
         const isLate = now() + (delay ?? 0) > deadline - lastAttemptMs;
         if (delay === undefined || isLate) throw final(error, uncertain);
         tried.clear();

@@ -43,7 +43,7 @@ export function slotOfKey(key: Key): Slot {
   return slotOfAscii(key) ?? slotOf(keyBytes(key));
 }
 
-/** Copies a key of bytes, so that the caller may reuse its buffer. */
+/** Copies a binary key, so that the caller may reuse its buffer. */
 export function ownKey(key: Key): Key {
   return typeof key === "string" ? key : keyBytes(key);
 }

@@ -50,7 +50,7 @@ export function firstPage(namespace: string, options: KeysOptions): PageRequest 
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** A key as applications write it: text, unless its bytes are none. */
+/** Returns a key as a string, or as bytes if it is not valid text. */
 export function keyOf(bytes: Uint8Array): Key {
   try {
     return decoder.decode(bytes);

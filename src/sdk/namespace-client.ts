@@ -277,7 +277,7 @@ export class NamespaceClient<Value> {
       loadStamp: loadStampOf(options),
       rare: options === noOptions ? noFields : rareFields(options),
       writeConcern: concernOf(options.writeConcern),
-      // Last: an identity that is never used would keep the servers from forgetting later ones.
+      // Assigned last: an unused identity would keep the servers from forgetting later ones.
       requestSeq: identities.nextSeq(),
     };
   }
@@ -623,8 +623,8 @@ export class NamespaceClient<Value> {
 }
 
 /**
- * Makes the session note what a read shows. In session mode, a miss has been noted by its token
- * already; in other modes, it may reflect everything up to its load stamp.
+ * Records a read's sequence in the session. In session mode, a miss is already recorded by its
+ * token; in other modes, it may reflect everything up to its load stamp.
  */
 function noting<Value, Result>(
   seen: SeenSlots,
@@ -664,7 +664,7 @@ function requestedMode(options: GetOptions): ReadMode | undefined {
   return "bounded";
 }
 
-/** The reads that a policy lets a near cache answer. */
+/** The reads that a policy lets a near cache serve. */
 function freshnessOf({ mode, maxStalenessMs }: ReadPolicy): Freshness {
   return mode === "bounded" ? { readMode: mode, maxStalenessMs } : { readMode: mode };
 }

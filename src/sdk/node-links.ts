@@ -21,7 +21,7 @@ export type NodeLinksParts = {
 /** Milliseconds between two reports, and before a lost stream is opened again. */
 const reportMs = 500;
 const againMs = 250;
-/** Milliseconds for a node to accept the worker: a machine that is gone refuses nothing. */
+/** The timeout for a node to accept the worker, since a dead machine sends no rejection. */
 const acceptedMsMax = 5000;
 
 export class NodeLinks {
@@ -83,7 +83,7 @@ export class NodeLinks {
     stream.on("end", over);
     stream.on("data", (task: cache.v1.OriginTask) => {
       clearTimeout(late);
-      // The first one only says that the node accepts the worker.
+      // The first message only confirms that the node has accepted the worker.
       if (task.id === 0) return;
       void this.#parts.perform(task).then((result) => {
         if (!isOver) stream.write({ result: { ...result, id: task.id } });

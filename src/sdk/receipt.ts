@@ -28,7 +28,10 @@ export type Receipt = {
   readonly id: string;
   /** The result on each affected shard. */
   readonly shards: readonly ShardReceipt[];
-  /** By node id, the milliseconds until that node had applied the whole invalidation, if known. */
+  /**
+   * For each node id, the milliseconds until that node had applied the whole invalidation, if
+   * known.
+   */
   readonly appliedMs: Readonly<Record<string, number>>;
   /** The largest `appliedMs` in each region, and the time until each link confirmed. */
   readonly regionsMs?: Readonly<Record<string, number>>;
@@ -116,7 +119,9 @@ export type IncomingLinkView = {
   readonly isConnected: boolean;
   /** The time since it was last caught up in all namespaces, or since the node expects it to be. */
   readonly lagMs: number;
-  /** By linked namespace: all invalidations older than this are applied. Absent if unknown. */
+  /**
+   * For each linked namespace, all invalidations older than this are applied. Absent if unknown.
+   */
   readonly caughtUpMs: Readonly<Record<string, number>>;
 };
 

@@ -8,7 +8,7 @@ import { encoded } from "./item-fields.js";
 export class StoredForm<Value> {
   readonly given: Value;
   readonly #codec: Codec<Value>;
-  /** undefined if the codec has no form for it; then there is a problem. */
+  /** Undefined if the codec cannot encode the value, in which case a problem is recorded. */
   readonly #bytes: Uint8Array | undefined;
   readonly #problem: unknown;
 
@@ -54,7 +54,7 @@ export class StoredForm<Value> {
   }
 }
 
-/** Whether a caller that has the value can change it for others. */
+/** Whether the value is mutable, so that one caller could change it for the others. */
 export function isChangeable(value: unknown): boolean {
   return typeof value === "object" && value !== null;
 }
@@ -63,7 +63,7 @@ function cloned<Value>(value: Value): Value {
   try {
     return structuredClone(value);
   } catch {
-    // It has functions inside. There is no other value to give.
+    // The value contains functions and cannot be cloned, so it has to be shared.
     return value;
   }
 }

@@ -4,7 +4,7 @@
 // `holdfast/fetch` exports this too, so it must not use Node.js modules.
 import { CacheError } from "./fetch/fetch-error.js";
 
-/** Fastly and Cloudflare refuse longer ones. */
+/** Fastly and Cloudflare reject longer headers. */
 const headerLengthMax = 16 * 1024;
 /** Characters that separate tags, or that a header cannot have. */
 const unsafe = /[^\x21-\x7e]|[%,]/gu;

@@ -4,13 +4,13 @@
 /** Every option of a type. */
 export type Names<Options> = { readonly [Name in keyof Required<Options>]: true };
 
-/** A number below this is as likely to be one of seconds. */
+/** A number below this may well have been meant as seconds. */
 const secondMs = 1000;
-/** No more warnings than this, each once. */
+/** The maximum number of distinct warnings. Each is emitted once. */
 const warningsMax = 100;
 const warned = new Set<string>();
 
-/** Call it with the options that an application gave to a method, and those that there are. */
+/** Warns about options passed to a method that are not among the known ones. */
 export function warnOfOptions(method: string, options: object | null, names: object): void {
   if (typeof options !== "object" || options === null) return;
   for (const name in options) {

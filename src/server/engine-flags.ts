@@ -11,8 +11,8 @@ const flags = [
   // Young garbage: collect rarely, and without waiting for other threads to get a processor.
   "--semi-space-growth-factor=16",
   "--no-parallel-scavenge",
-  // Plain requests leave little of it, but buffers that only a collection frees. With 64 MB of
-  // those the engine would collect the whole heap.
+  // Plain requests create little garbage, but they leave buffers that only a collection frees. At
+  // 64 MB of those, V8 would run a full collection.
   "--minor-gc-task-trigger=25",
   // After one burst on a cold node, V8 would allocate all later requests in the old generation.
   "--no-allocation-site-pretenuring",
@@ -26,9 +26,9 @@ const flags = [
   "--max-inlined-bytecode-size-cumulative=2000",
 ];
 
-// Small functions are optimized as late as others. V8 would take them first, each with all that it
-// calls, and an idle node would spend minutes on compiling what runs five times a second. Later
-// versions have no such rule, and print an error for its flag.
+// Disable early optimization of small functions. V8 would compile each with everything that it
+// calls, so an idle node would spend minutes compiling code that runs five times a second. Later
+// versions lack this behaviour and reject the flag.
 if (Number.parseInt(process.versions.v8, 10) < 12) {
   flags.push("--max-bytecode-size-for-early-opt=0");
 }

@@ -4,7 +4,7 @@
 import "./engine-flags.js";
 
 const [, , arg] = process.argv;
-/** A file may say `processes`, too. */
+/** A configuration file may also set `processes`. */
 const maySetProcessCount = (flag: string): boolean => /^--(?:processes|config)(?:=|$)/.test(flag);
 if (arg === "dev") await import("./local-cluster.js");
 else if (arg === "cert") await import("./cert-program.js");

@@ -88,7 +88,7 @@ function measure(status: OriginStatus, metrics: PrometheusMetrics): void {
 }
 
 function notReady({ state, trouble }: OriginStatus): string | undefined {
-  // It has no log to follow.
+  // This worker has no WAL to stream.
   if (state === "serving") return trouble;
   return state === "following" || state === "waiting" ? undefined : (trouble ?? state);
 }

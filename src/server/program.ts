@@ -26,9 +26,9 @@ import { recoverStore } from "./node/recover-store.js";
 import { discardIfRemoved, markRemoved } from "./node/rejoin.js";
 import { type RunningNode, startNode } from "./node/start-node.js";
 
-/** Milliseconds for closing at the end. */
+/** The time allowed for final cleanup. */
 const closingMs = 1000;
-/** Milliseconds between checks for which nodes a new cluster waits. */
+/** How often to check which nodes a new cluster is waiting for. */
 const awaitedMs = 1000;
 /** Milliseconds for the last message to the starter. */
 const noticeMsMax = 200;
@@ -126,7 +126,7 @@ function reportAwaitedNodes({ node }: RunningNode, print: (line: string) => void
 function greet(config: NodeConfig): void {
   const http = config.http === "" ? "" : `, http ${config.http}`;
   if (process.send !== undefined) notifyParent({ kind: "started", stopMsMax: config.stopMsMax });
-  // With the log on standard output, the log itself says this, and readers expect only JSON.
+  // With the log on standard output, the log itself reports this, and readers expect only JSON.
   else if (config.log !== undefined) {
     process.stdout.write(`${config.id}: listening on ${config.listen}${http}, log ${config.log}\n`);
   }

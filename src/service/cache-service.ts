@@ -49,7 +49,7 @@ import { afterUnknownAttempt, mayRetry, Refusals } from "./request-errors.js";
 import { shardOf } from "./request-shard.js";
 import { EarlierAttempts, resendTimer } from "./resends.js";
 
-/** The most parked requests that continue in one turn. Thousands would block it. */
+/** The maximum parked requests to resume per turn. Thousands would block the event loop. */
 const resumedAtOnce = 512;
 
 /** The entry point of the data plane on one node. */
@@ -146,7 +146,7 @@ export class CacheService {
     };
   }
 
-  /** The terms on which a near cache may keep what a plain read finds under the key now. */
+  /** The terms on which a near cache may store the key's current value. */
   nearTerms(namespace: string, key: Uint8Array): NearTerms | undefined {
     const map = this.#node.map();
     const shard = map.shards[map.slotTable[slotOf(key)] ?? -1];
@@ -154,7 +154,7 @@ export class CacheService {
     return driver && nearTerms(driver.store, { namespace, key });
   }
 
-  /** Counts reads that a client's near cache answered. */
+  /** Counts hits in a client's near cache. */
   recordNearReads(namespace: string, key: Uint8Array, reads: number): void {
     const map = this.#node.map();
     const shard = map.shards[map.slotTable[slotOf(key)] ?? -1];
@@ -164,7 +164,7 @@ export class CacheService {
   /**
    * How many values a second a client may load while it cannot reach the cache. Its part of them is
    * for this node's shards. undefined if the origin has no budget.
-   * @param client any object that stands for the client
+   * @param client any object that identifies the client
    */
   loadRate(client: object, namespace: string): number | undefined {
     const perSecond = this.#node.origin(namespace)?.perSecond;
@@ -172,7 +172,7 @@ export class CacheService {
     return this.#rates.of(client, namespace, { perSecond, now: this.#node.clock.now() });
   }
 
-  /** The client has ended its connection. */
+  /** Call this when a client disconnects. */
   clientLeft(client: object): void {
     this.#rates.left(client);
   }
@@ -233,7 +233,7 @@ export class CacheService {
     if (shard.primary === undefined) this.#park(context, shard.id);
     else if (shard.primary.node === this.#node.self) this.#runHere(context, shard, now);
     else if (this.#node.isCutOffFrom(shard.primary.node)) this.#noPrimary(context);
-    // Other requests wait already, and one of them asks at every tick.
+    // Other requests are already waiting, and one of them retries at every tick.
     else if (context.attempt === 1 && this.#isAwaited(shard)) this.#park(context, shard.id);
     else this.#forward(context, shard, shard.primary.node, now);
   }

@@ -3,5 +3,5 @@
 
 import type { CacheService } from "./cache-service.js";
 
-/** Takes any request. The most frequent ones have a fast path: fast-path.ts. */
+/** Accepts any request. The most common ones also have a fast path; see fast-path.ts. */
 export type ClientCache = Pick<CacheService, "execute">;

@@ -14,7 +14,7 @@ const ratedNamespacesMax = 1024;
 
 /** One client's connection. Keys are those that the client uses. */
 export class ClientConnection {
-  /** Takes the time that its requests queue, for the health report. */
+  /** Measures the queueing time of requests, for the health report. */
   readonly delays: Pick<DelayMeter, "queued" | "shed">;
   readonly #cache: CacheService;
   readonly #slots: OneSlots;
@@ -28,12 +28,12 @@ export class ClientConnection {
 
   /** The terms on which the client's near cache may keep the key's present value. */
   nearTerms(namespace: string, key: Uint8Array): NearTerms | undefined {
-    // The client would keep it under the slot of the key, where no change of it is announced.
+    // The client would cache it under the key's usual slot, where its changes are not announced.
     const isElsewhere = this.#slots.homeOf(namespace) !== undefined;
     return isElsewhere ? undefined : this.#cache.nearTerms(namespace, key);
   }
 
-  /** Counts reads that the client's near cache answered. */
+  /** Counts hits in the client's near cache. */
   recordNearReads(namespace: string, key: Uint8Array, reads: number): void {
     this.#cache.recordNearReads(namespace, this.#slots.stored(namespace, key), reads);
   }
@@ -59,7 +59,7 @@ export class ClientConnection {
     return true;
   }
 
-  /** The client has left: the others share its part of the budgets. */
+  /** Call this when the client disconnects, so that its share goes to the others. */
   close(): void {
     this.#cache.clientLeft(this);
   }

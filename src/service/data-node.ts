@@ -33,9 +33,9 @@ export type DataNode = {
   shard(id: ShardId): ShardDriver | undefined;
   /** The replicas here, if this process has a lease for this many milliseconds from `now` on. */
   leased(now: Instant, forMs: number): ShardTable | undefined;
-  /** Proofs of how old the replicas here are at most; undefined while there are no replicas. */
+  /** Staleness proofs for the local replicas; undefined while there are none. */
   readonly ages: AgeDriver | undefined;
-  /** Reads that a replica here has answered instead of the primary. */
+  /** The number of reads served by a local replica instead of the primary. */
   copyReads: number;
   /** Whether this node is partitioned from the cluster's majority. */
   isCutOff(): boolean;

@@ -53,7 +53,9 @@ export class DirectCall implements ShardCall {
   }
 }
 
-/** Whether the shard needs to know nothing of the request's caller, such as that it has left. */
+/**
+ * Whether the shard can run the request without tracking its caller, for example for disconnects.
+ */
 function isIndependent(request: DataRequest): boolean {
   if (request.kind === "step") return !request.waitMs;
   return request.kind === "get" ? !request.seen?.length : request.kind !== "load";

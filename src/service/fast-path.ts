@@ -44,7 +44,7 @@ export class FastPathRoute {
   /** Whether none does, except that a single-slot namespace adds its `prefix` to keys. */
   readonly isBatched: boolean;
   readonly prefix: Uint8Array;
-  /** Where its requests are counted, once there were some. */
+  /** The route's request meters, created on first use. */
   readonly meters: MeteredRequests[] = [];
 
   constructor(record: NamespaceRecord) {
@@ -85,7 +85,7 @@ export class FastPath {
   #slotTable: ShardMap["slotTable"];
   /** undefined = there is no batch. */
   #shards: ShardTable | undefined;
-  /** Requests of the batch, and the last of them that are of one kind and not counted yet. */
+  /** The batch's request count, and the trailing run of one kind that has not been metered yet. */
   #answered = 0;
   #metered: MeteredRequests | undefined;
   #uncounted = 0;
@@ -138,11 +138,10 @@ export class FastPath {
   }
 
   /**
-   * Reads the item's key into `result`. Returns the replica that has answered; undefined =
+   * Reads the item's key into `result`. Returns the replica that served it, or undefined if
    * declined.
-   * @param epoch at which the caller knows the shard; 0 = any
-   * @param mayLoad whether the caller could load the value: only hits that need no load are
-   * answered
+   * @param epoch the caller's epoch for the shard; 0 matches any
+   * @param mayLoad whether the caller could load the value: only hits that need no load are served
    */
   read(route: FastPathRoute, epoch: number, mayLoad: boolean): ShardFastPath | undefined {
     const shard = route.isRead ? this.primary(route, epoch) : undefined;
@@ -229,7 +228,7 @@ export class FastPath {
     return meter;
   }
 
-  /** Ends the batch. False = the lease has ended, so none of its responses may leave. */
+  /** Ends the batch. Returns false if the lease has expired, so that no response may be sent. */
   end(): boolean {
     const shards = this.#shards;
     this.#shards = undefined;

@@ -51,7 +51,7 @@ type Batch<Sent> = {
   readonly to: NodeId;
   readonly deadline: Instant;
   readonly writer: Writer;
-  /** undefined = it has its outcome. */
+  /** An entry is undefined once its request has completed. */
   readonly requests: (Sent | undefined)[];
 };
 

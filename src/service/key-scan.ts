@@ -21,7 +21,7 @@ import type { ExecuteOptions } from "./request-context.js";
 
 export type KeyScanRequest = {
   readonly namespace: string;
-  /** From the last response; 0 = at the beginning. */
+  /** The cursor from the last response, or 0 to start. */
   readonly cursor: number;
   /** About how many keys to return. */
   readonly count: number;
@@ -30,18 +30,18 @@ export type KeyScanRequest = {
   readonly pattern: Uint8Array;
   /** How many bytes of each value to return. */
   readonly headBytes: number;
-  /** Leaves out shards. Default: none. */
+  /** Selects the shards to scan. Defaults to all. */
   readonly includes?: (shard: ShardId) => boolean;
   /** The connection's session state, if replicas may serve the scan; see {@link ExecuteOptions}. */
   readonly readYourWrites?: ExecuteOptions["readYourWrites"];
   readonly readMode?: ReadMode | undefined;
   /** For the old Redis of an import: only keys of this type. */
   readonly type?: string | undefined;
-  /** Whether it wants the cluster's own keys, also while an old Redis decides. */
+  /** Whether to list the cluster's own keys even while an import's source is authoritative. */
   readonly isImporter?: boolean | undefined;
 };
 
-/** Some keys. `cursor` 0 = there are no more. */
+/** A page of keys. `cursor` is 0 on the last page. */
 export type ScannedKeys = {
   readonly entries: ScanReply["entries"];
   readonly cursor: number;
@@ -62,18 +62,18 @@ export type KeyScanOptions = {
 const scanMs = 20;
 /** Fewer looks are not worth a request. */
 const visitsMin = 64;
-/** Shards that one scan asks at the same time. */
+/** The number of shards that a scan queries concurrently. */
 const asksAtOnceMax = 16;
 const versionNeeded = 2;
 const positionEnd = slotCount * walkEnd;
-/** A cursor also says how often its shard was merged, as far as this many values can. */
+/** A cursor also encodes its shard's merge count, using this many distinct values. */
 const mergeMarks = 64;
-/** The greatest cursor, and one more. */
+/** One past the highest cursor. */
 export const cursorEnd = positionEnd * mergeMarks;
 /** The mark of a cursor that does not continue an earlier response. */
 const anyMark = mergeMarks - 1;
 
-/** A cursor that begins at this part of all keys, from 0 to below 1. */
+/** A cursor that starts at this fraction of the key space, in [0, 1). */
 export function cursorAt(part: number): number {
   return anyMark * positionEnd + Math.floor(part * positionEnd);
 }
@@ -191,7 +191,7 @@ class Page {
     this.#isRunning = false;
   }
 
-  /** False = the next answer is in flight. */
+  /** Returns false if the next response is still in flight. */
   #step(): boolean {
     const { request } = this.#call;
     const slot = this.#included(this.#slot);
@@ -231,7 +231,7 @@ class Page {
 
   #cursor(): number {
     const position = this.#slot * walkEnd + this.#hash;
-    // The first shard restarts, and 0 would say that all is listed.
+    // The first shard restarts, but a cursor of 0 would mean that the scan is complete.
     if (position === 0) return positionEnd;
     return (this.#hash === 0 ? 0 : this.#mark) * positionEnd + position;
   }
@@ -290,7 +290,7 @@ class Page {
       else if (executed.reply.kind === "scan") {
         const { reply } = executed;
         const isMergedSince = cursor > 0 && reply.slots.hi > (shard?.slots.hi ?? slotCount);
-        // A replica nearby may not have merged yet: where it stopped says nothing of the other
+        // A nearby replica may not have merged yet, so its position does not apply to the other
         // part.
         const isOfPart = shard?.merge !== undefined && reply.fence.epoch <= shard.merge.epoch;
         const next = { mark: isOfPart ? 0 : mark, cursor: isMergedSince ? 0 : reply.cursor };

@@ -19,7 +19,7 @@ export class LoadRates {
 
   /**
    * A client asks for a value that it could load.
-   * @param perSecond the loads that the origin takes from this node
+   * @param perSecond the loads that the origin accepts from this node
    * @returns the client's part of them
    */
   of(
@@ -45,7 +45,7 @@ export class LoadRates {
     return perSecond / seen.size;
   }
 
-  /** The client has left permanently. */
+  /** Forgets a client that has disconnected. */
   left(client: object): void {
     for (const [namespace, { seen }] of this.#namespaces) {
       seen.delete(client);

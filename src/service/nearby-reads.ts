@@ -20,11 +20,11 @@ import { shardOf } from "./request-shard.js";
 
 /** The first cluster version whose nodes know the request. */
 const version = 3;
-/** Milliseconds for a request within the region, and for which a silent node is skipped. */
+/** The timeout within the region, and how long an unresponsive node is skipped. */
 const requestMs = 150;
 const silentMs = 1000;
 
-/** The read, with what is not part of other nodes' requests. */
+/** The read, including fields that forwarded requests normally omit. */
 const requestFormat = message(
   struct({
     request: dataRequest,
@@ -37,12 +37,12 @@ const requestFormat = message(
   undefined,
   version,
 );
-/** undefined = the replica there may not answer either. */
+/** Undefined if the remote replica cannot serve the read either. */
 const responseFormat = message(optional(dataReply), undefined, version);
 
 export class NearbyReads {
   readonly #node: DataNode;
-  /** Neighbours that did not answer, and until when they are skipped. */
+  /** Unresponsive neighbours, and the time until which each is skipped. */
   readonly #silent = new Map<NodeId, Instant>();
 
   constructor(node: DataNode, replicas: ReplicaReads) {
@@ -82,7 +82,7 @@ export class NearbyReads {
     return holdersOf(shard).find(({ node: id }) => isHere(id) && !isSilent(id))?.node;
   }
 
-  /** Calls `done` with the response, or with undefined when the primary has to answer. */
+  /** Calls `done` with the response, or with undefined when the primary must serve the read. */
   ask(
     to: NodeId,
     request: ReplicaRead,

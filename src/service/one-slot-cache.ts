@@ -27,13 +27,13 @@ export class OneSlotCache implements ClientCache {
     // Clients that route requests themselves have looked for the key in another slot.
     this.#cache.execute(placed(request, key, options), { ...options, epoch: 0 }, (executed) => {
       const isGet = executed.ok && executed.reply.kind === "get";
-      // They would keep a hot value under the slot that they know.
+      // Clients would cache a hot value under the key's usual slot.
       respond(isGet ? { ok: true, reply: { ...executed.reply, hot: undefined } } : executed);
     });
   }
 }
 
-/** The request for the item as it is stored. */
+/** Rewrites the request to use the stored key. */
 function placed<R extends Extract<DataRequest, { key?: unknown }>>(
   request: R,
   key: Uint8Array,

@@ -11,7 +11,7 @@ type Namespaces = ReadonlyMap<
   { readonly id: NamespaceId; readonly config: Pick<NamespaceConfig, "oneSlot"> }
 >;
 
-/** Where such a namespace keeps its keys. */
+/** The location of a single-slot namespace's keys. */
 type Home = { readonly tag: Uint8Array; readonly slot: Slot; readonly slotOf: () => Slot };
 
 export class OneSlots {
@@ -32,7 +32,7 @@ export class OneSlots {
     return this.#homes.size === 0 ? undefined : this.#homes.get(namespace);
   }
 
-  /** How the namespace finds the slot of a key. */
+  /** Returns the namespace's key-to-slot function. */
   slotsOf(namespace: string): (key: Uint8Array) => Slot {
     return this.homeOf(namespace)?.slotOf ?? slotOf;
   }
@@ -43,7 +43,7 @@ export class OneSlots {
     return home === undefined ? withAlias(key) : behind(home.tag, key);
   }
 
-  /** The key as callers know it. */
+  /** Returns the key as clients see it. */
   shown(namespace: string, stored: Uint8Array): Uint8Array {
     const home = this.homeOf(namespace);
     return home === undefined ? withoutAlias(stored) : stored.subarray(home.tag.length);

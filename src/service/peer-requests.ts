@@ -14,7 +14,7 @@ import type { ExecuteOptions, Forward } from "./request-context.js";
 import { shardRecordOf } from "./request-errors.js";
 import { WaitingPeers } from "./waiting-peers.js";
 
-/** Names a step that waits at a shard's primary. */
+/** Identifies a step that is blocked at a shard's primary. */
 const endedWait = message(
   struct({ shard: counter<ShardId>(), clientId: text<ClientId>(), requestSeq: counter() }),
 );
@@ -92,7 +92,7 @@ export class PeerRequests {
       : { shard: shardRecordOf(this.#node.map(), request), ...executed };
   }
 
-  /** Ends the waits of callers that have left other nodes. */
+  /** Cancels blocked requests whose callers have disconnected from other nodes. */
   #serveEnds(): void {
     this.#node.calls.serve("end-wait", ({ payload, reply }) => {
       const { shard, ...identity } = endedWait.decode(payload);

@@ -32,7 +32,7 @@ export class ReadYourWrites extends SlotSequences {
   }
 
   /**
-   * The request in the mode of its namespace, if it is a read that names none.
+   * Applies the namespace's read mode to a read that specifies none.
    * @param shard the slots of the request's shard
    */
   inModeOf(
@@ -50,7 +50,7 @@ export class ReadYourWrites extends SlotSequences {
     return { ...request, readMode, atLeast, ...(readMode === "bounded" ? { maxStalenessMs } : {}) };
   }
 
-  /** Everything noted, for a client whose next request comes over another connection. */
+  /** Serializes the history, for a client whose next request uses another connection. */
   token(): Uint8Array {
     const writer = new Writer(64);
     for (const [group, sequence] of this.groups()) writer.varint(group).varint(sequence);

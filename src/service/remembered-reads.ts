@@ -10,7 +10,7 @@ import type { Clock } from "../ports/clock.js";
 
 type Reply = {
   readonly reply: GetReply;
-  /** When the primary was asked, on both clocks: the monotonic one may stand still in a sleep. */
+  /** The request time on both clocks, since the monotonic clock may stop during suspension. */
   readonly requestedAt: Instant;
   readonly askedWall: number;
 };
@@ -77,7 +77,7 @@ export class RememberedReads {
   }
 }
 
-/** How old the response may be in milliseconds; undefined = the read names no age. */
+/** The allowed staleness in milliseconds; undefined if the read specifies none. */
 function allowedMs({ readMode, maxStalenessMs }: GetRequest): number | undefined {
   if (readMode !== "bounded" || maxStalenessMs === undefined) return undefined;
   return maxStalenessMs * driftShare;

@@ -30,11 +30,11 @@ export class ReplicaReads {
     });
   }
 
-  /** Reads from the replica here. Returns undefined when the primary has to answer. */
+  /** Reads from the local replica. Returns undefined if the primary must serve the read. */
   read(request: ReplicaRead, shard: Shard, now: Instant): ReplicaReply | undefined {
     const replica = this.#node.shard(shard.id);
     if (replica === undefined) return undefined;
-    // A primary gives the better answer, while it may.
+    // Prefer serving as the primary whenever that is allowed.
     if (shard.primary?.node === this.#node.self && replica.mayServe()) return undefined;
     const { readMode, atLeast = noSequence } = request;
     // ⚑ own-writes-are-read

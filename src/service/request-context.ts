@@ -111,7 +111,7 @@ export type RequestContext = {
   lastError: CacheError | undefined;
   /** The present attempt, if it is at another node. */
   forwarded: Forward | undefined;
-  /** Its position among the running forwards; −1 = it is none of them. */
+  /** The request's index among the running forwards; −1 if it is not being forwarded. */
   forwardAt: number;
   /** Whether a replica on another node in this region has been tried. */
   hasAskedNearby: boolean;
@@ -169,7 +169,7 @@ function ownerWaitMs(
   return Math.min(max, mayForward ? left : left * forwardedWaitShare);
 }
 
-/** Milliseconds that a request has at least to be resent after a lost message. */
+/** The minimum time allowed for resending a request after a lost message. */
 const reconnectMs = 500;
 
 /** Time spent waiting for a reply must not use up the time for reconnecting or a failover. */
@@ -179,7 +179,7 @@ export function renewOwnerWait(context: RequestContext, now: Instant): void {
   context.ownerDeadline = earlier(options.deadline, later(context.ownerDeadline, after(now, ms)));
 }
 
-/** The request with what is left of its wait. */
+/** Returns the request with its remaining wait time. */
 export function asOf(request: DataRequest, begun: Instant, now: Instant): DataRequest {
   if (request.kind !== "step" || !request.waitMs || now === begun) return request;
   const passed = Math.floor(now - begun);

@@ -11,7 +11,7 @@ import type { RequestContext } from "./request-context.js";
 import { shardOf } from "./request-shard.js";
 import { shardRecordView } from "./shard-record.js";
 
-/** Milliseconds that must be left before the owner is asked again. */
+/** The minimum remaining time for another attempt at the primary. */
 const retryMsMin = 200;
 
 /** Whether another attempt may succeed. */

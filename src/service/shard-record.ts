@@ -11,7 +11,7 @@ import {
 } from "../model/ids.js";
 import type { Shard, ShardMap } from "../model/shard-map.js";
 
-/** A shard's owner as the answering node knows it. */
+/** A shard's owner according to the responding node. */
 export const shardRecord = struct({
   shard: counter<ShardId>(),
   slots: slotRange,

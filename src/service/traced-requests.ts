@@ -12,7 +12,7 @@ const slowMs = 100;
 /** The most such lines in a second: an outage must not fill the log. */
 const linesPerSecond = 20;
 
-/** A traced request that is over. */
+/** A completed traced request. */
 export type TracedRequest = {
   readonly trace: TraceContext;
   readonly begun: Instant;

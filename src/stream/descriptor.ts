@@ -14,8 +14,8 @@ export function idleDescriptor(socket: Socket): number {
 }
 
 /**
- * Gives the system what it takes at once, and returns how many bytes that were. The caller writes
- * the rest to the socket, which waits for room, or reports the error.
+ * Writes as much as the kernel accepts immediately, and returns the byte count. The caller passes
+ * the rest to the socket, which waits for space or reports the error.
  */
 export function writeAtOnce(
   descriptor: number,

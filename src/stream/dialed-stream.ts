@@ -23,19 +23,19 @@ export type DialOptions = Opening & {
   /** The longest frame that the node may send. */
   readonly frameBytesMax: number;
   /**
-   * Milliseconds after which whatever accepted the connection, but says nothing, is taken for a
-   * proxy. Default: it is taken for a busy node.
+   * The time after which a silent peer is assumed to be a proxy. By default it is assumed to be a
+   * busy node.
    */
   readonly answerMsMax?: number | undefined;
   /**
    * Opens the same stream as a gRPC call; undefined = the stream ends unsent.
-   * @param wasConnected false = no connection could be made at all
+   * @param wasConnected false if the connection was never established
    */
   readonly fallBack: (wasConnected: boolean) => FrameStream | undefined;
   /**
-   * Whether the socket leads to the right cluster. Frames wait for the result, and take the call
-   * if it is false. Never rejects. Default: it does.
-   * @param clusterId as the node names it on the socket; empty = it names none
+   * Whether the socket leads to the right cluster. Frames wait for the result, and use the gRPC
+   * call if it is false. Never rejects. Defaults to true.
+   * @param clusterId the id that the node sent on the socket; empty if none
    */
   readonly verify?: ((clusterId: string) => Promise<boolean>) | undefined;
   /** See {@link SocketStream}. */

@@ -4,7 +4,7 @@
 
 import type { status } from "@grpc/grpc-js";
 
-/** Why a stream is over. Both carriers use gRPC's status codes. */
+/** Why a stream closed. Both transports use gRPC's status codes. */
 export type CloseStatus = {
   readonly code: status;
   readonly details: string;
@@ -18,9 +18,9 @@ export type CloseStatus = {
 export const borrowedEvent = "lent";
 
 export type FrameListener = {
-  /** Takes the next frame. Its bytes are valid only during the call. */
+  /** Receives the next frame. Its bytes are valid only during the call. */
   frame(bytes: Buffer): void;
-  /** The caller sends nothing more, but still listens. Only clients of gRPC do that. */
+  /** The caller has half-closed the stream. Only gRPC clients do this. */
   finished?(): void;
   /** Called once, whichever side ended the stream, and never from within one of its methods. */
   closed(closeStatus: CloseStatus): void;
@@ -30,7 +30,7 @@ export type FrameStream = {
   /** Sets the listener. Call it in the turn in which the stream was made. */
   listen(listener: FrameListener): void;
   /**
-   * Sends a frame after those before it. The caller bounds what it has written and is not taken.
+   * Sends a frame, in order. The caller must bound its unsent data.
    * @param taken called in a later callback, once the frame's bytes may be reused; perhaps never if
    * the stream ends
    */
@@ -39,8 +39,8 @@ export type FrameStream = {
   pause(): void;
   resume(): void;
   /**
-   * Ends the stream. The side that accepted it first sends what it has written, and the ending. The
-   * side that opened it drops everything.
+   * Closes the stream. The server side first sends its pending frames and the status; the client
+   * side discards everything.
    * @param closeStatus default: OK
    */
   end(closeStatus?: CloseStatus): void;

@@ -33,7 +33,7 @@ export function withFrames<Request, Reply>(
   };
 }
 
-/** Credentials of a channel that shows and accepts the same as a socket; undefined = no TLS. */
+/** Builds channel credentials equivalent to a socket's TLS settings; undefined means no TLS. */
 export function channelCredentials(tls: DialSecurity | undefined): ChannelCredentials {
   if (tls === undefined) return credentials.createInsecure();
   const { secureContext, checkServerIdentity } = tls;

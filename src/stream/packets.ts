@@ -6,7 +6,7 @@ import { FrameError, FrameReader } from "../wire/frame-reader.js";
 import { FrameWriter } from "../wire/frame-writer.js";
 import type { CloseStatus } from "./frame-stream.js";
 
-/** Servers of HTTP/2 refuse it at its first byte, those of HTTP/1 at its empty line. */
+/** HTTP/2 servers reject the preface at its first byte, and HTTP/1 servers at its empty line. */
 export const preface = Buffer.from("HOLDFAST/1\r\n\r\n");
 
 /** Packets of other types are skipped, so that later releases can add some. */
@@ -39,7 +39,7 @@ export class PacketReader {
 
   /**
    * @param take gets a payload that is valid only during the call
-   * @param spareRooms memory that readers hand on to each other. Default: none is used again
+   * @param spareRooms a buffer pool shared by readers; by default nothing is reused
    */
   constructor(
     payloadBytesMax: number,
@@ -51,7 +51,7 @@ export class PacketReader {
     this.#take = take;
   }
 
-  /** Hands on all packets that these bytes complete. Returns their fault, if they have one. */
+  /** Delivers all packets that these bytes complete. Returns the protocol error, if any. */
   read(chunk: Buffer, length = chunk.length): "foreign" | "too-large" | undefined {
     let at = 0;
     for (; this.#prefaceBytes < preface.length && at < length; at++) {
@@ -67,7 +67,7 @@ export class PacketReader {
     return undefined;
   }
 
-  /** Finds out how many bytes the packet needs, as far as these show. False = too many. */
+  /** Determines the packet's size from the bytes so far. Returns false if it is too large. */
   #measure(bytes: Buffer, start: number, end: number): boolean {
     const length = end - start < headerBytes ? 0 : bytes.readUInt32BE(start + 1);
     this.#neededBytes = headerBytes + length;
@@ -78,7 +78,7 @@ export class PacketReader {
     this.#take(bytes[start] ?? 0, bytes.subarray(start + headerBytes, start + this.#neededBytes));
   }
 
-  /** Adds a part of a packet, and hands that on once it is complete. False = it is too large. */
+  /** Buffers part of a packet, and delivers it once complete. Returns false if it is too large. */
   #keep(chunk: Buffer, start: number, end: number): boolean {
     const retained = this.#retainedBytes + end - start;
     if (retained > this.#room.length) this.#grow(retained);

@@ -5,10 +5,10 @@
 import net, { type OnReadOpts, type Socket, type SocketConstructorOpts } from "node:net";
 import { borrowedEvent } from "./frame-stream.js";
 
-/** Other runtimes buffer behind the socket's back. */
+/** Other runtimes buffer socket data internally. */
 export const isNode = !("bun" in process.versions || "deno" in process.versions);
 
-/** What Node.js keeps of a connection. Windows has no descriptors for sockets. */
+/** Node.js's internal connection handle. Windows has no descriptors for sockets. */
 export type HandleOwner = { _handle?: { readonly fd?: number } | null };
 
 const arrived = Buffer.allocUnsafeSlow(256 * 1024);

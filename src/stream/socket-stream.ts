@@ -24,34 +24,34 @@ import {
 import { isNode } from "./read-buffer.js";
 
 /**
- * Silence is counted in ticks, not measured: a process that stood still itself gets one tick for
- * all that time, and reads what has arrived before the next.
+ * Silence is counted in ticks instead of elapsed time. A process that was itself paused counts only
+ * one tick, and reads pending input before the next.
  */
 const tickMs = 1000;
 
-/** After how many silent ticks a side pings, and after how many it gives up. */
+/** The number of silent ticks before a ping, and before disconnecting. */
 export type Timeouts = { readonly pingTicks: number; readonly silentTicksMax: number };
 
 /** Ticks for a connection, its handshake and its first bytes. */
 const firstTicksMax = 10;
-/** Ticks in which the other side must take something while this one does not read. */
+/** The ticks within which the peer must accept some data while this side is paused. */
 const blockedTicksMax = 60;
 /** Ticks after which a side that only receives sends a keepalive. */
 const mutedTicksMax = 2;
-/** Ticks in which the other side must take the last bytes and close, too. */
+/** The ticks within which the peer must read the last bytes and close. */
 const lingerTicksMax = 5;
 /** Bytes that are read ahead during a pause, so that pings between frames are still answered. */
 const heldBytesMax = 64 * 1024;
 /** Frames up to this size are copied behind their header, which costs less than a second write. */
 const copiedBytesMax = 16 * 1024;
 
-/** Memory in which a node puts packets together. */
+/** A node's buffers for assembling packets. */
 const rooms: Buffer[] = [];
 const nothing = Buffer.alloc(0);
 /** The header of the packet being sent. */
 const header = Buffer.alloc(headerBytes);
 
-/** The ending of a socket that ended without a status: it broke, or it fell silent. */
+/** The status of a socket that closed without one, because it broke or timed out. */
 export type Loss = CloseStatus & { readonly loss: "broken" | "silent" };
 
 export class SocketStream implements FrameStream {
@@ -59,10 +59,10 @@ export class SocketStream implements FrameStream {
   readonly #timeouts: Timeouts;
   readonly #direct: DirectWrite | undefined;
   readonly #reader: PacketReader;
-  /** Where a client puts a packet together, whenever the socket is done with the last one. */
+  /** A client's packet buffer, reused once the socket has finished with it. */
   #packet: Buffer | undefined;
   #listener: FrameListener | undefined;
-  /** Set once the stream is over. The socket may take a moment longer. */
+  /** Set once the stream has closed. The socket may close slightly later. */
   #closeStatus: CloseStatus | undefined;
   readonly #held = new RingBuffer<Buffer>();
   /** Bytes read since the first held frame. */
@@ -75,7 +75,7 @@ export class SocketStream implements FrameStream {
   /** Ticks since bytes last arrived, and since some were last written. */
   #silentTicks = 0;
   #mutedTicks = 0;
-  /** Bytes that the system had taken at the last tick. */
+  /** Bytes that the system had accepted at the last tick. */
   #takenBytes = 0;
   /** Bytes that bypassed the socket. */
   #directBytes = 0;
@@ -105,7 +105,7 @@ export class SocketStream implements FrameStream {
     this.#planTick();
   }
 
-  /** The longest frame that is accepted from now on. */
+  /** Sets the maximum accepted frame size. */
   set frameBytesMax(bytes: number) {
     this.#reader.payloadBytesMax = bytes;
   }
@@ -140,7 +140,7 @@ export class SocketStream implements FrameStream {
     this.#socket.end();
   }
 
-  /** Closes the socket at once. What it has not sent yet is lost. */
+  /** Closes the socket immediately, discarding unsent data. */
   destroy(): void {
     this.#closeStatus ??= { code: status.CANCELLED, details: "cancelled" };
     this.#socket.destroy();
@@ -224,7 +224,7 @@ export class SocketStream implements FrameStream {
     this.#socket.resume();
   }
 
-  /** Sends a ping or a pong, unless bytes wait already: they say the same when they arrive. */
+  /** Sends a ping or pong, unless data is already queued, which proves liveness just as well. */
   #signal(type: number): void {
     if (this.#socket.writableLength === 0) this.#send(type, nothing);
   }
@@ -236,7 +236,7 @@ export class SocketStream implements FrameStream {
       this.#planTick();
       this.#tick();
     };
-    // A timer may fire a little early, which must not make two ticks of one.
+    // A timer may fire slightly early, which must not cause a duplicate tick.
     this.#timer = setTimeout(tick, Math.ceil(waitMs < tickMs / 2 ? waitMs + tickMs : waitMs));
     this.#timer.unref();
   }
@@ -249,7 +249,7 @@ export class SocketStream implements FrameStream {
       if (this.#silentTicks >= lingerTicksMax) socket.destroy();
       return;
     }
-    // A side that does not read cannot receive anything. It looks whether its own bytes are taken.
+    // A paused side receives nothing, so it checks whether its own writes are being accepted.
     const isBlocked = socket.isPaused();
     if (isBlocked) {
       const takenBytes = this.#directBytes + socket.bytesWritten - socket.writableLength;

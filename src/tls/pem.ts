@@ -44,7 +44,7 @@ export function certificatesIn({ text, source }: PemText): readonly X509Certific
   });
 }
 
-/** @throws {PemError} when the texts hold no pair that belongs together */
+/** @throws {PemError} when the certificate and key do not match */
 export function keyPairIn(cert: PemText, key: PemText): KeyPair {
   const certificates = certificatesIn(cert);
   const privateKey = privateKeyIn(key);

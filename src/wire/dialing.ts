@@ -4,7 +4,7 @@
 
 /**
  * The grpc-js target for "host:port", whatever the host's name.
- * @param scheme of the resolver that finds its addresses
+ * @param scheme the scheme of the address resolver
  */
 export function targetOf(address: string, scheme = "dns"): string {
   return `${scheme}:${address}`;

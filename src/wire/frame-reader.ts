@@ -94,7 +94,7 @@ export class FrameReader {
     }
   }
 
-  /** Checks that a message ended at its end. @throws {FrameError} when it did not */
+  /** Checks that a message ended at the expected offset. @throws {FrameError} otherwise */
   ended(end: number): void {
     if (this.at !== end)
       throw new FrameError(`a message ends at byte ${this.at} instead of ${end}`);

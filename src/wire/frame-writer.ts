@@ -115,7 +115,7 @@ export class FrameWriter {
     this.#length = putVarint(this.#view, this.#length + 1, value);
   }
 
-  /** The same for a field whose number is 16 or more, so that its key takes several bytes. */
+  /** Writes an unsigned field whose number is 16 or more, so that its key takes several bytes. */
   farUint(field: number, value: number): void {
     this.#room(2 * varintBytesMax);
     this.#varint(field * 8);

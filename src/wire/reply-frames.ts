@@ -254,7 +254,7 @@ export class ReplyFrame {
     return true;
   }
 
-  /** The same for the three numbers of a SetResponse. @throws {FrameError} when it is malformed */
+  /** Reads the three numbers of a SetResponse. @throws {FrameError} when it is malformed */
   readSet(from: FrameReader, end: number): boolean {
     this.status = 0;
     this.version = 0;

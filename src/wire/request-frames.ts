@@ -51,7 +51,7 @@ const numbersBytesMax = 128;
 
 /**
  * Writes the beginning of an operation, up to its request's key. Its two lengths are not known yet.
- * They get `width` bytes each, which is enough, and protobuf allows more than enough.
+ * Each gets `width` bytes, which is enough; protobuf allows padded varints.
  */
 function beginOperation(
   to: DataView,
@@ -324,7 +324,7 @@ export class ItemFrame {
     return isCommon;
   }
 
-  /** The same for a FillRequest with a value. @throws {FrameError} when it is malformed */
+  /** Reads a FillRequest with a value. @throws {FrameError} when it is malformed */
   readFill(from: FrameReader, end: number): boolean {
     this.#begin();
     this.tokenAt = 0;

@@ -100,7 +100,7 @@ it("keeps a session that the application saves after visits that only renewed it
     expect(Number(new Date(stored?.cookie.expires ?? 0))).toBe(Date.now() + 600_000);
     expect(await server.visit("/save")).toBe("saved");
     expect(await server.visit("/look")).toBe("1");
-    // The request took longer than the session had left.
+    // The request outlasted the session's remaining TTL.
     const late = { cookie: { originalMaxAge: 600_000, expires: new Date(Date.now() - 1) } };
     await promisify(store.set.bind(store) as Setting)("late", late as SessionData);
     expect(await promisify(store.get.bind(store))("late")).not.toBeUndefined();
@@ -129,7 +129,7 @@ it("does not restore a session from a request that started before the logout", a
   expect(await get?.("a")).toBeUndefined();
   await set?.("a", { cookie, user: "ada" });
   const late = await open();
-  // Nobody has ended it: it was the request that took so long.
+  // The session was not destroyed; it expired during the slow request.
   cache.advance("2m");
   await set?.("a", late);
   expect(await get?.("a")).toMatchObject({ user: "ada" });
@@ -172,7 +172,7 @@ it("serves requests without sessions during a cache outage, and loses no session
   await using server = await countingServer(sessionStore(session, cache));
   expect(await server.visit()).toBe("1");
   cache.refuse("NO_PRIMARY");
-  // The request that finds out gets the error.
+  // The request that detects the failure gets the error.
   expect(await server.visit()).toBe("500");
   expect(await server.visit()).toBe("0");
   cache.refuse(undefined);

@@ -168,7 +168,8 @@ it("accepts only writes that replicas and the checkpoint reader can decode", asy
     expect([...outcomes], `${name}: ${[...outcomes]}`).toContain("accepted");
     expect(outcomes.size, `${name} rejects some`).toBeGreaterThan(1);
   }
-  // A delete is acknowledged by the replica, so that has read all earlier records of the shard.
+  // A delete is acknowledged by the replica, which proves that it has read all earlier records of
+  // the shard.
   await Promise.all(numbered(100).map((key) => redis.del(key)));
   expect(await decodingFailures(door.url)).toEqual([]);
   expect(await decodingFailures(`http://${node.httpAddress}`)).toEqual([]);

@@ -1,4 +1,4 @@
-// The lease ends in the middle of a batch of plain requests: none of its responses may leave.
+// The lease expires during a batch of plain requests, so none of its responses may be sent.
 import { expect, it } from "vitest";
 import { SessionFastPath } from "../../src/api/grpc/session/fast-path.js";
 import { FrameReader } from "../../src/wire/frame-reader.js";
@@ -6,7 +6,7 @@ import { FrameWriter } from "../../src/wire/frame-writer.js";
 import { ItemFrame } from "../../src/wire/request-frames.js";
 import { listener } from "../service/fast-path-client.js";
 
-/** A listener whose process stands still once it has looked at the clock. */
+/** A listener whose process pauses after it has read the clock. */
 function pausing() {
   const { plain, node } = listener();
   const times = [10, 2000];

@@ -10,7 +10,7 @@ const byte = fc.oneof({ arbitrary: fc.nat(255), weight: 20 }, fc.constantFrom(0x
 const anyBytes = (maxLength: number) =>
   fc.array(byte, { maxLength, size: "max" }).map((bytes) => Uint8Array.from(bytes));
 
-/** The bytes at an odd place of a larger buffer. */
+/** Embeds the bytes at an odd offset in a larger buffer. */
 function embedded(bytes: Uint8Array): DataView {
   const all = new Uint8Array(bytes.length + 9).fill(0x7b);
   all.set(bytes, 5);

@@ -15,7 +15,7 @@ it("returns numbers in FIFO order as it grows and shrinks", () => {
       let next = 0;
       for (const { pushed, dropped } of run) {
         for (let i = 0; i < pushed; i++) {
-          // Whole and broken ones, small and large.
+          // Covers integers and fractions, small and large.
           next += 2 ** 31 + 0.5;
           queue.push(next);
           expected.push(next);

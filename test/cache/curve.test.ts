@@ -16,7 +16,7 @@ const value = new Uint8Array(50);
 const trace = fileURLToPath(new URL("../../../shared/traces/lirs-ps.txt.gz", import.meta.url));
 if (!existsSync(trace)) process.stderr.write(`curve: the public trace is skipped, no ${trace}\n`);
 
-/** The estimate for four times the size, and what a store of that size really has. */
+/** The estimate for four times the size, and the actual result of a store of that size. */
 function atFourTimes(request: (node: LedShards, key: string, at: number) => void) {
   const [node, larger] = [1, 4].map((scale) => {
     const shards = new LedShards({ config: { eviction: "lru", maxBytes: scale * 16_000 } });

@@ -66,7 +66,7 @@ describe("a retry", () => {
     expect(lone.send(add)).toMatchObject({ outcome: { status: "CONDITION_NOT_MET" } });
     expect(lone.send(touch)).toMatchObject({ status: "REPEATED", outcome: { status: "MISS" } });
     lone.send(deleteRequest("k"));
-    // The first attempt, delayed in the network: the key is absent now, its answer stands.
+    // The first attempt arrives late. The key is now absent, but the stored outcome still applies.
     const again = { status: "REPEATED", outcome: { status: "CONDITION_NOT_MET" } };
     expect(lone.send(add)).toMatchObject(again);
     expect(lone.read("k")).toBeUndefined();

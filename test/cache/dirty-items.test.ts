@@ -45,7 +45,7 @@ class Shop extends LoneShard {
     super({ config: { config: { eviction: "lru" } }, ...options });
   }
 
-  /** The origin has everything as it is now. */
+  /** Marks all current values as flushed to the origin. */
   clean(): void {
     const items = [...this.store.dirty(id)].map(({ key, version }) => ({ key, version }));
     this.log({ kind: "clean", namespace: id, items, isDropped: false });
@@ -67,7 +67,7 @@ class Shop extends LoneShard {
     this.send(fillRequest(key, this.lease(key), { loaded }));
   }
 
-  /** What a caller finds that would load the key. */
+  /** Returns the value that a loading caller would find. */
   valueAt(key: string): string | undefined {
     const hit = this.read(key);
     if (hit !== undefined) return hit.value;
@@ -173,7 +173,7 @@ describe("a dirty item", () => {
     expect(shop.refusal(set("one more", "v".repeat(50)))).toContain("ORIGIN_BUSY");
     expect(shop.stats()?.bytes).toBeGreaterThan(800);
     expect(shop.stats()?.bytes).toBeLessThanOrEqual(1000);
-    // A change of one that is dirty already needs no room.
+    // Changing an item that is already dirty needs no extra space.
     expect(outcomeOf(shop.send(set("0", "w".repeat(50))))).toBe("STORED");
     shop.clean();
     expect(outcomeOf(shop.send(set("one more", "v".repeat(50))))).toBe("STORED");
@@ -227,7 +227,7 @@ describe("a read-modify-write", () => {
     shop.load("a", "5");
     expect(outcomeOf(shop.send(add("a")))).toBe(6);
     shop.clean();
-    // A replica took over that may lack what was on its way to the origin.
+    // The promoted replica may lack writes that were in flight to the origin.
     shop.log({ kind: "distrust", namespaces: [id] });
     shop.load("a", "5");
     expect(outcomeOf(shop.send(add("a")))).toBe("UNREAD");

@@ -22,14 +22,14 @@ class LoadingShard extends LoneShard {
     return this.store.loadRight({ namespace, key: utf8(key) }, shardTime(this.now), leaseMs);
   }
 
-  /** Takes the lease of a key; its stamp. */
+  /** Acquires a key's lease and returns its stamp. */
   lease(key: string, leaseMs?: number): number {
     const right = this.right(key, leaseMs);
     if (right.kind !== "free") throw new Error(`the lease of ${key} is ${right.kind}`);
     return this.log(right.record);
   }
 
-  /** How a fill ends. */
+  /** Returns the outcome of a fill. */
   fill(key: string, lease: number, more: Partial<FillRequest> = {}): string {
     const evaluation = this.send(fillRequest(key, lease, more));
     return evaluation.kind === "refuse" ? evaluation.code : evaluation.outcome.status;
@@ -196,12 +196,12 @@ describe("a loaded value", () => {
     const lease = shard.lease("slow");
     shard.now += 200;
     shard.fill("slow", lease);
-    // exp(-left / 200 ms) of all who ask.
+    // The expected fraction of callers is exp(-left / 200 ms).
     expect(share(200)).toBeGreaterThan(0.25);
     expect(share(200)).toBeLessThan(0.5);
     expect(share(5000)).toBe(0);
     expect(due("k", 0 - shard.now)).toBe(false);
-    // Beyond this time no draw of chance makes it due.
+    // With more time left than this, no random draw triggers a refresh.
     const may = (left: number) =>
       shard.store.mayBeRefreshed(namespace, shardTime(shard.now), shardTime(shard.now + left));
     expect([may(200), may(4400), may(5000)]).toEqual([true, true, false]);

@@ -15,7 +15,7 @@ import { LoneShard } from "./single-shard.js";
 setFlagsFromString("--expose-gc");
 const collect: () => void = runInNewContext("gc");
 
-/** Bytes that are in use, on the heap and beside it. */
+/** Bytes in use, on and off the heap. */
 function held(): number {
   collect();
   const { heapUsed, external } = process.memoryUsage();
@@ -57,7 +57,7 @@ describe("an unused namespace", () => {
 });
 
 describe("replicas of which only one served reads", () => {
-  /** Two replicas with the same records; of the first every namespace was asked for something. */
+  /** Two replicas with the same records. Every namespace of the first has been accessed. */
   function copies() {
     const [read, quiet] = [new LoneShard(), new LoneShard()] as const;
     const log = (...records: Parameters<LoneShard["log"]>[0][]) => {

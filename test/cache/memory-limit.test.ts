@@ -52,7 +52,7 @@ function apply(lone: LoneShard, records: readonly DataRecord[]): void {
   }
 }
 
-/** Many writes; the refusals. */
+/** Runs many writes, and returns the rejections. */
 function fill(lone: LoneShard, count: number, bytesMax: number): string[] {
   const refusals: string[] = [];
   for (let i = 0; i < count; i++) {

@@ -32,7 +32,7 @@ const [lower, upper] = [keyIn(0), keyIn(1)];
 /** A store with its own sequences and clock. */
 type Line = { readonly store: ShardStore; last: number; now: number };
 
-/** Two neighbours, of which the upper one's clock is behind, and after `merge` the one shard. */
+/** Two adjacent shards, the upper with a lagging clock, and the shard that `merge` creates. */
 class Neighbours {
   readonly engine = createCacheEngine({ steps: textSteps });
   lines: readonly Line[];
@@ -84,7 +84,7 @@ class Neighbours {
     })[0];
   }
 
-  /** All that a reader learns of a key, apart from its version. */
+  /** Everything that a read returns for a key, except its version. */
   read(key: string) {
     const { store, now } = this.of(key);
     const out = emptyResult();

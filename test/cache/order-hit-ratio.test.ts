@@ -105,7 +105,8 @@ describe("the default policy", () => {
   it.each([2, 3, 5])(
     "is within a point of the best where two loops alternate, at %i %%",
     (percent) => {
-      // Each rule keeps other keys of them: changing the rule loses what the last one kept.
+      // Each rule retains different keys, so switching rules loses those that the previous rule
+      // kept.
       const short = Array.from({ length: 300 }, (_, key) => key);
       const long = Array.from({ length: 3000 }, (_, key) => 300 + key);
       const rounds = Array.from({ length: 30 }, (_, round) => [

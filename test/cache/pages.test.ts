@@ -230,7 +230,7 @@ describe("pages", () => {
     ];
     const parts = [{ shard: shardId(1), slots: upper }];
     stores.push(...shard.engine.fork(shardId(0), lower, parts));
-    // Some are asked for while the items are divided, and some pages come before their items.
+    // Some keys are read during the split, and some pages move before their items.
     for (let round = 10; round < 20; round++) {
       for (const key of keys.slice(round, round + 5)) add(key, round);
       for (const store of stores) {

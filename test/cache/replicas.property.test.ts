@@ -23,14 +23,14 @@ function emptyStore(): ShardStore {
   return createCacheEngine({ limits: smallLimits }).open(shardId(1));
 }
 
-/** As it arrives over the wire. */
+/** Returns the item as it would arrive over the network. */
 function sent(item: ItemCopy): ItemCopy {
   const writer = new Writer();
   itemCopy.write(writer, item);
   return itemCopy.read(new Reader(writer.finish()));
 }
 
-/** All items of a store, but for how often they were requested there. */
+/** All items of a store, without their access frequencies. */
 function itemsOf(store: ShardStore): ItemCopy[] {
   return Array.from(store.walk(0, Number.MAX_SAFE_INTEGER).items, (item) => ({
     ...item,
@@ -150,7 +150,7 @@ describe("a catch-up scan", () => {
   });
 });
 
-/** The names that a record touched, as the log of a deposed primary tells them. */
+/** The keys that a record touched, according to a deposed primary's log. */
 function touchedBy(record: DataRecord): KeyName[] {
   switch (record.kind) {
     case "set":

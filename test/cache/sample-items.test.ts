@@ -54,7 +54,7 @@ it("reports items read since their write, or possibly read on another primary", 
   const uses = () => Object.fromEntries(sampleOf(node).map((one) => [fromUtf8(one.key), one.use]));
   const expected = { read: "read", unread: "unread", rewritten: "unread", expired: "dead" };
   expect(uses()).toEqual({ inherited: "unobserved", ...expected });
-  // A sample is no read.
+  // Sampling does not count as a read.
   expect(uses()).toMatchObject(expected);
 });
 

@@ -25,7 +25,7 @@ const middle = 8192;
 const lower = { lo: slot(0), hi: slot(middle - 1) };
 const upper = { lo: slot(middle), hi: slot(16_383) };
 
-/** A shard, and after `fork` the two that it became; one line of sequences serves both. */
+/** A shard and the two that `fork` creates from it, which share one sequence counter. */
 class Halves {
   readonly lone: LoneShard;
   #upper: ShardStore | undefined;
@@ -66,13 +66,13 @@ class Halves {
     return evaluation;
   }
 
-  /** The item under a key as another replica would get it, but for how often it was asked for. */
+  /** A key's item as sent to another replica, without its access frequency. */
   item(key: string) {
     const item = this.of(key).copyOf({ namespace: namespaceId(7), key: utf8(key) });
     return item && { ...item, frequency: 0 };
   }
 
-  /** Σ items and footprints, as accounted. */
+  /** The total item count and footprint, as accounted. */
   held(): { items: number; bytes: number } {
     const all = this.stores.flatMap((store) => store.stats());
     const sum = (of: "items" | "bytes") => all.reduce((total, one) => total + one[of], 0);
@@ -174,7 +174,7 @@ describe("a store that is split", () => {
       store.checkInvariants();
     }
     expect(halves.held().items).toBeGreaterThan(before.items * 0.95);
-    // The oldest went, nothing of what came last.
+    // The oldest items were evicted, and none of the newest.
     for (let at = 0; at < 400; at++) expect(halves.item(`new-${at}`), `new-${at}`).toBeDefined();
     expect(halves.item("old-2999")).toBeDefined();
   });
@@ -185,7 +185,7 @@ describe("a store that is split", () => {
     for (const name of names) halves.send(setRequest(name, "v"));
     const query = { prefix: utf8("key-"), pattern: utf8(""), looks: 70, headBytes: 0 };
     const listed: string[] = [];
-    /** Lists some keys of a store, and returns where to go on. */
+    /** Lists some keys of a store, and returns the next cursor. */
     const list = (store: ShardStore, from: number): number => {
       const { entries, to } = store.keys(namespaceId(7), from, query, shardTime(halves.lone.now));
       listed.push(...entries.map(({ key }) => fromUtf8(key)));

@@ -108,7 +108,7 @@ describe("a trace", () => {
     const whole = gzipSync(many.join("\n"));
     const path = await traceFile(whole.subarray(0, whole.length >> 1));
     await expect(keysOf(path)).rejects.toThrow(/unexpected end of file/);
-    // One that is short enough to be read before anybody asks for a key.
+    // A trace short enough to be read completely before the first key is requested.
     const args = [...at, "replay", await traceFile(gzipSync("a\nb\n").subarray(0, 20))];
     const { code, err } = await cachectl(args);
     expect([code, err]).toEqual([2, expect.stringMatching(/^cachectl: .*truncated.*\n$/)]);

@@ -53,7 +53,7 @@ describe("Ctrl-C", () => {
 
   afterEach(() => cluster[Symbol.asyncDispose]());
 
-  /** Ends the command once some node was asked this. */
+  /** Interrupts the command once any node has received this request. */
   const onceAsked = (
     method: string,
     signal: TerminationSignal = "SIGINT",

@@ -18,7 +18,7 @@ import { leftBy, releases } from "./releases.js";
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
 
-/** The value with its bytes as text: only then are a Buffer and a plain array of bytes alike. */
+/** Converts bytes to text, so that a Buffer and a plain byte array compare equal. */
 function readable(value: unknown): unknown {
   if (value instanceof Uint8Array) return `bytes ${hex(value)}`;
   if (Array.isArray(value)) return value.map(readable);

@@ -84,9 +84,9 @@ for (const release of releases) {
       const policies = facts.namespaces.map(({ effectiveVersion: _, ...policy }) => policy);
       expect(namespaces).toMatchObject(policies);
       expect((await admin.shards()).map(({ record }) => record.slots.lo)).toEqual(facts.slots);
-      // How much was copied is reported by the nodes that copied it, and is in no store.
+      // Copy progress is reported by live nodes, and is not persisted.
       const operations = facts.operations.map(({ progress: _, ...operation }) => operation);
-      // Events since the stores were left come behind those that they hold.
+      // New events follow those already in the stores.
       const begun = await admin.operations({ ended: true });
       expect(begun.slice(0, operations.length)).toMatchObject(operations);
       const [history, losses] = [await admin.history(), await admin.losses()];

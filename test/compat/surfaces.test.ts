@@ -7,7 +7,7 @@ import { leftBy, releases } from "./releases.js";
 import { broken, surfaces } from "./surfaces.js";
 
 const now = new Map<string, readonly string[]>();
-/** The lines of today, made once for all releases. */
+/** The current release's lines, computed once for all comparisons. */
 async function linesOf(name: string): Promise<readonly string[]> {
   const lines = now.get(name) ?? (await surfaces[name]?.()) ?? [];
   now.set(name, lines);
@@ -27,7 +27,7 @@ for (const release of releases) {
       const configured: Configured[] = JSON.parse(leftBy(release, "configured.json"));
       for (const { file, words, config } of configured) {
         const today = file === undefined ? configOfArgs(words ?? []) : configOf(file);
-        // Only a new cluster asks how many shards it has, and it splits them as it grows.
+        // The shard count applies only to a new cluster, which splits its shards as it grows.
         const namesShards = JSON.stringify([file, words]).includes("shards");
         const expected = namesShards
           ? config

@@ -73,7 +73,7 @@ describe("the fake", () => {
 describe("an invalidation in many namespaces", () => {
   const names = Array.from({ length: 100 }, (_, index) => `${index}`);
   const receipt = { id: "n1.1", shards: [], appliedMs: {}, mapVersion: 1 };
-  /** Invalidates in all of them, where some refuse. */
+  /** Runs an invalidation that some of its targets reject. */
   const run = (refusal: CacheError, refusing: readonly string[]) =>
     inEach(names, async (name) => {
       if (refusing.includes(name)) throw refusal;

@@ -43,7 +43,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     return { url: `http://${address}`, http };
   }
 
-  /** Opens a page, and collects what it complains about and asks others for. */
+  /** Opens a page, and collects its errors and its requests to other origins. */
   async function open(url: string, width = 1300): Promise<{ page: Page; faults: string[] }> {
     const page = await browser.newPage({ viewport: { width, height: 800 } });
     const faults: string[] = [];

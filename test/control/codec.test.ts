@@ -278,7 +278,7 @@ describe("round trips", () => {
 });
 
 describe("invalid input", () => {
-  /** Throws nothing but DecodeError; what decodes by chance must be possible to encode again. */
+  /** Decoding may only throw DecodeError, and anything that decodes must encode again. */
   const survives = <T>(decode: (bytes: Uint8Array) => T, encode: (value: T) => Uint8Array) => {
     return (bytes: Uint8Array) => {
       try {

@@ -1,4 +1,4 @@
-// Votes that nobody casts pass to other nodes, or the group gets smaller.
+// Failed voters are replaced by other nodes, or the group shrinks.
 import { expect, it } from "vitest";
 import { nextVoterStep, type VoterInput } from "../../src/control/leader/voter-replacement.js";
 import type { ControlState } from "../../src/control/state/control-state.js";

@@ -28,7 +28,7 @@ function statefulSet(installation?: Installation): StatefulSet["spec"] {
   return objectOf<StatefulSet>(chartObjects(installation), "StatefulSet").spec;
 }
 
-/** What the node of the last of ten pods makes of its flags. */
+/** The configuration that the last of ten pods derives from its flags. */
 function configOf(installation: Installation): NodeConfig {
   const spec = statefulSet(installation);
   const args = (spec?.template.spec?.containers[0]?.args ?? [])

@@ -1,5 +1,5 @@
-// The examples of docs/examples, run as a reader runs them: in processes of their own, beside a
-// real node and a real PostgreSQL.
+// The examples of docs/examples, run as a reader runs them: in separate processes, against a real
+// node and a real PostgreSQL.
 import { execFile, execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,7 +18,7 @@ let node: OneNode;
 let folder: string;
 const running: Said[] = [];
 
-/** Runs an example. It ends with its test, whatever becomes of that. */
+/** Runs an example, and stops it when the test ends, whatever the outcome. */
 function start(path: string): Said {
   const output = launch(example(path), []);
   running.push(output);
@@ -115,7 +115,7 @@ describe("Next.js", () => {
     mkdirSync(serverDistDir);
     writeFileSync(join(folder, "BUILD_ID"), "1");
     const { default: config } = await import(example("next/next.config.mjs"));
-    // Each import with words of its own is a module of its own, as in another process.
+    // Each distinct import specifier loads a separate module instance, as in another process.
     const instances = ["one", "two"].map(async (name) => {
       const { default: Handler } = (await import(`${config.cacheHandler}?${name}`)) as {
         default: Handler;

@@ -16,7 +16,7 @@ const sections = new Set([
   ...[...protocol.matchAll(/^\| \**([RI]\d+)\b/gm)].map(([, rule]) => `${rule}`),
 ]);
 
-/** Files whose sections are those of papers. */
+/** Files whose section numbers refer to papers. */
 const citesPapers = /^(src\/raft|test\/raft|src\/cache\/eviction)\//;
 
 function sources(): string[] {

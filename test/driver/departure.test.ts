@@ -8,7 +8,7 @@ type Options = Parameters<typeof depart>[0];
 
 const member = (id: string) => ({ node: nodeId(id), incarnation: incarnation(1) });
 
-/** The node n1 on its way out, in a cluster that the test changes. */
+/** Node n1 during shutdown, in a cluster that the test controls. */
 function leaving() {
   const shard = { primary: member("n2"), inSync: [member("n2"), member("n1")] };
   const world = {
@@ -77,7 +77,7 @@ it("waits longer with a shard's last replica, while another node can take it", (
   world.now = 1500;
   step();
   expect(world.isGone).toBe(false);
-  // Nobody decides where the replica goes.
+  // There is no leader to place the replica.
   world.leader = undefined;
   step();
   expect(world.isGone).toBe(true);

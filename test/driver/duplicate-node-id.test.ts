@@ -79,7 +79,7 @@ function nodeOne({ mayLive = true } = {}) {
     leaves: () => {
       isLeaving = true;
     },
-    /** What n1 says when it is asked whether it is the node. */
+    /** The response of n1 to an identity probe. */
     says: () => {
       const output: Uint8Array[] = [];
       asked({ reply: (answer) => output.push(answer) });
@@ -134,7 +134,7 @@ it("releases the id only after the other process has been silent for a lease", (
   expect(node.receives(second, first)).toBe("later");
   node.pass(1000);
   expect(node.receives(second, first)).toBe("later");
-  // The newcomer itself answers where the other one stood: that is no sign of life.
+  // The new process responds at the old one's address, which does not prove that the old one lives.
   node.answers({ process: "second", address: "n2:7401", holdsLease: false });
   node.pass(100);
   expect(node.receives(second, first)).toBe("welcome");
@@ -148,7 +148,7 @@ it("does not consider a process dead without probing it", () => {
   node.pass(60_000);
   expect(node.receives(second, first)).toBe("later");
   node.answers(living);
-  // One answer may be lost just before the newcomer goes away for a while.
+  // One response may be lost just before the newcomer goes away for a while.
   expect(node.receives(second, first)).toBe("later");
   node.pass(60_000);
   expect(node.receives(second, first)).toBe("later");

@@ -28,7 +28,9 @@ function runningIn(cluster: SimCluster): RunningNode[] {
   return [...cluster.nodes.values()].flatMap(({ running }) => running ?? []);
 }
 
-/** Runs for so long. Returns the nodes that ever had no leader, or less lease than `leftMs`. */
+/**
+ * Runs for the given time. Returns the nodes that ever had no leader, or less lease than `leftMs`.
+ */
 function shortOf(cluster: SimCluster, forMs: number, leftMs: number): string[] {
   const short = new Set<string>();
   for (let ms = 0; ms < forMs; ms += 10) {

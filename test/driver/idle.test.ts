@@ -43,10 +43,10 @@ describe("an idle cluster", () => {
     expect(nodes).toHaveLength(3);
     // Most ticks do nothing but heartbeats.
     expect(ticks / seconds / nodes.length).toBeLessThan(3);
-    // Five heartbeats a second to two followers, and their answers.
+    // Five heartbeats a second to two followers, and their responses.
     expect(sent.raft / seconds).toBeLessThan(22);
     expect(sent.lease / seconds).toBeLessThan(24);
-    // A question and an answer to and fro between three pairs, once a second.
+    // One request and response in each direction between three pairs, once a second.
     expect(sent.replication / seconds).toBeLessThan(15);
     expect(sent.call / seconds).toBeLessThan(8);
     expect(missingForLiveness(cluster)).toBeUndefined();
@@ -58,7 +58,7 @@ describe("an idle cluster", () => {
       if (message.kind !== "raft" && message.kind !== "lease") return false;
       const { now } = cluster.scheduler;
       const way = ways.get(`${from} ${to}`) ?? { at: 0, frames: 0, exchanges: 0 };
-      // What leaves in one turn is one frame. Simulated delays split a few by up to 3 ms.
+      // The messages of one turn form one frame. Simulated delays split a few by up to 3 ms.
       if (now - way.at > 0.3) way.frames++;
       if (now - way.at > 5) way.exchanges++;
       ways.set(`${from} ${to}`, { ...way, at: now });
@@ -168,7 +168,7 @@ it("times out a silent replica no later than a busy cluster does", () => {
     const { driver, process, clock } = primary;
     const inSyncCount = () => driver.state.shards[0]?.inSync.length ?? 0;
     const before = inSyncCount();
-    // Ever longer after the last check of the replicas.
+    // Use increasing delays after the last check of the replicas.
     cluster.runFor(Math.ceil(500 - (clock.peek() % 500)) + 90 * (round + 1));
     cluster.network.intercept = ({ message }) => message.kind === "replication";
     process.run("client", () => {
@@ -181,7 +181,7 @@ it("times out a silent replica no later than a busy cluster does", () => {
   }
 });
 
-/** A change of a key of the shard. */
+/** Builds a write to a key in the shard. */
 function incrementIn({ slots }: Shard): DataRequest {
   let key = utf8("key");
   for (let number = 0; slotOf(key) < slots.lo || slotOf(key) > slots.hi; number++) {

@@ -16,7 +16,7 @@ type Sent = { readonly to: NodeId; readonly message: PeerMessage };
 const n1 = nodeId("n1");
 const n2 = nodeId("n2");
 
-/** One process of a node, whose messages lie in `sent` until the test delivers them. */
+/** One process of a node, whose messages stay in `sent` until the test delivers them. */
 function processOf(uniqueId: string, connected = true) {
   const sent: Sent[] = [];
   const link = { accepts: connected, lose: (_peer: NodeId): void => undefined };
@@ -57,7 +57,7 @@ function processOf(uniqueId: string, connected = true) {
 
 const idOf = (first: string): string => first.padEnd(32, "0");
 
-/** A node that answers every question by repeating it. */
+/** A node that echoes every request. */
 function echo(uniqueId: string) {
   const process = processOf(uniqueId);
   process.calls.serve("data", ({ payload, reply }) => reply(payload));

@@ -58,7 +58,7 @@ it("does not exit when a registration from before its removal is refused", () =>
     votes: () => true,
     knowsLeader: () => knowsLeader,
   });
-  // A leader was not heard of for long: it asks to be registered, in case that it was forgotten.
+  // After a long time without a leader, the node registers again in case it was removed.
   registration.tick(instant(1_000_000));
   knowsLeader = true;
   cluster.must(cluster.setState("n1", "GONE"));
@@ -66,7 +66,7 @@ it("does not exit when a registration from before its removal is refused", () =>
   refuse();
   registration.tick(instant(1_000_010));
   expect(reasons).toEqual([]);
-  // Nobody leads that it knows of, and it is refused: the others have gone on without it.
+  // The node knows no leader and is rejected, since the cluster has continued without it.
   knowsLeader = false;
   refuse();
   expect(reasons).toEqual(["n1 was removed"]);

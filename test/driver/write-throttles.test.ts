@@ -1,4 +1,4 @@
-// Which writes wait for a slow backup, for how long, and in which order they go on.
+// Which writes wait for a slow backup, for how long, and in which order they resume.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import type { ShardCall } from "../../src/driver/shard/shard-call.js";

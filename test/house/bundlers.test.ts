@@ -14,7 +14,7 @@ const types = ["mjs", "cjs"];
 /** Package and type of each application. */
 const apps = packages.flatMap((name) => types.map((type) => [name, type] as const));
 
-/** Inside of the checkout, whose packages have the bundlers. */
+/** A folder inside the checkout, where the bundlers are installed. */
 let folder = "";
 let cluster: FakeCluster;
 

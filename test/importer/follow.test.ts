@@ -20,7 +20,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     cachectl(["import", ...args, "--endpoints", listener.endpoint]);
   const cluster = () => clusterOf(cache);
   const follow = (url: string) => Importer.start({ url }, { ...cluster(), isAsked: true });
-  /** On a busy machine a turn may be refused, since requests cannot wait for it. */
+  /** On a busy machine a phase change may be refused, since requests cannot wait for it. */
   const turn = (...args: string[]) =>
     eventually(async () => expect(await run(...args)).toMatchObject({ code: 0 }));
   const status = async () => (await importsOf(cache, "default"))[0]?.status;
@@ -271,7 +271,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await old
       .client({ connectionName: "sentinel-0a1b2c3d-pubsub" })
       .subscribe("__sentinel__:hello");
-    // Another application, whose database stays behind.
+    // Another application, whose database is not migrated.
     old
       .client({ db: 7 })
       .blpop("jobs", 0)

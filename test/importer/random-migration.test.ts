@@ -78,7 +78,8 @@ it.skipIf(!hasRedis7()).each(seeds)(
       const turned = eventually(async () =>
         expect(await cachectl(args)).toMatchObject({ code: 0 }),
       );
-      // The writes are spread over the turn, but their number does not depend on its duration.
+      // The writes are spread over the phase change, but their number does not depend on its
+      // duration.
       await load(node, 200, () =>
         Promise.race([turned, new Promise((done) => setTimeout(done, 5))]),
       );

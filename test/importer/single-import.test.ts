@@ -29,7 +29,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
   it.each(redisPrograms())(
     "copies every type from $name, and from its file",
     async ({ program }) => {
-      // With this policy, a file says for each key when it was used.
+      // With this policy, a file records each key's idle time.
       await using old = await RedisProcess.start({
         flags: ["--maxmemory-policy", "allkeys-lru"],
         program,
@@ -58,7 +58,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     async ({ program }) => {
       await using old = await RedisProcess.start({ program });
       const client = old.client();
-      // A long value makes the hash a table.
+      // A long value forces the hash table encoding.
       for (const [key, value] of [
         ["packed", "short"],
         ["table", "long".repeat(100)],

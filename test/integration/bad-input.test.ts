@@ -30,7 +30,7 @@ afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-/** Every node is the same process as before, serves, and takes writes. */
+/** Checks that no node has restarted, and that all serve reads and writes. */
 async function expectUnharmed(): Promise<void> {
   const { nodes } = await cluster.untilWhole();
   expect(nodes.map(({ pid }) => pid)).toEqual(pids);
@@ -145,7 +145,7 @@ describe("a budget beyond the nodes' memory", () => {
   });
 });
 
-/** Writes bytes to a port and waits until the other side or a moment has ended the connection. */
+/** Writes bytes to a port, and waits briefly for the peer to close the connection. */
 function send(address: string, bytes: Buffer): Promise<void> {
   const [host = "", port = ""] = address.split(":");
   return new Promise((resolve) => {

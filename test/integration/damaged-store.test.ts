@@ -16,7 +16,7 @@ const cluster = clusterOfFile();
 
 const storeOf = (node: string): string => join(cluster().data, node, "raft");
 
-/** The log that LevelDB writes now: the one with the greatest number. */
+/** LevelDB's current log file, which has the highest number. */
 function logFile(): string {
   const logs = readdirSync(storeOf(victim)).filter((name) => name.endsWith(".log"));
   return join(storeOf(victim), logs.sort().at(-1) ?? "");
@@ -37,12 +37,12 @@ async function expectOthersServe(): Promise<void> {
   expect(await items.get("while-away-7", { timeoutMs: 15_000 })).toBe("yes");
 }
 
-/** Starts the node on another log; it must end with one line that names its folder. */
+/** Starts the node with a replaced log. It must exit with one line that names its folder. */
 async function expectRefusesToStart(log: Buffer): Promise<void> {
   const kept = join(cluster().data, "kept");
   cpSync(storeOf(victim), kept, { recursive: true });
   writeFileSync(logFile(), log);
-  // The second time too: LevelDB repairs what it opens, so it must not have opened it.
+  // Check twice: LevelDB repairs a store on opening, so the node must not have opened it.
   for (const _time of ["first", "second"]) {
     const refused = cluster().restart(victim);
     const end = await endOf(refused);

@@ -43,14 +43,14 @@ function atOnce<T>(nodes: readonly string[], send: (wire: Wire) => Promise<T>): 
   return Promise.all(nodes.map((id) => send(wireOf(id))));
 }
 
-/** Lines of the history about one thing. */
+/** The history rows about one subject. */
 async function rowsOf(kind: string, mark: string): Promise<number> {
   const rows = await cluster.client.admin.history();
   const isMeant = (row: HistoryView) => row.kind === kind && [row.to, row.reason].includes(mark);
   return rows.filter(isMeant).length;
 }
 
-/** Ends the leader, sends again while another leads, and brings it back. */
+/** Stops the leader, resends under a new leader, and restarts the old one. */
 async function afterAnotherLeads<T>(send: (wire: Wire) => Promise<T>): Promise<T[]> {
   const old = await leaderNow();
   await cluster.untilWhole();
@@ -79,7 +79,7 @@ describe("a retried admin request", () => {
     const named = (await cluster.client.admin.namespaces()).filter(({ name }) => name === "once");
     expect(named).toMatchObject([{ configVersion: first?.index, generation: 1 }]);
     expect(await rowsOf("namespace-create", "once")).toBe(1);
-    // The same change under another id is another request, and too late.
+    // The same change under another id is a new request, which is now outdated.
     const again = { ...request, requestId: "create-twice" };
     const refusal = await wireOf("n3").refused(admin.createNamespace, again, callMs);
     expect(refusal.code).toBe("NAMESPACE_EXISTS");
@@ -113,7 +113,7 @@ describe("a retried admin request", () => {
   });
 });
 
-/** A key with this beginning in a shard that the node leads. */
+/** A key with this prefix in a shard whose primary is the given node. */
 async function keyLedBy(node: string, beginning: string): Promise<Buffer> {
   const records = (await cluster.client.admin.shards()).map(({ record }) => record);
   const led = records.filter(({ primary }) => primary?.node === node);
@@ -155,7 +155,7 @@ describe("a retried increment", () => {
       expect(epoch, "another epoch").toBeGreaterThan(first.fence?.epoch ?? 0);
       const next = { ...request, ...identity, requestSeq: 2 };
       expect((await wireOf(rest[1] ?? "").call(increment, next, callMs)).value).toBe(110);
-      // The first one still, although the value has moved on.
+      // Still the original result, although the value has changed since.
       expect((await send(wireOf(rest[0] ?? ""))).value).toBe(105);
       const { value } = await wireOf(rest[0] ?? "").call(get, { namespace: "default", key });
       expect(Buffer.from(value).toString()).toBe("110");

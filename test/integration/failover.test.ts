@@ -30,7 +30,7 @@ afterAll(async () => {
 
 type Victim = { readonly id: string; readonly leader: boolean; readonly led: readonly number[] };
 
-/** Picks a node, as the cluster is now. */
+/** Picks a node based on the cluster's current state. */
 async function pick(who: "most-primaries" | "leader" | "follower"): Promise<Victim> {
   const { admin } = cluster.client;
   const status = await cluster.untilWhole();
@@ -49,7 +49,7 @@ async function pick(who: "most-primaries" | "leader" | "follower"): Promise<Vict
   };
 }
 
-/** Hands shards over to a node until it leads as many as asked for: a kill of it must be felt. */
+/** Gives a node the requested number of primaries, so that killing it has an effect. */
 async function giveShards(node: string, wanted: number): Promise<void> {
   const { admin } = cluster.client;
   const shards = (await admin.shards()).map(({ record }) => record);
@@ -81,7 +81,7 @@ async function expectExplained(victim: Victim, since: number): Promise<void> {
   const { rows, losses } = await recordsAfter(since);
   const failovers = rows.filter((row) => row.kind === "failover" && row.from === victim.id);
   const moved = new Set(failovers.flatMap((row) => row.shards));
-  // Primaries return to a node by themselves, perhaps just before the kill.
+  // Primaries return to a node automatically, perhaps just before the kill.
   const led = new Set(victim.led);
   for (const { kind, shards, from, to } of rows) {
     for (const shard of kind === "hand-over" ? shards : []) {
@@ -100,7 +100,7 @@ async function expectExplained(victim: Victim, since: number): Promise<void> {
   expect([...led].filter((shard) => !listed.has(shard))).toEqual([]);
 }
 
-/** Every shard serves again although the victim is away. */
+/** Waits until every shard serves again while the victim is down. */
 async function untilServing(victim: Victim): Promise<void> {
   await eventually(async () => {
     const { shards, nodes } = await cluster.client.admin.status();

@@ -43,7 +43,7 @@ function expectIntact(before: Remembered, after: Remembered): void {
   expect(after.losses.slice(0, before.losses.length)).toEqual(before.losses);
 }
 
-/** The items in memory are gone with all copies: reported by shard, and never half. */
+/** All replicas lost their items. The loss is reported per shard, and is never partial. */
 async function expectEmptyAndReported(before: Remembered, after: Remembered): Promise<void> {
   const fresh = after.losses.slice(before.losses.length);
   const reported = new Set(fresh.filter((loss) => !loss.clean).map((loss) => loss.shard));
@@ -98,7 +98,7 @@ describe("kill -9 of all nodes", () => {
     let before = await remembered();
     for (const node of ["n1", "n2", "n3"]) cluster.signal(node, "SIGKILL");
     await eventually(() => expect(cluster.starter.output()).toMatch(/(?:has ended[\s\S]*){3}/));
-    // The starter outlives them, prints how to start each, and those commands bring all back.
+    // The launcher outlives the nodes and prints commands that restart them.
     expect(cluster.starter.child.exitCode).toBeNull();
     for (const node of ["n1", "n2", "n3"]) {
       expect(cluster.starter.output()).toContain(`npx holdfast --config ${cluster.configOf(node)}`);

@@ -26,7 +26,7 @@ type Stub = Client & Record<string, unknown>;
 const modules = createRequire(import.meta.url);
 const ids = ["n1", "n2", "n3"];
 const callMs = 5000;
-/** As a stub of another language shows messages: names as written, enums as words. */
+/** Decode like other languages' stubs, with original field names and enums as strings. */
 const asWritten: Options = { keepCase: true, enums: String, longs: Number, defaults: true };
 
 let cluster: RealCluster;
@@ -104,7 +104,7 @@ describe("a stub made from the .proto files alone", () => {
       expect(await call(stub, "Get", item)).toMatchObject({ status: "MISS" });
       const items = [{ set: { ...item, value } }, { get: item }, { delete: item }, { touch: item }];
       const { results } = await call(stub, "Batch", { items });
-      // Without an order among them: only the set's outcome is certain.
+      // The operations are unordered, so only the set's outcome is certain.
       expect(results).toMatchObject([
         { result: "set", set: { status: "STORED" } },
         { result: "get" },

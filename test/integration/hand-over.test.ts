@@ -20,7 +20,7 @@ afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-/** The command that the starter printed for a node, as its words. */
+/** The arguments of the command that the launcher printed for a node. */
 function printedCommand(node: string): string[] {
   const pattern = new RegExp(`${node} has ended \\(([^)]*)\\)\\. Start it again with\n +(.*)\n`);
   const [, reason, command = ""] = pattern.exec(cluster.starter.output()) ?? [];

@@ -40,7 +40,7 @@ describe("the launcher", () => {
     expect(roles).toContainEqual(["n4", "learner"]);
     const raft = await cluster.client.admin.raftStatus(cluster.addressOf(status.leader));
     expect(raft.voters).toEqual(["n1", "n2", "n3"]);
-    // The one that does not vote dies and comes back like any other.
+    // The non-voter is killed and restarts like any other node.
     cluster.signal("n4", "SIGKILL");
     await eventually(() => expect(cluster.starter.output()).toContain("n4 has ended"));
     cluster.restart("n4");

@@ -11,12 +11,12 @@ import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
 import { type Ended, Wire } from "./wire-call.js";
 
-/** Nobody waits for it: every call is refused long before. */
+/** This deadline is never reached, since every call is rejected long before. */
 const deadlineMs = 60_000;
 
 const { get, set, increment } = cacheServiceDefinition;
 const { Outcome } = cache.v1.Error;
-/** The answers of a node that has no owner for a key, or whose forward was not answered. */
+/** The errors of a node that has no primary for a key, or whose forward got no response. */
 const codes = ["NO_PRIMARY", "INDETERMINATE", "NOT_ENOUGH_REPLICAS"];
 
 let cluster: RealCluster;
@@ -50,7 +50,7 @@ function askForAll(wire: Wire): Promise<Ended<unknown>[]> {
   );
 }
 
-/** Once its lease is over, the survivor refuses everything, by name and in time. */
+/** Once its lease expires, the survivor promptly rejects everything with a specific error. */
 async function expectRefusals(survivor: string, label: string): Promise<void> {
   using wire = new Wire(cluster.addressOf(survivor));
   const first = await askForAll(wire);
@@ -75,14 +75,14 @@ async function expectRefusals(survivor: string, label: string): Promise<void> {
   console.info(`${label}: ${counts.join(", ")}; longest ${Math.round(longest)} ms`);
 }
 
-/** The survivor tells what it sees, alone and when all are asked. */
+/** The survivor reports its view, whether queried alone or with all nodes. */
 async function expectStatus(survivor: string): Promise<void> {
   for (const endpoints of [cluster.addressOf(survivor), cluster.endpoints.join(",")]) {
     const { code, json } = await cachectlJson(["status", "--endpoints", endpoints]);
     expect(code).toBe(0);
     const { leader, nodes, shards } = json as Record<string, unknown> & { nodes: object[] };
     expect(leader).toBeNull();
-    // Each shard has a copy on a node that does not answer.
+    // Each shard has a replica on an unresponsive node.
     expect(shards).toMatchObject({ total: 16, serving: 0, underReplicated: 16 });
     const alive = nodes.filter((node) => "pid" in node && node.pid !== null);
     expect(alive).toMatchObject([{ id: survivor }]);
@@ -104,7 +104,7 @@ async function expectTwoServe(): Promise<void> {
     expect(shards).toMatchObject({ total: 16, serving: 16, underReplicated: 0 });
   });
   for (const key of keys) {
-    // On a busy machine a copy may leave the in-sync set for a moment.
+    // On a busy machine a replica may leave the in-sync set for a moment.
     await eventually(async () => {
       const written = await items.set(key, "again", { writeConcern: "insync", timeoutMs: 15_000 });
       expect(written).toMatchObject({ stored: true, achieved: 2 });

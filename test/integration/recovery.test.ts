@@ -33,7 +33,7 @@ describe("raft recover", () => {
     const stranger = cluster.restart("n2");
     const users = cluster.client.namespace("users", { codec: text });
     await eventually(() => users.set("ada", "here", { timeoutMs: 3000 }));
-    // An old voter answers for what it knows until it learns that its cluster was given up.
+    // An old voter reports its old state until it learns that its cluster was replaced.
     const after = await eventually(async () => {
       const status = await admin.status();
       expect(status.clusterId).not.toBe(before.status.clusterId);
@@ -65,7 +65,7 @@ describe("raft recover", () => {
     await admin.setNamespace("default", { max_bytes: "8mb" });
     await eventually(() => admin.setNodeState({ node: "n2", state: "GONE" }));
     expect(await endOf(again)).toBe(1);
-    // By the log, or as the answer to a registration that it repeated.
+    // The node learns this from the log, or from the response to a repeated registration.
     expect(again.errors()).toMatch(/n2: (?:it|n2) was removed/);
   });
 });

@@ -33,7 +33,7 @@ afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-// First, while n2 still leads its share.
+// This test runs first, while n2 still has its share of primaries.
 it("serves blocked clients in order after a failover and a handover", async () => {
   const proxyOf = (node: string) => new Redis(cluster.redisPort(node, "proxy"), "127.0.0.1");
   const shards = (await cluster.client.admin.shards()).map(({ record }) => record);
@@ -53,7 +53,7 @@ it("serves blocked clients in order after a failover and a handover", async () =
     await eventually(async () => {
       expect(await other.info("clients")).toContain(`blocked_clients:${Number(before) + 1}\r`);
     });
-    // Nodes tell each other in whole milliseconds how long a client has waited, and not at once.
+    // Nodes report a client's wait time in whole milliseconds, and with some delay.
     await delay(500);
     other.disconnect();
   }
@@ -68,7 +68,7 @@ it("serves blocked clients in order after a failover and a handover", async () =
   for (const one of [pusher, ...takers]) one.disconnect();
 });
 
-/** Each step adds one to both of its keys; a half of one would show. The client may repeat it. */
+/** Each step increments both keys, so a partial step would show. The client may retry it. */
 async function count(index: number): Promise<void> {
   const keys = [`{${index}}:a`, `{${index}}:b`] as const;
   const replies = await client.multi().incr(keys[0]).incr(keys[1]).exec();
@@ -108,7 +108,7 @@ it("preserves acknowledged writes and atomicity when a node dies", async () => {
 it("proxies the keys of another node that dies or restarts", async () => {
   const redis = new Redis(cluster.redisPort("n1", "proxy"), "127.0.0.1");
   const view = new Redis(cluster.redisPort("n1", "cluster"), "127.0.0.1");
-  /** How often each key was answered, and everything that went wrong. */
+  /** The number of replies per key, and all errors. */
   const answered = new Map<number, number>();
   const errors = new Set<string>();
   let isOver = false;
@@ -134,7 +134,7 @@ it("proxies the keys of another node that dies or restarts", async () => {
   for (const signal of ["SIGKILL", "SIGTERM"] as const) {
     cluster.signal("n2", signal);
     await allAgain();
-    // The other nodes name no port of a node that has gone.
+    // The other nodes stop advertising a dead node's port.
     await eventually(async () => {
       const slots = JSON.stringify(await view.cluster("SLOTS"));
       expect(slots).not.toContain(`${cluster.redisPort("n2", "cluster")}`);
@@ -147,7 +147,7 @@ it("proxies the keys of another node that dies or restarts", async () => {
   await load;
   redis.disconnect();
   view.disconnect();
-  // On a busy machine a request may end first. Its error then says that it may be sent again.
+  // On a busy machine a request may time out first, with a retryable error.
   for (const error of errors)
     expect(error).toMatch(/^(CLUSTERDOWN|INDETERMINATE|TIMEOUT|TRYAGAIN) /);
 });

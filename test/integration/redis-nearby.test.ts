@@ -7,11 +7,11 @@ import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
 
 const home = ["n1", "n2"];
-/** In the slots of different shards, so that either node abroad has some of the copies. */
+/** Tags in different shards, so that each remote node has some of the replicas. */
 const tags = ["{a}", "{b}", "{c}", "{d}", "{e}", "{f}"];
 /**
- * T = a text, H = a hash, S = a set, L = a list, Z = a sorted set, P = an estimate, X = a stream,
- * each with one member.
+ * T = a string, H = a hash, S = a set, L = a list, Z = a sorted set, P = a HyperLogLog, X = a
+ * stream, each with one member.
  */
 const reads = `
   GET T|STRLEN T|GETRANGE T 0 1|SUBSTR T 0 1|MGET T T|GETBIT T 1|BITCOUNT T|BITPOS T 1
@@ -74,7 +74,7 @@ it("serves reads, but no transaction, locally while the home region is paused", 
     }
     return answers;
   };
-  // Until its copies are filled, the region passes reads on to home.
+  // Until its replicas are filled, the region forwards reads to the home region.
   await eventually(async () => {
     await eventually(async () => expect(await readAll()).toEqual(expected));
     for (const node of home) cluster.signal(node, "SIGSTOP");

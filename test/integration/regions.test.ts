@@ -69,7 +69,7 @@ async function writeAll(): Promise<ReadonlyMap<string, string>> {
   return written;
 }
 
-/** What the region's own nodes answer for every key. */
+/** Reads every key from the region's own nodes. */
 async function readNear(region: Region): Promise<ReadonlyMap<string, unknown>> {
   const values = await Promise.all(
     keys.map(async (key) => {
@@ -97,13 +97,13 @@ async function bytesFromHome(): Promise<number> {
 }
 
 /**
- * Nobody may read a deleted key anywhere once the receipt is there.
- * @param missing a node that is gone, of which the cluster cannot know that it answers nobody
+ * Once the receipt arrives, no node may return a deleted key.
+ * @param missing a dead node, which the cluster cannot know to have stopped serving
  */
 async function deleteAll(missing?: string): Promise<void> {
   const deleted = () => pagesIn("us").invalidateKeys(keys, { wait: "all", timeoutMs: 10_000 });
   if (missing === undefined) await deleted();
-  // On a slow machine, others may be late, too. Then they are named, and may have old values.
+  // On a slow machine other nodes may be late too. They are then listed, and may have old values.
   else {
     await eventually(async () => {
       const error: unknown = await deleted().catch((reason) => reason);
@@ -118,12 +118,12 @@ async function deleteAll(missing?: string): Promise<void> {
 }
 
 it("sends each value to a region once, and reads it there", async () => {
-  // New followers get the first values each for itself.
+  // Each new read replica receives its initial values separately.
   await eventually(async () => {
     const before = await bytesFromHome();
     const written = await writeAll();
     await untilReadNear(written);
-    // Six bits of each byte are random. Two regions follow, with two copies each.
+    // Six bits of each byte are random. Two regions have two read replicas each.
     const perValue = ((await bytesFromHome()) - before) / keys.length / (valueBytes * 0.75);
     expect(perValue).toBeGreaterThan(abroad.length * 0.9);
     expect(perValue).toBeLessThan(abroad.length * 1.5);

@@ -6,7 +6,7 @@ import { eventually } from "../eventually.js";
 import { clusterOfFile } from "../support/real-cluster.js";
 
 const cluster = clusterOfFile({ flags: ["--shards", "16"] });
-/** Milliseconds between two questions: each is work for a node that has shards to move. */
+/** The polling interval. Each poll adds work for a node that is moving shards. */
 const requestMs = 100;
 
 it("stays available when two of three voters are removed in quick succession", async () => {

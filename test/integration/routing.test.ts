@@ -29,7 +29,7 @@ afterAll(async () => {
 
 const item = (name: string) => ({ namespace: "default", key: Buffer.from(name) });
 
-/** The nodes in turn: writer, reader and remover of a key are all different. */
+/** Rotates the nodes, so that a key is written, read and deleted through different ones. */
 function turn(number: number): [Wire, Wire, Wire] {
   const [a, b, c] = [0, 1, 2].map((step) => wires[(number + step) % wires.length]);
   if (a === undefined || b === undefined || c === undefined) throw new Error("no nodes");

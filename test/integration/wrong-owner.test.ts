@@ -18,7 +18,7 @@ const bootMsMax = 15_000;
 
 let cluster: SimCluster;
 
-/** Lets the world go on until something holds. */
+/** Runs the simulation until a condition holds. */
 function until(what: string, limitMs: number, holds: () => boolean): void {
   const deadline = cluster.now + limitMs;
   while (!holds()) {
@@ -49,7 +49,7 @@ function keyIn({ slots }: Shard): Uint8Array {
   }
 }
 
-/** Hands a shard over to the leader while the third node hears nothing from the leader. */
+/** Hands a shard over to the leader while the third node receives nothing from the leader. */
 function disagree(): Disagreement {
   const leader = cluster.leader();
   if (leader === undefined) throw new Error("no leader");
@@ -100,7 +100,7 @@ function ask(
   return () => answered;
 }
 
-/** The answer, once it is there; it has at most the wait for an owner and a forward. */
+/** Waits for the response, for at most the primary wait plus one forward. */
 function responseOf(pending: () => Answered | undefined): Answered {
   until("answered", 2500, () => pending() !== undefined);
   const answered = pending();

@@ -154,7 +154,7 @@ describe("a rolling update", () => {
   });
 });
 
-/** Active nodes with copies. Requests are noted, and change the nodes as a cluster would. */
+/** Active nodes with replicas. Requests are recorded, and change the nodes as in a real cluster. */
 function cluster(ids: readonly string[]) {
   const nodes = new Map(ids.map((id) => [id, { id, state: "ACTIVE", primaries: 1, backups: 1 }]));
   const drains = new Map<string, string | undefined>();

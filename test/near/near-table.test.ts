@@ -15,7 +15,7 @@ let table: NearTable;
 let users: NearNamespace;
 let shard: NearShard;
 
-/** Lets the shard's stream tell something. */
+/** Delivers an event on the shard's stream. */
 function notify(
   at: number,
   events: NearUpdate["events"] = [],

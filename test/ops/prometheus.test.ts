@@ -91,7 +91,7 @@ it.skipIf(isMissing)("runs every dashboard query and every alert", async () => {
     for (const { alert, expr } of alerts.groups.flatMap(({ rules }) => rules)) {
       if ((await ask(expr)).length > 0) firing.push(alert);
     }
-    // A node alone has one copy of everything. How busy this machine is does not matter here.
+    // A single node has no redundancy. Alerts about a busy machine are irrelevant here.
     const busy = [
       "HoldfastSlowDisk",
       "HoldfastSlowJournal",

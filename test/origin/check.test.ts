@@ -29,7 +29,7 @@ describe.skipIf(isMissing)("origin check", () => {
     },
   });
 
-  // No cache answers here.
+  // No cache is running here.
   const untried = (tables: string) => {
     return expect.stringContaining(`whether the cache writes to ${tables}, so writes were not`);
   };
@@ -71,7 +71,7 @@ describe.skipIf(isMissing)("origin check", () => {
     for (const { cure } of findings) {
       for (const statement of cure.split("; ")) await postgres.sql(statement);
     }
-    // All that is left needs a restart of the server.
+    // The remaining findings all need a server restart.
     await eventually(async () => {
       const left = await checkOrigin(options());
       expect(left.map(({ problem }) => problem)).toEqual(["wal_level is replica, not logical"]);

@@ -10,7 +10,7 @@ import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: situations of other tools; ${noPostgres}\n`);
 
-/** Stored beside its row, so that an UPDATE does not log it again. */
+/** Stored out of line, so that an UPDATE does not log it again. */
 const long = "x".repeat(200);
 
 const setup = `

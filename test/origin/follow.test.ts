@@ -84,7 +84,7 @@ describe.skipIf(isMissing)("a worker", () => {
     await postgres.sql("UPDATE users SET name = 'changed' WHERE id = 21");
     await using _worker = await following();
     await isGone("21");
-    // The slot was kept, so nothing else had to go.
+    // The slot was kept, so nothing else was invalidated.
     expect(await users().get("22")).toMatchObject({ name: "old" });
   });
 

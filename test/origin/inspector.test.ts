@@ -29,7 +29,7 @@ it.each([
 
 it("accepts driver-specific column formats", () => {
   const cached = {
-    // In Berlin, a date begins in the evening before, as UTC has it.
+    // Midnight in Berlin falls on the previous day in UTC.
     ...{ born: "1990-04-30T22:00:00.000Z", seen: "2026-01-02T02:04:05.500Z" },
     ...{ worked: { hours: 8 }, photo: { type: "Buffer", data: [1] } },
     ...{ friends: ["5", "6"], until: null },

@@ -227,14 +227,14 @@ describe.skipIf(isMissing)("a table", () => {
   });
 
   it("is compared with the cache, and a persistent mismatch is reported", async () => {
-    // The worker may still be emptying the namespace, since the table has got another column.
+    // The worker may still be emptying the namespace, since the table has gained a column.
     await eventually(async () => {
       await Promise.all(Array.from({ length: 20 }, (_, i) => users().get(`${i + 3}`)));
       const right = await cache.admin.inspectOrigin("users", { sample: 1000 });
       expect(right).toMatchObject({ wrong: 0, wrongKeys: [] });
       expect(right.compared).toBeGreaterThanOrEqual(20);
     });
-    // Somebody writes into the cache past the table.
+    // Write to the cache directly, bypassing the table.
     await cache.admin.setNamespace("users", { write_policy: "cache" });
     await eventually(async () => {
       await users().set("5", { id: 5, name: "forged" });
@@ -281,7 +281,7 @@ describe("a service", () => {
       },
     });
     expect(await prices.get("a/b")).toBe("price of /v1/a%2Fb");
-    // It is kept for a second, and after that only its change is asked for.
+    // The item is cached for a second, and then revalidated with a conditional request.
     await eventually(async () => {
       expect(await prices.get("a/b")).toBe("price of /v1/a%2Fb");
       expect(asked.at(-1)).toEqual({ path: "/v1/a%2Fb", etag: '"v1"' });

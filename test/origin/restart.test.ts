@@ -67,7 +67,7 @@ describe.skipIf(isMissing)("a worker with a temporary slot", () => {
     await using next = await start();
     await isFollowing(next);
     await eventually(async () => expect(await plans().get("1")).toMatchObject({ price: 11 }));
-    // Nothing else had to go, and the place is given back.
+    // Nothing else was invalidated, and the slot is released.
     expect(await plans().get("2")).toMatchObject({ price: 10 });
     expect(next.status().loads).toBe(1);
     await eventually(async () => expect(await slots()).toEqual(before));

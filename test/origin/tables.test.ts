@@ -32,7 +32,7 @@ describe.skipIf(isMissing)("a worker", () => {
   let worker: OriginWorker;
 
   beforeAll(async () => {
-    // Without a standby, nobody could confirm commits for the servers of these names.
+    // Without a standby, nothing could confirm commits for the servers of these names.
     const settings = { synchronous_standby_names: "*", synchronous_commit: "local" };
     [postgres, node] = await Promise.all([OwnPostgres.start(settings), startOneNode()]);
     cache = await connect({ endpoints: [node.address] });

@@ -63,7 +63,7 @@ describe.skipIf(isMissing)("the fence in a database", () => {
     const mixed = [part(5, put("a", "2")), part(10, put("b", "2"))];
     expect(await first.flush("c", mixed, signal)).toMatchObject({ outdated: [0], refused: [] });
     expect([await count("a"), await count("b")]).toEqual(["1", "1"]);
-    // A new cache counts again, and wins all the same.
+    // A new cache restarts its batch numbers, but its writes still win.
     expect(await sourceOf("second cache").flush("c", [part(1, put("a", "7"))], signal)).toEqual(
       written,
     );
@@ -193,7 +193,7 @@ describe.skipIf(isMissing)("rows in a batch", () => {
       INSERT INTO public.ranks VALUES ('a', 1), ('b', 2), ('c', 3), ('d', 4), ('e', 5)`);
     await using database = new Database(await loadPg(), postgres.url, 1);
     const source = await sourceOf(database, "ranks");
-    // The last one wants what none of them lets go; so does the one that waits for it.
+    // The last row needs a value that no row frees, which also blocks the row that waits for it.
     const wanted = { a: 2, b: 3, c: 1, f: 5, d: 9 };
     const rows = Object.entries(wanted).map(([id, place]) => put(id, { place }));
     const { refused } = await source.flush(`ranks ${what}`, batchOf(1, ...rows), signal);

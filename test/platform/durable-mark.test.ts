@@ -9,7 +9,7 @@ const folder = mkdtempSync(join(tmpdir(), "holdfast-mark-"));
 const path = join(folder, "mark");
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** The mark as a process that begins now reads it. */
+/** Reads the mark as a newly started process would. */
 function readAgain(): number {
   const mark = new DurableMark(path);
   const number = mark.read();

@@ -80,7 +80,7 @@ function filesOf(directory: string): string[] {
     .map((name) => join(directory, "raft", name));
 }
 
-/** Opens a damaged copy; says what came out. */
+/** Opens a damaged copy and describes the outcome. */
 async function outcomeOf(directory: string): Promise<"refused" | "whole" | "lost"> {
   try {
     const { stored, close } = await openLogStore(directory);
@@ -196,7 +196,7 @@ it("rejects a store with any flipped bit, unless nothing is lost", async () => {
 it("never reverts to an older vote after any bit flip in a small store", async () => {
   using directory = scratch();
   const [store, copy] = [join(directory.path, "store"), join(directory.path, "copy")];
-  // Each opening moves what the last one wrote into a table: each has a vote and a filter.
+  // Each open compacts the previous writes into a table, which then has a vote and a filter.
   for (const vote of [1, 2, 3]) {
     const opened = await openLogStore(store);
     const entries = vote === 1 ? [{ index: 1, bytes: Uint8Array.of(7) }] : [];
@@ -215,7 +215,7 @@ it("never reverts to an older vote after any bit flip in a small store", async (
     const blocksEnd = file === newest ? sound.length - footerBytes : 0;
     for (let bit = 0; bit < sound.length * 8; bit++) {
       const at = bit >>> 3;
-      // Elsewhere the check itself passes over more, and opening takes long: one bit in 41 must do.
+      // Elsewhere the check skips more, and opening is slow, so test only one bit in 41.
       if (at >= blocksEnd && bit % 41 !== 0) continue;
       const damaged = Buffer.from(sound);
       damaged[at] = (damaged[at] ?? 0) ^ (1 << (bit & 7));

@@ -82,7 +82,7 @@ describe("the log sink", () => {
     sink.recheck();
     sink.write("two\n");
     await eventually(() => expect(readFileSync(file, "utf8")).toBe("two\n"));
-    // Nobody has asked this time, so it is found after a second at most.
+    // Without an explicit recheck, the rotation is detected within a second.
     renameSync(file, `${file}.2`);
     writeFileSync(file, "");
     await eventually(() => {

@@ -62,7 +62,7 @@ it("has help text and a conventional Prometheus name for every metric", () => {
   const used = new Set(
     sourcesOfMetrics().match(/(?<=")holdfast_[a-z_]+(?=")|\bholdfast_[a-z_]+(?=: )/g),
   );
-  // Its former name, with a help of its own.
+  // The metric's former name, which has its own help text.
   used.delete("holdfast_namespace_evictions");
   // A field of INFO.
   used.delete("holdfast_version");

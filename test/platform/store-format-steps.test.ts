@@ -7,7 +7,7 @@ import { expect, it, vi } from "vitest";
 import { openLogStore } from "../../src/platform/level-log-store.js";
 import { changeFormat, readFormat } from "../../src/platform/store-format.js";
 
-/** Runs `work`, of whose changes to the disk only so many succeed. True when that was all. */
+/** Runs `work`, letting only `steps` disk changes succeed. Returns whether it completed. */
 function withSteps(steps: number, work: () => void): boolean {
   let left = steps;
   const spies = (["mkdirSync", "renameSync", "rmSync", "writeFileSync"] as const).map((name) => {

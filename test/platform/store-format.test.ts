@@ -15,7 +15,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const entry = (index: number) => ({ index, bytes: Uint8Array.of(index) });
 
-/** Writes batches with a process of its own, and tells how many entries the next one finds. */
+/** Writes batches in one process, and returns how many entries the next process finds. */
 async function write(...batches: StoreBatch[]): Promise<number> {
   const opened = await openLogStore(directory);
   for (const batch of batches) {

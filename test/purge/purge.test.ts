@@ -37,7 +37,7 @@ beforeAll(async () => {
   listener = await startRedisNode();
   cache = await connect({ endpoints: [listener.endpoint], shared: false });
   folder = mkdtempSync(join(tmpdir(), "holdfast-purge-"));
-  // Varnish works as another user.
+  // Varnish runs as another user.
   chmodSync(folder, 0o755);
   pages = createServer((request, response) => {
     rendered++;
@@ -85,7 +85,7 @@ async function follow(front: TargetOptions, more: Partial<PurgeOptions> = {}) {
   return { worker, lines };
 }
 
-/** Starts a program that listens on a port, and waits until it answers there. */
+/** Starts a program that listens on a port, and waits until it responds. */
 async function run(program: string, args: readonly string[], port: number): Promise<string> {
   const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
   let output = "";
@@ -105,7 +105,9 @@ async function run(program: string, args: readonly string[], port: number): Prom
 
 const bodyOf = async (url: string) => (await fetch(url)).text();
 
-/** Whatever the cache is: a page stays until one of its tags is invalidated, and others stay. */
+/**
+ * Checks that a page is cached until one of its tags is invalidated, and that others stay cached.
+ */
 async function keepsRight(url: string, front: TargetOptions): Promise<void> {
   const { lines } = await follow(front);
   // A new worker cannot know what it has missed.
@@ -114,7 +116,7 @@ async function keepsRight(url: string, front: TargetOptions): Promise<void> {
   const before = [await bodyOf(first), await bodyOf(other)];
   expect([await bodyOf(first), await bodyOf(other)]).toEqual(before);
   const receipt = await cache.namespace("default").invalidateTags(["product:7"], { wait: "all" });
-  // The receipt says that nobody gets the old page any more.
+  // The receipt guarantees that the old page is no longer served.
   const after = await bodyOf(first);
   expect(after).not.toBe(before[0]);
   expect(await bodyOf(first)).toBe(after);
@@ -189,7 +191,7 @@ it("runs as a process that reports readiness", async () => {
 
 type Asked = { readonly path: string; readonly headers: object; readonly body: unknown };
 
-/** A mock of a documented API. It refuses as often as `refusals` says. */
+/** A mock of a documented API. It first responds with each of `refusals`. */
 async function mock(refusals: { status: number; headers?: Record<string, string> }[] = []) {
   const asked: Asked[] = [];
   const server = createServer(async (request, response) => {
@@ -238,7 +240,7 @@ describe("content delivery networks", () => {
     });
     expect(lines.some((line) => line.includes("HTTP 429"))).toBe(true);
     expect(worker.status().errors.size).toBe(0);
-    // A restart goes on from where it was.
+    // A restarted worker resumes from its saved position.
     await worker.close();
     workers.length = 0;
     await cache.namespace("default").invalidateTags(["meanwhile"]);

@@ -19,12 +19,12 @@ const textOf = (voters: readonly GroupMember[]) =>
 type Disk = {
   readonly self: GroupMember;
   promise: GivenUp;
-  /** The group that began here. */
+  /** The group that this node started. */
   begun: readonly GroupMember[] | undefined;
 };
 type Process = { readonly founding: ClusterBootstrap; began: readonly GroupMember[] | undefined };
 
-/** Initial voters whose disks are lost, processes die, and answers are late or lost, by seed. */
+/** Initial voters under seeded faults: lost disks, crashes, and delayed or lost responses. */
 class World {
   readonly #random: Random;
   readonly #disks = new Map<NodeId, Disk>();
@@ -67,7 +67,7 @@ class World {
       this.#answers.push({ to: id, by: process, from: other, word: status, knew });
     }
     const [late] = this.#answers.splice(random.between(0, this.#answers.length), 1);
-    // An answer is for the process that asked.
+    // A response is delivered only to the process that sent the request.
     if (late !== undefined && this.#processes.get(late.to) === late.by) {
       late.by.founding.receive(late.from, late.word, late.knew);
     }
@@ -275,7 +275,7 @@ describe("R10", () => {
     bootstrap.receive(n1.id, { kind: "new", self: fresh, names }, bootstrap.members);
     expect(bootstrap.next()).toEqual({ kind: "give-up", agreed: undefined, gone });
     bootstrap.gaveUp({ agreed: undefined, gone });
-    // n3 may still begin with the lost one.
+    // n3 may still bootstrap with the lost member.
     const proposer = new ClusterBootstrap(fresh, names, { gone });
     const { self, names: named } = { self: n2, names };
     proposer.receive(n2.id, { kind: "anew", self, names: named, gone });
@@ -300,7 +300,7 @@ describe("R10", () => {
     expect(bootstrap.next()).toEqual({ kind: "agree", voters });
     bootstrap.agreed(voters);
     expect(bootstrap.next()).toEqual({ kind: "begin", voters });
-    // The lost one waits, and can say for whom.
+    // The node that lost its disk waits, and can report which nodes it waits for.
     const lost = new ClusterBootstrap(member("n1", "empty"), names);
     lost.receive(n3.id, { kind: "begun", self: n3, voters });
     expect(lost.next()).toBeUndefined();

@@ -93,7 +93,7 @@ const hardState = fc.record({
   lastDurableIndex: index,
 });
 
-/** The decoder answers or throws DecodeError; whatever else it throws fails the test. */
+/** The decoder must return or throw DecodeError. Any other exception fails the test. */
 function survives(decode: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boolean {
   try {
     decode(bytes);

@@ -29,7 +29,7 @@ describe("batching", () => {
     cluster.run();
     for (const node of cluster.nodes.values()) expect(node.words).toHaveLength(1000);
     for (const [i, count] of syncs().entries()) expect(count - (before[i] ?? 0)).toBeLessThan(100);
-    // Two followers; each turn may also tell a commit.
+    // Two followers; each turn may also announce a commit.
     expect(appends).toBeLessThan(400);
   });
 
@@ -91,7 +91,7 @@ describe("caps", () => {
     expect(onItsWay.bytes).toBeLessThanOrEqual(config.maxInflightBytes);
     expect(longest).toBeLessThanOrEqual(151);
     expect(cluster.node("n2").words).toHaveLength(2000);
-    // Heartbeats go on, appends do not: also over a long time.
+    // Heartbeats continue but appends do not, even after a long time.
     cluster.pass(3000);
     expect(onItsWay.bytes).toBeLessThanOrEqual(config.maxInflightBytes);
     cluster.lost = () => false;

@@ -152,7 +152,7 @@ describe("§5.3 Log replication", () => {
   it("the leader includes the highest index it knows to be committed in future AppendEntries RPCs (including heartbeats)", () => {
     const node = new LoneNode();
     node.lead();
-    // At once, not with the next heartbeat.
+    // Sent immediately, not with the next heartbeat.
     expect(only(node.ack("n2", 1), "commit", "n2")).toMatchObject([{ commitIndex: 1 }]);
     expect(only(node.pass(100), "heartbeat", "n2")).toMatchObject([{ commitIndex: 1 }]);
   });
@@ -304,7 +304,7 @@ describe("§6 Cluster membership changes", () => {
     const sent = node.work();
     expect(node.status.membership.learners).toEqual([member("n4")]);
     expect(only(sent, "append", "n4")).toHaveLength(1);
-    // Another leader's log takes it back with the entry.
+    // Another leader's log overwrites the entry, which reverts its effect.
     node.receive("n3", 2, append([1, 1], [2]));
     expect(node.status.membership.learners).toEqual([]);
   });

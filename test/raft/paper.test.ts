@@ -1,6 +1,6 @@
 // The Raft paper's Figure 2, sentence by sentence; the sentence is the test's name. (Ongaro,
 // Ousterhout: In Search of an Understandable Consensus Algorithm, extended version.) Where pre-vote
-// or check-quorum stands before a rule, the test goes through it.
+// or check-quorum precedes a rule, the test goes through it.
 
 import { describe, expect, it } from "vitest";
 import { logIndex } from "../../src/model/ids.js";
@@ -10,7 +10,7 @@ import { append, entriesOf, heartbeat, LoneNode, only, receivers, vote } from ".
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const refused = { kind: "voteReply", preVote: false, granted: false } as const;
 
-/** A follower whose leader is long gone: R5 does not make it deaf. */
+/** A follower whose leader is long gone, so that R5 does not make it ignore vote requests. */
 const follower = (given = {}) => new LoneNode({ ...given });
 
 describe("Figure 2, State", () => {
@@ -228,7 +228,7 @@ describe("Figure 2, Rules for Candidates", () => {
     const node = follower({ voters: ["n1", "n2", "n3", "n4", "n5"] });
     node.campaign();
     node.receive("n2", 1, granted);
-    // The same voter again is not another vote.
+    // A duplicate vote does not count twice.
     node.receive("n2", 1, granted);
     expect(node.status.role).toBe("candidate");
     node.receive("n3", 1, granted);

@@ -1,6 +1,5 @@
 // The group under random faults, a few hundred seeds: I1–I3 and I5 after every step, reads that see
-// everything committed before them, and at the end one leader and equal copies of all that was
-// committed.
+// everything committed before them, and at the end one leader and identical committed logs.
 
 import { expect, it } from "vitest";
 import { RandomWorld } from "./random-world.js";

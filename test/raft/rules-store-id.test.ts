@@ -33,7 +33,7 @@ describe("R9 a voter with a different store id", () => {
     expect(only(node.propose("a"), "append", "n2")).toHaveLength(1);
     node.ack("n2", 2, "empty");
     expect(node.status.commitIndex).toBe(0);
-    // Its own store comes back, with what it had acknowledged by then.
+    // The original store returns, with the entries that it had acknowledged.
     node.ack("n2", 1);
     expect(node.status.commitIndex).toBe(1);
     node.ack("n2", 1, "empty");
@@ -120,7 +120,7 @@ describe("R9 a voter with a different store id", () => {
     cluster.pass(1000);
     expect(cluster.node("n3").words).toEqual(["a"]);
     expect(cluster.status("n3").role).toBe("learner");
-    // One rightful voter is left beside it: no majority.
+    // Only one other valid voter remains, which is not a majority.
     cluster.crash("n2");
     cluster.propose("n1", "b");
     cluster.run();

@@ -204,7 +204,7 @@ describe("R4 ReadIndex", () => {
     const next = node.receive("n2", 1, beat(1));
     expect(node.node.reads.map(({ token }) => token)).toEqual([1, 2]);
     expect(only(next, "heartbeat")[0]?.readToken).toEqual({ term: 1, counter: 2 });
-    // The answer to the earlier round confirms nothing of the later.
+    // A response to the earlier round does not confirm the later one.
     node.receive("n3", 1, beat(1));
     expect(node.node.reads).toHaveLength(2);
     node.receive("n3", 1, beat(2));

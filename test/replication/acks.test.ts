@@ -4,7 +4,7 @@ import { instant } from "../../src/base/time.js";
 import type { Append } from "../../src/replication/message.js";
 import { World } from "./world.js";
 
-/** A primary and a backup that gets its messages at once, but ticks only when the test says so. */
+/** A primary and a backup that receives messages immediately, but ticks only on demand. */
 function pair() {
   const world = new World(1).formed("n1", "n2");
   const { primary } = world;

@@ -12,7 +12,7 @@ function at(shard: number, last: number, of = 7) {
   return { shard: shardId(shard), epoch: epoch(of), last: sequence(last), time: shardTime(1000) };
 }
 
-/** Two nodes with a line between them, and the last sequence that the replicas have. */
+/** Two connected nodes, and their replicas' last sequence. */
 function pair(process = 5) {
   const answers = new AgeResponses(incarnation(process));
   const proofs = new AgeProofs();
@@ -21,7 +21,7 @@ function pair(process = 5) {
   const asked = () => ({ now: instant(now), wall: now });
   return {
     proofs,
-    /** Asks and answers at once; `isLost` = the answer never arrives. */
+    /** Runs one exchange immediately. With `isLost`, the response never arrives. */
     exchange(ms: number, positions: ReturnType<typeof at>[], isLost = false) {
       now = ms;
       const request = proofs.nextRequest(primary);
@@ -32,7 +32,7 @@ function pair(process = 5) {
     reach: (last: number) => {
       has = last;
     },
-    /** How old the replica of a shard is at most at this time. */
+    /** The staleness bound of a shard's replica at this time. */
     age(shard: number, ms: number) {
       now = ms;
       const proof = proofs.of(shardId(shard), (_epoch, last) => last <= has);
@@ -77,7 +77,7 @@ it("proves nothing new about a shard that the node no longer serves", () => {
   const nodes = pair();
   nodes.reach(3);
   nodes.exchange(0, [at(0, 3), at(1, 3)]);
-  // One is served elsewhere, the lease for the other is over.
+  // One shard has moved, and the other's lease has expired.
   nodes.exchange(200, [unserved(shardId(1))]);
   nodes.exchange(400, [unserved(shardId(1))]);
   expect(nodes.age(0, 500)).toBe(500);

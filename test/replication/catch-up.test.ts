@@ -250,7 +250,7 @@ describe("a replica that lags", () => {
     expectEqual(world, "n3");
     expect(count(world, "snapshot-begun")).toBe(2);
     write(1000);
-    // Backups learn with the next heartbeat what all have.
+    // The next heartbeat tells backups which records all replicas have.
     world.run(500);
     for (const name of ["n1", "n2", "n3"]) {
       const { logBytes, logRecords } = world.node(name).replica.status();

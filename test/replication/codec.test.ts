@@ -30,7 +30,7 @@ const item = {
 };
 const lineage = [{ epoch: epoch(3), start: sequence(2 ** 32), inherited: sequence(0) }];
 
-/** As it comes out: with the bytes that it was read from. */
+/** Returns the record as decoded, including its source bytes. */
 function withBytes(record: StreamRecord): StreamRecord {
   return { ...record, encoded: bytesOfRecord(record) };
 }

@@ -76,7 +76,7 @@ describe("a new epoch", () => {
     world.primary.configureNamespace(world.instant, 2);
     world.primary.set("b", "2", world.instant);
     world.run(800);
-    // A later primary of the same history is not taken for one that missed it.
+    // A later primary of the same history is not mistaken for one that missed it.
     world.install("n1");
     expect(world.primary.valueOf("b")).toBe("2");
   });

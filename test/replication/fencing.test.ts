@@ -8,7 +8,7 @@ import { contactMs } from "../../src/replication/contacts.js";
 import type { Ack, ReplicationMessage, Tables } from "../../src/replication/message.js";
 import { World } from "./world.js";
 
-/** Everything of one kind that travels. */
+/** Records all messages of one kind. */
 function watch<K extends ReplicationMessage["kind"]>(
   world: World,
   kind: K,
@@ -163,7 +163,9 @@ describe("a late response", () => {
     expect(replica.replica.position()).toMatchObject({ complete: true });
   });
 
-  /** n2 becomes in-sync without hearing of it; `tables` is what its catch-up was told. */
+  /**
+   * n2 becomes in-sync without learning of it. `tables` is the message that its catch-up received.
+   */
   function unawareInSync(): { world: World; tables: Tables } {
     const world = new World(1).formed("n1");
     world.start("n2");

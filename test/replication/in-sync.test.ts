@@ -9,7 +9,7 @@ describe("an addition", () => {
     world.start("n2");
     world.join("n2");
     const { replica } = world.primary;
-    // Writes go on, so the replica lacks something when it begins to count; there the link breaks.
+    // Writes continue, so the replica lags when its acks start to count. Then the link breaks.
     for (let i = 0; replica.status().copies[0]?.state !== "streaming"; i++) {
       world.step();
       world.primary.set(`k${i}`, "1", world.instant);
@@ -66,7 +66,7 @@ describe("an addition", () => {
       world.tellAll();
       expect(world.primary.replica.acked()).toBeLessThan(written);
     }
-    // The first proposal may still be what commits: it does, and the replica counts on.
+    // The first proposal may still commit. It does, and the replica's acks continue to count.
     expect(proposal && world.tryCommit(proposal)).toBe(true);
     world.step();
     expect(world.primary.replica.acked()).toBeLessThan(written);
@@ -105,7 +105,7 @@ describe("an addition", () => {
     world.primary.replica.shrink(world.node("n2").member, world.instant);
     world.run(100);
     expect(world.shard.inSync).toHaveLength(2);
-    // Before n2's replica is dropped n3 is lost: the leader does not ask any more, nor drop.
+    // n3 is lost before n2's replica is dropped, so the leader withdraws the drop.
     world.commit({
       backups: world.shard.backups.filter(({ node }) => node !== "n3"),
       inSync: world.shard.inSync.filter(({ node }) => node !== "n3"),

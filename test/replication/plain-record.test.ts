@@ -73,7 +73,7 @@ it("reads nothing that the general codec refuses or reads otherwise", () => {
   fc.assert(
     fc.property(anyItem, fc.nat(), fc.nat(255), fc.nat(3), (item, place, byte, cut) => {
       const whole = written(item);
-      // The fields stand at both ends.
+      // The fields are at both ends.
       const at = place % 2 === 0 ? place % 24 : whole.length - 1 - (place % 60);
       whole[at] = byte;
       const bytes = whole.slice(0, whole.length - (cut === 0 ? 1 + (place % 9) : 0));

@@ -51,7 +51,7 @@ describe("a read replica", () => {
 });
 
 describe("a replica that was ahead of the promoted read replica", () => {
-  /** n1 led and is away; n3 took over without its last records. */
+  /** The primary n1 is down, and n3 took over without its last records. */
   const taken = (world: World, act: () => void) => {
     world.start("n3");
     world.commit(withFollowers(world.shard, [world.node("n3").member]));

@@ -27,12 +27,12 @@ const record = (number: number, value = "", tags: readonly string[] = []) => ({
 });
 const named = (previous: number) => ({ previous: sequence(previous), unnamed: false });
 
-/** A log by itself on a node with so much memory. */
+/** A single log on a node with the given memory. */
 function logOf({ recordsMax = 1000, memory = new LogMemory(), floor = 0 } = {}): ReplicationLog {
   return new ReplicationLog({ recordsMax, memory }, sequence(floor));
 }
 
-/** Adds records with values of so many bytes. */
+/** Adds records with values of the given size. */
 function fill(log: ReplicationLog, count: number, bytes: number): void {
   const value = "v".repeat(bytes);
   for (let i = 0; i < count; i++) log.push(record(log.last + 1, value), named(log.last));
@@ -67,7 +67,7 @@ describe("the replication log", () => {
     expect([...some.after(sequence(105))].map(({ sequence: s }) => s)).toEqual([
       106, 107, 108, 109,
     ]);
-    // A replica that has no more than this lacks 105: it must not be fed from here.
+    // A replica at this position lacks 105, so it must not be fed from this log.
     expect(some.indexAfter(sequence(104))).toBeUndefined();
     expect(some.indexAfter(sequence(100))).toBeUndefined();
     for (const max of [9, 50]) {

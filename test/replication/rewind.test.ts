@@ -7,7 +7,7 @@ import type { ReplicaEvent } from "../../src/replication/ready.js";
 import { type ReplicaNode, setRequest, theNamespace } from "./replica-node.js";
 import { World } from "./world.js";
 
-/** n1 is primary and alone with what `diverge` does; then n2 takes over, unnoticed by n1. */
+/** The primary n1 runs `diverge` without replicating it. Then n2 takes over, unnoticed by n1. */
 function split(world: World, diverge: (deposed: ReplicaNode) => void): ReplicaNode {
   const deposed = world.primary;
   world.isolate("n1");
@@ -281,7 +281,7 @@ describe("until the switch, the replica", () => {
     world.onSend = (_from, to, message) => {
       if (to.node !== "n2") return true;
       if (message.kind === "diverged") return ++lost > 1;
-      // Nothing is answered and a record is missing until then.
+      // Until then, no fetch gets a response and one record is missing.
       return lost > 0 || (message.kind === "append" && message.records.length === 0);
     };
     world.primary.set("later", "1", world.instant);
@@ -296,7 +296,7 @@ describe("until the switch, the replica", () => {
     world.primary.set("a", "new", world.instant);
     world.primary.set("kept", "2", world.instant);
     world.onSend = (_from, _to, message) => {
-      // Each answer meets a write right behind it.
+      // Each response is immediately followed by a write.
       if (message.kind === "rewind-answer") world.primary.set("a", "newer", world.instant);
       return true;
     };
@@ -367,7 +367,7 @@ describe("state that is not per key", () => {
     world.run(50);
     split(world, () => world.run(2500));
     expect(world.node("n1").copyOf("e0")).toBeUndefined();
-    // The new primary touched one before it expired there: it lives on.
+    // The new primary touched one item before it expired, so that item survives.
     const touch = { namespace: "test", key: utf8("e0"), ttl: 60_000, identity: undefined } as const;
     world.primary.append(
       {
@@ -420,7 +420,7 @@ describe("a replica that cannot rewind", () => {
     world.heal();
     world.run(800);
     expect(replica.valueOf("s3")).toBeUndefined();
-    // n1, which led, lost more than its log can tell.
+    // The former primary n1 lost more records than its log retains.
     expect(world.events.some(({ event }) => event.kind === "loss-uncounted")).toBe(true);
     expectEqualReplicas(world);
   });

@@ -28,7 +28,7 @@ function read(chunks: readonly Uint8Array[]): { parsed: string[][]; error?: stri
   return { parsed: parsed() };
 }
 
-/** The bytes, cut at these places. */
+/** Splits the bytes at these offsets. */
 function cut(bytes: Uint8Array, offsets: readonly number[]): Uint8Array[] {
   const at = [0, ...offsets.map((offset) => offset % (bytes.length + 1)), bytes.length];
   at.sort((a, b) => a - b);

@@ -145,7 +145,7 @@ describe("routing and batching", () => {
       }
     };
     await Promise.all(keys.map(work));
-    // The first frame holds all, those of the five rounds that follow at least half of them.
+    // The first frame holds all requests, and those of the next five rounds at least half.
     expect(dataCalls()[0]).toMatchObject({ items: 64 });
     expect(cluster.node("n1").frames).toBeLessThanOrEqual(11);
   });

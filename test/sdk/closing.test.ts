@@ -22,7 +22,7 @@ async function* linesOf({ stdout }: ChildProcess): AsyncGenerator<string, undefi
   if (stdout !== null) yield* createInterface(stdout);
 }
 
-/** Listens, and stops forever. */
+/** A program that listens, then hangs forever. */
 const listener = `
   import { createServer } from "node:net";
   const server = createServer().listen({ port: 0, host: "127.0.0.1", backlog: 1 }, () => {
@@ -34,7 +34,7 @@ const listener = `
 async function vanished(): Promise<AsyncDisposable & { readonly address: string }> {
   const child = run(listener);
   const port = Number((await linesOf(child).next()).value);
-  // The operating system accepts this many for the program, and then answers nobody.
+  // The kernel accepts this many connections for the program, and then stops responding.
   const first = [connect(port, "127.0.0.1"), connect(port, "127.0.0.1")];
   await Promise.all(first.map((socket) => once(socket, "connect")));
   return {
@@ -48,7 +48,7 @@ async function vanished(): Promise<AsyncDisposable & { readonly address: string 
   };
 }
 
-/** Far more than a process takes to end, and less than a vanished address holds it. */
+/** Far longer than an exit takes, but shorter than a connection attempt to a vanished address. */
 const endMsMax = 30_000;
 
 const application = `
@@ -69,7 +69,7 @@ const application = `
     cache.admin.status(),
   ];
   const outcomes = Promise.allSettled(calls);
-  // The node has them, and does not answer.
+  // The node has received the requests, and does not respond.
   await new Promise((resolve) => setTimeout(resolve, 100));
   await cache.close();
   console.log((await outcomes).map(({ reason }) => reason?.code).join());

@@ -1,4 +1,4 @@
-// The codec that compresses: when it does, what it still reads, and what it refuses.
+// The compression codec: when it compresses, what it can read, and what it rejects.
 import { randomBytes } from "node:crypto";
 import * as zlib from "node:zlib";
 import fc from "fast-check";

@@ -142,7 +142,7 @@ describe("a node that hangs", () => {
     const items = client.namespace("default", { codec: text });
     cluster.node("n1").hung = true;
     cluster.failOver("n1", "n2", false);
-    // A node is sent 4,096 before it says how many it takes.
+    // A node is sent 4,096 requests before it reports its limit.
     const sets = Array.from({ length: 4400 }, () => items.set(key, "v", { timeoutMs: 6000 }));
     const ended = await Promise.allSettled(sets);
     expect(ended.filter(({ status }) => status === "rejected")).toEqual([]);
@@ -160,7 +160,7 @@ describe("a node that hangs", () => {
   it("leaks no timer per pause", async () => {
     const items = client.namespace("default");
     const keys = cluster.nodes.flatMap(({ id }) => cluster.keysOn(id, 20));
-    /** The most at once within 200 ms: occasionally all have just run out. */
+    /** Takes the maximum over 200 ms, since occasionally all have just expired. */
     const clocks = async (): Promise<number> => {
       let most = 0;
       for (let look = 0; look < 40; look++) {
@@ -297,7 +297,7 @@ describe("a retried write", () => {
       record(kind, request);
       if (lost) return undefined;
       lost = true;
-      // Takes effect, but the answer is lost.
+      // The write takes effect, but its response is lost.
       const { clientId, requestSeq } = request as Identified;
       cluster.items.set(`default/${key}`, {
         value: Buffer.from("5"),
@@ -343,7 +343,7 @@ describe("a retried write", () => {
         return undefined;
       };
     }
-    // The refused request was no write, and may hold nothing back.
+    // The rejected request was never a write, and must not block anything.
     const wrong = [{ timeoutMs: 0 }, { writeConcern: "most" as "async" }];
     for (const options of wrong) await expect(items.set("a", "0", options)).rejects.toThrow();
     await items.set("a", "1");
@@ -448,7 +448,7 @@ describe("a client", () => {
       answer = resolve;
     });
     await client.namespace("default").get(key);
-    // Closing waits a while for an answer, and any node could give it.
+    // Closing waits briefly for a response, which any node could send.
     for (const one of cluster.nodes) one.gate = gate;
     const written = client.namespace("default", { codec: text }).set(key, "v");
     const failed = expect(written).rejects.toMatchObject({ outcome: "indeterminate" });

@@ -5,7 +5,7 @@ import { FakeCache } from "../../src/sdk/testing.js";
 
 afterEach(() => vi.unstubAllGlobals());
 
-/** What Jest replaces unless it is told otherwise. Here nothing that waits is ever run. */
+/** Fakes everything that Jest does by default. No pending callback ever runs. */
 function fakeAll(): void {
   const never = () => ({ unref: () => undefined });
   for (const name of ["queueMicrotask", "setTimeout", "setInterval", "setImmediate"]) {

@@ -36,7 +36,7 @@ it("lists all unconfirmed recipients across primaries", async () => {
         ? new Refusal("CONFLICT", `what ${node.address} asked did not confirm`)
         : undefined;
   }
-  // So many are sent to each of their primaries.
+  // With this many keys, each primary gets its own request.
   const keys = Array.from({ length: 300 }, (_, at) => `key-${at}`);
   const error: unknown = await items.invalidateKeys(keys, { timeoutMs: 5000 }).catch((e) => e);
   expect(new Set(String(error).match(/what \S+ asked/g)).size).toBe(3);

@@ -18,17 +18,17 @@ import { TopologyWatcher } from "../../src/sdk/map/topology.js";
 import { NamespaceClient } from "../../src/sdk/namespace-client.js";
 
 const now = (): number => performance.now();
-/** Pauses are as long as chance makes them on average, so that times are the same in every run. */
+/** Use the mean backoff, so that timings are the same in every run. */
 const random = (): number => 0.5;
 const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
 const unavailable = { code: 14, details: "No connection established" } as ServiceError;
 
-/** The nodes of a cluster as one client meets them. */
+/** A cluster's nodes as seen by one client. */
 class World {
   isUp = false;
   isOverloaded = false;
   readonly fallback = new Fallback();
-  /** Questions for the topology that failed. */
+  /** The number of failed topology requests. */
   asked = 0;
   readonly health = new NodeHealth();
   readonly router = new Router(["a:1", "b:1"], this.health, { region: "", zone: "" });

@@ -49,7 +49,7 @@ function mapOf(version: number, primaries: readonly string[], others: readonly s
   return clusterMapOf({ clusterId: "c", mapVersion: mapVersion(version), shards, nodes });
 }
 
-/** The most that came in any tenth of a second from `from` on. */
+/** The highest count in any 100 ms interval from `from` on. */
 const peak = (buckets: readonly number[], from: number): number =>
   buckets.slice(from / 100).reduce((most, one) => Math.max(most, one ?? 0), 0);
 

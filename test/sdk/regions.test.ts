@@ -40,7 +40,7 @@ type Reply = cache.v1.SessionResult.$Properties | "cut off" | "silent";
 
 const askAny = async () => undefined;
 
-/** A client in region `us` of a cluster whose only shard is led from `eu`. */
+/** A client in region `us` of a cluster whose only shard has its primary in `eu`. */
 class World {
   readonly asked: Asked[] = [];
   readonly health = new NodeHealth();
@@ -48,13 +48,13 @@ class World {
   readonly fallback = new Fallback();
   answer: (asked: Asked) => Reply = () => ({ get: { status: Status.MISS, loadStamp: 5 } });
   now = 1000;
-  /** Whether a silent primary answers when it is asked whether it is there. */
+  /** Whether an unresponsive primary responds to a presence check. */
   isBack = false;
-  /** Nodes that answer when the client looks for a way out of its region. */
+  /** Nodes that respond when the client probes for a route out of its region. */
   reachable: string[] = [];
   readonly items: NamespaceClient<string>;
 
-  /** @param more nodes without a copy, with their regions */
+  /** @param more nodes without a replica, with their regions */
   constructor(mode: ReadMode, more: Readonly<Record<string, string>> = {}) {
     const { router, fallback, health } = this;
     const regions = { eu1: "eu", us1: "us", ...more };
@@ -209,7 +209,7 @@ it("fails writes fast while its region is partitioned, and recovers afterwards",
   for (let write = 0; write < 5; write++) {
     await expect(world.items.set("k", "v")).rejects.toMatchObject({ code: "NO_PRIMARY" });
   }
-  // One question each, to the nodes of its own region.
+  // One request each, to the nodes in the client's region.
   expect(world.destinations()).toEqual(Array.from({ length: 5 }, () => "us1:1"));
   isCut = false;
   expect(await world.items.set("k", "v")).toMatchObject({ stored: true });
@@ -316,7 +316,7 @@ it("keeps the detour for infrequent calls, and drops it once the link is back", 
     await world.items.set("k", "v");
     expect(world.destinations()).toEqual(["us1:1", "ap1:1", "ap1:1"]);
   }
-  // The link is back, and only reads nearby follow. Then the whole region is cut off.
+  // The link recovers, and only local reads follow. Then the whole region is partitioned.
   [world.isBack, world.reachable, world.answer] = [true, [], () => hit("v")];
   world.now += 30_000;
   await world.items.get("k");
@@ -338,7 +338,7 @@ it("asks its own region about partitions after a remote node times out", async (
 it("sends no remote read once all local nodes have reported a partition", async () => {
   const world = new World("bounded", { us2: "us", ap1: "ap" });
   world.answer = ({ at }) => (at.startsWith("us") ? "cut off" : "silent");
-  // Each has its first refusal before any of them asks again.
+  // Each read is rejected once before any of them retries.
   const reads = Array.from({ length: 8 }, () => world.items.get("k").catch(({ code }) => code));
   await vi.advanceTimersByTimeAsync(900);
   expect(await Promise.all(reads)).toEqual(reads.map(() => "NO_PRIMARY"));

@@ -110,7 +110,7 @@ const pathOf = (name: string): string => {
   return `/cache.v1.${name.includes("/") ? name : `AdminService/${name}`}`;
 };
 
-/** The page's table: for each listener, who gets through. */
+/** The documented table of which callers each listener admits. */
 function documented(): { door: string; allowed: Record<string, boolean> }[] {
   const page = readFileSync(new URL("../../docs/operations/security.md", import.meta.url), "utf8");
   const lines = page.split("\n");
@@ -171,7 +171,7 @@ afterAll(async () => {
   await secure?.[Symbol.asyncDispose]();
 });
 
-/** Whether an answer or error says that the caller may not do it. */
+/** The codes that indicate a denied request. */
 const refusals: readonly string[] = ["UNAUTHENTICATED", "PERMISSION_DENIED"];
 const isRefused = (error: ServiceError | null): boolean =>
   error !== null && refusals.includes(status[error.code] ?? "");
@@ -189,7 +189,7 @@ function requestOf({ path, requestSerialize }: Method): Buffer {
   return requestSerialize({ ...get, name: "orders", service: "", items, ...more });
 }
 
-/** Whether the node lets a caller through to a method, whatever it answers then. */
+/** Whether the node authorizes a caller for a method, regardless of the result. */
 function passes(client: Client, method: Method): Promise<boolean> {
   const { path, requestStream, responseStream } = method;
   const asIs = (bytes: Buffer): Buffer => bytes;
@@ -216,7 +216,7 @@ function passes(client: Client, method: Method): Promise<boolean> {
   });
 }
 
-/** The same for a stream of plain frames on a socket. */
+/** The same check for a raw socket stream. */
 function passesAsFrames({ token, cert }: Shown, method: Method): Promise<boolean> {
   const { address } = secure.node;
   const channels = new SecureChannels({ tls: { ca: secure.authority.ca, ...cert }, token });

@@ -21,7 +21,7 @@ afterAll(() => cluster?.[Symbol.asyncDispose]());
 
 type Listener = { received(): string; hasEnded(): boolean };
 
-/** What clients of Redis send to be notified of the key or channel `name`, or of all. */
+/** The commands that subscribe a Redis client to the key or channel `name`, or to all. */
 const subscriptions = (name: string): Record<string, Request[]> => ({
   SUBSCRIBE: [["SUBSCRIBE", name]],
   PSUBSCRIBE: [["PSUBSCRIBE", "*"]],
@@ -275,6 +275,6 @@ it("keeps delivering from other databases when a user loses one role", async () 
   const unnotified = () => kindsWhere(all, (one) => !one.received().includes("shown"));
   await eventually(() => expect(unnotified()).toEqual(["TRACKING at proxy", "TRACKING at second"]));
   expect(kindsWhere(all, (one) => one.received().includes("hidden"))).toEqual([]);
-  // It will not be notified of what it has cached, so it must drop that.
+  // The client will get no more invalidations, so it must drop its cache.
   expect(all.get("TRACKING at second")?.received()).toBe('[["invalidate",null]]');
 });

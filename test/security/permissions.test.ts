@@ -86,7 +86,7 @@ function isAllowed(who: Who, { scope, action, databases: which }: CommandPermiss
 }
 
 function expected(who: Who, { name, needs }: Case): boolean {
-  // Its setting is checked by itself, and this one is none that a writer may change.
+  // Each setting is checked separately, and writers may not change this one.
   return isAllowed(
     who,
     name === "config|set" ? { scope: "node", action: "operate" } : (needs as Permission),
@@ -168,7 +168,7 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
 });
 
 describe("over HTTP", () => {
-  /** Those that need a connection are rejected for that, and SELECT rejects its whole pipeline. */
+  /** Commands that need a connection are rejected, and SELECT fails its whole pipeline. */
   const carried = cases.filter(({ name, command }) => {
     const needsConnection = isClientCommand(command) && (command.pushes || command.isImmediate);
     return (

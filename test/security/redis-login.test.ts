@@ -17,7 +17,7 @@ beforeAll(async () => {
 
 afterAll(() => secure?.[Symbol.asyncDispose]());
 
-/** The first word of each answer, which is one line for every error and status. */
+/** The first word of each reply, which is one line for every error and status. */
 async function answersTo(args: readonly string[][]): Promise<string[]> {
   const ca = readFileSync(secure.authority.ca);
   const socket = connect({ port, host: "127.0.0.1", servername: "localhost", ca });

@@ -35,7 +35,7 @@ it("rotates the CA, certificates and tokens under load without an error", async 
     }
   };
   const load = Promise.all([1, 2, 3, 4].map(work));
-  /** The application has worked on, and whoever connects now gets in. */
+  /** Checks that the application kept working, and that new connections are accepted. */
   const goesOn = async (): Promise<void> => {
     const before = operations;
     await eventually(() => expect(operations).toBeGreaterThan(before + 50));
@@ -44,13 +44,13 @@ it("rotates the CA, certificates and tokens under load without an error", async 
   };
   await goesOn();
 
-  // A new token first, then the old one ends.
+  // Issue a new token before revoking the old one.
   const old = id;
   ({ id, token } = await users.newToken("shop"));
   await users.revoke("shop", { tokens: [old] });
   await goesOn();
 
-  // The new authority is known to everybody before anybody shows its certificates.
+  // All nodes trust the new authority before any presents its certificates.
   await renewAuthority(authority.folder, 10);
   await goesOn();
   await authority.issue({ kind: "node", name: "n1", hosts: ["localhost"] });

@@ -122,7 +122,7 @@ describe("a node detects that peers could not connect", () => {
   });
 
   it("with a CA file that lacks the root", async () => {
-    // A certificate that is its own last authority, but was signed by another.
+    // A certificate that ends its chain, but is not self-signed.
     using material = await TlsMaterial.open({ ...pair, ca: pair.cert });
     expect(material.defect).toContain(`${pair.cert} has only an intermediate CA`);
   });

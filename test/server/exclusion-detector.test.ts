@@ -4,7 +4,7 @@ import { HttpServer } from "../../src/api/http/server.js";
 import { ExclusionDetector } from "../../src/server/node/exclusion-detector.js";
 import { freePort } from "../support/port-block.js";
 
-/** A node as far as `ExclusionDetector` looks at it, which ticks every second of its own time. */
+/** A stub node for `ExclusionDetector`, which ticks once per simulated second. */
 function nodeWith(facts: object) {
   let now = 1000;
   let tick = (_now: number): void => undefined;
@@ -53,10 +53,10 @@ it("is outside when others lead the cluster and give it no lease", () => {
   expect(pass(2)).toBe(true);
   state.lease = true;
   expect(pass(1)).toBe(false);
-  // One that has served may be overloaded.
+  // A node that has served may just be overloaded.
   state.lease = false;
   expect(pass(14)).toBe(false);
-  // A leader may be out of sight for a moment.
+  // The leader may be briefly unknown.
   state.leader = undefined;
   expect(pass(1)).toBe(true);
 });

@@ -84,7 +84,7 @@ it("stays hot through clients' reports of near cache hits", async () => {
   await eventually(() => expect(node.running.node.hotKeys.list[0]?.nearReads).toBeGreaterThan(1e6));
 });
 
-/** The answers to operations on a stream that began with this request. */
+/** The responses to operations on a stream that began with this request. */
 async function answers(first: Message, ...operations: Message[]): Promise<Message[]> {
   const stream = node.duplex("CacheService.Session");
   const results: Message[] = [];

@@ -21,7 +21,7 @@ afterAll(async () => {
 
 const items = () => near.namespace("default", { codec: text });
 
-/** Reads until the answer comes from this process. */
+/** Reads until the near cache serves the value. */
 async function kept(key: string): Promise<void> {
   await eventually(async () => {
     const before = near.near?.hits;
@@ -98,14 +98,14 @@ it("waits until a silent near cache can no longer serve, or reports it", async (
   });
   silent.write({ client_id: "silent", positions: [{ shard: 0 }] });
   let probe = 0;
-  /** From when on it may use what it received, for a second. */
+  /** The start of the second in which the client may use what it received. */
   const probed = async (): Promise<number> => {
     const startedAt = performance.now();
     silent.write({ probe: ++probe });
     await eventually(() => expect(answers).toBe(probe));
     return startedAt;
   };
-  // A busy machine may take the whole second for the question alone: then it is asked again.
+  // On a busy machine the probe alone may take the whole second, so retry it.
   await eventually(async () => {
     await probed();
     const short = items().invalidateTags(["red"], { wait: "all", timeoutMs: 400 });

@@ -24,7 +24,7 @@ afterAll(async () => {
 
 const items = (of: Pick<CacheClient, "namespace">) => of.namespace("default", { codec: text });
 
-/** A load that ends when the test says so. */
+/** A load that completes on demand. */
 type Gate<Value> = {
   readonly promise: Promise<Value>;
   readonly resolve: (value: Value) => void;
@@ -55,7 +55,7 @@ it("a write is not overwritten by an earlier load without the lease", async () =
   const callers = [ask()];
   await eventually(() => expect(gates).toHaveLength(1));
   callers.push(ask(), ask(), ask());
-  // Until they wait at the node.
+  // Wait until they are queued at the node.
   await delay(300);
   gates[0]?.reject(new Error("a hiccup"));
   await eventually(() => expect(gates).toHaveLength(2));
@@ -79,7 +79,7 @@ describe("a caller after an invalidation gets no earlier negative result", () =>
     const options = { tags: ["t"] };
     const before = one.getOrLoad(`row of ${what}`, load, options);
     await eventually(() => expect(load).toHaveBeenCalled());
-    // The row is inserted now, and the cache told so.
+    // Insert the row and notify the cache.
     await change(one);
     const after = one.getOrLoad(`row of ${what}`, () => "here", options);
     gate.resolve(undefined);

@@ -44,7 +44,7 @@ function scratch(): string {
   return folder;
 }
 
-/** Ports apart for each test: what the one before left may still be closing. */
+/** Each test gets its own ports, since the previous test's may still be closing. */
 let portsTaken = 0;
 const basePort = (): number => ports.base + nodesMax * portsTaken++;
 
@@ -197,7 +197,7 @@ describe("one node", () => {
     const output = `j1 is waiting to join: n1 at 127.0.0.1:${port} answers, but ${lacks}\n`;
     await eventually(() => expect(joining.errors()).toContain(output));
     joining.child.kill("SIGTERM");
-    // As the first process of a container it would go on if it did not take the signal itself.
+    // As a container's PID 1, the process would keep running unless it handled the signal.
     expect(await endOf(joining)).toBe(0);
   });
 

@@ -73,7 +73,7 @@ it("groups keys and tags, reports unread data, and exposes no key in metrics", a
       },
     ],
   });
-  // For all namespaces, a busy machine would still give the sample of the empty cluster.
+  // Name the namespace: on a busy machine, the full report would reuse the empty cluster's sample.
   const { out } = await memory("-n", "shop");
   expect(out).toMatch(/LARGEST.*\nsecret\\u001b\[2J +shop +52kb.*\nbase64:rO0ABQ== +shop/);
   expect((await memory("-n", "shop", "--prefix", "user:1")).out).toContain("About 111 items");
@@ -101,7 +101,7 @@ it("advises a move that saves loads, with the command that makes it", async () =
   const users = await create("users", { max_bytes: "64kb" });
   const random = new Random(1);
   const value = "x".repeat(460);
-  /** The part of the reads that had to load. */
+  /** The fraction of reads that needed a load. */
   const loads = async (): Promise<number> => {
     let loaded = 0;
     const load = () => (++loaded > 0 ? value : "");
@@ -135,7 +135,7 @@ it("rebalances memory in small steps among opted-in namespaces whose data is evi
       if ((await undersampled.get(key)) === undefined) await undersampled.set(key, "x".repeat(460));
     });
   }
-  // Beside the node's own, which waits for minutes.
+  // Use a second balancer, since the node's own waits for minutes.
   const { node: driver } = node.running;
   const admin = new AdminService({ node: driver, pid: process.pid });
   const reports = new MemoryReports({ node: driver, admin });

@@ -68,7 +68,7 @@ it("evicts the oldest item of all shards before the write that needs its room", 
     await node.call("CacheService.Set", { namespace, key, value: Buffer.from("v") });
   }
   for (const key of keys.slice(-8)) await node.call("CacheService.Get", { namespace, key });
-  // What only leaves at the end of the turn counts as shrunk.
+  // Items evicted only at the end of the turn count as shrunk.
   const evictions = { maxItems: 32, shrunk: 0 };
   expect((await cachectlJson([...at, "namespace", "stats", namespace])).json).toMatchObject({
     stats: [{ items: 8, hits: 8, misses: 0, evictions }],

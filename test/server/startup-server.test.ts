@@ -1,4 +1,4 @@
-// The pages of a node that waits to join must give way to the node, whoever is asking them.
+// The HTTP server of a joining node must hand over to the node, even with requests in flight.
 import { connect } from "node:net";
 import { expect, it } from "vitest";
 import { StartupServer } from "../../src/server/node/startup-server.js";

@@ -31,11 +31,11 @@ const template = {
 
 type Item = { readonly key: Uint8Array; readonly slot: number; readonly hash: number };
 
-/** Shards with some keys, whose answers come when the test wants, or at once. */
+/** Stub shards with some keys, which respond immediately or on demand. */
 class Shards {
   readonly items: Item[];
   readonly random: Random;
-  /** Where the shards begin, as the primaries know it and as this node does. */
+  /** The shards' first slots, according to the primaries and to this node. */
   #starts: number[];
   #mapStarts: number[];
   /** How often the shard that begins at a slot was merged. */
@@ -125,7 +125,7 @@ function scanOf(shards: Shards): KeyScan {
   return new KeyScan({ cache, clock, map: () => shards.map(), clusterVersion: () => 2 });
 }
 
-/** All pages; between the answers, `meanwhile` may change the shards. */
+/** Lists all pages. `meanwhile` may change the shards between responses. */
 function listAll(shards: Shards, count: number, meanwhile: () => void): string[] {
   const scan = scanOf(shards);
   const keys: string[] = [];

@@ -30,7 +30,7 @@ type Query = {
   readonly reply: (bytes: Uint8Array) => void;
 };
 
-/** Two nodes of a region. The second one has a replica, of which it answers what it may. */
+/** Two nodes in a region. The second has a replica, and serves the reads that it may. */
 function region() {
   const map = shardMapOf({
     ...initialControlState,

@@ -43,7 +43,7 @@ const shard: Shard = {
 };
 const map = shardMapOf({ ...initialControlState, shards: [shard], mapVersion: mapVersion(5) });
 
-/** A node that serves nothing itself, and its line to the owner. */
+/** A node that serves nothing itself, and its connection to the owner. */
 function stand() {
   let now: Instant = instant(0);
   let tick = (): void => undefined;
@@ -106,7 +106,7 @@ function stand() {
 it("probes a lost owner once per tick, and resumes all waiters when it responds", async () => {
   const { line, answered, get, ticks } = stand();
   for (let i = 0; i < 1000; i++) get(`k${i}`);
-  // The first found out; the others only wait.
+  // The first request detected the failure; the others just wait.
   expect(line.calls).toBe(1);
   await ticks(20);
   expect(line.calls).toBeLessThanOrEqual(21);

@@ -16,7 +16,7 @@ function booted(nodes: number): Stage {
   return stage;
 }
 
-/** Each shard's part is then about ten items; the first has nine. */
+/** Each shard's share is then about ten items; the first has nine. */
 function limit(stage: Stage, more: Record<string, string> = {}): void {
   const request = { name: "strict", config: { max_items: "30", ...more }, expectVersion: 0 };
   const isDone = stage.admin(stage.leader(), "the limit", (admin, options, done) => {
@@ -93,7 +93,7 @@ it.each([[shards], [shards.toReversed()]])(
     for (const at of [1, 2, 3, 4]) stage.set(stage.keyIn(0, `more${at}`));
     expect(left()).toBe(24);
     stage.runFor(32_000);
-    // The leader may have levelled the primaries.
+    // The leader may have rebalanced the primaries.
     const led = shards.filter((shard) => stage.serves(stage.primary(0), shard));
     expect(led.length).toBeLessThan(3);
     expect(left()).toBeLessThanOrEqual(10 * led.length);

@@ -76,7 +76,7 @@ it.each([1, 2, 3])("no shard of a stopping node lacks a primary for long (seed %
   expect(longestMs).toBeLessThan(tickMs / 2);
 });
 
-/** Gives the namespace `loose` room, and each of these shards so many items of 50 kB. */
+/** Raises the budget of namespace `loose`, and fills each of these shards with 50 kB items. */
 function fill(stage: Stage, shards: readonly ShardId[], items: number): void {
   const config = { max_bytes: "1gb" };
   stage.admin(stage.leader(), "room", (admin, options, done) => {

@@ -20,9 +20,9 @@ import { configVersion, epoch, incarnation, nodeId, shardId, slot } from "../../
 type Line = {
   readonly action: AdminAction;
   readonly at: readonly [begin: number, end: number];
-  /** Indexes of the log that attempts returned; none = nobody knows. */
+  /** The log indexes that attempts returned; absent if unknown. */
   readonly replies?: readonly number[];
-  /** The rest of their answers: for a hand-over its id. */
+  /** The rest of the response, such as a handover's id. */
   readonly value?: number;
   readonly code?: string;
   readonly ending?: AdminOperation["ending"];

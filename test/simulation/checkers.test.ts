@@ -176,7 +176,7 @@ describe("the register linearizability checker", () => {
       attempts,
       answer: { value },
     });
-    // The first attempt lay at a process that stood still until after the cold start at 20,000.
+    // The first attempt was held by a process that was paused until after the cold start at 20,000.
     const before = [add(2, "2", [0, 1500], 2), add(3, "5", [2000, 2001])];
     const lines = [...before, add(4, "6", [30_000, 30_001])];
     const check = (stoodStillMs: number) => {
@@ -232,7 +232,7 @@ describe("the register linearizability checker", () => {
   });
 });
 
-/** Whether some order of all ended and some of the unknown operations is legal. */
+/** Whether any order of all completed and some indeterminate operations is legal. */
 function bruteForce(events: readonly Timed<KeyEvent>[]): boolean {
   const linearize = (state: string, left: readonly Timed<KeyEvent>[]): boolean => {
     if (left.every(({ endedAt }) => !Number.isFinite(endedAt))) return true;
@@ -310,7 +310,7 @@ describe("the checks of a whole history", () => {
     ];
     expect(() => checkHistory(historyOf(lines([0, 1])), tagged, facts)).toThrow(/I23/);
     expect(() => checkHistory(historyOf(lines([0, 4.5])), tagged, facts)).not.toThrow();
-    // Written again: its shard was started empty, and a late attempt came.
+    // The write is applied again, because a late attempt arrived after a cold start.
     expect(() => checkHistory(historyOf(lines([0, 1], 8)), tagged, facts)).not.toThrow();
   });
 });

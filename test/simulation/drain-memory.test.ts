@@ -8,7 +8,7 @@ import type { Changed } from "../../src/service/admin/admin-service.js";
 const mib = 1024 ** 2;
 const nothing = { bytes: 0, hot: 0 };
 
-/** Three nodes of 1 GiB with two replicas. Each of the three shards claims to hold so much. */
+/** Three nodes of 1 GiB with two replicas. Each of the three shards reports the given usage. */
 function drain(pinnedMib: number, evictableMib: number): Changed | undefined {
   const knobs = directedKnobs(1);
   const stage = new Stage({

@@ -5,7 +5,7 @@ import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js"
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
 import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 
-/** Milliseconds until every shard is served again after the node that this names died. */
+/** Milliseconds from the death of the picked node until every shard is served again. */
 function awayMs(seed: number, pick: (stage: Stage) => SimNode): number {
   const stage = new Stage({ seed, knobs: directedKnobs(seed), print: undefined });
   stage.boot();

@@ -16,7 +16,7 @@ import {
 import { Random } from "../../src/base/random.js";
 import { publishedHistories } from "./published-histories.js";
 
-/** Whether some order of all ended and some of the unknown operations is legal. */
+/** Whether any order of all completed and some indeterminate operations is legal. */
 function bruteForce(model: Model<string, KeyEvent>, events: readonly Timed<KeyEvent>[]): boolean {
   const linearize = (state: string, left: readonly Timed<KeyEvent>[]): boolean => {
     if (left.every(({ endedAt }) => !Number.isFinite(endedAt))) return true;
@@ -54,7 +54,7 @@ const counterAction = fc.oneof(
   fc.constant<Action>({ f: "delete" }),
 );
 
-/** Operations whose answers are drawn too: about as many of the histories are legal as are not. */
+/** Operations with random results, so that about half of the histories are legal. */
 function eventsOf(action: fc.Arbitrary<Action>, shown: readonly string[], maxLength: number) {
   const answer = fc.record({
     value: fc.constantFrom<string | undefined>(undefined, ...shown),
@@ -159,7 +159,7 @@ describe("the search in published histories", () => {
 });
 
 describe("the search in long histories", () => {
-  /** A register that ten clients use at once; every 50th write is of unknown end. */
+  /** A register that ten clients use at once; every 50th write has an unknown outcome. */
   function longHistory(operations: number, seed: number): Timed<KeyEvent>[] {
     const random = new Random(seed);
     const events: Timed<KeyEvent>[] = [];

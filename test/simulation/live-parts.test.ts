@@ -12,7 +12,7 @@ import { ReservedPorts } from "../../jepsen-like/world/live/reserved-ports.js";
 
 const leaseMs = 1000;
 
-/** A history of answers `[invoked, ended, epoch]` of shard 3. */
+/** A history of responses `[invoked, ended, epoch]` of shard 3. */
 function answers(...given: readonly (readonly [number, number, number])[]): History {
   const history = new History();
   const action: Action = { f: "get" };

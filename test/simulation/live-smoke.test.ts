@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { runLive } from "../../jepsen-like/scenarios/live/run-live.js";
 
-/** How long nemeses come; each of them comes once at least. */
+/** The duration of the fault phase. Each nemesis runs at least once. */
 const seconds = 50;
 const seed = 3;
 
@@ -16,7 +16,7 @@ it("survives a kill, a pause and a partition of real processes", async () => {
     `seed ${seed}\n${lines.join("\n")}\n${JSON.stringify({ operations, availability })}`,
   );
   expect(failures).toEqual([]);
-  // Whatever the machine was doing meanwhile: it bit.
+  // Every fault took effect, regardless of machine load.
   expect(Object.keys(faults).sort()).toEqual([
     "isolate-primary",
     "kill-primary",

@@ -41,7 +41,7 @@ it("rejects a row read before it exists, and a miss for an existing row", () => 
   const negative = changed();
   negative.reads.push(read(30, { status: "NEGATIVE" }));
   expect(() => checkLoads(negative)).toThrow(/I23/);
-  // The fourth row is none.
+  // The fourth version of the row is a deletion.
   negative.change(["k"], false, 21);
   negative.change(["k"], false, 22);
   checkLoads(negative);

@@ -6,7 +6,7 @@ import { getRequest, send, setRequest } from "../../jepsen-like/scenarios/direct
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
 import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 
-/** Two of five nodes are left, and their leases are over. */
+/** Two of five nodes are left, and their leases have expired. */
 function minority(seed: number): { stage: Stage; living: readonly [SimNode, SimNode] } {
   const knobs = { ...directedKnobs(seed), nodes: 5, voters: 5, shards: 10 };
   const stage = new Stage({ seed, knobs, print: undefined });
@@ -29,7 +29,7 @@ it.each([
   const key = stage.keyIn(id);
   const startedAt = stage.now;
   const askings = [setRequest(key, "late"), getRequest(key)].map((request) =>
-    // A handler keeps something back of the caller's time for its answer's way.
+    // A handler reserves part of the caller's timeout for the response.
     send(stage, here, { kind: "data", request, epoch: 0 }, asked.timeoutMs),
   );
   stage.until("answers", () => askings.every(({ answer }) => answer !== undefined));

@@ -6,9 +6,9 @@ import { addCoverage, noCoverage } from "../../jepsen-like/scenarios/coverage.js
 import { planOf } from "../../jepsen-like/scenarios/plan.js";
 import { firstFailure } from "./seeds.js";
 
-/** So many seeds in a row reach everything that the suite is there to provoke. */
+/** This many consecutive seeds cover everything that the suite is meant to provoke. */
 const seeds = 150;
-/** Shorter than the command line's, milliseconds. */
+/** Shorter than the command-line default. */
 const faultsMs = 12_000;
 
 it(`keeps every invariant over ${seeds} seeds of all faults, which take effect`, async () => {

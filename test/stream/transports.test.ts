@@ -31,7 +31,10 @@ async function addressOf(server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** Passes HTTP/2 on to the node, and frames unless `meetFrames` takes them. Notes the carriers. */
+/**
+ * Proxies HTTP/2 to the node, and raw frames unless `meetFrames` intercepts them. Records the
+ * transports used.
+ */
 async function gateway(meetFrames?: (socket: Socket) => void) {
   const passed: string[] = [];
   const server = createServer((inner) => {
@@ -50,7 +53,7 @@ async function gateway(meetFrames?: (socket: Socket) => void) {
 
 const get = { namespace: "default", key: Buffer.from("k") };
 
-/** The tags that the node answers to one operation, or how the session ends. */
+/** Sends one operation, and returns the response tags or the session's closing status. */
 function ask(address: string): Promise<readonly number[] | CloseStatus> {
   const pool = new ChannelPool({ socket: () => ({ tls: undefined }) });
   cleanUps.push(() => pool.close());

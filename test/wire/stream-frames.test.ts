@@ -87,7 +87,7 @@ const rareFields = fc.option(
   { nil: undefined },
 );
 
-/** The positions of the parts of a frame: field 1, as often as it is there. */
+/** The positions of a frame's parts: every occurrence of field 1. */
 function parts(reader: FrameReader): { at: number; end: number }[] {
   const spans: { at: number; end: number }[] = [];
   while (reader.at < reader.buffer.length) {
@@ -99,7 +99,7 @@ function parts(reader: FrameReader): { at: number; end: number }[] {
   return spans;
 }
 
-/** Long byte strings are compared as text: that is quick. */
+/** Long byte strings are compared as text, which is faster. */
 const brief = (value: Uint8Array): string => Buffer.from(value).toString("latin1");
 
 function readerOf(frame: Uint8Array): FrameReader {
@@ -239,7 +239,7 @@ describe("results", () => {
       fc.property(hits, number, number, fc.nat(5), ({ hint, ...plain }, tag, version, achieved) => {
         const hit = { ...plain, hot: hint?.keep ?? false, hotMs: hint?.ms ?? 0 };
         const writer = new FrameWriter(16);
-        // The value lies somewhere in a larger memory.
+        // The value is embedded in a larger buffer.
         const bytes = Buffer.concat([Buffer.from("before"), hit.value, Buffer.from("behind")]);
         const { length } = hit.value;
         const read = { bytes, start: 6, length, version: hit.version };

@@ -7,7 +7,7 @@ type Apply = (tags: readonly string[], durations: Durations | undefined) => Prom
 
 /** Milliseconds between attempts. */
 const retryMs = 1000;
-/** The most tags that wait for the cluster. */
+/** The maximum number of tags queued for the cluster. */
 const queuedMax = 10_000;
 
 export class RevalidationQueue {

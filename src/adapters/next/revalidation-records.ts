@@ -40,7 +40,7 @@ export type RevalidationRecord = Stored & {
   readonly version: number;
 };
 
-/** No entry lives longer. */
+/** The maximum lifetime of an entry. */
 export const entryMsMax = 30 * 24 * 3_600_000;
 /** Records outlive every entry that is older than them. */
 const recordMs = entryMsMax + 24 * 3_600_000;

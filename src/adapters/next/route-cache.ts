@@ -60,7 +60,7 @@ type Renders = {
   pending: number;
 };
 
-/** The most keys that a handler remembers. The one for images lives as long as the process. */
+/** The maximum keys that a handler tracks. The image handler lives as long as the process. */
 const rendersMax = 10_000;
 /** A render that has not been stored after this time has failed. */
 const renderMsMax = 10 * 60_000;

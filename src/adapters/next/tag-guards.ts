@@ -17,7 +17,7 @@ export type Items = NamespaceClient<unknown>;
 
 /** The moment at which a render began, as a sequence of one shard. */
 export type Baseline = {
-  /** Begins all keys that the stamp is valid for: see {@link slotPrefix}. */
+  /** The prefix of all keys that the stamp is valid for: see {@link slotPrefix}. */
   readonly prefix: string;
   readonly stamp: number;
   /** How long guards are needed. */

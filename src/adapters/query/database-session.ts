@@ -64,7 +64,7 @@ const query = `SELECT (${databaseIdQuery}) AS "id", pg_is_in_recovery()::text AS
 /** The refresh interval, and the retry delay after a failure. */
 const validMs = 10_000;
 const againMs = 1000;
-/** Milliseconds for which nothing is cached when connections differ. */
+/** How long caching is disabled after connections are found to differ. */
 const mixedMs = 60_000;
 
 const calledMax = 1000;
@@ -87,7 +87,7 @@ export class DatabaseSession {
   readonly #called = new CalledFunctions();
   /** Functions of the database that change the settings of their connection. */
   #setters: readonly string[] = [];
-  /** Why nothing is cached any more. */
+  /** The reason why caching was disabled. */
   #spoiled: string | undefined;
   #problem: { readonly text: string; readonly until: number } | undefined;
 

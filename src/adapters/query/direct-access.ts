@@ -5,7 +5,7 @@
 import type { QueryBoard } from "../../sdk/query-board.js";
 
 const namesMax = 10_000;
-/** Stands for every database or table. No identifier is empty. */
+/** A wildcard for any database or table. No real identifier is empty. */
 const any = "";
 
 const byDatabase = new Map<string, Map<string, number>>();

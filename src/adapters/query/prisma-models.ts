@@ -233,7 +233,7 @@ function hasCursor(args: unknown): boolean {
   return (args as Fields)["cursor"] !== undefined || Object.values(args as Fields).some(hasCursor);
 }
 
-/** Dates, decimals and bytes are no conditions. */
+/** Dates, decimals and bytes are values, not conditions. */
 function isValue(value: object): boolean {
   return !Array.isArray(value) && !isPlain(value);
 }

@@ -174,7 +174,7 @@ function withoutComments(text: string): string {
   return text.replace(tokens, (token) => (/^[-/]/.test(token) ? " " : token));
 }
 
-/** The functions that a statement names, besides those that depend on their operands only. */
+/** The functions that a statement calls, excluding pure ones. */
 function unknownCallsIn(text: string): string[] {
   // The body of a DO block is a literal.
   const code = isDoBlock(text) ? text.replace(/['$]/g, " ") : text;
@@ -187,12 +187,12 @@ function isDoBlock(text: string): boolean {
   return /\bdo\b/i.test(text) && /(?:^|;)\s*do\b/i.test(wordsOf(text));
 }
 
-/** The first of these functions that may give something else for the same rows. */
+/** The first of these functions that may return a different result for the same rows. */
 export function changingOf(calls: readonly string[]): string | undefined {
   return calls.find((name) => changingCalls.test(name));
 }
 
-/** Why a statement may give something else for the same rows; undefined = it does not. */
+/** Why a statement may return a different result for the same rows; undefined = it does not. */
 export function changingIn(text: string): string | undefined {
   const call = changingOf(callsIn(text));
   if (call !== undefined) return `it calls ${call}`;

@@ -5,7 +5,7 @@ import type { CacheError } from "../../model/cache-error.js";
 import type { DataRequest } from "../../model/data-request.js";
 import type { AccessGuard, Caller } from "./guard.js";
 
-/** Why a caller may not do this with items, or undefined when it may. */
+/** Returns the reason for denying a data operation, or undefined if it is allowed. */
 export function dataRefusal(
   guard: AccessGuard,
   caller: Caller,

@@ -7,7 +7,7 @@ import type { Instant } from "../../base/time.js";
 /** Different wrong tokens from one address within a window; more are refused until it ends. */
 const guessesMax = 50;
 const windowMs = 10_000;
-/** Addresses that are counted at the same time. The oldest are forgotten first. */
+/** The maximum number of tracked addresses. The oldest are discarded first. */
 const addressesMax = 10_000;
 
 type Window = { readonly beganAt: Instant; readonly guesses: Set<string> };

@@ -50,7 +50,7 @@ type Shown =
 export class Caller {
   /** The user's name, for the history; undefined = anonymous. */
   readonly name: string | undefined;
-  /** undefined = it may do everything, as without security. */
+  /** Undefined if the caller is unrestricted, as when security is off. */
   readonly shown: Shown | undefined;
   /** The facts that the last check was based on. */
   users: Users | undefined;
@@ -131,7 +131,8 @@ export class Guard {
       token !== undefined
         ? { kind: "token", token, user }
         : certificate && { kind: "certificate", of: certificate };
-    // Missing credentials are no failed attempt: some protocols let callers sign in later.
+    // Missing credentials do not count as a failed attempt: some protocols let callers sign in
+    // later.
     if (shown === undefined) {
       throw unauthenticated(
         "authentication required: provide a token (HOLDFAST_TOKEN) or a client certificate",
@@ -145,7 +146,7 @@ export class Guard {
   }
 
   /**
-   * Why a caller may not do something, or undefined when it may.
+   * Returns the reason for denying an action, or undefined if it is allowed.
    * @param namespace undefined = the cluster itself
    * @returns PERMISSION_DENIED, or UNAUTHENTICATED once its credentials have expired or are revoked
    */
@@ -297,7 +298,7 @@ function principalOf({ name, grants }: User): Principal {
   return { kind: "user", name, grants };
 }
 
-/** Compares in a time that does not depend on where the hashes differ. */
+/** Compares the hashes in constant time. */
 function isTokenOf({ hash }: AccessToken, token: string): boolean {
   const given = digestOf(token);
   const stored = Buffer.from(hash, "hex");

@@ -26,9 +26,7 @@ export class RateLimiter {
     this.#buckets = buckets;
   }
 
-  /**
-   * @throws {CacheError} OVERLOADED when this many requests are more than the client may send now
-   */
+  /** @throws {CacheError} OVERLOADED when these requests exceed the client's rate limit */
   take(requests = 1): void {
     const now = this.#clock.now();
     const waitMs = this.waitMs(now);
@@ -41,7 +39,7 @@ export class RateLimiter {
     this.charge(now, requests);
   }
 
-  /** For how long the client may send nothing; 0 = it may now. */
+  /** How long the client must wait before sending; 0 if it may send now. */
   waitMs(now: Instant): number {
     let waitMs = 0;
     for (const bucket of this.#buckets) waitMs = Math.max(waitMs, bucket.waitMs(now));
@@ -75,7 +73,7 @@ export class RateLimiters {
     return buckets.length === 0 ? undefined : new RateLimiter(this.#clock, buckets);
   }
 
-  /** The bounds of the client that makes unary calls from this address. */
+  /** The rate limiter of the client that makes unary calls from this address. */
   caller(address: string, user: string | undefined): RateLimiter | undefined {
     const name = `${address} ${user ?? ""}`;
     const rateLimiter = this.#callers.get(name) ?? this.open(user);

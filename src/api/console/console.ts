@@ -100,7 +100,7 @@ export class Console {
 
   /**
    * Returns the viewer and its permissions, evaluated on every call.
-   * @throws {CacheError} when it may see nothing; so does the returned function, later
+   * @throws {CacheError} when the viewer has no access; the returned function may throw this later
    */
   #viewerOf(request: IncomingMessage): () => Viewer {
     const guard = this.#guard;

@@ -7,7 +7,7 @@ import type { Views } from "./view.js";
 import type { Viewer } from "./viewer.js";
 import { settingViews } from "./views.js";
 
-/** Milliseconds between two signs of life. */
+/** The keepalive interval. */
 const signMs = 500;
 
 export class LivePage {

@@ -136,7 +136,7 @@ export type HotKeyView = {
   readonly isKeptNear: boolean;
 };
 
-/** Some of a namespace's items. Parts are of their bytes; null = not known. */
+/** A group of a namespace's items. Fractions refer to their bytes, and are null if unknown. */
 export type GroupView = {
   readonly name: string;
   readonly items: number;

@@ -33,7 +33,7 @@ const eventsMax = 300;
 /** Operations that a page shows; a rebalance may have thousands of parts. */
 const operationsMax = 100;
 
-/** @param urlOf where a node's console is */
+/** @param urlOf returns a node's console URL */
 export function clusterView(
   status: StatusReport,
   urlOf: (node: { readonly address: string; readonly httpAddress: string }) => string,
@@ -229,7 +229,7 @@ export function keyText(key: Uint8Array): string {
 export function displayText(bytes: Uint8Array, bytesMax: number): string {
   const isCut = bytes.length > bytesMax;
   try {
-    // In streaming mode, a character that the cut divides is not an error.
+    // In streaming mode, a character split by truncation is not an error.
     const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
     return decoder.decode(bytes.subarray(0, bytesMax), { stream: isCut }) + (isCut ? "…" : "");
   } catch {

@@ -35,7 +35,7 @@ const settings = (action: Action): AccessRule => ({
   action,
   needs: ({ name }: Named) => ({ action, namespace: name }),
 });
-/** @param action the least that a part needs */
+/** @param action the minimum permission for any part */
 const parts = (action: Action): AccessRule => ({ scope: "namespace", action, needs: "each part" });
 
 type Worker = Readonly<Record<"flushesFor" | "loadsFor" | "writesFor", readonly string[]>> & {

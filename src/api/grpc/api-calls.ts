@@ -9,7 +9,7 @@ import { CacheError, errorTable, isErrorCode } from "../../model/cache-error.js"
 
 export type ApiService = {
   readonly definition: ServiceDefinition<UntypedServiceImplementation>;
-  /** Behind the guard. */
+  /** Handlers that are already wrapped by the access guard. */
   readonly handlers: UntypedServiceImplementation;
 };
 

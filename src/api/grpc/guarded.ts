@@ -116,7 +116,7 @@ function admitBy(
   return caller;
 }
 
-/** @param view the namespaces that the caller is left with; undefined = all */
+/** @param view the namespaces that the caller may see; undefined = all */
 function hiding(
   send: sendUnaryData<unknown> | undefined,
   hide: ((response: never, view: NamespaceView) => unknown) | undefined,

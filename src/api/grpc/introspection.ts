@@ -9,7 +9,7 @@ import { ReflectionService } from "@grpc/reflection";
 import { HealthImplementation, protoPath as healthProto } from "grpc-health-check";
 import descriptor, { type IDescriptorProto } from "protobufjs/ext/descriptor.js";
 
-/** The part of a server that takes services. */
+/** The part of a server that registers services. */
 type Services = Pick<Server, "addService">;
 
 /** The services with a health status; "" is the whole node. */

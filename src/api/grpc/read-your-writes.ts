@@ -5,9 +5,9 @@
 import { after, type Duration, type Instant } from "../../base/time.js";
 import { ReadYourWrites } from "../../service/read-your-writes.js";
 
-/** Connections that are remembered. Others read at the primary. */
+/** The maximum tracked connections. Any others read from the primary. */
 const connectionsMax = 10_000;
-/** Milliseconds after which a connection without calls is forgotten, if others need its place. */
+/** The idle time after which a connection's entry may be evicted. */
 const idleMsMax: Duration = 600_000;
 /** Moving an entry to the end on every call would keep rebuilding the Map. */
 const refreshMs: Duration = 1000;
@@ -18,7 +18,7 @@ export class ReadYourWritesTable {
   /** Keyed by the caller's address and port, least recently used first. */
   readonly #entries = new Map<string, Entry>();
 
-  /** undefined = there are too many. */
+  /** Returns undefined if the table is full. */
   of(peer: string, now: Instant): ReadYourWrites | undefined {
     const existing = this.#entries.get(peer);
     if (existing !== undefined && now < after(existing.usedAt, refreshMs))

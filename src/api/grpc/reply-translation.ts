@@ -14,7 +14,7 @@ import { fillResponse, leaseMessage } from "./load-translation.js";
 
 const { v1 } = cache;
 
-/** @param region the region of the answering node */
+/** @param region the region of the responding node */
 export function getResponse(reply: GetReply, region: string): cache.v1.GetResponse.$Properties {
   const { Role } = v1.ServedBy;
   const { node, role, lagMs } = reply.servedBy;

@@ -81,7 +81,7 @@ const serverOptions = {
 const sessionMethod = withFrames(cacheServiceDefinition.session);
 const exchangeMethod = withFrames(peerServiceDefinition.exchange);
 
-/** Milliseconds that open calls have to finish when the server stops. */
+/** The grace period for open calls at shutdown. */
 const drainMs = 1000;
 
 export class GrpcServer {
@@ -174,7 +174,7 @@ export class GrpcServer {
     return this.#port.listen(address, tls);
   }
 
-  /** Stops the server. Open calls may finish for a moment, then they are cancelled. */
+  /** Stops the server. Open calls get a short grace period, and are then cancelled. */
   close(): Promise<void> {
     this.#port.close();
     this.#requestStreams.finish();

@@ -39,7 +39,7 @@ export function tokenAfter(
   token.confirm(keySlot, token.of(keySlot));
   const shard = map.shards[map.slotTable[keySlot] ?? -1];
   const { epoch = 0, last = 0 } = shard?.merge ?? {};
-  // A sequence from before a merge could be taken for a lost write of the other part.
+  // A sequence from before a merge could be mistaken for a lost write of the other part.
   if (shard?.id === reply.shard && reply.epoch > epoch) {
     token.note(shard.slots, Math.max(reply.sequence, last) as Sequence);
   } else token.note({ lo: keySlot, hi: keySlot }, reply.sequence as Sequence);

@@ -37,8 +37,8 @@ export type CallContext = {
 /** The longest deadline in milliseconds that a node accepts. */
 const deadlineMsMax = 10 * 60_000;
 /**
- * A tenth of the caller's time, but at most this many milliseconds, is reserved for the way back.
- * So a late refusal still arrives before the caller times out.
+ * A tenth of the caller's time, but at most this many milliseconds, is reserved for the response,
+ * so that a late refusal still arrives before the caller times out.
  */
 const returnMsMax = 100;
 

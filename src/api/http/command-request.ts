@@ -48,7 +48,7 @@ export function readUrl(url: string): Url {
   return { path, database, query, token };
 }
 
-/** Bytes may be written as `%` and two digits, and need not be UTF-8. */
+/** Decodes percent-encoded bytes, which need not be UTF-8. */
 function unescaped(part: string): Uint8Array {
   if (!part.includes("%")) return Buffer.from(part, "latin1");
   if (/%(?![0-9a-f]{2})/i.test(part))

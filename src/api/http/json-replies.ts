@@ -21,7 +21,7 @@ export class JsonReplies {
   readonly #isBase64: boolean;
   #bytes: Buffer = Buffer.alloc(0);
   #at = 0;
-  /** The elements that each open list still lacks. */
+  /** The number of elements still expected in each open list. */
   readonly #missing: number[] = [];
 
   /** @param isBase64 whether strings are returned in base64, except for OK */

@@ -39,7 +39,7 @@ export type RestApiOptions = {
 
 /** JSON may need six characters for one byte of an argument. */
 const bodyBytesMax = 2 * limits.respRequestBytesMax;
-/** Milliseconds that running requests have when the node stops. */
+/** The grace period for running requests at shutdown. */
 const drainMs = 500;
 const pollMs = 10;
 const methods: readonly (string | undefined)[] = ["GET", "HEAD", "POST", "PUT"];
@@ -152,7 +152,7 @@ export class RestApi {
     throw new CacheError("UNAUTHENTICATED", `missing header "Authorization: Bearer TOKEN"; ${how}`);
   }
 
-  /** @throws {RequestError} when it is too long */
+  /** @throws {RequestError} when the body is too long */
   async #read(request: IncomingMessage): Promise<Buffer> {
     const { memory } = this.#options.redis;
     const holder = { heldBytes: 0, cut: () => request.destroy() };

@@ -30,7 +30,7 @@ export const allCommands: readonly Command[] = [
 
 const served = new Set(allCommands.map(({ name }) => name));
 
-/** The advice to use something else, and the commands of Redis that it concerns. */
+/** Unsupported Redis commands, grouped by the suggested alternative. */
 export const unserved: readonly (readonly [advice: string, commands: string])[] = [
   [
     "the cluster manages replication and persistence itself; see cachectl status",

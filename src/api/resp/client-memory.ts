@@ -4,11 +4,11 @@
 
 import { limits } from "../../model/limits.js";
 
-/** A client, as far as its memory matters. */
+/** The part of a client that memory accounting needs. */
 export type Holder = {
-  /** Bytes that it was last noted with. */
+  /** The client's last recorded memory usage. */
   heldBytes: number;
-  /** Ends its connection at once, and notes that nothing is left. */
+  /** Closes the connection immediately, and resets its recorded usage. */
   cut(reason: string): void;
 };
 

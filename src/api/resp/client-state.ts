@@ -36,7 +36,7 @@ export class ClientState {
     return this.#followed;
   }
 
-  /** Whether it follows any channel. */
+  /** Whether the client is subscribed to any channel. */
   get isSubscriber(): boolean {
     if (this.#followed === undefined) return false;
     const { channel, pattern, shard } = this.#followed;

@@ -26,7 +26,7 @@ import type { Settings } from "./settings.js";
 import type { Waits } from "./waiting.js";
 import type { WrittenShards } from "./written-shards.js";
 
-/** Commands that wait for EXEC. `failed` = one was refused, so that EXEC refuses all. */
+/** Commands queued for EXEC. `failed` means that one was rejected, so EXEC will abort. */
 export type Transaction = {
   readonly queued: Queued[];
   /** The database that is selected after the queued commands. */
@@ -83,14 +83,14 @@ export type Client = Subscriber & {
   /** The selected database and its namespace. */
   database: number;
   namespace: string;
-  /** undefined = it has to sign in. */
+  /** Undefined until the client authenticates. */
   caller: Caller | undefined;
   /** Whether this node's replicas may serve the client's reads. */
   readsReplicas: boolean;
   /** The client's read mode. If undefined, the namespace's mode applies, which may use replicas. */
   readonly readMode: ReadMode | undefined;
   transaction: Transaction | undefined;
-  /** Whether its transaction runs now. */
+  /** Whether the client's transaction is executing. */
   isExecuting: boolean;
   /** The queue of the steps that its current command starts; see script-pipeline.ts. */
   readonly queue: RequestQueue | undefined;
@@ -115,15 +115,17 @@ export type Client = Subscriber & {
   noteWrite(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
   /** Signs in. Returns the error, if any. */
   signIn(user: string | undefined, token: string): ErrorReply | undefined;
-  /** Leaves it only the rights that it had before it signed in. */
+  /** Restores the permissions that the client had before authenticating. */
   signOut(): void;
-  /** Why the client may not do this in a namespace, or without one in the cluster. */
+  /**
+   * Why the client may not perform an action on a namespace or, if none is given, on the cluster.
+   */
   denial(action: Action, namespace?: string): ErrorReply | undefined;
-  /** Whether it may; cheaper than {@link denial} where the response is often no. */
+  /** Whether the action is allowed. Cheaper than {@link denial} when denials are common. */
   may(action: Action, namespace?: string): boolean;
   /** Called with a result's size as soon as it arrives, even before it can be sent. */
   received(bytes: number): void;
-  /** Ends the connection, once all replies have left. */
+  /** Closes the connection once all replies have been sent. */
   end(): void;
   /** Sends a message that is no reply. An invalidation may be sent twice. */
   push(message: Reply, kind?: "invalidation"): void;
@@ -134,11 +136,11 @@ export type ClientCommand = Described & {
   readonly serve: (client: Client, args: Args) => Reply | undefined | Promise<Reply>;
   /** For commands that reply with push messages: the messages, which `serve` sends. */
   readonly pushes?: ((client: Client, args: Args) => readonly Reply[]) | undefined;
-  /** Whether it works while a client of the second version of the protocol is subscribed. */
+  /** Whether the command is allowed while a RESP2 client is subscribed. */
   readonly isForSubscribers?: boolean | undefined;
   /** Whether later requests may begin while only its reply is missing. */
   readonly isOvertaken?: boolean | undefined;
-  /** Whether it takes effect at once, even inside a transaction. */
+  /** Whether the command runs immediately, even inside a transaction. */
   readonly isImmediate?: boolean | undefined;
 };
 

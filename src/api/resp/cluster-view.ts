@@ -197,7 +197,7 @@ export class ClusterView {
     }
     return [...byOwner].map(([owner, shards]) => {
       const holders = new Set(shards.flatMap(({ inSync }) => inSync.map(({ node }) => node)));
-      // Clients know one role for each node, and some fail when it has two.
+      // Clients expect one role per node, and some fail if a node has two.
       const replicas = [...holders].filter((node) => !byOwner.has(node));
       const nodes = [owner, ...replicas].flatMap((node) => this.#endpointOf(node) ?? []);
       return { slots: joined(shards), nodes: nodes.filter((one, at) => at === 0 || !one.isFailed) };

@@ -107,7 +107,7 @@ export class CommandPipeline {
     return this.forwarded > 0 || !this.#queues.isEmpty || this.#reserved.size > 0;
   }
 
-  /** Whether local writes wait for more of their kind. */
+  /** Whether local writes are waiting to be grouped with more. */
   get isJoining(): boolean {
     return this.#joined !== undefined;
   }
@@ -441,7 +441,7 @@ export class CommandPipeline {
       for (const one of commands.slice(0, response.replies.length - from)) {
         this.#complete(one, response.replies[from + done++] ?? null);
       }
-      // A step that ends early is not sent much more than it takes.
+      // After a step ends early, avoid sending many more commands than it can run.
       const next = commands[done];
       if (next !== undefined) next.sharedMax = Math.max(1, 4 * done);
     } else if (queue !== undefined && refusalsOfOne.has(response.code)) {

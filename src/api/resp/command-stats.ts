@@ -36,7 +36,7 @@ export type SlowEntry = {
   readonly args: readonly string[];
   readonly address: string;
   readonly name: string;
-  /** Only its readers see the entry; undefined = only readers of all namespaces. */
+  /** Only readers of this namespace see the entry; if undefined, only readers of all namespaces. */
   readonly namespace: string | undefined;
 };
 
@@ -122,7 +122,7 @@ export class CommandStats {
     while (this.slow.length > Math.min(this.slowLength, entriesMax)) this.slow.pop();
   }
 
-  /** A request was refused before it could run. */
+  /** Records a request that was rejected before it ran. */
   rejected(command: Described | undefined, reply: Reply): void {
     if (command !== undefined) this.#countsOf(command.name).rejected++;
     this.#recordError(reply);

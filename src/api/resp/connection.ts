@@ -63,13 +63,13 @@ export type SharedParts = PipelineParts & {
   readonly logger: Logger;
 };
 
-/** Replies of one turn leave in pieces of about this many bytes. */
+/** A turn's replies are sent in chunks of about this size. */
 const pieceBytes = 256 * 1024;
 /** Bytes of running requests and their replies, above which no further request begins. */
 const owedBytesMax = 8 * 1024 * 1024;
 /** The limits while writes are throttled. Only a request that has started can miss its deadline. */
 const throttledMax = { bytes: 128 * 1024, requests: 256 };
-/** Replies that may be due before a command that others may overtake holds them up, too. */
+/** The limit on pending replies, beyond which a command can no longer be overtaken. */
 const overtakenMax = 256;
 
 export class Connection extends ClientState implements Client, Holder {
@@ -108,13 +108,13 @@ export class Connection extends ClientState implements Client, Holder {
   #fresh = 0;
   /** Whether a request has to end before the next one begins. */
   #isBlocked = false;
-  /** Whether the parser's present request has not begun. */
+  /** Whether the parser's current request has yet to start. */
   #isHeld = false;
   /** Whether reading is paused until a reply arrives or the client drains some output. */
   #isStopped = false;
   #isPaused = false;
   #isFull = false;
-  /** Whether other clients have their turn first. */
+  /** Whether the connection is yielding to other clients. */
   #isYielding = false;
   #isAwake = false;
   #isEnding = false;
@@ -417,7 +417,7 @@ export class Connection extends ClientState implements Client, Holder {
     return served !== false;
   }
 
-  /** Begins the parser's present request. False = an earlier one has to end first. */
+  /** Starts the parser's current request. Returns false if an earlier one must finish first. */
   #begin(): boolean {
     const { index } = this.#options;
     const parser = this.#parser;
@@ -487,7 +487,7 @@ export class Connection extends ClientState implements Client, Holder {
     this.#respond(errorReply(refusal));
   }
 
-  /** Runs a command of this node. False = earlier requests have to end first. */
+  /** Runs a node-level command. Returns false if earlier requests must finish first. */
   #serve(command: Extract<Command, { serve: unknown }>, args: Args): boolean {
     this.#pipeline?.flushAll();
     if (this.#pipeline?.holdsUp(command, args)) return false;
@@ -545,7 +545,7 @@ export class Connection extends ClientState implements Client, Holder {
     return this.#pipeline;
   }
 
-  /** Runs a command that may wait. False = earlier requests have to end first. */
+  /** Runs a blocking command. Returns false if earlier requests must finish first. */
   #runWaiting(command: ItemCommand, args: Args): boolean {
     this.#pipeline?.flushAll();
     if (this.#pipeline?.isBusy) return false;

@@ -54,7 +54,7 @@ import { relayStep } from "./relayed-steps.js";
 export type DataClient = {
   readonly version: RespVersion;
   readonly namespace: string;
-  /** `cluster`: the client finds the right node itself, and is sent there otherwise. */
+  /** A `cluster` client routes its own requests, and is redirected if it picks the wrong node. */
   readonly kind: "cluster" | "proxy";
   /** Client-side caching state; undefined if the client has not enabled tracking. */
   readonly tracker: Tracker | undefined;
@@ -70,7 +70,9 @@ export type DataClient = {
   readonly readMode?: ReadMode | undefined;
   /** Whether it enabled replica reads: READONLY. */
   readonly readsReplicas?: boolean;
-  /** Whether it reaches the cluster's own items while the old Redis of an import decides. */
+  /**
+   * Whether the client accesses the cluster's own items while an import's source is authoritative.
+   */
   readonly isImporter?: boolean;
   /** The queue of the steps that its current command starts; see script-pipeline.ts. */
   readonly queue?: RequestQueue | undefined;
@@ -95,7 +97,7 @@ export type DataOptions = {
   readonly direct: Pick<FastPath, "leads" | "meter" | "start">;
   /** The cluster port of another node; see {@link Peers.addressOf}. */
   readonly addressOf: (node: NodeId) => string | undefined;
-  /** Grows whenever a request here waits before it takes effect. */
+  /** Incremented whenever a local request has to wait before taking effect. */
   readonly writesInWait: () => number;
   /** Whether writes wait for a slow backup of this node. */
   readonly isThrottled: () => boolean;
@@ -116,7 +118,7 @@ export type StepTurn = {
 type RunOptions = Pick<StepHow, "turn" | "repeats"> & { readonly isTracked?: boolean };
 
 export type StepHow = {
-  /** Absent = it does not wait. */
+  /** Absent for non-blocking steps. */
   readonly turn?: StepTurn | undefined;
   /** The identity of an earlier attempt, which may have taken effect. */
   readonly repeats?: RequestIdentity | undefined;
@@ -418,7 +420,7 @@ export class Data {
   ): void {
     const { cache, clock, databases } = this.options;
     const deadline = after(clock.now(), limits.defaultDeadlineMs + waitMsOf(request));
-    // Most clients of Redis take an error for a response, so they wait through a failover here.
+    // Most Redis clients do not retry errors, so their requests wait out a failover here.
     const options = {
       deadline,
       mayForward: true,

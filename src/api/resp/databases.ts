@@ -30,7 +30,7 @@ export type Database = { readonly database: number; readonly namespace: string }
 
 /** The last database that needs no namespace before its first item. */
 const lastFree = 15;
-/** The part of the memory that such a database gets before there is a pool, in percent. */
+/** The percentage of memory for such a database in versions without the pool. */
 const partPct = 25;
 /** The first cluster version with namespaces that share the memory. */
 const versionNeeded = 3;

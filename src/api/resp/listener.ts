@@ -456,7 +456,7 @@ export class RedisListener {
   }
 }
 
-/** Milliseconds that busy clients have to go elsewhere, and to take their last replies. */
+/** The time for busy clients to receive their last replies and move to another node. */
 const drainMs = 500;
 /** A client that has sent nothing for this many milliseconds is not busy. */
 const quietMs = 15;

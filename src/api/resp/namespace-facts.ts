@@ -21,7 +21,7 @@ export type Facts = {
   /** Whether the source server of an import runs its commands. */
   readonly isRelayed: boolean;
   readonly isImported: boolean;
-  /** Whether it belongs to a database that has had no item, so that it does not exist yet. */
+  /** Whether the namespace does not exist yet because its database has never been written. */
   readonly isUnused: boolean;
   /** Whether writes produce keyspace notifications that may have subscribers. */
   readonly emitsEvents: () => boolean;
@@ -29,7 +29,7 @@ export type Facts = {
   readonly isSynced: boolean;
   /** Whether replicas may serve its reads. */
   readonly isReadNearby: boolean;
-  /** Milliseconds for its scripts if they cannot move to the background; 0 = the usual limits. */
+  /** The time limit for scripts that cannot move to the background; 0 means the usual limits. */
   readonly longScriptMs: number;
 };
 
@@ -79,7 +79,7 @@ export class NamespaceFacts {
     const config = databases.configOf(name);
     const tag = slots.homeOf(name)?.tag;
     // Job queues move a thousand jobs in one script, and are stuck permanently if it is refused. So
-    // their databases get all the time that a node can stand still without losing its lease.
+    // their databases get all the time that a node can block without losing its lease.
     const longMs = Math.min(longScriptMsMax, Math.floor(settings.leaseMs / 2));
     return {
       name,

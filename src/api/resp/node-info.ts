@@ -29,7 +29,7 @@ export type NodeInfoOptions = {
     /** The number of blocked clients. */
     readonly waiting: number;
     readonly clientsMax: number;
-    /** Bytes of requests and replies that clients make this node keep. */
+    /** The request and reply bytes that this node buffers for clients. */
     readonly clientBytes: number;
     readonly subscribers: number;
     /** The number of keys that clients block on, and how many of those must exist. */
@@ -49,7 +49,7 @@ export type NodeInfoOptions = {
     readonly misses: number;
     readonly evicted: number;
     readonly expired: number;
-    /** Items by namespace, as far as this node leads their shards. */
+    /** Item counts by namespace, for the shards whose primary is on this node. */
     readonly items: ReadonlyMap<string, number>;
   };
 };
@@ -68,14 +68,14 @@ const counted = [
   "bytesIn",
   "bytesOut",
 ] as const;
-/** Milliseconds over which commands a second are measured. */
+/** The window for measuring commands per second. */
 const rateMs = 1000;
 
 export class NodeInfo {
   readonly #options: NodeInfoOptions;
   #before: Partial<Facts> = {};
   #rate = { at: 0, commands: 0, perSecond: 0 };
-  /** The most memory that INFO has shown. */
+  /** The peak memory usage reported by INFO. */
   #memoryPeak = 0;
 
   constructor(options: NodeInfoOptions) {

@@ -47,12 +47,12 @@ export type Viewer = {
 const requestShape = union({
   /** Requests the receiver's cluster port address. */
   address: struct({}),
-  /** Pass this on to your subscribers. */
+  /** A message for the receiver's subscribers. */
   publish: struct({ channel: bytes, message: bytes, isSharded: flag }),
   /** Keep this script, since clients may name it by its hash. */
   script: struct({ source: bytes }),
   "forget-scripts": struct({}),
-  /** Pass these on to your subscribers. Since cluster version 3. */
+  /** Messages for the receiver's subscribers. Since cluster version 3. */
   "publish-all": struct({ messages: list(struct({ channel: bytes, message: bytes })) }),
   /** Messages for subscribers that may read their namespace. Since cluster version 4. */
   messages: struct({
@@ -106,7 +106,7 @@ export type PeersOptions = {
 /** The response timeout for other nodes, and the interval between rounds of requests. */
 const responseMs = 1000;
 const roundMs = 1000;
-/** Milliseconds that a client waits for the address of a node. Many give up after a second. */
+/** How long a client waits for a node's address. Many clients time out after a second. */
 const addressWaitMs = 200;
 /**
  * How long a lost node counts as dead. After that, the cluster would have replaced it: if it still

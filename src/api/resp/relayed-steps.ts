@@ -31,7 +31,7 @@ type Replies = {
   readonly messages: readonly ScriptMessage[];
 };
 
-/** Milliseconds between two requests of a client that waits: no command blocks the importer. */
+/** The polling interval for a blocked client, since no command may block the importer. */
 const pollMs = 50;
 
 /** undefined = the cluster runs the step. */

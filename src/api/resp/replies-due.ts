@@ -61,7 +61,7 @@ export class RepliesDue {
     return this.#all.at(-1) === due;
   }
 
-  /** Keeps a place for the reply to a request of this many bytes. */
+  /** Reserves a reply position for a request of this size. */
   open(bytes: number, isUnwanted: boolean, version: RespVersion): Due {
     const due: Due = { reply: undefined, bytes, isUnwanted, version, call: undefined };
     this.#all.push(due);
@@ -105,7 +105,7 @@ export class RepliesDue {
     this.#wake();
   }
 
-  /** Keeps a place before another reply. */
+  /** Reserves a position ahead of another reply. */
   openBefore(before: Due, call?: Call): Due {
     const due: Due = {
       reply: undefined,

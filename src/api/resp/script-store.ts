@@ -66,21 +66,21 @@ export class ScriptStore {
     return this.#loaded.size + this.#evaluated.size;
   }
 
-  /** Keeps the script of an EVAL here; returns its digest. */
+  /** Caches an EVAL script on this node, and returns its digest. */
   keep(source: Uint8Array): string {
     const sha = digestOf(source);
     if (this.get(sha) === undefined) this.#evaluated.add(sha, source);
     return sha;
   }
 
-  /** Keeps the script of a SCRIPT LOAD here. */
+  /** Stores a SCRIPT LOAD script on this node. */
   pin(source: Uint8Array): void {
     const sha = digestOf(source);
     this.#evaluated.delete(sha);
     this.#loaded.add(sha, source);
   }
 
-  /** Keeps a script on all nodes. @throws {CommandError} when it is no Lua */
+  /** Stores a script on all nodes. @throws {CommandError} when it is not valid Lua */
   async load(source: Uint8Array): Promise<string> {
     const sha = digestOf(source);
     checkScript(source, sha);

@@ -25,7 +25,7 @@ const fixed: Readonly<Record<string, readonly [value: string, instead: string]>>
   timeout: ["0", inNodes],
 };
 
-/** Remembered without effect, with the values that Redis begins with. */
+/** Settings that are stored but have no effect, with Redis's defaults. */
 const remembered: Readonly<Record<string, string>> = {
   "active-expire-effort": "1",
   activerehashing: "yes",
@@ -76,9 +76,9 @@ type Client = {
 /** A setting that has an effect. */
 type LiveSetting = {
   readonly read: (client: Client) => string;
-  /** Why a client may not change it while a namespace is selected; absent = operators may. */
+  /** Checks permission to change the setting in a namespace. If absent, operators may change it. */
   readonly denial?: (client: Client, namespace: string, value: string) => ErrorReply | undefined;
-  /** Why it cannot have a value; absent = it takes whole numbers. */
+  /** Validates a value. If absent, the setting accepts integers. */
   readonly problem?: (value: string, client: Client) => string | undefined;
   /** @throws {CommandError} when that fails */
   readonly write: (value: string, client: Client) => void | Promise<void>;
@@ -200,7 +200,7 @@ export class Settings {
   /**
    * Changes settings, unless one is invalid.
    * @param args of CONFIG SET: names and values in turn
-   * @throws {CommandError} when one cannot be changed so
+   * @throws {CommandError} when a setting cannot take its new value
    */
   async change(args: readonly string[], client: Client): Promise<void> {
     const pairs = pairsOf(args);

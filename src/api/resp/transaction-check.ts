@@ -10,7 +10,7 @@ import { type Client, type Command, isClientCommand, type Transaction } from "./
 import { isScript, mayUseSeveralSlots } from "./commands/scripting.js";
 import { errorOf } from "./data.js";
 
-/** Keeps a command of this many bytes for EXEC. Returns the reply. */
+/** Queues a command of this many bytes for EXEC. Returns the reply. */
 export function enqueue(
   client: Client,
   transaction: Transaction,

@@ -57,7 +57,9 @@ const ofOneItem = /^ERR (?:value has|the item's footprint)/;
 /** Before `undoneSince`: errors of scripts that Redis would have run. Keep these fragments. */
 const notInRedis = /^CROSSSLOT |has had no effect/;
 
-/** Nothing is awaited before the first step, which so takes effect in the turn of its EXEC. */
+/**
+ * Nothing is awaited before the first step, which therefore takes effect in the turn of its EXEC.
+ */
 export function runTransaction(
   client: Client,
   queued: readonly Queued[],

@@ -56,7 +56,7 @@ export function failedWatchError(
 /** Decides where a transaction checks its watched keys. */
 export class WatchGuard {
   readonly watched: readonly WatchedKey[];
-  /** The step that checks them atomically; undefined = they are checked beforehand. */
+  /** The step that checks the keys atomically; undefined = they are checked beforehand. */
   readonly step: SlotStep | undefined;
   /** Whether that step may run before everything else. */
   readonly isFirst: boolean = false;

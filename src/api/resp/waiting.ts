@@ -37,7 +37,7 @@ export class Waits {
     this.#id = clientId(name);
   }
 
-  /** Whether one waits now. */
+  /** Whether a request is currently blocked. */
   get isWaiting(): boolean {
     return this.#present !== undefined;
   }
@@ -72,7 +72,7 @@ export class Waits {
     const caller = new Caller();
     let giveUp: ((reply: null) => void) | undefined;
     const leave = (): void => {
-      // A read takes nothing, so it need not wait until a primary on another node has let it go.
+      // A read consumes nothing, so it need not wait for a remote primary to cancel it.
       if (command.writes !== true) giveUp?.(null);
       caller.leave();
     };
@@ -124,7 +124,7 @@ async function withLastIds(
     const requested = [last.name, args[key] ?? emptyBytes, "+", "-", "COUNT", "1"];
     const request = requested.map((arg) => (typeof arg === "string" ? bytesOf(arg) : arg));
     const response = await data.run(client, last, request);
-    // Taking the stream for empty would give the client all its old entries.
+    // Treating the stream as empty would return all its old entries to the client.
     if (isError(response)) return response;
     const reply = encodedIn(response) ?? emptyBytes;
     // The entry is a list that begins with its id.

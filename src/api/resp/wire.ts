@@ -9,10 +9,10 @@ export type Wire = {
   readonly remoteAddress?: string | undefined;
   readonly remotePort?: number | undefined;
   readonly destroyed: boolean;
-  /** Bytes that were written and have not left. */
+  /** Bytes written but not yet sent. */
   readonly writableLength: number;
   on(event: "data", listener: (chunk: Buffer) => void): unknown;
-  /** "end" = the client sends nothing more, but may still read. */
+  /** "end" means that the client has stopped sending, but may still read. */
   on(event: "drain" | "end", listener: () => void): unknown;
   /** Replaces "data": the first `length` bytes of the buffer are valid only during the call. */
   borrow?(listener: (bytes: Buffer, length: number) => void): void;
@@ -36,10 +36,12 @@ export type Visitor = {
   readonly rateLimiter: RateLimiter | undefined;
   /** Whether the connection lasts for one request only. */
   readonly isBrief: boolean;
-  /** The database that it begins in, and the namespace. Default: database 0. */
+  /** The initial database and its namespace. Default: database 0. */
   readonly database?: number;
   readonly namespace?: string;
-  /** Whether it reaches the cluster's own items while the old Redis of an import decides. */
+  /**
+   * Whether the client accesses the cluster's own items while an import's source is authoritative.
+   */
   readonly isImporter?: boolean;
   /** Whether its requests and transactions may overtake each other. Replies keep their order. */
   readonly isUnordered?: boolean;
@@ -53,11 +55,11 @@ export function hasRoomForMore(late: readonly Uint8Array[]): boolean {
   return late.length < lateMax.chunks && bytes < lateMax.bytes;
 }
 
-/** Milliseconds that a client has to take its last replies, and then to hang up. */
+/** The time for a client to read its last replies, and then to disconnect. */
 const lastReplyMs = 10_000;
 const lingerMs = 1000;
 
-/** Ends a connection. A client that does not close its connection is disconnected. */
+/** Closes a connection gracefully, or forcibly if the client does not close its side. */
 export function takeLeave(socket: Wire): void {
   const cutAfter = (ms: number) => setTimeout(() => socket.destroy(), ms);
   let cut = cutAfter(lastReplyMs);

@@ -11,7 +11,7 @@ import { slotCount } from "../../model/slot.js";
 import { PreparedCall } from "../../redis/steps.js";
 import type { Data } from "./data.js";
 
-/** Milliseconds between two requests while too few replicas are in sync. */
+/** The polling interval while too few replicas are in sync. */
 const pauseMs = 100;
 /** The number of epochs tracked per shard. Beyond this, WAIT guarantees nothing. */
 const epochsMax = 16;
@@ -65,7 +65,7 @@ export class WrittenShards {
       if (isGone) written.push(lost);
       const inSync = shards.map(({ inSync }) => inSync.length - 1);
       replicas = Math.min(...(written.length > 0 ? written : inSync));
-      // No wait brings back a write that a failover has lost.
+      // Waiting cannot restore a write that a failover has lost.
       if (Math.max(0, replicas) >= wanted || written.includes(lost)) {
         [this.#last, this.#earlier, this.#namespaces] = [[], undefined, []];
         this.#since = Number.POSITIVE_INFINITY;

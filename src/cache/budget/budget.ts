@@ -15,7 +15,7 @@ import { type Choice, type Lack, Victims } from "./victims.js";
 /** The most surplus items that one write evicts, which takes a fraction of a millisecond. */
 const excessStep = 256;
 
-/** The margin for writes that help to empty a namespace: a part of its limits, and at least. */
+/** The margin for writes that help drain a namespace: a fraction of its limits, and a minimum. */
 const margin = { part: 1 / 4, bytes: 1024 * 1024, items: 1024 };
 
 /** Shared by all callers that need no eviction. */

@@ -4,7 +4,7 @@
 
 /** The number of items in the sample of a full node. */
 const sampleSize = 1024;
-/** Milliseconds for which a read makes an item hot. */
+/** How long an item stays hot after a read. */
 const hotMs = 30_000;
 
 /** The items of one namespace in one replica. */
@@ -14,7 +14,7 @@ type Entry = { readonly owner: Heated; readonly bytes: number; readAt: number };
 
 export class Heat {
   readonly #entries = new Map<number, Entry>();
-  /** The bytes that each item of the sample stands for, at least. */
+  /** The minimum bytes that each sampled item represents. */
   #quantum = Number.POSITIVE_INFINITY;
   /** 2³¹ divided by the value above. */
   #scale = 0;
@@ -55,7 +55,7 @@ export class Heat {
     return this.#now - readAt <= hotMs;
   }
 
-  /** This many milliseconds have passed. */
+  /** Advances time by `ms`. */
   pass(ms: number): void {
     this.#now += ms;
     for (const [hash, entry] of this.#entries) {

@@ -14,9 +14,9 @@ import { type Choice, Victims } from "./victims.js";
 
 /** The fraction of a node's memory by which writes that help drain it may exceed their grant. */
 const marginPart = 1 / 32;
-/** The part of it that one ranking of the namespaces lasts for. */
+/** The fraction of a node's memory for which one namespace ranking stays valid. */
 const rankedPart = 1 / 256;
-/** An item of this part of it is not evicted while it is hot and colder ones exist. */
+/** A hot item of this fraction of the node's memory is not evicted while colder items exist. */
 const hugePart = 1 / 8;
 
 /** Namespaces in eviction order, each represented by one of its shards. */
@@ -39,7 +39,7 @@ export function hasNodeRoom(
 }
 
 /**
- * Adds the victims that make a write fit on all nodes. undefined = it does fit then.
+ * Adds victims until a write fits on all nodes. Returns undefined on success.
  * @param choice the victims that the namespace's own limits demand
  */
 export function makeNodeRoom(writer: Holder, demand: Demand, choice: Choice): Shortage | undefined {
@@ -80,7 +80,7 @@ function fitOn(
     const { replaced, now } = demand;
     const need = { account, bytes: lack, max: limits.evictionsPerWriteMax, replaced, now };
     const { left, isCutShort } = take(writer, need, choice);
-    // Items that were in the way are gone by the next choice, which pays this debt.
+    // The skipped items will be gone by the next selection, which covers this shortfall.
     const isNearly = isCutShort && left - account.room <= terms.capacity * rankedPart;
     if (left <= 0 || isNearly) return undefined;
   }

@@ -28,9 +28,9 @@ const poolFloor = { part: 1 / 32, bytes: 1024 * 1024 };
 const unevenFrom = 1.25;
 /** From this ratio on, its writes wait for that room, if it has little cold data of its own. */
 const defers = { from: 2, belowPart: 1 / 12 };
-/** The part of the memory that moves between primaries in one round. */
+/** The fraction of the memory that moves between primaries in one round. */
 const movedPart = 1 / 64;
-/** The part of the memory that new writes may take in replicas that cannot fit. */
+/** The fraction of the memory that new writes may take in replicas that cannot fit. */
 const rejectedPart = 1 / 64;
 /** A debt is assigned in this many pieces. */
 const pieces = 16;
@@ -55,7 +55,7 @@ export type Claimant = {
   readonly wanted: number;
   /** Whether its writes have recently evicted for lack of room here. */
   readonly isEvicting: boolean;
-  /** The room that it may still use, by all grants that may be in force. */
+  /** The memory that the primary may still use under all outstanding grants. */
   readonly held: number;
   /** Whether the primary is not confirming, so that its grant cannot be reclaimed soon. */
   readonly isSilent: boolean;
@@ -123,7 +123,7 @@ export function planRoom(whole: RoomBasis): RoomPlan {
   );
   const stuck = sum(claimants, ({ held, isSilent }) => (isSilent ? held : 0));
   const fullBelow = capacity * fullPart + stuck + sum(needs, (bytes) => bytes);
-  // Room that silent primaries hold cannot be granted again, but it is no reason to collect debts.
+  // Memory granted to unresponsive primaries cannot be regranted, but is no reason to evict.
   const isFull = free < fullBelow - stuck;
   const grantable = free - unexplainedBytes(basis, counted);
   const spare = Math.max(0, grantable - capacity * fullPart) / Math.max(1, 2 * claimants.length);

@@ -42,9 +42,9 @@ export class Budget {
   readonly namespace: NamespaceId;
   /** Whether the budget may be shared by several shards. */
   readonly isCommon: boolean;
-  /** Σ of their shares, as far as the nodes' memory allows. */
+  /** The sum of the shards' shares, capped by the nodes' memory. */
   readonly share = { bytes: 0, items: 0 };
-  /** Σ of their items. */
+  /** The shards' total usage. */
   readonly held = { bytes: 0, items: 0 };
   /** The namespace in each of the shards that has used it. */
   readonly members = new Set<Member>();
@@ -65,11 +65,11 @@ export class Budget {
   #extra = nothing;
   /** The lowest limits of the namespace that the overdraft has been shrunk for. */
   #shrunkFor = unlimited;
-  /** The room that a refused write waits for. */
+  /** The space that a deferred write is waiting for. */
   wanted = nothing;
   /** Bytes to free although the budget is not full, because the node has no memory left. */
   shortBy = 0;
-  /** Whether its surplus has only stayed because items that may not leave were in the way. */
+  /** Whether the excess remains only because unevictable items were in the way. */
   isBehind = false;
   /** Estimates the effect of a different size. Only shared budgets have a sampler. */
   sampler: CurveSampler | undefined = undefined;
@@ -110,7 +110,7 @@ export class Budget {
     };
   }
 
-  /** No write waits for room any more, or nothing more can leave. */
+  /** Call this when no write is waiting for space, or nothing more can be evicted. */
   endWait(): void {
     this.wanted = nothing;
     this.shortBy = 0;
@@ -273,7 +273,7 @@ export class CommonBudgets {
     }
   }
 
-  /** Nothing more can or must leave now. */
+  /** Call this when no further eviction is possible or needed. */
   settle(): void {
     for (const budget of this.crowded) {
       budget.endWait();

@@ -23,7 +23,7 @@ const deadVisitMax = 256;
 const passes = { usual: 64, max: 1024 };
 const slackPart = 1 / 32;
 
-/** The most victims of one choice that free nothing on the node that lacks room. */
+/** The maximum victims per selection that free nothing on the full node. */
 const unrelatedMax = 16;
 
 /** The amount to evict; 0 or less means nothing. */
@@ -42,7 +42,7 @@ export type Scope = {
 };
 
 export class Victims {
-  /** Whether more could be found later. */
+  /** Whether a later selection could find more victims. */
   areCutShort = false;
   /**
    * Whether items of replicas that supply no victims were skipped. Unlike dirty items, these
@@ -103,7 +103,7 @@ export class Victims {
     return lack.items <= Math.max(0, left.items);
   }
 
-  /** Whether so little is lacking that it may leave later. */
+  /** Whether the remaining shortfall is small enough to evict later. */
   get areNearlyEnough(): boolean {
     const { budget, evicts } = this.#writer.namespace;
     const { bytes, items } = this.#lack;
@@ -209,7 +209,7 @@ export class Victims {
   /**
    * Brings the latecomers' part of the victims to the cold end of the node's order, where the
    * policy judges them. Returns whether any item was moved.
-   * @param isLast whether that order has nothing more, so that they must give all
+   * @param isLast whether the node's order is exhausted, so that latecomers must supply all victims
    */
   #gather(node: NodeOrder, isLast: boolean): boolean {
     const { state, namespace } = this.#writer;
@@ -309,7 +309,7 @@ export class Victims {
     return passed;
   }
 
-  /** Keeps the next choice from meeting the items that this visit has passed. */
+  /** Prevents the next selection from revisiting the items that this one skipped. */
   #skipVisited(): void {
     const { memory } = this.#writer.state;
     for (const item of this.#strays?.reverse() ?? []) memory.orderOfItem(item)?.withdraw(item);

@@ -65,7 +65,7 @@ export class CurveSampler {
   /** The keys that its largest miniature should have at most. */
   keysWanted: number;
   readonly pace = new SamplingPace();
-  /** A power of two: one key of this many is sampled. */
+  /** One in this many keys is sampled. Always a power of two. */
   #weight = 1;
   #simulated = 0;
   readonly #items: ItemLayout;
@@ -103,7 +103,7 @@ export class CurveSampler {
     return this.#settings;
   }
 
-  /** About how much memory it takes. */
+  /** The approximate memory usage. */
   get tableBytes(): number {
     return this.#miniatures.reduce((sum, one) => sum + one.tableBytes, this.#loading.byteLength);
   }
@@ -157,7 +157,7 @@ export class CurveSampler {
     for (const miniature of this.#miniatures) miniature.forget(hash);
   }
 
-  /** This many milliseconds have passed. */
+  /** Advances time by `ms`. */
   pass(ms: number): void {
     // With slack, so that a size at the border does not change the sample back and forth.
     const weight = Math.max(this.pace.weightMin, this.#weightFor(0.75 * this.keysWanted));
@@ -307,7 +307,7 @@ export class CurveSampler {
     return {
       owner,
       stamp: items.stamp(item),
-      // The knowledge that the origin has no such item saves loads, too.
+      // Negative entries also save loads.
       expiresAt: expiresAt === neverFresh ? items.endsAt(item) : expiresAt,
       tags: items.isTagged(item) ? items.tags(item).slice(0, tagsRetained) : noTags,
     };

@@ -20,7 +20,7 @@ export type Lifetime = {
   readonly tags: readonly string[];
 };
 
-/** Items that are checked with each write, so that dead ones leave about as soon as real ones. */
+/** The items checked per write, so that dead items are freed about as fast as in the real cache. */
 const sweptAtOnce = 8;
 
 export class MiniatureCache {
@@ -50,7 +50,7 @@ export class MiniatureCache {
     );
   }
 
-  /** About how much memory it takes. */
+  /** The approximate memory usage. */
   get tableBytes(): number {
     return this.#keys.tableBytes + 8 * this.#lifetimes.length;
   }
@@ -102,7 +102,9 @@ export class MiniatureCache {
     }
   }
 
-  /** Each key stands for this many from now on. Removes those that are no longer sampled. */
+  /**
+   * Sets how many keys each sampled key represents, and removes keys that are no longer sampled.
+   */
   resample(weight: number, isSampled: (hash: number) => boolean): void {
     if (this.#trials !== undefined) this.#trials.weight = weight;
     for (let key = 1; key < this.#lifetimes.length; key++) {

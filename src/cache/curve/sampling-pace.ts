@@ -12,7 +12,7 @@ const creditOnTrial = limits.curveWorkPerSecond / 2;
 const calmMs = 20_000;
 
 export class SamplingPace {
-  /** To save time, at most one key of this many is sampled. A power of two. */
+  /** To save time, at most one in this many keys is sampled. A power of two. */
   weightMin = 1;
   isPaused = false;
   #credit = creditMax;
@@ -26,7 +26,7 @@ export class SamplingPace {
 
   /**
    * Accounts for some work.
-   * @param weight the present one
+   * @param weight the current weight
    * @param mayShrink whether half of the sample would still be enough
    */
   spend(work: number, weight: number, mayShrink: boolean): void {
@@ -39,7 +39,7 @@ export class SamplingPace {
     } else this.isPaused = true;
   }
 
-  /** This many milliseconds have passed, for which it gets this much work. */
+  /** Advances time by `ms`, and adds `work` to the budget. */
   earn(ms: number, work: number): void {
     const isCalm = !this.isPaused && this.#spent < work / 3;
     this.#calmForMs = isCalm ? this.#calmForMs + ms : 0;

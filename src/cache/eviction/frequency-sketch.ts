@@ -37,7 +37,7 @@ export class FrequencySketch {
   #length = countersPerWord;
   /** The smallest power of two, minus 1, that covers every counter's number. */
   #mask = 0;
-  /** The most keys that the cache ever had. */
+  /** The peak number of keys in the cache. */
   #keys = 1;
   #requests = 0;
   /** Words before this one are halved. The table's length when no halving is in progress. */

@@ -59,7 +59,7 @@ export const voterSets = 2 ** experts.length;
 const lagShare = 0.005;
 /** A lead of a few hits may be chance, however small the cache. */
 const lagMin = 4;
-/** The most that a rule can be behind the best. Anything before that is forgotten. */
+/** A cap on how far a rule can trail the best, so that old history is forgotten. */
 const memoryShare = 2;
 /** The votes of one rule count this much more, until others have proved better. */
 const favouredWeight = 5;
@@ -130,7 +130,7 @@ export class RuleTrials {
     if (frequency > 1) this.#repeated++;
   }
 
-  /** The order has this many items now. With more keys, the sample becomes smaller. */
+  /** Updates the order's item count. With more keys, the sampling rate drops. */
   sized(all: number): void {
     this.#items = all;
     if (all * this.#rate > sampledKeys * 2) {

@@ -32,5 +32,5 @@ export interface Rule {
 /** The most additional items that one operation moves, so that no operation takes long. */
 export const movesAtOnce = 8;
 
-/** The most items that one choice passes over. */
+/** The maximum items skipped per selection. */
 export const passesAtOnce = 1024;

@@ -40,7 +40,7 @@ export class ShardOrder {
   #isRetired = false;
   /** How many of its items are in the node's order. */
   shared = 0;
-  /** Its part of the node's evictions that it has brought no item for. Negative = it is ahead. */
+  /** The shard's unmet share of the node's evictions. Negative if it is ahead. */
   readonly owed = { bytes: 0, items: 0 };
 
   constructor(items: SharedItems, policy: EvictionPolicy) {
@@ -119,7 +119,7 @@ export class ShardOrder {
     (shares ? this.node.order : this.#own).hit(item);
   }
 
-  /** @param evicted whether it makes room */
+  /** @param evicted whether the removal is an eviction */
   remove(item: Handle, evicted: boolean): void {
     if (this.#items.isShared(item)) {
       this.shared--;
@@ -167,7 +167,7 @@ export class ShardOrder {
     if (this.#own.size === 0) this.node.latecomers.delete(this.#owner);
   }
 
-  /** Moves an item that may not leave away from the cold end. */
+  /** Moves an unevictable item away from the cold end. */
   spare(item: Handle): void {
     this.hit(item);
     this.#orderOf(item).spare(item);

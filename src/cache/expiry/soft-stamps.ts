@@ -23,9 +23,9 @@ export type SoftMark = ValueOf<typeof softMark> & {
 
 /** The serialized soft invalidations of one namespace. */
 export const softMarks = struct({
-  /** The last one of the whole namespace. */
+  /** The latest soft invalidation of the whole namespace. */
   whole: optional(softMark),
-  /** The last one of a forgotten tag. */
+  /** The latest soft invalidation of a discarded tag. */
   forgotten: optional(softMark),
   /** The last one of each tag, in their order. */
   tags: list(pair(text(), softMark)),
@@ -43,8 +43,8 @@ type SoftMarks = ValueOf<typeof softMarks>;
 const outageGraceMs = 60_000;
 
 /**
- * The most remembered tags. The newest forgotten one stands for all forgotten tags. Every replica
- * forgets the same ones, since all apply the same records in the same order.
+ * The limit on remembered tags. The newest forgotten one applies to all forgotten tags. Every
+ * replica forgets the same ones, since all apply the same records in the same order.
  */
 const tagsMax = 4096;
 

@@ -6,6 +6,6 @@ import type { Handle } from "../eviction/item-access.js";
 export interface IndexedItems {
   /** The hash of its key: an unsigned 32-bit integer. */
   computeHash(item: Handle): number;
-  /** When it may be removed, in milliseconds of shard time: expiry and grace; 0 = never. */
+  /** The shard time at which an item may be removed, after its grace period; 0 means never. */
   endsAt(item: Handle): number;
 }

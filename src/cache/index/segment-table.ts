@@ -33,7 +33,7 @@ export class SegmentTable {
   #end = 0;
   count = 0;
   readonly pages = new IndexPages();
-  /** Stands for the segments of all shards without items, so that those own nothing here. */
+  /** A segment shared by all empty shards, so that they allocate nothing here. */
   readonly empty = this.create(0);
 
   constructor() {

@@ -41,7 +41,7 @@ export class EpochCodes {
     this.#items[code]!++;
   }
 
-  /** An item with this code is gone. */
+  /** Counts one fewer item that uses this code. */
   remove(code: number): void {
     this.#items[code]!--;
   }

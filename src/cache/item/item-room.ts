@@ -62,7 +62,7 @@ export class ItemRoom {
     return this.#first !== none;
   }
 
-  /** Reserves memory for one more item, besides those before. False = there is no memory. */
+  /** Adds a reservation for one more item. Returns false if out of memory. */
   keepMore(content: number): boolean {
     const slot = this.#allocateSlot(content);
     if (slot === none) return false;
@@ -124,7 +124,7 @@ export class ItemRoom {
     return true;
   }
 
-  /** A slot for contents of this size; {@link none} = no memory. */
+  /** A slot for contents of this size; {@link none} if out of memory. */
   takeSlot(content: number): Handle {
     const retained = this.#more.isEmpty ? none : this.#more.take("slot", content);
     if (retained !== none) return retained;
@@ -134,7 +134,7 @@ export class ItemRoom {
     return slot;
   }
 
-  /** Pieces for contents that are too large for a slot; {@link none} = no memory. */
+  /** Pieces for contents that are too large for a slot; {@link none} if out of memory. */
   takePieces(content: number): Handle {
     const retained = this.#more.take("first", content);
     if (retained !== none) return retained;

@@ -29,7 +29,7 @@ export class Pieces {
     this.#pieceBytes = arena.slotBytesMax - headerBytes;
   }
 
-  /** At least one piece, for contents of this size; {@link none} = no memory. */
+  /** At least one piece, for contents of this size; {@link none} if out of memory. */
   allocate(bytes: number): Handle {
     let first: Handle = none;
     // From the last to the first, so that each can refer to the next.

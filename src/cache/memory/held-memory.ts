@@ -40,7 +40,7 @@ export class HeldMemory {
     this.#aside = bytes;
   }
 
-  /** Holds this many more bytes, if there is room. */
+  /** Reserves this many more bytes, if the limit allows. */
   hold(bytes: number): boolean {
     if (bytes > this.roomBytes) return false;
     this.#bytes += bytes;

@@ -9,7 +9,7 @@ import { slotUnits } from "./size-class.js";
 /** Lists for each size class; list 0 has its emptiest pages. */
 export const listCount = 16;
 
-/** In no list. */
+/** Marks a page that is in no list. */
 const unlisted = listCount;
 
 /** In no list, and not to be listed until released. */

@@ -118,7 +118,7 @@ export class Regions {
     return this.isLeaving;
   }
 
-  /** The region that was being emptied provides pages again. */
+  /** Cancels emptying a region, so that it provides pages again. */
   stay(): void {
     this.#leaving = 0;
   }
@@ -186,7 +186,10 @@ export class Regions {
     return free >= count;
   }
 
-  /** Adds a region as large as all others together, of at least `pagesMin` pages; 0 = no memory. */
+  /**
+   * Adds a region as large as all others together, of at least `pagesMin` pages; 0 if out of
+   * memory.
+   */
   #add(pagesMin = 1): number {
     if (this.#memory.roomBytes < this.#pageBytes) return 0;
     let others = 0;

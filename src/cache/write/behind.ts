@@ -86,7 +86,7 @@ function hasBase({ state, namespace, now }: Decision, { present, live }: Target)
   return isThere && state.dirty.isFenced(namespace.id);
 }
 
-/** The refusal of one more change that would have to wait for the origin. */
+/** The rejection of a write when too many changes are waiting for the origin. */
 function tooMuchWaits(
   { state, namespace }: Decision,
   { key, value, isGone }: DirtyRecord,

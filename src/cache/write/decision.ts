@@ -43,7 +43,7 @@ export class Decision {
   readonly last: Sequence;
   /** Evictions that the write requires in other shards. */
   elsewhere: readonly Eviction[] = [];
-  /** Whether it runs although the namespace is full and nothing can be evicted. */
+  /** Whether the write runs although the namespace is full and nothing can be evicted. */
   mayExceedLimit = false;
   readonly #writer: Writer;
 

@@ -56,7 +56,7 @@ export function runDetached(
 /** One key. The stored item is fetched on first use, so a blind write locks nothing. */
 class Entry implements StepItem {
   readonly key: Uint8Array;
-  /** The following four have the meaning that they have in {@link LongWrite}. */
+  /** See {@link LongWrite} for the next four fields. */
   isDeleted = false;
   written: Uint8Array | undefined = undefined;
   newTags: readonly string[] | undefined = undefined;

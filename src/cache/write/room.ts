@@ -115,7 +115,7 @@ function lacksDisk({ state, namespace, mayExceedLimit }: Decision): boolean {
 /** The refusal of a write whose bytes cannot be allocated although they fit all limits. */
 function outOfMemory({ state, namespace }: Decision, written: number): Refusal {
   const text = "the node is out of memory; add memory or nodes, or lower max_bytes";
-  // With grants the pool pays. Many writes may wait, and each needs memory.
+  // With grants, pooled namespaces are evicted. Many writes may wait, and each needs memory.
   const own = namespace.host.accounts.at(-1);
   const payer = own ?? (namespace.evicts ? namespace.budget : undefined);
   if (payer) payer.shortBy = Math.max(payer.shortBy + written, shortByItems * written);

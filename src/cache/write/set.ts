@@ -33,7 +33,7 @@ import {
 import { roomFor } from "./room.js";
 import { isSooner } from "./ttl.js";
 
-/** @param isNegative whether it notes that the origin has no value */
+/** @param isNegative whether this is a negative entry */
 export function decideSet(
   decision: Decision,
   target: Target,

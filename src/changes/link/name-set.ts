@@ -21,7 +21,7 @@ export type Batch = Names & { readonly oldest: Oldest };
 
 type Group = Omit<Names, "names"> & { readonly names: Set<string>; oldest: Oldest; bytes: number };
 
-/** The heap memory of a name besides its characters. */
+/** The heap overhead per name. */
 const nameOverheadBytes = 64;
 
 export function older(a: Oldest | undefined, b: Oldest | undefined): Oldest | undefined {
@@ -74,7 +74,7 @@ export class NameSet {
     while (this.#bytes > this.#bytesMax) this.#widenLargest();
   }
 
-  /** All its contents, which it keeps. */
+  /** Returns all contents without removing them. */
   batches(): Batch[] {
     return [...this.#groups.values()].map(({ namespace, kind, soft, names, oldest }) => {
       return { namespace, kind, soft, oldest, names: [...names] };

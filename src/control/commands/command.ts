@@ -270,7 +270,7 @@ const command = union({
   "create-user": kindSince(2, struct({ name: text(), grants: list(grant) })),
   "delete-user": kindSince(2, struct({ name: text() })),
   "change-grants": kindSince(2, struct({ name: text(), add: list(grant), remove: list(grant) })),
-  /** The user's side makes the token, and only its hash is sent. So a repetition does no harm. */
+  /** The client generates the token and sends only its hash, so a retry is harmless. */
   "add-token": kindSince(
     2,
     struct({ name: text(), id: text(), hash: text(), expiresAt: optional(double()) }),
@@ -303,7 +303,9 @@ const command = union({
       reason,
     }),
   ),
-  /** With survive = region: in-sync writes do without these regions until they have caught up. */
+  /**
+   * With survive = region: in-sync writes do not wait for these regions until they have caught up.
+   */
   "leave-regions-out": kindSince(
     3,
     struct({
@@ -319,12 +321,12 @@ const command = union({
       from: text(),
       to: text(),
       bytes: counter(),
-      /** The versions of both on which it was decided; empty = any. */
+      /** The expected versions of both namespaces; empty to skip the check. */
       expectVersions: list(counter()),
       reason,
     }),
   ),
-  /** The leader finds nothing more to give to these newcomers. */
+  /** Records that the leader has nothing more to move to these new nodes. */
   "settle-newcomers": kindSince(3, struct({ nodes: list(member) })),
   /** Requests a merge of the shards that own slots `at - 1` and `at`. */
   "begin-merge": kindSince(3, struct({ at: counter<Slot>(), reason })),

@@ -78,7 +78,7 @@ export function mergeBlocker(
     // ⚑ closed-shards-do-not-merge
     if (shard.recovery || departedOf(shard).length > 0) return `shard ${id} is being recovered`;
     if (!hasEpochsLeft(shard)) return `shard ${id} has used up its epochs`;
-    // A node that leaves would write down a replica that no shard has any use for.
+    // A stopping node would checkpoint a replica that no shard can use.
     const unfit = replicasOf(shard).find((one) => !hasMember(inSync, one) || !isActive(nodes, one));
     if (unfit !== undefined) return `the copy of shard ${id} on ${unfit.node} is not ready`;
   }
@@ -144,7 +144,9 @@ function beginningOf({ underWay, losses }: Draft, released: readonly Released[])
   };
 }
 
-/** Puts a shard with the slots of all parts, on the nodes of the first. No parts, no shard. */
+/**
+ * Adds a shard with the slots of all parts, on the first part's nodes. Does nothing without parts.
+ */
 function putJoined(
   draft: Draft,
   { id, parts }: { readonly id: ShardId; readonly parts: readonly Released[] },

@@ -91,7 +91,7 @@ function moveRefusal(
   return conflict(`${to.node} has a copy of shard ${shard.id} already`);
 }
 
-/** Begins to empty a node; refused if the other nodes could not hold all replicas. */
+/** Starts draining a node. Rejected if the other nodes cannot hold all replicas. */
 export function applyBeginDrain(draft: Draft, command: BeginDrain): CommandResult {
   const { node: member, reason } = command;
   const node = currentRecord(draft.nodes, member);

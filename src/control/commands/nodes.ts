@@ -124,7 +124,7 @@ function sealedBy(
   return sealed?.incarnation === before.incarnation ? sealed : undefined;
 }
 
-/** The shard with the new process of a node where its last one stood. */
+/** Returns the shard with a node's new process in place of its previous one. */
 function inPlaceOf(
   node: NodeId,
   shard: Shard,
@@ -173,7 +173,7 @@ export function applySetNodeState(draft: Draft, command: SetNodeState): CommandR
     return refused(draft, "CONFLICT", `${memberText(command.node)} is not registered`);
   }
   const resting = command.state === "DRAINING" && command.resting;
-  // A node that is being emptied gives its places up.
+  // A node that is being drained does not keep its replicas.
   const returns = command.returns === true && !node.drained;
   const leftAt = command.state === "DRAINING" && returns ? draft.time : undefined;
   const isSame = node.state === command.state && node.resting === resting;

@@ -22,8 +22,8 @@ type RegionSettings = Pick<
 >;
 
 /**
- * The times that distance asks for, in milliseconds. Elections take from 0.3 of a lease on: that is
- * ten round trips of 90 ms. An in-sync replica in another region may be silent for four of 375 ms.
+ * Cross-region timeouts in milliseconds. An election starts after at least 0.3 of a lease, or ten
+ * 90 ms round trips. A remote in-sync replica may be unresponsive for four round trips of 375 ms.
  */
 const wide = { leaseMs: 3000, inSyncTimeoutMs: 1500 } as const;
 
@@ -55,7 +55,7 @@ function baseLease(home: string, before: Settings, present: Duration): Duration 
 
 type RegionChange = Pick<ChangeSettings["change"], Exclude<keyof RegionSettings, "leftOut">>;
 
-/** The changed settings with a text for each change, or why they cannot be. */
+/** Returns the changed settings with a description of each change, or a rejection. */
 export function regionChange(
   draft: Draft,
   change: RegionChange,

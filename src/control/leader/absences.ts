@@ -9,15 +9,15 @@ import type { ControlState, NodeRecord } from "../state/control-state.js";
 import { memberOf } from "../state/registry.js";
 import type { LeaderView } from "./roster.js";
 
-/** The absences at one moment. */
+/** A snapshot of the absent nodes. */
 export type Absent = {
   /** Nodes whose replicas no longer count. */
   readonly lost: ReadonlySet<NodeId>;
   /** The subset that failed less than `return_wait` ago, and were not drained. */
   readonly mayReturn: ReadonlySet<NodeId>;
-  /** About to end, or away, and expected back. */
+  /** Nodes that are stopping or down, and expected to return. */
   readonly awaited: ReadonlySet<NodeId>;
-  /** All that are about to end, or away since a short while, for whatever reason. */
+  /** All nodes that are stopping or recently went down, for any reason. */
   readonly away: ReadonlySet<NodeId>;
 };
 
@@ -44,7 +44,7 @@ export class Announcements {
   }
 }
 
-/** The absences that one leadership has seen. */
+/** Tracks absent nodes for one leader term. */
 export class Absences {
   readonly #announcements: Announcements;
   /** When each process stopped being live or began shutting down. */

@@ -38,7 +38,7 @@ export type SilenceEvidence = {
   readonly awaited: ReadonlySet<NodeId>;
 };
 
-/** The cold starts of one leadership. */
+/** Manages cold starts for one leader term. */
 export class ColdStarts {
   readonly #expectedNodes: number;
   #lastUpdateAt: Instant;
@@ -112,8 +112,8 @@ export class ColdStarts {
         if (isBehind(silent, shard, cluster)) this.#behind.add(shard.id);
       }
     }
-    // An earlier leader may have fenced them with their whole region. The first voter that is
-    // back there takes the lead, and has never seen it silent.
+    // An earlier leader may have fenced them with their whole region. The first voter to return
+    // there becomes leader without having seen the outage.
     // ⚑ patience-outlives-its-leader
     const isInherited = quiet && cluster.state.settings.home !== "";
     for (const shard of isInherited ? orphaned : []) {

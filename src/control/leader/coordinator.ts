@@ -76,7 +76,7 @@ export class Coordinator {
   #leadership: Leadership | undefined;
   #plansLeft = plansPerTickMax;
   #shardsLeft = shardsPerTick;
-  /** When it was last checked whether anything has to be planned. */
+  /** The time of the last check for planning work. */
   #lookedAt: Instant = longAgo;
   /** The time of the last event that may have changed the plan. */
   #planDueAt: Instant | undefined;
@@ -176,8 +176,8 @@ export class Coordinator {
 
   /**
    * Ends a proposal: with its result once it was applied here, or as "lost" if it never entered the
-   * log or this node no longer leads. Say nothing else while the node leads: an uncommitted entry
-   * of its log may still be committed.
+   * log or this node no longer leads. Report nothing else while the node leads: an uncommitted
+   * entry of its log may still be committed.
    */
   proposalDone(token: number, result: CommandResult | "lost", now: Instant): void {
     if (this.#proposals.done(token, result, now)) this.#planDueAt = now;

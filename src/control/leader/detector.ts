@@ -57,7 +57,7 @@ export class Detector {
     this.#unproved = 0;
   }
 
-  /** A heartbeat of this process arrived, or its silence is counted from now on. */
+  /** Records a heartbeat from this process, or starts its timeout. */
   recordContact(member: Member): void {
     this.#lastContactAt.set(memberText(member), this.#counted + this.#unproved);
   }

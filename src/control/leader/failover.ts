@@ -23,7 +23,7 @@ const silentRoundsMax = 10;
 /** A node that must not be trusted with a lease, and why. */
 type Suspect = { readonly view: RosterEntry; readonly reason: string };
 
-/** The failovers of one leadership. */
+/** Manages failovers for one leader term. */
 export class Failovers {
   readonly #positions: PositionRounds;
   readonly #grantor: LeaseGrantor;

@@ -21,7 +21,7 @@ export class PlanTime {
     return false;
   }
 
-  /** The first moment that the plan waits for. */
+  /** The earliest deadline that the plan waits for. */
   get next(): Instant {
     return this.#next;
   }

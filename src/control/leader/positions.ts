@@ -28,7 +28,7 @@ type Round = {
   readonly reports: Map<ShardId, CandidatePosition[]>;
 };
 
-/** The position rounds of one leadership. */
+/** Runs position query rounds for one leader term. */
 export class PositionRounds {
   readonly #term: Term;
   #lastNumber: number;
@@ -48,7 +48,7 @@ export class PositionRounds {
     return this.#round?.shards;
   }
 
-  /** Begins a round and forgets the one before. */
+  /** Starts a round, discarding the previous one. */
   begin(
     requests: readonly PositionRequest[],
     now: Instant,

@@ -79,7 +79,7 @@ export class ProposalTracker {
     return false;
   }
 
-  /** Ends the pauses that are over. */
+  /** Clears expired backoffs. */
   tick(now: Instant): void {
     for (const [token, { scope, heldUntil }] of this.#entries) {
       if (heldUntil !== undefined && now >= heldUntil) this.#close(token, scope);

@@ -19,7 +19,7 @@ export type PlanBasis = {
   readonly proposals: number;
 };
 
-/** The last plan of one leadership. */
+/** Tracks the last planning pass of one leader term. */
 export class Replanning {
   /** undefined = the last plan must be followed by another. */
   #basis: PlanBasis | undefined;

@@ -24,13 +24,13 @@ export type RosterEntry = {
   readonly gaveUp: boolean;
 };
 
-/** All nodes at one moment. */
+/** A snapshot of all nodes. */
 export class Roster {
   readonly #views = new Map<NodeId, RosterEntry>();
   /** Every node, in the order of the control state. */
   readonly all: readonly RosterEntry[];
   readonly live: readonly RosterEntry[];
-  /** Nodes that may be given shards: live, and not being emptied. */
+  /** Nodes that may be given shards: live, and not being drained. */
   readonly active: readonly RosterEntry[];
 
   constructor(state: ControlState, detector: Detector, grantor: LeaseGrantor) {
@@ -56,7 +56,7 @@ export class Roster {
     return this.current(member)?.live === true;
   }
 
-  /** Whether this process is live and about to end. */
+  /** Whether this process is live and shutting down. */
   isLeaving(member: Member): boolean {
     const view = this.current(member);
     return view?.live === true && view.heartbeat?.leaving === true;

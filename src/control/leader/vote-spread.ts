@@ -62,7 +62,7 @@ export function nextSwap(
   return best?.swap;
 }
 
-/** The first of these nodes in each region: for the votes, the others there are the same. */
+/** Picks the first node in each region, since nodes of one region are equivalent as voters. */
 function oneOfEachRegion(nodes: Nodes, ids: readonly NodeId[]): readonly NodeId[] {
   const first = new Map<string, NodeId>();
   for (const id of ids) {

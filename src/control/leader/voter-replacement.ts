@@ -5,7 +5,7 @@ import type { NodeId } from "../../model/ids.js";
 import type { ControlState } from "../state/control-state.js";
 import { bySpread } from "./voters.js";
 
-/** The fewest voters of a group that got smaller: two would bear no loss. */
+/** The minimum size of a shrunken group. Two voters would tolerate no failure. */
 const votersMin = 3;
 
 export type VoterInput = {
@@ -14,7 +14,7 @@ export type VoterInput = {
   readonly gone: readonly NodeId[];
   /** Voters that are running with a different store than the membership lists. */
   readonly wiped: readonly NodeId[];
-  /** Voters that are about to end, if those that stay are no majority. */
+  /** Voters that are stopping, if the remaining voters would not form a majority. */
   readonly leaving: readonly NodeId[];
   /** Responsive non-voters that are caught up. */
   readonly able: readonly NodeId[];
@@ -23,7 +23,7 @@ export type VoterInput = {
 /** A change of voters. */
 export type VoterStep = { readonly add: readonly NodeId[]; readonly remove: readonly NodeId[] };
 
-/** The next change; undefined = nothing would get better. */
+/** Returns the next voter change, or undefined if none would help. */
 export function nextVoterStep(
   state: Pick<ControlState, "nodes">,
   { voters, gone, wiped, leaving, able }: VoterInput,

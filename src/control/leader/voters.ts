@@ -41,7 +41,8 @@ export function nextVoters(
   }
   const isSpread = (ids: readonly NodeId[]): boolean =>
     spreadProblem(state.nodes, state.settings.home, ids) === undefined;
-  // Three votes in three regions outlive any of them. Five, of which one region has three, do not.
+  // Three voters in three regions survive the loss of any region. Five with three in one region do
+  // not.
   const spoils = voters.length > 1 && isSpread(voters) && !isSpread([...voters, ...chosen]);
   return spoils ? [] : chosen;
 }
@@ -92,8 +93,8 @@ function crowdAt(node: NodeRecord, placed: readonly NodeRecord[]): number {
 }
 
 /**
- * The region without which the voters are no majority any more; undefined = any one may be lost.
- * Partitioned from the others it could not decide anything, but neither could they.
+ * The region whose loss would break the quorum; undefined if any single region may be lost. In a
+ * partition, neither side could commit anything.
  */
 export function decisiveRegion(
   { nodes }: Pick<ControlState, "nodes">,

@@ -36,7 +36,7 @@ export type GrantContext = {
   readonly origins?: (heartbeat: Heartbeat) => readonly OriginGrant[];
 };
 
-/** Grants leases during one leadership. */
+/** Grants leases during one leader term. */
 export class LeaseGrantor {
   readonly #records = new Map<string, LeaseRecord>();
   readonly #awaiting = new Map<string, Heartbeat>();

@@ -16,7 +16,7 @@ export function askedForLease(settings: Settings, goal: Duration): Settings {
 
 /**
  * Returns the settings with replica timeouts extended as much as the lease.
- * @param baseMs the usual lease while a slow machine needs longer ones; undefined = this is it
+ * @param baseMs the usual lease while it is extended for a slow machine; otherwise undefined
  */
 export function withAdaptiveLease(
   settings: Settings,

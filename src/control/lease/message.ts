@@ -85,7 +85,7 @@ const originReport = struct({
   ...lostPermits.fields,
 });
 
-/** The permits that a process may use from now on, whatever it had before. */
+/** A process's permits, replacing any earlier grant. */
 const originGrant = struct({
   namespace: counter<NamespaceId>(),
   permits: counter(),
@@ -124,7 +124,7 @@ const heartbeatContent = struct({
 /** Every message of peer kind "lease". Add new kinds at the end: the position is the number. */
 const leaseMessage = union(
   {
-    /** A node's sign of life and its request for a lease. */
+    /** A node's liveness signal and lease request. */
     heartbeat: struct({
       node: nodeName,
       incarnation: counter<Incarnation>(),
@@ -247,7 +247,7 @@ export function encodeLeaseMessage(
   return format.encode(message, version);
 }
 
-/** @throws {DecodeError} when the bytes are no lease message */
+/** @throws {DecodeError} when the bytes are not a valid lease message */
 export function decodeLeaseMessage(bytes: Uint8Array): LeaseMessage {
   return format.decode(bytes);
 }

@@ -43,7 +43,9 @@ export class Slowness {
     this.#seconds.push({ from: now, lateMs });
   }
 
-  /** Another lease for the cluster that this process leads; undefined = the present one suits. */
+  /**
+   * The lease duration that the leader should switch to; undefined if the current one is suitable.
+   */
   wanted(settings: Settings, now: Instant): WantedLease | undefined {
     const { leaseMs: present, leaseGoalMs, leaseUsualMs: normal = present } = settings;
     if (leaseGoalMs !== undefined) return undefined;

@@ -8,7 +8,7 @@ import type { Duration } from "../../base/time.js";
 const baselineLoads = 300;
 /** Loads may last this many times as long as usual before the limit falls. */
 const tolerance = 1.5;
-/** The most by which the limit falls at once, and the part of each step that is taken. */
+/** The largest single decrease of the limit, and the smoothing factor per step. */
 const minGradient = 0.5;
 const stepPart = 0.2;
 /** The limit also falls by this factor when a load fails. */
@@ -27,8 +27,8 @@ export class AdaptiveLimit {
   }
 
   /**
-   * A load has worked.
-   * @param running loads that ran when it ended, itself included
+   * Records a successful load.
+   * @param running the number of concurrent loads when this one ended, including itself
    * @param bounds.granted the most that could run
    * @param bounds.ceiling the most that the limit may become
    */

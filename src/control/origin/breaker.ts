@@ -23,9 +23,9 @@ export class Breaker {
   #since: Instant = longAgo;
   #last = noCounts();
   #present = noCounts();
-  /** When the current rest ends; undefined = the origin works. */
+  /** The end of the current backoff; undefined while the origin is healthy. */
   #backoffUntil: Instant | undefined;
-  /** While it is tried: loads that may still begin before the next rest. */
+  /** The trial loads that may still start before the next backoff. */
   #trialsLeft = 0;
   #worked = 0;
 
@@ -41,7 +41,7 @@ export class Breaker {
   allows(backoffMs: Duration, now: Instant): number {
     if (this.#backoffUntil === undefined) return Number.POSITIVE_INFINITY;
     if (now >= this.#backoffUntil) {
-      // Some of the last trials may hang. Others must be able to find out that it works again.
+      // Earlier trial loads may hang, so allow new ones to detect the recovery.
       this.#trialsLeft = trials;
       this.#open(backoffMs, now);
     }
@@ -64,7 +64,7 @@ export class Breaker {
 
   /**
    * @param pct the percentage of failed loads that opens the breaker; 0 = never
-   * @param restMs how long, more or less
+   * @param restMs the approximate backoff
    */
   failed(
     address: KeyAddress,

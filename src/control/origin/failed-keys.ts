@@ -28,7 +28,7 @@ export class FailedKeys {
     this.#backoffs.delete(address);
   }
 
-  /** @param backoffMs the longest rest. It is shortened at random: keys must not wake together */
+  /** @param backoffMs the maximum backoff, shortened randomly so that keys do not retry together */
   failed(address: KeyAddress, backoffMs: Duration, now: Instant): void {
     const failures = (this.#backoffs.get(address)?.failures ?? 0) + 1;
     this.#backoffs.delete(address);

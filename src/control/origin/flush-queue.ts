@@ -12,8 +12,8 @@ type Item = Pick<DirtyItem, "key" | "version">;
 /** The outcome of a batch. */
 export type FlushEnd =
   /**
-   * The origin has it, except for the items that it will never take, by place, and why; and for
-   * those that it could not take now.
+   * The batch was written, except for permanently rejected items, listed by index with a reason,
+   * and deferred items.
    */
   | {
       readonly kind: "written";
@@ -34,7 +34,7 @@ type Batch = {
 
 type Refused = { readonly version: Sequence; readonly message: string };
 
-/** Milliseconds before the next attempt after one failure, and after many. */
+/** The initial and maximum retry backoff. */
 const backoffMs = { first: 100, most: 10_000 };
 /** The retry delay for an item that the origin could not accept. */
 const delayMs = 2000;

@@ -18,7 +18,7 @@ type Namespace = {
   longestMs: Duration;
 };
 
-/** Grants permits during one leadership. */
+/** Grants permits during one leader term. */
 export class PermitLender {
   readonly #namespaces = new Map<NamespaceId, Namespace>();
   readonly #members = new Map<string, Member>();

@@ -122,7 +122,7 @@ export class Loans {
     this.#loans.set(member, loan);
     if (returned === undefined) {
       this.#permitsAtFirst += report.held;
-      // Every process repeats the same, as of different times.
+      // Every process echoes the same count, as of different times.
       const permits = Math.max(lost.permits, this.#inherited.permits);
       this.#inherited = { permits, until: later(lost.until, this.#inherited.until) };
     } else this.#held += loan.held;

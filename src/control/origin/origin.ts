@@ -30,7 +30,7 @@ export class Origin {
   /** The permits that the leader granted last. */
   #granted = 0;
   readonly #loads = new Map<string, Load>();
-  /** Keys whose callers wait, in the order of their arrival, and keys that rest meanwhile. */
+  /** Keys with waiting callers, in arrival order, and keys that are backing off. */
   readonly #queue = new Set<KeyAddress>();
   readonly #resting = new Set<KeyAddress>();
   /** Keys admitted to load. */
@@ -54,7 +54,7 @@ export class Origin {
     this.#changeRate(now);
   }
 
-  /** The leader grants this many permits from now on. */
+  /** Applies a new grant of permits from the leader. */
   granted(permits: number, now: Instant): void {
     if (permits === this.#granted) return;
     this.#granted = permits;
@@ -87,7 +87,7 @@ export class Origin {
     return this.#config.originTimeoutMs;
   }
 
-  /** Loads a second that the origin takes from this node; undefined while that is not known. */
+  /** The loads per second that the origin accepts from this node; undefined if unknown. */
   get perSecond(): number | undefined {
     const { originRate, originConcurrency } = this.#config;
     const part = this.#granted / this.#total();
@@ -104,7 +104,7 @@ export class Origin {
     return this.#queue.size === 0 && this.#hasRoom(now);
   }
 
-  /** A load begins. `until` = the latest time at which it may end, as far as is known. */
+  /** Records the start of a load. `until` is its latest expected end. */
   begin(load: string, address: KeyAddress, until: Instant, now: Instant): void {
     this.forget(address);
     this.#rate.take(now);
@@ -112,7 +112,7 @@ export class Origin {
     this.#loads.set(load, { address, startedAt: now, until });
   }
 
-  /** The caller learns only now that it may load, and may do so until then. */
+  /** Records that the caller has just been granted its load, with the deadline `until`. */
   announced(load: string, until: Instant, now: Instant): void {
     const begun = this.#loads.get(load);
     if (begun === undefined) return;
@@ -144,7 +144,7 @@ export class Origin {
     return true;
   }
 
-  /** Callers wait for their turn to load this key. */
+  /** Queues a key whose callers are waiting to load it. */
   await(address: KeyAddress, now: Instant): void {
     this.#admitted.delete(address);
     if (this.#failedKeys.backoffUntil(address) > now) this.#resting.add(address);

@@ -29,7 +29,7 @@ const head = struct({
 
 /** The fields that follow in all kinds. */
 const course = {
-  /** Why it was begun. */
+  /** Why the operation was started. */
   reason: text(),
   /** Log index of the entry that ended the operation. */
   endedAt: optional(counter()),

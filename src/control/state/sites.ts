@@ -55,7 +55,7 @@ export function countAt(site: Site, ids: readonly NodeId[], nodes: SiteBasis["no
     : ids.filter((id) => isAt(site, nodes.get(id))).length;
 }
 
-/** The replicas of each shard that all sites have together. */
+/** The total number of replicas per shard across all sites. */
 export function replicasAt(sites: readonly Site[]): number {
   return sites.reduce((sum, { copies }) => sum + copies, 0);
 }

@@ -35,7 +35,7 @@ const hintMs = 30_000;
 const readsToCache = 8;
 const readsToStayCached = 4;
 /**
- * Every node can answer this many small requests a second. A lower measurement only reflects other
+ * Every node can serve this many small requests a second. A lower measurement only reflects other
  * work: a node with twenty requests a second is busy with its own heartbeats.
  */
 const abilityMin = 5000;
@@ -60,7 +60,7 @@ export class HotKeys {
   readonly #abilityMin: number;
 
   /**
-   * @param busyShare the part of the time since its last call in which the process was working
+   * @param busyShare returns the process's utilization since its last call
    * @param min a lower bound on the node's capacity, in small requests per second
    */
   constructor(busyShare: () => number, min = abilityMin) {
@@ -75,7 +75,7 @@ export class HotKeys {
     return this.#hot;
   }
 
-  /** The part of the last second in which the process was working. */
+  /** The process's utilization over the last second. */
   get busy(): number {
     return this.#busy;
   }

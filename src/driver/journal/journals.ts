@@ -112,7 +112,7 @@ export class Journals {
     return this.#options.clock.now();
   }
 
-  /** Why some journal here does not take all writes. */
+  /** Why a local journal is not accepting all writes. */
   get problem(): string | undefined {
     let problem: string | undefined;
     for (const { journal } of this.#options.copies.values()) {

@@ -62,7 +62,7 @@ type Attempt = {
 
 /** Milliseconds until a command without effect is submitted again. */
 const repeatMs = 500;
-/** Milliseconds until a failed attempt starts over: at first, and at most. */
+/** The initial and maximum backoff after a failed attempt. */
 const retryMs = { first: 5000, most: 300_000 };
 /** How long an exact offer waits for the other members' offers. */
 const comparisonMs = 30_000;

@@ -56,7 +56,7 @@ const diskFull = "the disk is nearly full";
 const syncMs = 1000;
 /** How often a large segment is compared with its live data, which may shrink without writes. */
 const shrinkCheckMs = 10_000;
-/** Milliseconds until a failed journal starts over: at first, and at most. */
+/** The initial and maximum backoff before a failed journal restarts. */
 const retryMs = { first: 1000, most: 8000 };
 /** A base scans all items of the shard, so each of them postpones the next by this many bytes. */
 const slackPerItem = 16;
@@ -508,7 +508,9 @@ export class ShardJournal implements ReplicaJournal {
     }
   }
 
-  /** The segment keeps all that was acknowledged, since nothing durable is from now on. */
+  /**
+   * The segment retains all acknowledged writes, since no durable write is acknowledged after this.
+   */
   #fail(error: StoreError): void {
     this.hasJustFailed = !this.hasFailed;
     this.#closeSegment();

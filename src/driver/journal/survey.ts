@@ -52,7 +52,7 @@ export type SurveyRequest = {
   readonly incarnation: Incarnation;
 };
 
-/** `unfinished` = nothing was acknowledged on the strength of the segment. */
+/** `unfinished` means that no acknowledgement relied on the segment. */
 type Verdict = "usable" | "unfinished" | "broken";
 
 const missing = Number.POSITIVE_INFINITY;

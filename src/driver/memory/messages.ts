@@ -17,7 +17,7 @@ import type { Incarnation, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { roomTerms, shardUsage } from "../../model/memory/room.js";
 
-/** Milliseconds until a message is repeated, and until its receiver counts as silent. */
+/** The resend interval, and the timeout after which the receiver counts as unresponsive. */
 export const repeatMs = 250;
 export const silentMs = 500;
 
@@ -32,7 +32,7 @@ const kinds = union({
   /** Primary → node: its account there, and its shards with a replica there. */
   report: struct({
     ...head,
-    /** The grant that it obeys; 0 = none yet. */
+    /** The grant in effect; 0 if none yet. */
     grant: counter(),
     /** False = it only confirms that grant. */
     wantsAnswer: flag,

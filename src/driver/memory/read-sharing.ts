@@ -1,5 +1,5 @@
 // Sends a sample of this node's reads to the other replicas of their shards. Primaries then evict
-// by all reads, wherever they were answered, and a promoted backup knows which items are hot.
+// by all reads, wherever they were served, and a promoted backup knows which items are hot.
 
 import { type Instant, longAgo } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";

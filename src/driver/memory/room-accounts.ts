@@ -108,7 +108,7 @@ export class RoomAccounts {
     for (const link of this.#links.values()) link.due = "report";
   }
 
-  /** No write waits any more, or all are about to be tried again. */
+  /** Call this when no write is waiting, or all are about to be retried. */
   forgetRequests(): void {
     for (const { account } of this.#links.values()) account.wanted = 0;
   }

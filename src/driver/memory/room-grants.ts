@@ -125,7 +125,7 @@ export class RoomGrants {
     const { report } = claim;
     const { limit } = granted.terms;
     const number = ++this.#grants;
-    // A later grant stands for earlier ones that are not higher.
+    // A later grant supersedes earlier ones that are not higher.
     const higher = claim.inForce.filter((earlier) => earlier.limit > limit);
     claim.inForce = [...higher, { number, limit }];
     claim.sent = {

@@ -41,7 +41,7 @@ export class ClusterUpgrade {
     return nextVersion(this.#facts(), this.#newest());
   }
 
-  /** This node has become the leader, or is no longer. */
+  /** Call this when the node gains or loses leadership. */
   changeRole(leading: boolean): void {
     const { machine, expectedNodes } = this.#options;
     const isInitialVoter = machine.state.clusterId === undefined;

@@ -199,7 +199,7 @@ export class RaftDriver {
     this.#maybeSnapshot();
   }
 
-  /** Ends everything that waits. Sends nothing afterwards. */
+  /** Fails all pending requests, and stops sending. */
   stop(): void {
     this.#stopped = true;
     this.#forgetProposals();

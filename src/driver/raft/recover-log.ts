@@ -77,7 +77,10 @@ export function promiseBatch({ agreed, gone }: GivenUp): StoreBatch {
   return firstBatch(agreed ?? [], undefined, gone);
 }
 
-/** The group begins with these voters. The first term shows that forever (`recoverLog`). */
+/**
+ * Persists that the group starts with these voters. The first term records this permanently
+ * (`recoverLog`).
+ */
 export function beginningBatch(voters: readonly GroupMember[]): StoreBatch {
   return firstBatch(voters, encodeHardState({ ...initialHardState, term: 1 as Term }));
 }

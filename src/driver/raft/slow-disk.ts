@@ -22,7 +22,7 @@ export class SlowDisk {
     if (milliseconds >= slowMs) this.#recordSlow(milliseconds);
   }
 
-  /** A sync has ended. */
+  /** Records the duration of a completed sync. */
   wrote(milliseconds: Duration): void {
     if (milliseconds >= slowMs) {
       this.#recordSlow(milliseconds);

@@ -59,7 +59,7 @@ export type SubmitterOptions = {
   readonly voters: () => readonly NodeId[];
 };
 
-/** Milliseconds that the leader has for one attempt. */
+/** The timeout for one attempt at the leader. */
 const attemptMs = 1000;
 /** The timeout per voter while no leader is known. Most only reply that they are not the leader. */
 const searchMs = 200;

@@ -7,7 +7,7 @@ import type { NodeId, Term } from "../../model/ids.js";
 import { majority } from "../../raft/quorum.js";
 import type { RaftStatus } from "../../raft/status.js";
 
-/** Silence after which a voter counts as away. */
+/** The timeout after which a voter counts as absent. */
 const silenceMs: Duration = 1000;
 
 /** The absences of voters that this node has seen while it led. */

@@ -60,7 +60,7 @@ const returnsVersion = 3;
 /** From this cluster version on, voters are placed to suit the home region. */
 const spreadVersion = 3;
 
-/** Milliseconds of silence after which a member counts as not answering. */
+/** The timeout after which a member counts as unresponsive. */
 const silenceMs = 1000;
 
 export class VoterChanges {
@@ -125,7 +125,7 @@ export class VoterChanges {
     }
     if (this.#replaceRemoved(state, now) || this.#replaceGone(state, now)) return true;
     const { peers } = raft.status();
-    // A removed node learns of its removal from the log and ends. Only then does it leave the log.
+    // A removed node learns of its removal from the log and exits. Only then does it leave the log.
     const gone = learners.find(({ id }) => {
       const lastContactAt = peers.find((peer) => peer.id === id)?.lastContactAt ?? longAgo;
       return state.nodes.get(id)?.state === "GONE" && lastContactAt < after(now, -silenceMs);
@@ -239,7 +239,7 @@ export class VoterChanges {
     const staying = voters.filter((one) => !isGone(one)).map(({ id }) => id);
     const able = learners.filter((one) => !isGone(one)).map(({ id }) => id);
     const ranked = bySpread(state, staying, able);
-    // Some may have the log before they are registered.
+    // Some nodes may be caught up before they are registered.
     const rest = able.filter((id) => !ranked.includes(id));
     const successors = [...ranked, ...rest].map((id) => [id]);
     for (const add of successors.length > 0 ? successors : [[]]) {

@@ -36,7 +36,7 @@ export class DurableGate {
     return id !== undefined && durableIdsIn(state, slots).includes(id);
   }
 
-  /** Why the primary cannot run a request; `wait` = it soon will. */
+  /** Why the primary cannot run a request; `wait` means that it soon can. */
   blocker({ kind, namespace }: DataRequest, shard?: Shard): CacheError | "wait" | undefined {
     if (shard === undefined || this.isOpen(shard)) return undefined;
     const { store, journal } = this.#parts;

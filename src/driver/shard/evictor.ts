@@ -29,7 +29,7 @@ export class Evictor {
   /** Queues the records that were logged so far for the backups. */
   readonly #replicate: () => void;
   readonly #drivers: ReadonlyMap<ShardId, ShardDriver>;
-  /** Whether writes that wait for room may try again: items have left, or some time has passed. */
+  /** Whether waiting writes may be retried, because items were evicted or some time has passed. */
   #isRoomMade = false;
   #futileRetries = 0;
   /** undefined = there is no overdraft. */

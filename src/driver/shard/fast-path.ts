@@ -30,7 +30,7 @@ type ShardFastPathParts = {
 export type BatchChange = "set" | "touch" | "delete";
 
 export class ShardFastPath {
-  /** The epoch at which it was found to serve; 0 = it has to be checked again. */
+  /** The epoch at which the replica was last verified to be serving; 0 forces a new check. */
   #epoch = 0;
   readonly store: ShardStore;
   readonly replica: Replica;
@@ -69,7 +69,7 @@ export class ShardFastPath {
     return this.#parts.append([{ kind: "time", now: replica.shardTime(now) }], now);
   }
 
-  /** Call it before anything but the lease may end its service. */
+  /** Call this before anything other than lease expiry can stop the replica from serving. */
   withdraw(): void {
     this.#epoch = 0;
   }

@@ -38,7 +38,7 @@ const rowLength = 3;
 
 /** The replies that one shard holds back, limited by `limits.heldRepliesMax`. */
 export class HeldReplies {
-  /** In columns, so that a reply whose waiter has many is no object while it waits. */
+  /** Stored in columns, so that a waiter with many replies needs no object per reply. */
   readonly #numbers = new NumberQueue();
   readonly #promises = new RingBuffer<WritePromise | undefined>();
   readonly #waiters = new RingBuffer<Waiter>();
@@ -85,7 +85,7 @@ export class HeldReplies {
     return { need, deadline, promise: this.#promises.shift(), waiter, ticket };
   }
 
-  /** Ends all replies whose deadline has passed. */
+  /** Fails all replies whose deadline has passed. */
   expire(now: Instant): void {
     const numbers = this.#numbers;
     let late = 1;

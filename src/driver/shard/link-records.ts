@@ -34,7 +34,7 @@ export type Cause = {
   readonly recreated?: readonly Uint8Array[] | undefined;
 };
 
-/** The memory for the link logs of all shards, and the least and most for one. */
+/** The memory for all shards' link logs, and the minimum and maximum per shard. */
 const retainedBytesTotal = 32 * 1024 * 1024;
 const retainedBytesMin = 256 * 1024;
 const retainedBytesMax = 4 * 1024 * 1024;

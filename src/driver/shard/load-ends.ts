@@ -21,7 +21,7 @@ const endedLoadShape = struct({
 const endedLoad = message(endedLoadShape);
 export type EndedLoad = ValueOf<typeof endedLoadShape>;
 
-/** Milliseconds for the call. It is not repeated: a permit also returns when its time is up. */
+/** The call's timeout. It is not retried, since a permit also expires on its own. */
 const callMs = 1000;
 
 const ignore = (): void => undefined;

@@ -101,7 +101,7 @@ const changeBytes = 96;
 const resumedAtOnce = 512;
 
 export class LongSteps {
-  /** Grows whenever a request is accepted without taking effect at once. */
+  /** Incremented whenever a request is accepted without taking effect immediately. */
   begun = 0;
   readonly #options: LongStepsOptions;
   readonly #reads = newLane();

@@ -26,7 +26,7 @@ export type Joining = {
 
 /**
  * The replicas that this process can make, by id. In this order each id is free when it is needed.
- * @param replaced the replicas of shards that are no more
+ * @param replaced the replicas of shards that no longer exist
  */
 export function joiningsOf(
   replaced: readonly ShardDriver[],

@@ -19,8 +19,8 @@ export function nearTerms(
 }
 
 /**
- * When the leases of all earlier primaries have definitely ended, for a replica that learns now of
- * the shard's present epoch. A primary that handed over has answered nothing since.
+ * The time by which all earlier primaries' leases have expired, for a replica that has just learned
+ * of the current epoch. A primary that handed over has served nothing since.
  */
 export function leaseEndOf({ takeover }: Shard, settings: Settings, now: Instant): Instant {
   return after(now, takeover === "fenced" ? fullLease(settings) : 0);

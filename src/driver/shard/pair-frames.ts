@@ -10,7 +10,7 @@ import { FrameEncoder } from "../../replication/codec.js";
 import type { Ack, ReplicationMessage, Result } from "../../replication/message.js";
 import { Ledger, PendingAck } from "../../replication/pair-stream.js";
 
-/** A frame leaves before the end of its turn once it has this many bytes. */
+/** A frame is sent before the end of the turn once it reaches this size. */
 const frameBytes = 96 * 1024;
 /** Frames that keep their memory between turns. */
 const framesRetainedMax = 8;
@@ -22,7 +22,7 @@ type Pair = {
   readonly other: Member;
   readonly ledger: Ledger;
   readonly owed: PendingAck;
-  /** What leaves at the end of this turn. */
+  /** The frame to send at the end of this turn. */
   frame: FrameEncoder | undefined;
 };
 
@@ -32,7 +32,7 @@ export class PairFrames {
   readonly #allowances: Pick<Allowances, "own">;
   /** With the latest process of each node. */
   readonly #pairs = new Map<NodeId, Pair>();
-  /** Those with a frame. An array: a Set that is filled and emptied every turn leaves garbage. */
+  /** Pairs with a pending frame. An array, since refilling a Set every turn creates garbage. */
   readonly #sending: Pair[] = [];
   readonly #spare: FrameEncoder[] = [];
   #isNumbered = false;
@@ -56,7 +56,7 @@ export class PairFrames {
     this.#isNumbered = isNumbered;
   }
 
-  /** Encodes the message at once, while its records and items still lie where they do. */
+  /** Encodes the message immediately, while its borrowed records and items are still valid. */
   readonly add = (to: Member, message: ReplicationMessage): void => {
     const pair = this.#pairWith(to);
     const frame = pair.frame ?? this.#beginFrame(pair);
@@ -65,14 +65,14 @@ export class PairFrames {
     if (frame.length >= frameBytes) this.#send(pair, frame);
   };
 
-  /** Hands out the acks that a response stands for. */
+  /** Expands a frame acknowledgement into per-shard acks. */
   redeem(from: Member, response: Result, take: (ack: Ack) => void): void {
     this.#pairWith(from).ledger.redeem(response, take);
   }
 
   /**
-   * Owes the response to a frame. It leaves with the next one to that process.
-   * @param isAwaited whether that must not be left to {@link respondToAll}
+   * Queues a frame's acknowledgement, to be sent with the next frame to that process.
+   * @param isAwaited whether the acknowledgement is too urgent to leave to {@link respondToAll}
    */
   owe(to: Member, number: number, exceptions: number[] | undefined, isAwaited: boolean): void {
     const pair = this.#pairWith(to);
@@ -82,7 +82,7 @@ export class PairFrames {
     if (isAwaited && pair.frame === undefined) this.#beginFrame(pair);
   }
 
-  /** Makes all responses that are owed leave at the end of this turn. */
+  /** Sends all pending acknowledgements at the end of this turn. */
   respondToAll(): void {
     if (!this.#mayOweAcks) return;
     this.#mayOweAcks = false;
@@ -101,7 +101,7 @@ export class PairFrames {
     }
   }
 
-  /** The node was removed. Its process is no replica any more, so its acks would not count. */
+  /** Forgets a removed node. It is no longer a replica, so its acks would not count. */
   forget(node: NodeId): void {
     this.#pairs.delete(node);
   }

@@ -63,14 +63,14 @@ export class Reclaimer {
     this.#options = options;
   }
 
-  /** Whether there was more to free or to tidy than one tick may. */
+  /** Whether there was more to free or compact than fits in one tick. */
   get isBusy(): boolean {
     return this.#isResting || this.#isUntidy;
   }
 
   /**
    * Checks regularly for items to free. Call it every 25 ms.
-   * @param ticks how many ticks this call stands for: more than one while nothing happens
+   * @param ticks the number of ticks that this call covers, which exceeds one when idle
    */
   tick(ticks = 1): void {
     const { clock, tidy } = this.#options;

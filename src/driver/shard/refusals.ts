@@ -14,7 +14,7 @@ export function overloaded(): CacheError {
   return new CacheError("OVERLOADED", "too many pending replies on this shard; retry later");
 }
 
-/** A write that waited for room was not carried out. */
+/** The error for a write whose primary changed while it waited for eviction. */
 export function movedMeanwhile(): CacheError {
   return new CacheError("STALE_EPOCH", "the primary changed while the write awaited eviction");
 }
@@ -23,7 +23,7 @@ export function indeterminate(message: string): CacheError {
   return new CacheError("INDETERMINATE", message);
 }
 
-/** A write was applied but could not be answered. */
+/** The error for a write that was applied but could not be acknowledged. */
 export function unconfirmed(why: HeldFailure): CacheError {
   return indeterminate(reasons[why]);
 }

@@ -101,7 +101,7 @@ export function replyTo(
         const { result = emptyBytes } = evaluation.step ?? {};
         return { kind: "step", result, achieved, fence };
       }
-      // A session must not go back behind what it has read, acknowledged or not.
+      // A session must not go back past what it has read, acknowledged or not.
       const seen = Math.max(fence.sequence, evaluation.version);
       const { result = emptyBytes } = evaluation;
       const isWhole = evaluation.status !== "MISS";
@@ -114,7 +114,7 @@ export function replyTo(
   }
 }
 
-/** A request of the same kind in a namespace without an origin: it is answered alike. */
+/** The equivalent request for a namespace without an origin, which gets the same form of reply. */
 function plainRequestOf({ change, ...common }: BehindRequest): MutationRequest {
   switch (change.kind) {
     case "delete":

@@ -7,12 +7,10 @@ import { WaitQueue } from "../../model/wait-queue.js";
 import { movedMeanwhile } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 
-/** How many try again at once. If memory is short, each attempt may fail. */
+/** The number of writes retried at a time. If memory is short, every attempt may fail. */
 const retriesMax = 256;
 
-/**
- * Milliseconds that a write waits for dead items. There may be none, but ever new invalidations.
- */
+/** How long a write waits for dead items to be freed. Constant invalidations may yield none. */
 const reclaimMs = 1000;
 
 type Waiting = {
@@ -26,7 +24,7 @@ type Waiting = {
 
 /** All writes of a process that wait for memory. The least recently attempted come first. */
 export class RoomWaits {
-  /** Grows whenever a write begins to wait. */
+  /** Incremented whenever a write starts to wait. */
   begun = 0;
   #reclaimsUntil: Instant = longAgo;
   readonly #waiting = new WaitQueue<Waiting>(({ bytes }) => bytes);

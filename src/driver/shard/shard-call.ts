@@ -15,11 +15,14 @@ export type Respond = (executed: Executed) => void;
 /** The caller's context for a request to a shard. */
 export type ShardCall = {
   readonly deadline: Instant;
-  /** The deadline if the request is a long operation or waits for one; absent = the same. */
+  /**
+   * The deadline if the request is a long operation or waits for one; defaults to the normal
+   * deadline.
+   */
   readonly longDeadline?: Instant | undefined;
   /** Called when `longDeadline` takes effect, so that retries get as much time. */
   readonly onLong?: (() => void) | undefined;
-  /** When it stops waiting for dead items to be freed; absent = it has not waited for that. */
+  /** The deadline for waiting until dead items are freed; absent if the request has not waited. */
   readonly reclaimedBy?: Instant;
   readonly now: Instant;
   readonly respond: Respond;
@@ -27,7 +30,7 @@ export type ShardCall = {
   readonly isWanted?: () => boolean;
 };
 
-/** Answers with an error. Returns true: the request was accepted. */
+/** Responds with an error. Returns true, meaning that the request was handled. */
 export function refuse(call: ShardCall, error: CacheError): true {
   call.respond({ ok: false, error });
   return true;

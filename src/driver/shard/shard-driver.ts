@@ -68,7 +68,7 @@ export class ShardDriver {
   readonly journal: ShardJournal;
   /** Whether it is on the list of replicas with effects to carry out. */
   isListed = false;
-  /** Whether it {@link isIdle} since its last tick, so that it needs few of them. */
+  /** Whether {@link isIdle} has held since the last tick, so that ticks can be less frequent. */
   isResting = false;
   /** This replica's fast path for plain gets and sets. */
   readonly fastPath: ShardFastPath;
@@ -271,7 +271,7 @@ export class ShardDriver {
     this.#append([journaled], now);
   }
 
-  /** Whether this replica can answer requests as primary now. */
+  /** Whether this replica can serve requests as primary now. */
   mayServe(): boolean {
     // ⚑ released-serves-no-more
     const serves = this.replica.isPrimary() && this.#configs.loggedTo > 0 && this.hasLease();
@@ -284,7 +284,7 @@ export class ShardDriver {
     return serves;
   }
 
-  /** Whether lease and takeover wait allow the primary to answer at the current epoch now (§4). */
+  /** Whether lease and takeover wait allow the primary to serve at the current epoch now (§4). */
   hasLease(): boolean {
     const record = this.#record;
     return record !== undefined && this.#options.hasLease(this.shard, record.epoch);
@@ -324,13 +324,13 @@ export class ShardDriver {
     this.#append([{ kind: "link-positions", positions }], now);
   }
 
-  /** The caller of a step that waits has left. */
+  /** Cancels a blocked step whose caller has left. */
   endWait(identity: Pick<RequestIdentity, "clientId" | "requestSeq">): void {
     this.#waits.end(identity);
     this.#options.longSteps.cancel(identity);
   }
 
-  /** It is the turn of a key whose callers wait for its origin. */
+  /** Admits the load of a key whose callers are waiting for an origin permit. */
   admitLoad(hash: number): void {
     this.#loads.admit(hash);
     this.#options.dirty(this);
@@ -374,7 +374,7 @@ export class ShardDriver {
     return complete && !staged && present === epoch && last >= sequence;
   }
 
-  /** The oldest allowed answer to a bounded read, in milliseconds of this node's clock. */
+  /** The maximum staleness of a bounded read, in milliseconds on this node's clock. */
   allowedAge({ namespace, maxStalenessMs }: ReplicaRead): number {
     const { driftPct } = this.#options.settings;
     const allowed = maxStalenessMs ?? this.store.resolve(namespace)?.config.maxStalenessMs ?? 0;
@@ -445,7 +445,7 @@ export class ShardDriver {
 
   /**
    * Primary only. Takes the batches that are ready to flush to origins.
-   * @param behind the namespaces whose origin gets their writes later
+   * @param behind the write-behind namespaces
    */
   takeFlushes(behind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
     return this.#flushes.take(behind, now);
@@ -456,7 +456,7 @@ export class ShardDriver {
     return this.#flushes.stats(now);
   }
 
-  /** Whether callers have long waited for acknowledgements. Call it once a tick. */
+  /** Whether callers have waited a long time for acknowledgements. Call this once per tick. */
   isSlow(): boolean {
     return this.#responses.isSlow();
   }
@@ -485,7 +485,7 @@ export class ShardDriver {
     this.#responses.settle();
   }
 
-  /** Ends all that waits here and every change of the replica; see {@link Replica.seal}. */
+  /** Fails all pending requests and freezes the replica; see {@link Replica.seal}. */
   seal(now: Instant): SealedParts | undefined {
     this.fastPath.withdraw();
     this.stop();
@@ -494,7 +494,7 @@ export class ShardDriver {
     return this.replica.seal(now);
   }
 
-  /** Ends everything that waits here. */
+  /** Fails all pending requests. */
   stop(): void {
     this.#responses.demote();
     this.#loads.demote();
@@ -504,7 +504,9 @@ export class ShardDriver {
     this.#options.longSteps.abort(this);
   }
 
-  /** Milliseconds since this replica last heard from its primary; it may lack newer records. */
+  /**
+   * Milliseconds since this replica last had contact with its primary; it may lack newer records.
+   */
   #lagMs(now: Instant): number {
     return Math.min(Math.ceil(now - this.#lastContactAt), Number.MAX_SAFE_INTEGER);
   }
@@ -533,8 +535,8 @@ export class ShardDriver {
 
   /**
    * The first primary after a full cluster outage logs the outage first: the database may have
-   * changed meanwhile, without any invalidation. So does a follower that takes over: it may lack
-   * what was acknowledged.
+   * changed meanwhile, without any invalidation. So does a promoted read replica, which may lack
+   * acknowledged writes.
    */
   #recordOutage(shard: Shard, state: ControlState, now: Instant): void {
     const { outageMs, beganStale } = this.replica;
@@ -589,7 +591,7 @@ export class ShardDriver {
     return { kind: "scan", fence, entries, cursor: to, slots };
   }
 
-  /** Runs a step that only reads, on whatever replica this is; undefined = it is refused. */
+  /** Runs a read-only step on this replica, whatever its role. Returns undefined if rejected. */
   #readInStep(request: StepRequest, shardTime: ShardTime, now: Instant): StepReply | undefined {
     const evaluation = this.store.evaluate(request, { now: shardTime, last: this.replica.last() });
     if (evaluation.kind !== "answer") return undefined;

@@ -6,7 +6,7 @@ import { idRanges } from "../../model/id-ranges.js";
 import type { ShardId } from "../../model/ids.js";
 import type { LogFields, Logger } from "../../ports/logger.js";
 
-/** Milliseconds for which events of a kind are collected. */
+/** The window in which events of one kind are aggregated. */
 const gatherMs = 1000;
 
 type Level = "debug" | "info" | "warn";

@@ -12,7 +12,7 @@ import type { SlotRange } from "../../model/shard-map.js";
 import type { DirtyItem, ShardStore } from "../../model/shard-store.js";
 import type { Replica } from "../../replication/replica.js";
 
-/** A batch that the origin may get now. */
+/** A batch that is ready to send to the origin. */
 export type ReadyFlush = FlushPart & {
   readonly namespace: string;
   /** To be called once. */
@@ -37,7 +37,7 @@ export type ShardFlushesOptions = {
   readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
 };
 
-/** The characters of an origin's message that are shown. */
+/** The maximum displayed length of an origin's error message. */
 const messageMax = 500;
 
 const none: readonly ReadyFlush[] = [];
@@ -60,7 +60,7 @@ export class ShardFlushes {
 
   /**
    * Begins batches, and returns those that may be sent.
-   * @param behind the namespaces whose origin gets their writes later
+   * @param behind the write-behind namespaces
    */
   take(behind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
     const { store, mayServe, replica } = this.#options;

@@ -23,7 +23,7 @@ import { changedHands, unknownNamespace } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 
 /**
- * The callers on a node that wait for loads, or for something that their step can do, at most
+ * A node's callers that wait for a load or are blocked in a step, up to
  * `limits.loadWaitersPerNodeMax`.
  */
 export class LoadWaiters {
@@ -61,14 +61,14 @@ export type ShardLoadsOptions = {
   readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
   /** The reply to the last read. */
   readonly reply: (request: LoadRequest, hit: boolean, now: Instant) => GetReply;
-  /** Answers when `need` is acknowledged. Returns false when this replica may not serve now. */
+  /** Responds once `need` is acknowledged. Returns false when this replica may not serve now. */
   readonly answer: (call: ShardCall, reply: GetReply, need: number) => boolean;
 };
 
 type Waiting = {
   readonly request: LoadRequest;
   readonly call: ShardCall;
-  /** When to answer that the load is still running. */
+  /** When to respond that the load is still running. */
   readonly until: Instant;
 };
 
@@ -121,7 +121,9 @@ export class ShardLoads {
     this.#options = options;
   }
 
-  /** Answers a load, now or later. Returns false when this replica may not serve now. */
+  /**
+   * Responds to a load request, now or later. Returns false when this replica may not serve now.
+   */
   ask(request: LoadRequest, call: ShardCall): boolean {
     const decision = this.#decide(request, call.now);
     if (decision.kind !== "wait") return this.#finish(decision, call);
@@ -149,7 +151,7 @@ export class ShardLoads {
     if (hash !== undefined && this.#queues.has(hash)) this.#unfilled.set(hash, unfilledCertain);
   }
 
-  /** It is the key's turn to be loaded. */
+  /** Admits the key's load. */
   admit(hash: number): void {
     this.#wake(hash);
   }
@@ -345,7 +347,7 @@ export class ShardLoads {
     }
   }
 
-  /** Returns false if the caller had to be answered at once. */
+  /** Returns false if the caller needed an immediate response. */
   #wait(request: LoadRequest, call: ShardCall): boolean {
     const until = earlier(after(call.now, request.waitMs), after(call.deadline, -responseMs));
     const hash = this.#hashOf(request);
@@ -380,7 +382,7 @@ export class ShardLoads {
     if (this.#queues.has(hash)) this.#woken.add(hash);
   }
 
-  /** Lets callers try again in order, until one has to wait on. */
+  /** Retries waiters in order, until one has to keep waiting. */
   #serve(hash: number, now: Instant): void {
     const queue = this.#queues.get(hash);
     if (queue !== undefined) this.#remove(hash, queue, queue.filter(isGone));
@@ -457,7 +459,7 @@ export class ShardLoads {
     return keyAddress(this.#options.shard, hash);
   }
 
-  /** Names a load on all nodes. Its shard is not part of that: it may be split or merged. */
+  /** A cluster-wide name for a load. It excludes the shard, which may be split or merged. */
   #nameOf(request: LoadRequest | FillRequest, stamp: number): string {
     return `${this.#hashOf(request)} ${stamp}`;
   }

@@ -41,7 +41,7 @@ export type ShardOptions<Driver> = {
   readonly inheritance?: Inheritance | undefined;
   readonly journals: Pick<Journals, "open" | "now">;
   readonly state: () => ControlState;
-  /** The replica as the node's process before this one left it, and the time when it was read. */
+  /** The replica restored from the previous process's checkpoint, and when it was loaded. */
   readonly restored?: { readonly copy: RestoredReplica; readonly now: Instant } | undefined;
   /** Whether items count after an outage of any length. */
   readonly trustsOutages: boolean;
@@ -54,7 +54,7 @@ export type ShardOptions<Driver> = {
   readonly logMemory: LogMemory;
   /** Evictions that all shards of this process together may still log for shrunk budgets. */
   readonly trims: { left: number };
-  /** Writes of this process that wait until other items have left for them. */
+  /** This process's writes that are waiting for eviction. */
   readonly roomWaits: RoomWaits;
   readonly throttles: WriteThrottles;
   readonly retained: RetainedResults;

@@ -12,9 +12,9 @@ import { refuse, type ShardCall } from "./shard-call.js";
 export type ShardResponsesOptions = {
   readonly replica: Replica;
   readonly requirements: ReplicaRequirements;
-  /** Whether this replica can answer requests as primary now. */
+  /** Whether this replica can serve requests as primary now. */
   readonly mayServe: () => boolean;
-  /** Whether the lease lets it answer at the current epoch now. */
+  /** Whether the lease currently allows serving at this epoch. */
   readonly hasLease: () => boolean;
   /** Reports that there are effects to carry out. */
   readonly dirty: () => void;
@@ -41,7 +41,7 @@ export class ShardResponses {
     return this.#held.full;
   }
 
-  /** Whether callers have long waited for acknowledgements. Call it once a tick. */
+  /** Whether callers have waited a long time for acknowledgements. Call this once per tick. */
   isSlow(): boolean {
     return this.#held.ticksWaited() >= slowTicks;
   }
@@ -64,7 +64,7 @@ export class ShardResponses {
   }
 
   /**
-   * Answers a write, or a read that was decided like one, when `need` is acknowledged.
+   * Responds to a write, or to a read evaluated like one, once `need` is acknowledged.
    * @param promise undefined = nothing was written
    */
   write(
@@ -85,7 +85,7 @@ export class ShardResponses {
     this.#options.dirty();
   }
 
-  /** Lets answers leave that are acknowledged. Call it after replication has advanced. */
+  /** Sends the responses whose records are acknowledged. Call this after replication advances. */
   settle(): void {
     if (this.#held.length === 0) return;
     const { replica, hasLease } = this.#options;
@@ -96,17 +96,17 @@ export class ShardResponses {
       // ⚑ lease-last
       if (hasLease()) this.#release(acked);
     }
-    // Answers that could not leave before the release must not leave at this epoch any more (I13).
+    // Responses not sent before the release must never be sent at this epoch (I13).
     // ⚑ released-answers-no-more
     if (replica.released() !== undefined) this.#held.demote();
   }
 
-  /** Ends all responses whose deadline has passed. */
+  /** Fails all responses whose deadline has passed. */
   expire(now: Instant): void {
     this.#held.expire(now);
   }
 
-  /** Ends all of them, because this replica is no longer the primary that created them. */
+  /** Fails all held responses, because this replica is no longer the primary that created them. */
   demote(): void {
     this.#held.demote();
   }

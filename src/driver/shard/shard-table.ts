@@ -72,7 +72,7 @@ export type ShardTableOptions = ReplicaReportsOptions & {
   readonly timers: Timers;
   readonly stepRunner: StepRunner;
   readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
-  /** Whether no earlier primary may still answer for the shard. */
+  /** Whether no earlier primary may still serve the shard. */
   readonly isAlone: (shard: ShardId, epoch: Epoch) => boolean;
   readonly mapVersion: () => MapVersion;
   /** Called with updates for the leader: a release is complete, or a config is effective. */
@@ -96,9 +96,9 @@ export class ShardTable {
   readonly #retained = new RetainedResults();
   readonly #options: ShardTableOptions;
   readonly #drivers = new Map<ShardId, ShardDriver>();
-  /** Their rows, by shard. */
+  /** Fast paths, indexed by shard. */
   readonly #fastPaths: (ShardFastPath | undefined)[] = [];
-  /** They outlast the replicas: a shard may return to this process within one epoch. */
+  /** Rounds outlive replicas, since a shard may return to this process within one epoch. */
   readonly #rounds = new Map<ShardId, RoundCounter>();
   readonly #dirty = new WorkList<ShardDriver>();
   readonly #pacer = new CatchUpPacer();
@@ -291,7 +291,7 @@ export class ShardTable {
     if (update.removed.length > 0 || update.changed.some(isNew)) this.#options.onUpdate();
   }
 
-  /** These replicas are about to be read from the disk: until then they are silent. */
+  /** Registers replicas that are about to be loaded from disk. They do not respond until then. */
   awaitReplicas(shards: readonly Shard[]): void {
     this.#awaited = new Map(shards.map(({ id, epoch }) => [id, epoch]));
   }
@@ -308,7 +308,7 @@ export class ShardTable {
     return this.#reading.has(shard);
   }
 
-  /** An awaited replica has arrived: it takes part from now on. */
+  /** Activates a replica that has finished loading. */
   restore(store: ShardStore, copy: RestoredReplica, now: Instant): void {
     const shard = this.#state.shards[store.shard];
     this.#awaited.delete(store.shard);
@@ -366,20 +366,20 @@ export class ShardTable {
     this.#options.wake();
   }
 
-  /** Stands for two ticks of a quiet node, in which there is nothing to do. */
+  /** Replaces two ticks of a quiet node, in which there is nothing to do. */
   pass(now: Instant): void {
     this.#tickedAt = now;
     this.#quietTicks += 2;
   }
 
-  /** Whether even idle replicas need this tick. The response costs the same for any number. */
+  /** Whether even idle replicas need this tick. Runs in constant time. */
   #areAllDue(now: Instant): boolean {
     if (!isSameBeat(this.#allTickedAt, now, pauseMs) || this.room.isBusy) return true;
     if (this.#dropAt.size > 0) return true;
     return this.#contacts.isAnswerOwed(now, this.#state.settings.heartbeatMs);
   }
 
-  /** Lets deadlines of the replicas pass, and finds out whether all of them rest. */
+  /** Processes the replicas' deadlines, and determines whether all of them are idle. */
   #tickReplicas(now: Instant, lateMs: Duration, areAllDue: boolean): void {
     this.#pacer.refill(this.#isOverloaded(lateMs));
     this.room.tick(now);
@@ -388,7 +388,7 @@ export class ShardTable {
     let isIdle = this.#awaited.size === 0 && !this.throttles.isBusy;
     for (const driver of this.#drivers.values()) {
       if (driver.isResting && !areAllDue) continue;
-      // Otherwise a primary would take the ticks that left it alone for a pause of this process.
+      // Otherwise a primary would mistake its skipped ticks for a process pause.
       driver.replica.rest(this.#tickedAt);
       driver.tick(now);
       this.throttles.watch(driver, now);
@@ -465,7 +465,7 @@ export class ShardTable {
     return responses;
   }
 
-  /** Ends everything that waits, and drops all data. */
+  /** Fails all pending requests, and drops all data. */
   stop(): void {
     this.isStopped = true;
     this.#configsSince = undefined;
@@ -483,7 +483,7 @@ export class ShardTable {
     for (const shard of this.#reading) this.#dropRead(shard);
   }
 
-  /** Gives up a replica if it is being read from the disk. */
+  /** Abandons a replica that is being loaded from disk. */
   #dropRead(shard: ShardId): void {
     if (this.#reading.delete(shard)) this.#options.engine.drop(shard);
   }

@@ -56,7 +56,7 @@ export class ShardWaits {
   #sliceEnd: Instant = longAgo;
   #sliceSteps = 0;
   #isServing = false;
-  /** The waiter that is being retried. It keeps its place if it has to wait on. */
+  /** The waiter that is being retried. It keeps its place if it has to keep waiting. */
   #returning: Waiting | undefined;
   /** The last call that had to wait. */
   #latest: Waiting | undefined;
@@ -185,7 +185,7 @@ export class ShardWaits {
   }
 
   #serveKey(hash: number, queue: readonly Waiting[]): void {
-    /** Lines whose first one has found nothing. */
+    /** Queues whose first waiter found nothing. */
     const empty = new Set<string>();
     let nextLine: string | undefined;
     for (const [at, one] of queue.entries()) {
@@ -213,7 +213,7 @@ export class ShardWaits {
     return this.#returning === undefined ? other.since > since : other.since >= since;
   }
 
-  /** Runs a step again. Returns whether it waits on. */
+  /** Retries a step. Returns whether it is still blocked. */
   #again(one: Waiting, waitMs: number): boolean {
     const { request, call, since } = one;
     const later = { ...call, now: this.#now };

@@ -61,7 +61,7 @@ type ShardWritesParts = {
   /** Reports that there are effects to carry out. */
   readonly dirty: () => void;
   readonly append: (records: readonly DataRecord[], now: Instant, cause?: Cause) => Sequence;
-  /** Does for records that are logged what `append` does afterwards. */
+  /** Runs the follow-up work of `append` for records that are already logged. */
   readonly appended: (records: readonly DataRecord[], now: Instant) => void;
   readonly evict: (evictions: readonly Eviction[], now: Instant) => void;
   readonly replyContext: (now: Instant, sequence: Sequence) => ReplyContext;
@@ -125,7 +125,7 @@ export class ShardWrites {
   /**
    * The only place where a client's write enters the log. Returns its last sequence, or why it is
    * rejected. undefined = it has to wait: with a `source` it is evaluated again later.
-   * @param minInSync the replicas that must acknowledge it; 0 = it is asynchronous
+   * @param minInSync the number of replicas that must acknowledge; 0 for an asynchronous write
    * @param source absent in a batch, whose requests cannot wait
    */
   commit(

@@ -90,7 +90,7 @@ type Throttle = {
 
 /** The throttled primaries of a process. */
 export class WriteThrottles {
-  /** Grows whenever a write begins to wait. */
+  /** Incremented whenever a write starts to wait. */
   begun = 0;
   readonly #throttles = new Map<object, Throttle>();
   readonly #held = { count: 0, bytes: 0 };

@@ -11,7 +11,7 @@ export const lockState = struct({
     struct({
       /** A random name of the holding call. */
       owner: text(),
-      /** Greater than that of every earlier holder. */
+      /** The fencing token, which exceeds every earlier holder's. */
       fence: counter(),
       /** Shard time in whole milliseconds. */
       until: counter(),
@@ -43,7 +43,7 @@ export type LockRequest = {
   readonly want: "take" | "renew" | "leave";
   /** Milliseconds until the lock expires. With `leave`, 0 lets the owner return. */
   readonly ttlMs: number;
-  /** Milliseconds for which a caller that waits keeps its place; 0 = it does not wait. */
+  /** How long a waiter keeps its queue position; 0 if the caller does not wait. */
   readonly placeMs: number;
 };
 
@@ -52,7 +52,7 @@ export type LockResponse = {
   readonly fence: number;
   /** The number of callers ahead in the queue, including the holder. */
   readonly ahead: number;
-  /** Milliseconds until the current holder's time is over; 0 = it is free. */
+  /** Milliseconds until the current holder's TTL expires; 0 if the lock is free. */
   readonly heldMs: number;
   /** The new state, or undefined if unchanged. */
   readonly state: LockState | undefined;
@@ -61,7 +61,7 @@ export type LockResponse = {
 /**
  * Evaluates a lock request.
  * @param nextFence greater than every fencing token of the key before
- * @throws {CacheError} OVERLOADED when too many wait
+ * @throws {CacheError} OVERLOADED when the queue is full
  */
 export function decide(
   before: LockState,
@@ -155,7 +155,7 @@ function left(
   return { fence: isHolder ? holder.fence : 0, ahead: 0, heldMs: 0, state };
 }
 
-/** The queue with the caller in it; undefined = it keeps its place for long enough already. */
+/** Returns the queue with the caller added; undefined if its entry needs no renewal yet. */
 function queued(
   { holder, waiting, gone }: LockState,
   { owner, placeMs }: LockRequest,
@@ -172,7 +172,7 @@ function queued(
     }
     return { holder, waiting: waiting.with(waiting.length, { owner, until }), gone };
   }
-  // Each change is a record for all replicas, so not every request makes one.
+  // Every change is a replicated record, so avoid one per request.
   if (now < renewalTime(waiting, index, placeMs)) return undefined;
   const renewed = waiting.with(index, { owner, until });
   return { holder, waiting: index === 0 ? renewedByHead(renewed, now) : renewed, gone };

@@ -20,22 +20,22 @@ export type PassedMarks = ValueOf<typeof passedMarks>;
 export type Limit = {
   readonly max: number;
   readonly periodMs: number;
-  /** How many places the caller takes. With 0 it only looks. */
+  /** The number of units to consume. 0 only queries the limit. */
   readonly cost: number;
 };
 
 export type Taken = {
   readonly allowed: boolean;
   readonly remaining: number;
-  /** Milliseconds until as many places are free as the caller wanted; 0 = it got them. */
+  /** Milliseconds until the requested units are available; 0 if they were granted. */
   readonly retryAfterMs: number;
-  /** Milliseconds until all places are free. */
+  /** Milliseconds until the full limit is available again. */
   readonly resetMs: number;
-  /** The marks from now on; undefined = they stay as they are. */
+  /** The updated marks, or undefined if unchanged. */
   readonly marks: PassedMarks | undefined;
 };
 
-/** @throws {CacheError} INVALID_ARGUMENT when the caller wants more than there can ever be */
+/** @throws {CacheError} INVALID_ARGUMENT when the cost exceeds the limit */
 export function take(before: PassedMarks, { max, periodMs, cost }: Limit, now: number): Taken {
   if (cost > max) {
     throw new CacheError("INVALID_ARGUMENT", `cost ${cost} exceeds the rate limit's max of ${max}`);
@@ -56,7 +56,7 @@ export function take(before: PassedMarks, { max, periodMs, cost }: Limit, now: n
   };
 }
 
-/** Milliseconds until this many places are free. @param since marks up to then count no more */
+/** Milliseconds until this many units are free. @param since marks up to this time have expired */
 function freeIn(marks: PassedMarks, missing: number, since: number): number {
   let freed = 0;
   for (const { at, count } of marks) {

@@ -28,5 +28,8 @@ export function isNeedsTime({ message }: CacheError): boolean {
   return message === needsTimeText;
 }
 
-/** The response to a retry of a step that has taken effect. Every further retry gets it, too. */
+/**
+ * The response to a retry of a step that has taken effect. Every further retry gets the same
+ * response.
+ */
 export const replyLostText = "command applied; reply too large to replay on retry";

@@ -9,17 +9,20 @@ export const grantsSince = 4;
 /** The part of memory for items. The rest allows for fragmentation (PROTOCOL §C2: 12 %). */
 export const itemsPart = 1 / 1.12;
 
-/** The part that the pool may use of what the other namespaces leave. The rest absorbs delays. */
+/**
+ * The fraction that the pool may use of the memory left by other namespaces. The rest absorbs
+ * delays.
+ */
 export const poolPart = 0.9;
 
-/** Bytes that can be evicted, and those of them that were read recently. */
+/** Evictable bytes, and how many of them were read recently. */
 const evictable = struct({ bytes: counter(), hot: counter() });
 export type Evictable = ValueOf<typeof evictable>;
 
-/** What one shard holds, in charged bytes. */
+/** A shard's memory usage, in charged bytes. */
 export const shardUsage = struct({
   bytes: counter(),
-  /** In namespaces with `max_bytes_pct`, which share the pool, and in the others. */
+  /** Usage in pooled namespaces (`max_bytes_pct`) and in fixed-size namespaces. */
   pool: evictable,
   fixed: evictable,
   /** Unevictable bytes in the pool. */
@@ -90,10 +93,10 @@ export class RoomAccount {
   terms = noTerms;
   /** Whether the node is unresponsive, in which case writes must not wait for it. */
   isSilent = false;
-  /** Whether nothing was found to pay a debt with. */
+  /** Whether no evictable items were found to cover a debt. */
   isStuck = false;
 
-  /** Negative = the shards have more than they may. */
+  /** Negative if the shards exceed their grant. */
   get room(): number {
     return this.terms.limit - this.grown;
   }

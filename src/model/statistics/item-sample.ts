@@ -14,7 +14,7 @@ import {
 /** Items from this size on are all known to their shard, so that no sample misses the largest. */
 export const largeItemBytes = 16 * 1024;
 
-/** An item without its value. It stands for others that are not in the sample. */
+/** An item without its value. It represents others that are not in the sample. */
 export const sampledItem = struct({
   /** The beginning of the key, and its whole length. */
   key: bytes,
@@ -22,16 +22,16 @@ export const sampledItem = struct({
   tags: list(text()),
   /** Its own footprint, with its pages. */
   size: counter(),
-  /** The items and bytes that it stands for. */
+  /** The items and bytes that this sample represents. */
   items: double(),
   bytes: double(),
-  /** Since it was written. */
+  /** The time since the item was written. */
   ageMs: counter(),
-  /** Until it expires; 0 = never. */
+  /** The remaining TTL; 0 if the item never expires. */
   ttlMs: counter(),
   /**
-   * What has happened since it was written. `unobserved` = it was not read here, but is older than
-   * this node's lead of its shard. `dead` = expired or invalidated, and not freed yet.
+   * The item's use since it was written. `unobserved`: not read here, but written before this node
+   * became its primary. `dead`: expired or invalidated, but not yet freed.
    */
   use: word(["read", "unread", "unobserved", "dead"]),
 });
@@ -42,7 +42,7 @@ export type SampleQuota = {
   /** The values for items below {@link largeItemBytes} and for larger items. */
   readonly small: number;
   readonly large: number;
-  /** The largest ones, which are named in any case. */
+  /** The number of largest items, which are always listed. */
   readonly largest: number;
 };
 

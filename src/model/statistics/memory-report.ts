@@ -6,9 +6,9 @@ export type ItemGroup = {
   readonly bytes: number;
   /** Bytes of the items that were never read since they were written. */
   readonly unreadBytes: number;
-  /** Bytes of those of which that is not known: another node has led their shard meanwhile. */
+  /** Bytes of items whose use is unknown, because another node was their primary for a time. */
   readonly unobservedBytes: number;
-  /** Bytes of those that never expire. */
+  /** Bytes of items without a TTL. */
   readonly lastingBytes: number;
 };
 
@@ -25,7 +25,7 @@ export type LargeItem = {
   /** Its footprint, with all elements of a collection. */
   readonly bytes: number;
   readonly ageMs: number;
-  /** Until it expires; 0 = never. */
+  /** The remaining TTL; 0 if the item never expires. */
   readonly ttlMs: number;
   readonly unread: boolean;
 };
@@ -45,7 +45,7 @@ export type MemoryContents = {
    */
   readonly prefixes: readonly PatternGroup[];
   readonly tags: readonly PatternGroup[];
-  /** Complete for items of 16 KiB and more. Smaller ones are those of the sample. */
+  /** Complete for items of at least 16 KiB. Smaller items come from the sample. */
   readonly largest: readonly LargeItem[];
 };
 
@@ -66,8 +66,8 @@ export type NamespaceMemory = {
   /** Absent without items, and beyond the 64 largest namespaces unless it is asked for by name. */
   readonly contents?: MemoryContents | undefined;
   /**
-   * At a half, one, one and a half, two and four times `maxBytes`. Empty until enough was read, and
-   * if it never evicts.
+   * Estimates at 0.5, 1, 1.5, 2 and 4 times `maxBytes`. Empty until there are enough reads, and if
+   * the namespace never evicts.
    */
   readonly curve: readonly CurvePoint[];
   /** The time and the number of simulated reads that the curve is based on. */
@@ -87,7 +87,7 @@ export type MemoryAdvice = {
 
 export type NodeMemoryUse = {
   readonly node: string;
-  /** What it may use for items. */
+  /** The node's memory limit for items. */
   readonly memoryBytes: number;
   /**
    * The size of its items in all replicas, and the memory reserved for them, including free space.
@@ -99,14 +99,14 @@ export type NodeMemoryUse = {
 export type MemoryReport = {
   /** The fullest first. */
   readonly namespaces: readonly NamespaceMemory[];
-  /** Moves that can all be made, the best first. */
+  /** Mutually compatible moves, best first. */
   readonly advice: readonly MemoryAdvice[];
   readonly nodes: readonly NodeMemoryUse[];
-  /** Nodes that did not answer. Their shards are missing in all figures, and there is no advice. */
+  /** Unresponsive nodes. Their shards are missing from all figures, and no advice is given. */
   readonly silentNodes: readonly string[];
 };
 
-/** The part of a group's bytes that was never read, as far as that is known; else undefined. */
+/** The fraction of a group's bytes that was never read; undefined if unknown. */
 export function unreadPartOf(group: ItemGroup): number | undefined {
   const observed = group.bytes - group.unobservedBytes;
   return observed > group.bytes / 2 ? Math.min(1, group.unreadBytes / observed) : undefined;

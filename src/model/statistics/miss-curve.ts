@@ -11,9 +11,9 @@ export const presentScale = 1;
 /** With fewer simulated reads, chance would decide the curve. */
 export const sampledReadsMin = 1000;
 
-/** What one node has counted for the shards of a namespace that it leads. */
+/** One node's counts for a namespace, over the shards for which it is primary. */
 export const curveCounts = struct({
-  /** The `max_bytes` that was in force, and for how many milliseconds it has counted. */
+  /** The `max_bytes` in effect, and the measurement period in milliseconds. */
   maxBytes: counter(),
   observedMs: double(),
   /** All reads, and those that the real cache missed. */
@@ -50,9 +50,9 @@ export function missCurveOf(nodes: readonly CurveCounts[]): MissCurve | undefine
 }
 
 /**
- * The real misses, changed as those of the miniature caches change. A sample may have more or fewer
- * popular keys than its share, but that error is in all miniatures alike, and cancels out. Fewer
- * misses are a part of the real ones, so that none is saved that did not happen.
+ * Adjusts the real miss count by the change in the miniature caches' misses. A sample may have more
+ * or fewer popular keys than its share, but that error is in all miniatures alike, and cancels out.
+ * A reduction is scaled to the real misses, so the estimate never saves more misses than occurred.
  */
 function missesAt({ reads, misses, simulatedMisses }: CurveCounts, scale: number): number {
   const present = simulatedMisses[presentScale] ?? 0;

@@ -14,7 +14,7 @@ export const namespaceCounts = struct({
   shareBytes: count,
   hits: count,
   misses: count,
-  /** Reads answered with a stale value, and with "the origin has no such value". */
+  /** Reads that returned a stale value, and reads that returned a negative entry. */
   stale: count,
   negative: count,
   /** Evictions to stay below max_bytes, to stay below max_items, and after a share shrank. */

@@ -6,7 +6,7 @@ export type OriginFinding = {
   readonly problem: string;
   /** SQL, or a comment where no SQL helps. */
   readonly cure: string;
-  /** `false` = a worker runs without it, but worse. */
+  /** If false, a worker can run without the fix, in a degraded way. */
   readonly isNeeded: boolean;
 };
 

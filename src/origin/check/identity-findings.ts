@@ -24,7 +24,7 @@ export function wantsAll(about: About): boolean {
   return isFull(about) || lackingIn(about).length > 0;
 }
 
-/** Their SQL can be run in this order while others write the table. */
+/** The findings' SQL can be run in this order while the table is being written. */
 export function identityFindings(about: About): OriginFinding[] {
   const { top, publication } = about;
   const findings: OriginFinding[] = [];
@@ -70,7 +70,10 @@ function partsLacking(about: About): Lacking[] {
   });
 }
 
-/** Under the table's own name, the log has as much of an old row as the table's identity says. */
+/**
+ * For changes published under the table's own name, its replica identity determines the old values
+ * in the WAL.
+ */
 function topLacking(about: About): Lacking[] {
   const { table, snapshot, top, publication } = about;
   const isPublishedWhole = top.kind === "p" && (publication?.via_root ?? true);
@@ -85,7 +88,7 @@ function topLacking(about: About): Lacking[] {
   return [{ table: tableInSql(table), problem, isNeeded: false }];
 }
 
-/** The wanted columns that there are, and that a log can have. */
+/** The requested columns that exist and can appear in the WAL. */
 function loggableColumns(about: About): readonly string[] {
   const { snapshot, top } = about;
   return wantedOf(about).filter((column) => {

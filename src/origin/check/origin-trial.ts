@@ -20,14 +20,14 @@ export type TrialParts = {
   readonly role: string;
 };
 
-/** Milliseconds for a lock, a statement, and a slot. */
+/** Timeouts for a lock, a statement and a slot. */
 const lockMsMax = 1000;
 const statementMsMax = 3000;
 const slotMsMax = 5000;
 const limits =
   `SET LOCAL lock_timeout = ${lockMsMax}; ` + `SET LOCAL statement_timeout = ${statementMsMax}`;
 
-/** Tries the connection that follows the log. */
+/** Tests the replication connection. */
 export async function logFindings(parts: TrialParts): Promise<OriginFinding[]> {
   const { pg, database, url } = parts;
   const findings: OriginFinding[] = [];
@@ -79,7 +79,7 @@ export async function rowFindings(
   for (const table of tables) {
     const isWritten = table.mappings.some(({ namespace }) => written?.has(namespace));
     const right = await rightsOf(parts, table);
-    // Tables that do not exist are named elsewhere.
+    // Missing tables are reported elsewhere.
     if (right === undefined) continue;
     const lacking = rightFindings(parts, table, right, isWritten);
     findings.push(...lacking);
@@ -221,7 +221,7 @@ async function tried(
   return [];
 }
 
-/** A lock or a busy server says nothing about the worker. */
+/** A lock or a busy server does not indicate a problem with the worker. */
 function findingFor(what: string, refusal: unknown): OriginFinding {
   const reason = refusal instanceof Error ? refusal.message : String(refusal);
   const isPassing = /^(?:40|53|55|57)/.test(serverCode(refusal) ?? "");

@@ -22,7 +22,7 @@ export type Server = {
 export const versionMin = 130_000;
 const standbyVersionMin = 160_000;
 
-/** Parameters that switch logical decoding on where SQL may not. */
+/** Parameters that enable logical decoding where it cannot be enabled through SQL. */
 const managedSettings = {
   rds: "set rds.logical_replication = 1 in the parameter group, then reboot",
   cloudsql: "set the flag cloudsql.logical_decoding = on, which restarts the instance",

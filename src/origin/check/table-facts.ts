@@ -9,25 +9,23 @@ export type Publication = {
   readonly name: string;
   readonly complete: boolean;
   readonly via_root: boolean;
-  /** Whether it leaves out generated columns although it could have them. */
+  /** Whether the publication omits generated columns that it could include. */
   readonly lacks_generated: boolean;
 };
 
 /** The mapped table itself, which may have no rows of its own. */
 export type Top = {
   readonly kind: string | null;
-  /** Whether the log has all old values of what it reports under the table's own name. */
+  /** Whether the WAL has all old values for changes published under the table's own name. */
   readonly is_full: boolean | null;
   readonly published: boolean | null;
   /** The columns that the publication has; null = all. */
   readonly listed: readonly string[] | null;
-  /** Whether the table, or one with rows of it, has computed columns that the log could have. */
+  /** Whether the table or a descendant has generated columns that could appear in the WAL. */
   readonly has_generated: boolean;
-  /** Computed columns that no log of this server can have. */
+  /** Generated columns that this server cannot publish. */
   readonly unlogged: readonly string[];
-  /**
-   * Other publications that leave out columns, so that they do not go with REPLICA IDENTITY FULL.
-   */
+  /** Other publications with column lists, which are incompatible with REPLICA IDENTITY FULL. */
   readonly narrow: readonly string[];
 };
 

@@ -28,7 +28,7 @@ function explained(error: unknown): never {
   throw new Error(text.replaceAll(/\s+/g, " "), { cause: error });
 }
 
-/** Any number that nobody else locks. */
+/** An arbitrary advisory lock id that no other application uses. */
 const lockOfTables = 7401_0014;
 
 /** Some parts of a transaction are not the newest for their slots. */
@@ -53,7 +53,7 @@ export class Fence {
     this.#cacheId = cacheId;
   }
 
-  /** Makes the tables if they are missing, and adds the cache to them. */
+  /** Creates the tables if needed, and registers this cache in them. */
   async prepare(): Promise<void> {
     const id = this.#cacheId();
     if (this.#checkedId === id) return;

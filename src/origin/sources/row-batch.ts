@@ -33,11 +33,11 @@ type Blamed = {
 
 type BatchOptions = {
   readonly signal: AbortSignal;
-  /** Whether rows that other transactions hold may be left for later. */
+  /** Whether rows locked by other transactions may be deferred. */
   readonly mayDelay: boolean;
 };
 
-/** How often rows are tried again that may have failed for want of others. */
+/** The retry limit for rows that may have failed because they depend on other rows. */
 const againMax = 3;
 /** Milliseconds to wait for another session's lock, and after this many waits. */
 const lockMs = { first: 200, last: 1 };
@@ -68,7 +68,7 @@ export class RowBatch {
   #blamed: Blamed[] = [];
   #mayDelay = false;
   #lockWaits = 0;
-  /** Columns of rows that the table does take; undefined = it lets rows go. */
+  /** Column lists that the table is known to accept; undefined represents deletes. */
   readonly #taken = new Set<string | undefined>();
   /** Rows grouped by column list, so that one statement can write each group. */
   readonly #groups = new Map<string, Wanted[]>();
@@ -106,8 +106,8 @@ export class RowBatch {
   }
 
   /**
-   * Returns the rows that the table refused, and those that it could not take now.
-   * @throws when it refuses all rows, whatever they are
+   * Returns the rows that were rejected permanently, and those that were deferred.
+   * @throws when the table rejects all rows regardless of their values
    */
   async write(
     client: PoolClient,
@@ -199,7 +199,7 @@ export class RowBatch {
   }
 
   /**
-   * Leaves rows for later that others hold. Returns the rest.
+   * Defers locked rows, and returns the rest.
    * @throws when the table itself is locked
    */
   async #unlocked(client: PoolClient, wanted: readonly Wanted[]): Promise<readonly Wanted[]> {
@@ -225,8 +225,8 @@ export class RowBatch {
   }
 
   /**
-   * Does the same without any row, and undoes it.
-   * @throws when the table itself is at fault, such as for want of a right or an index
+   * Runs the same statement without rows, and rolls it back.
+   * @throws when the table itself is at fault, such as for a missing privilege or index
    */
   async #requireTable(client: PoolClient, { fields }: Wanted): Promise<void> {
     const columns = fields && [...fields.keys()];

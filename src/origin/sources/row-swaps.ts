@@ -5,7 +5,7 @@ import type { PoolClient } from "pg";
 import { isOfRow, serverCode } from "../../postgres/server-errors.js";
 import type { NewRow, TableRows } from "./table-rows.js";
 
-/** PostgreSQL's code for a value that a unique index has already. */
+/** PostgreSQL's unique_violation error code. */
 const notUnique = "23505";
 
 export type IndexName = { readonly schema: string; readonly name: string };
@@ -17,7 +17,7 @@ type Index = {
   readonly columns: readonly string[];
   /** The nullable columns. */
   readonly loose: readonly string[];
-  /** Whether it can wait for the end of the transaction. */
+  /** Whether the constraint can be deferred to the end of the transaction. */
   readonly isPatient: boolean;
 };
 
@@ -75,7 +75,7 @@ function circlesIn(
   return circles;
 }
 
-/** Returns whether the table has taken them. */
+/** Returns whether the table accepted the rows. */
 async function writeCircle(
   client: PoolClient,
   rows: TableRows,
@@ -85,10 +85,10 @@ async function writeCircle(
   if (first === undefined || last === undefined) return false;
   await client.query("SAVEPOINT circle; SET CONSTRAINTS ALL DEFERRED");
   try {
-    // Without this, the last one would find its value taken. An index that can wait does not mind.
+    // Otherwise the last row would find its value taken. A deferrable index does not need this.
     const spare = last.its.loose.find((column) => first.row.fields.has(column));
     if (!last.its.isPatient && spare !== undefined) await rows.blank(client, first.row, spare);
-    // From the last to the first, each lets go what the next one wants.
+    // In reverse order, each row frees the value that the next one needs.
     for (const { row } of circle.toReversed()) {
       const [written] = await rows.upsert(client, [row]);
       if (written === undefined || rows.keyOf(written) !== row.key) throw new RangeError("untaken");

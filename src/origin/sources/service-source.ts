@@ -19,11 +19,11 @@ type CachedResponse = { readonly headers: Fields; readonly value: Uint8Array };
 
 /** Memory for responses, all services of a worker together being few. */
 const cachedBytesMax = 32 * 1024 * 1024;
-/** The headers that say how long a response may be kept. Without them the namespace decides. */
+/** Directives that set a response's lifetime. Without them, the namespace's TTL applies. */
 const lifetime = /\b(?:s-maxage|max-age|no-cache|no-store|private)\b/;
 /** Matches field-specific directives, and a directive that only restates the default behaviour. */
 const besides = /\b(?:(?:no-cache|private)\s*=\s*"[^"]*"|proxy-revalidate)/g;
-/** The longest pause that a service gets at once, in milliseconds. */
+/** The longest single backoff that a service can request, in milliseconds. */
 const pauseMsMax = 60_000;
 
 export class ServiceSource implements Source {
@@ -32,7 +32,7 @@ export class ServiceSource implements Source {
     maxSize: cachedBytesMax,
     sizeCalculation: ({ value }, key) => value.length + key.length + 1024,
   });
-  /** The service has asked for no requests until then. */
+  /** The end of the backoff that the service requested. */
   #backoffUntil = 0;
 
   constructor(settings: ServiceSettings) {
@@ -64,7 +64,7 @@ export class ServiceSource implements Source {
       this.#cached.delete(key);
       return undefined;
     }
-    // An older request may be answered last.
+    // Responses may arrive out of order.
     const until = performance.now() + Math.min(retryAfterMsOf(response.headers), pauseMsMax);
     this.#backoffUntil = Math.max(this.#backoffUntil, until);
     const isRedirect = status >= 300 && status < 400 && status !== 304;
@@ -96,7 +96,7 @@ function urlOf(template: string, key: string): string {
   return template.replace("{key}", encodeURIComponent(key));
 }
 
-/** Asks for the response only if it has changed. */
+/** Builds the headers of a conditional request. */
 function conditionsOf(headers: Fields): Fields {
   const { etag, "last-modified": modified } = headers;
   if (etag !== undefined) return { "if-none-match": etag };

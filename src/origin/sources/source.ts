@@ -2,11 +2,11 @@
 
 import type { Flushed, FlushPart } from "../../model/flush.js";
 
-/** An item as the origin has it. */
+/** An item as stored in the origin. */
 export type SourceItem = {
   readonly value: Uint8Array;
   readonly tags: readonly string[];
-  /** Milliseconds; 0 = it must not be kept; undefined = as the namespace says. */
+  /** In milliseconds. 0 means do not cache; undefined means the namespace's default. */
   readonly ttlMs: number | undefined;
 };
 
@@ -16,7 +16,7 @@ export type Source = {
   /**
    * Writes an item, or with `value` undefined deletes it. Returns what the origin then has. Nothing
    * is written once the signal is aborted: the caller has given up, and may have written again.
-   * @throws {UnknownOutcome} when it may have happened
+   * @throws {UnknownOutcome} when the write may have succeeded
    */
   readonly write?: (
     key: string,
@@ -25,8 +25,8 @@ export type Source = {
   ) => Promise<SourceItem | undefined>;
   /**
    * Writes many changes in one transaction.
-   * @param mayDelay whether rows may be left for later that others hold
-   * @throws {UnknownOutcome} when it may have happened
+   * @param mayDelay whether locked rows may be deferred
+   * @throws {UnknownOutcome} when the write may have succeeded
    */
   readonly flush?: (
     namespace: string,
@@ -36,7 +36,7 @@ export type Source = {
   ) => Promise<Flushed>;
 };
 
-/** A write may have happened, or not. */
+/** A write whose outcome is unknown. */
 export class UnknownOutcome extends Error {
   override readonly name = "UnknownOutcome";
 }

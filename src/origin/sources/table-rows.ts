@@ -21,7 +21,7 @@ export type LoadedRow = {
 /** The values of a key's columns. */
 type Values = readonly string[];
 
-/** Columns with their new values as JSON, those of the key included. */
+/** New column values as JSON, including the key columns. */
 export type RowFields = ReadonlyMap<string, string>;
 
 /** A row to write under its item's key. */
@@ -31,14 +31,14 @@ export type RowsOptions = {
   readonly pg: Pg;
   readonly mapped: MappedTable;
   readonly key: Template;
-  /** The column that is the item; undefined = the whole row as JSON. */
+  /** The column that holds the item's value; undefined = the whole row as JSON. */
   readonly value: string | undefined;
 };
 
 /** How long writes use cached column metadata. */
 const columnsValidMs = 1000;
 
-/** A row is as it was after its DELETE. */
+/** A DELETE left its row unchanged. */
 export class KeptRowError extends RangeError {
   constructor() {
     super("the row was not deleted and no error was raised; a trigger or policy may protect it");
@@ -67,8 +67,8 @@ export class TableRows {
   }
 
   /**
-   * The columns that a value stands for.
-   * @throws {RangeError} when the table cannot have it
+   * Converts a value to columns.
+   * @throws {RangeError} when the value is invalid for the table
    */
   async fieldsOf(value: Uint8Array, keyValues: readonly string[]): Promise<RowFields> {
     const { key, value: column } = this.#options;
@@ -91,8 +91,8 @@ export class TableRows {
   }
 
   /**
-   * Changes rows with the same columns, and inserts those that do not exist. Returns what they are
-   * then. An INSERT alone would refuse a row that exists for want of the columns that stay.
+   * Updates rows that share a column list, inserts the missing ones, and returns the results. A
+   * plain INSERT would reject an existing row because of the omitted columns.
    */
   async upsert(client: PoolClient, rows: readonly NewRow[]): Promise<readonly LoadedRow[]> {
     const columns = this.#columns;
@@ -151,14 +151,14 @@ export class TableRows {
     return (await client.query<LoadedRow>(text, [jsonOf(rows)])).rows;
   }
 
-  /** Asks for the columns, so that a transaction need not; again if they may have changed. */
+  /** Loads or refreshes column metadata, so that a transaction does not have to. */
   async prepare(): Promise<void> {
     if (performance.now() - this.#requestedAt > columnsValidMs) await this.#queryColumns();
   }
 
   /**
-   * Writes a row as it is, and plans to insert and to delete none: so rights, triggers and indexes
-   * are tried. For a transaction that is undone.
+   * Rewrites a row unchanged, and plans an empty insert and delete, to test privileges, triggers
+   * and indexes. The transaction must be rolled back.
    */
   async dryRun(client: PoolClient): Promise<void> {
     const sample = `SELECT ${this.#result()} FROM ${this.#table} AS t LIMIT 1`;
@@ -175,7 +175,7 @@ export class TableRows {
   }
 
   /**
-   * Changes and inserts no row: fails if the table takes none, whatever its values.
+   * Runs an upsert without rows, which fails if the table would reject every row.
    * @param given the columns that rows would have
    */
   async upsertNone(client: PoolClient, given: readonly string[]): Promise<void> {
@@ -194,14 +194,14 @@ export class TableRows {
       SELECT ${columns} FROM ${this.#table} WHERE false ON CONFLICT (${columns}) DO NOTHING`);
   }
 
-  /** Deletes no row: fails if the table lets none go. */
+  /** Runs a delete without rows, which fails if the table would reject every delete. */
   async deleteNone(client: PoolClient): Promise<void> {
     await client.query(`DELETE FROM ${this.#table} WHERE false`);
   }
 
   /**
-   * Deletes the rows with these keys. Returns what they were.
-   * @throws {KeptRowError} when nothing has happened to one of them
+   * Deletes the rows with these keys, and returns them.
+   * @throws {KeptRowError} when a row was left unchanged
    */
   async delete(client: PoolClient, keys: readonly Values[]): Promise<readonly LoadedRow[]> {
     const text = `
@@ -220,7 +220,7 @@ export class TableRows {
   }
 
   /**
-   * Which of these rows other transactions hold. All others belong to this one from now on.
+   * Returns the rows locked by other transactions, and locks the rest.
    * @param isAll whether the rows will be deleted, which must also block references to them
    */
   async held(
@@ -257,7 +257,7 @@ export class TableRows {
     return holder && this.keyOf(holder);
   }
 
-  /** Lets a row have no value in a column. */
+  /** Sets a row's column to NULL. */
   async blank(client: PoolClient, row: NewRow, column: string): Promise<void> {
     const text = `
       UPDATE ${this.#table} AS t SET ${this.#quoted(column)} = NULL
@@ -275,7 +275,7 @@ export class TableRows {
   #result(): string {
     const { key, value } = this.#options;
     const texts = key.columns.map((name) => this.#textOf(name));
-    // Without the star, a column of that name would be meant.
+    // Without the star, this could refer to a column with the same name.
     const item = value === undefined ? "row_to_json(t.*)::text" : this.#textOf(value);
     return `${item} AS value, ARRAY[${texts.join(", ")}]::text[] AS texts`;
   }
@@ -296,7 +296,7 @@ export class TableRows {
     if (!columns.some(({ name, isDomain }) => isDomain && !names.includes(name))) {
       return `json_populate_recordset(NULL::${this.#table}, $1::json) AS given`;
     }
-    // A domain may refuse the NULL that would stand for a column which is not given.
+    // A domain type may reject the NULL used for an omitted column.
     const typed = names.map((name) => `${this.#quoted(name)} ${this.#columns.get(name)?.type}`);
     return `json_to_recordset($1::json) AS given (${typed.join(", ")})`;
   }
@@ -336,7 +336,9 @@ function jsonOf(rows: readonly NewRow[]): string {
   return `[${texts.join()}]`;
 }
 
-/** @throws {RangeError} when PostgreSQL has no such text, and would refuse everything beside it */
+/**
+ * @throws {RangeError} when PostgreSQL cannot store the text, and would reject the whole statement
+ */
 export function textIn(value: Uint8Array): string {
   const text = fromUtf8(value);
   if (isUtf8(value) && !text.includes("\0")) return text;

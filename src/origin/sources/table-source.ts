@@ -15,7 +15,7 @@ import { type LoadedRow, type RowsOptions, TableRows } from "./table-rows.js";
 
 /** PostgreSQL's codes for text that is not a valid value of the column: there is no such row. */
 const noValue = /^22/;
-/** Milliseconds for which it is known whether the user sees all rows. */
+/** How long the row visibility check is cached. */
 const seenMs = 10_000;
 
 export type TableSourceParts = RowsOptions & {
@@ -101,7 +101,7 @@ export class TableSource implements Source {
       signal,
     );
     if (fields !== undefined) return written.loaded;
-    // A row that the user does not see is still there.
+    // A row that is invisible to this user still exists.
     if (written.row === undefined) await this.#requireRowVisibility();
     return undefined;
   }
@@ -136,12 +136,12 @@ export class TableSource implements Source {
     // Its changes will be invalidated under the key that the mapping gives, and under no other ⚑.
     // ⚑ row-has-one-key
     if (this.#rows.keyOf(row) !== key) return undefined;
-    // With the mapping's tags, a change of one row would kill the items of all that share them.
+    // With the mapping's tags, a change of one row would invalidate all items that share them.
     return { value: utf8(row.value), tags: [], ttlMs: undefined };
   }
 }
 
-/** The error for a COMMIT that failed: unless PostgreSQL says so, it may have happened. */
+/** The error for a failed COMMIT, which may have succeeded unless PostgreSQL reports otherwise. */
 function commitError(error: unknown): unknown {
   if (isRefusedCommit(error)) return error;
   return new UnknownOutcome("the connection was lost during COMMIT; the outcome is unknown", {

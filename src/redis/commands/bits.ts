@@ -29,7 +29,7 @@ function putBit(value: Uint8Array, at: number, bit: number): void {
   value[at >>> 3] = bit === 1 ? byte | mask : byte & ~mask;
 }
 
-/** @throws {CommandError} when no string can have it */
+/** @throws {CommandError} when the offset is out of range */
 function offsetOf(arg: Uint8Array | undefined): number {
   const offset = Number(bigintOf(arg, noOffset));
   if (offset < 0) throw new CommandError(noOffset);
@@ -104,7 +104,7 @@ function bitpos(items: Items, args: Args): Reply {
     while ((at & 7) === 0 && at + 8 < end && value[at >>> 3] === without) at += 8;
     if (bitAt(value, at) === bit) return at;
   }
-  // Without an end, zeros are thought to follow the string.
+  // Without an end argument, the string is treated as padded with zeros.
   return bit === 0 && stop === undefined && first < end ? end : -1;
 }
 
@@ -186,7 +186,9 @@ function writeField(value: Uint8Array, { width, at }: Field, number: bigint): vo
   }
 }
 
-/** The number as the field can hold it; undefined = it cannot, and must not be changed. */
+/**
+ * Applies the overflow mode. Returns undefined if the number does not fit and must not be stored.
+ */
 function fitted(number: bigint, { isSigned, width }: Field, overflow: string): bigint | undefined {
   const wrapped = isSigned ? BigInt.asIntN(width, number) : BigInt.asUintN(width, number);
   if (wrapped === number || overflow === "WRAP") return wrapped;

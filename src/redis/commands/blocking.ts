@@ -22,8 +22,8 @@ function run(items: Items, name: string, args: Args): Reply {
 }
 
 /**
- * Milliseconds to wait, from an argument with seconds; 0 = without end.
- * @throws {CommandError} when it is no time
+ * Converts a timeout argument from seconds to milliseconds; 0 means no timeout.
+ * @throws {CommandError} when the timeout is invalid
  */
 function secondsOf(arg: Uint8Array = none): number {
   const text = textOf(arg);
@@ -41,7 +41,7 @@ function nothingIn(items: Items, keys: Args, kind: Kind): Reply {
   return { kind: "no-list" };
 }
 
-/** The keys that may have something. After a wait, a value of another type is no reason to end. */
+/** The keys that may have elements. After blocking, a value of another type is not an error. */
 function usable(items: Items, keys: Args, kind: Kind): Args {
   return keys.filter((key) => {
     const present = items.kind(key);
@@ -51,7 +51,7 @@ function usable(items: Items, keys: Args, kind: Kind): Args {
   });
 }
 
-/** Takes one element of the first key that has any. */
+/** Pops one element from the first non-empty key. */
 function take(name: string, kind: Kind): ItemCommand["run"] {
   return (items, args) => {
     secondsOf(args.at(-1));
@@ -65,7 +65,7 @@ function take(name: string, kind: Kind): ItemCommand["run"] {
   };
 }
 
-/** Takes some elements of the first key that has any. */
+/** Pops several elements from the first non-empty key. */
 function takeSome(name: string, kind: Kind): ItemCommand["run"] {
   return (items, args) => {
     secondsOf(args[1]);

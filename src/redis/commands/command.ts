@@ -14,8 +14,8 @@ import type { Items } from "../types/items.js";
 export type KeyIndexes =
   | { readonly first: number; readonly last: number; readonly step: number }
   /**
-   * The argument at `count` says how many keys follow it. The result may go to one more, at
-   * `store`.
+   * The argument at `count` is the number of keys that follow. `store` is an optional destination
+   * key.
    */
   | { readonly count: number; readonly store?: number; readonly step?: number }
   /** The first half of the arguments after STREAMS. */
@@ -71,11 +71,12 @@ export type ItemCommand = Described & {
   /** Whether it returns the elements of one collection, which may be many; see long-reads.ts. */
   readonly isLong?: boolean | undefined;
   /**
-   * Milliseconds for which it waits if it finds nothing; 0 = without end, undefined = not at all.
-   * @throws {CommandError} when the arguments name no time
+   * The blocking timeout in milliseconds: 0 for no timeout, undefined if the command does not
+   * block.
+   * @throws {CommandError} when the timeout argument is invalid
    */
   readonly waitMs?: ((args: Args) => number | undefined) | undefined;
-  /** How to join the replies when the keys are in several slots; absent = that is refused. */
+  /** How to combine replies if the keys span slots. If absent, cross-slot calls are rejected. */
   readonly spread?: "list" | "sum" | "ok" | undefined;
   /** Whether its lookups count as hits or misses. Default: unless it writes. */
   readonly reads: boolean;
@@ -88,7 +89,7 @@ export const everyKey: KeyIndexes = { first: 1, last: -1, step: 1 };
 
 type Row = Pick<ItemCommand, "run"> & Partial<ItemCommand>;
 
-/** The commands of one family, by name. Each has one key unless it says otherwise. */
+/** The commands of one family, by name. Each has one key by default. */
 export function itemCommands(
   group: CommandGroup,
   rows: Readonly<Record<string, readonly [arity: number, summary: string, row: Row]>>,
@@ -138,7 +139,7 @@ export function isHelp([, second]: Args): boolean {
   return second?.length === 4 && textOf(second).toLowerCase() === "help";
 }
 
-/** The response to that. */
+/** Builds the reply to a HELP subcommand. */
 export function helpOf(name: string, parts: NonNullable<Described["parts"]>): Reply {
   const head = `${name.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`;
   const lines = [head, ...Object.keys(parts).map((part) => part.toUpperCase()), "HELP"];

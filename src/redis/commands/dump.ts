@@ -28,7 +28,7 @@ type Lookup = (name: Uint8Array | undefined) => ItemCommand | undefined;
 const [versionBytes, checksumBytes] = [2, 8];
 /** The oldest versions that have the types, so that old servers read the payload too. */
 const versions = { plain: 9, stream: 11, fieldExpiry: 12, firstValkey: 80 };
-/** Bytes of a collection that take as long as one element. */
+/** The number of collection bytes that cost as much as one element. */
 const bytesPerElement = 32;
 const badPayload = "ERR DUMP payload version or checksum are wrong";
 const badFormat = "ERR Bad data format";

@@ -15,7 +15,7 @@ const none = emptyBytes;
 /** The per-field reply codes. */
 const outcomes = { absent: -2, endless: -1, unchanged: 0, changed: 1, deleted: 2 } as const;
 
-/** Whether a date may replace the present one, which is infinite if there is none. */
+/** Whether a new deadline may replace the current one, which is infinite if unset. */
 const conditions = new Map<string, (given: number, present: number) => boolean>([
   ["NX", (_given, present) => !Number.isFinite(present)],
   ["XX", (_given, present) => Number.isFinite(present)],

@@ -52,7 +52,7 @@ type Syntax = {
   /** Arguments for each field. */
   readonly width: 1 | 2;
   readonly noCount: string;
-  /** Reads the option at an index. Returns how many arguments it has; 0 = it is unknown. */
+  /** Parses the option at an index. Returns its argument count, or 0 if it is unknown. */
   readonly option: (name: string, at: number) => number;
 };
 
@@ -110,7 +110,10 @@ export type AccessOptions = {
   readonly condition: "FNX" | "FXX" | undefined;
 };
 
-/** Of HGETEX and HSETEX. @throws {CommandError} when they are malformed or exclude each other */
+/**
+ * Parses the options of HGETEX and HSETEX. @throws {CommandError} when they are malformed or
+ * conflict
+ */
 export function accessOptions(
   args: Args,
   command: "HGETEX" | "HSETEX",

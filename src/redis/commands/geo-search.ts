@@ -112,7 +112,7 @@ const areaOption: OptionReader = (search, args, at, scores) => {
   return length;
 };
 
-/** How one of the commands names its search. */
+/** The argument syntax of one search command. */
 type Syntax = {
   readonly keyAt: number;
   readonly optionsAt: number;

@@ -22,14 +22,14 @@ import { addScores } from "./sorted-sets.js";
 const none = emptyBytes;
 const metersByUnit = new Map(Object.entries({ M: 1, KM: 1000, FT: 0.3048, MI: 1609.34 }));
 
-/** The meters of a unit. @throws {CommandError} when it is unknown */
+/** Returns a unit's length in meters. @throws {CommandError} when it is unknown */
 export function unitOf(arg: Uint8Array | undefined): number {
   const meters = metersByUnit.get(upper(arg));
   if (meters !== undefined) return meters;
   throw new CommandError("ERR unsupported unit provided. please use M, KM, FT, MI");
 }
 
-/** The point that two arguments name. @throws {CommandError} when it is not on the map */
+/** Parses a point from two arguments. @throws {CommandError} when it is out of range */
 export function pointAt(args: Args, at: number): Point {
   const [longitude, latitude] = [scoreOf(args[at]), scoreOf(args[at + 1])];
   if (Math.abs(longitude) <= longitudeMax && Math.abs(latitude) <= latitudeMax) {

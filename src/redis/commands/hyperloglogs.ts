@@ -30,7 +30,7 @@ function add(items: Items, [, key = emptyBytes, ...elements]: Args): Reply {
   return 1;
 }
 
-/** Unlike Redis it does not store the count, so that replicas and readers may ask for it. */
+/** Unlike Redis, this does not cache the count, so replicas and read-only users can run it. */
 function count(items: Items, [, ...keys]: Args): Reply {
   const only = keys.length === 1 ? items.text(keys[0] ?? emptyBytes) : undefined;
   return (only && storedCount(only)) ?? unionOf(items, keys).count();

@@ -10,13 +10,13 @@ import type { Work } from "../types/work.js";
 /** An element's name and its associated values. */
 type Shown = readonly [name: Uint8Array, ...rest: Reply[]];
 
-/** Elements that one call returns if the client does not say how many. */
+/** The default COUNT. */
 const defaultCount = 10;
 /** A count is only a hint, so a larger one is not an error. */
 const countMax = 2000;
 
 /**
- * @param show an element as the client gets it
+ * @param show converts an element to its reply
  * @param bare the option that returns names without values, if any
  * @throws {CommandError} when the options are malformed
  */

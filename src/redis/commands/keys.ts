@@ -39,7 +39,7 @@ function mayExpire(options: ReadonlySet<string>, ms: number, present: number): b
 
 const noOptions: ReadonlySet<string> = new Set();
 
-/** @throws {CommandError} when they are unknown or exclude each other */
+/** @throws {CommandError} when options are unknown or conflict */
 function expireOptions(args: Args): ReadonlySet<string> {
   if (args.length === 3) return noOptions;
   const options = new Set(args.slice(3).map(upper));
@@ -69,7 +69,7 @@ function expire(unitMs: 1 | 1000, isDate: boolean) {
   };
 }
 
-/** @param read what to make of the milliseconds that are left */
+/** @param read converts the remaining milliseconds to the reply */
 function timeLeft(read: (ms: number, wall: number) => number) {
   return (items: Items, [, key = none]: Args): Reply => {
     const ms = items.ttlOf(key);
@@ -118,7 +118,7 @@ const smallSizes = { hash: 512, set: 128, zset: 128 } as const;
 const smallListBytes = 8192;
 const largeNames = { hash: "hashtable", set: "hashtable", zset: "skiplist" } as const;
 
-/** The way in which Redis would store a value. Tools read it. */
+/** The encoding that Redis would use for a value. Tools depend on it. */
 function encodingOf(items: Items, key: Uint8Array, value: Uint8Array): string {
   const kind = items.kind(key);
   if (kind === "string" || kind === "none") {

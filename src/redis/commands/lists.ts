@@ -81,7 +81,7 @@ type Move = { readonly from: Uint8Array; readonly to: Uint8Array; readonly ends:
 function move(items: Items, { from, to, ends: [leaves, enters] }: Move): Reply {
   const source = items.list(from);
   if (source.size === 0) return null;
-  // The other list must be one, too, before anything is changed.
+  // Check the destination's type before changing anything.
   const isSame = bytesEqual(from, to);
   const target = isSame ? source : items.list(to);
   const [moved = none] = source.take(leaves, 1);
@@ -91,13 +91,13 @@ function move(items: Items, { from, to, ends: [leaves, enters] }: Move): Reply {
   return moved;
 }
 
-/** Elements that a search reads at once: most searches end near the end where they begin. */
+/** The number of elements that a search reads at a time. Most searches stop early. */
 const searchedAtOnce = 32;
 
 type Search = {
   readonly value: Uint8Array;
   readonly from: End;
-  /** It ends after this many matches, and after this many elements. */
+  /** The search stops after this many matches, or after this many elements. */
   readonly matchesMax: number;
   readonly lookedMax?: number;
 };
@@ -140,7 +140,7 @@ function remove(items: Items, [, key = none, wanted, value = none]: Args): Reply
   const list = items.list(key);
   const matchesMax = count === 0 ? list.size : Math.abs(count);
   const gone = search(items, list, { value, from: count < 0 ? "RIGHT" : "LEFT", matchesMax });
-  // From the end, so that the indexes before stay as they are.
+  // Remove from the end, so that earlier indexes stay valid.
   for (const at of gone.sort((a, b) => b - a)) list.remove(at, 1);
   if (gone.length > 0) items.putList(key, list);
   return gone.length;
@@ -187,7 +187,7 @@ function lpos(items: Items, args: Args): Reply {
   return count === undefined ? (matches[0] ?? null) : matches;
 }
 
-/** A trim that leaves so small a part, and so few elements, writes the list again. */
+/** A trim that keeps at most this fraction and this many elements rewrites the list. */
 const [rewrittenPart, rewrittenMax] = [32, 5000];
 
 const writes = { writes: true } as const;

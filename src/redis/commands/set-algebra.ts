@@ -13,7 +13,7 @@ import { countLimit, keysBehind } from "./several-keys.js";
 const none = emptyBytes;
 type Compare = (first: Members, others: readonly Members[], work: Work) => SmallMembers;
 
-/** Examines the members of the smallest set, and for them in the others. */
+/** Iterates over the smallest set, and looks up each member in the others. */
 const inter: Compare = (first, others, work) => {
   const [min = first, ...rest] = [first, ...others].sort((a, b) => a.size - b.size);
   const common = [...work.all(min)].filter((one) => rest.every((other) => other.has(one)));

@@ -4,7 +4,7 @@ import { type Args, bigintOf, CommandError, syntaxError } from "../types/args.js
 
 export type KeysBehind = { readonly keys: Args; readonly rest: Args };
 
-/** The errors for too few keys, for more than there are arguments, and for what is no number. */
+/** The errors for a key count that is too low, exceeds the arguments, or is not a number. */
 type Failures = { readonly few: string; readonly many: string; readonly noNumber?: string };
 
 const few = "ERR numkeys should be greater than 0";
@@ -21,7 +21,7 @@ export function keysBehind(args: Args, at: number, failures: Failures = defaults
   return { keys: args.slice(at + 1, at + 1 + count), rest: args.slice(at + 1 + count) };
 }
 
-/** The limit of a count, at the end of a command; 0 = none. */
+/** Parses a command's trailing limit option; 0 means no limit. */
 export function countLimit(rest: Args, option: string): number {
   const [, given] = rest;
   if (rest.length === 0) return 0;

@@ -26,7 +26,7 @@ const joins: Readonly<Record<string, Join>> = {
   MAX: Math.max,
 };
 
-/** A set or a sorted set, as far as comparisons read it. */
+/** The operations on a set or sorted set that these commands need. */
 type Input = Pick<Scores, "size" | "get"> & { readonly all: () => Iterable<Scored> };
 
 function inputOf(items: Items, key: Uint8Array): Input {
@@ -48,7 +48,7 @@ type CombineOptions = {
   readonly isScored: boolean;
 };
 
-/** @throws {CommandError} when they are malformed */
+/** @throws {CommandError} when the options are malformed */
 function optionsOf(
   rest: Args,
   kind: Kind,
@@ -73,7 +73,7 @@ function optionsOf(
   return { weights, join, isScored };
 }
 
-/** Only a union reads all inputs: the others look their members up in the large ones. */
+/** Only a union reads all inputs. The other operations look members up in the larger inputs. */
 function compared(
   inputs: readonly Input[],
   kind: Kind,

@@ -42,7 +42,7 @@ const addOptions = ["NX", "XX", "GT", "LT", "CH", "INCR"];
 const noOptions: AddOptions = new Set();
 const onlyIncrement: AddOptions = new Set(["INCR"]);
 
-/** @throws {CommandError} when they exclude each other */
+/** @throws {CommandError} when the options conflict */
 function checkAddOptions(options: AddOptions, pairs: number): void {
   const [isNew, isBetter] = [options.has("NX"), options.has("GT") || options.has("LT")];
   if (isNew && options.has("XX")) {

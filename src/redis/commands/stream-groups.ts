@@ -102,13 +102,15 @@ type Claim = {
   readonly consumer: string;
   readonly minIdle: number;
   readonly givenAt: number;
-  /** undefined = one more than before, unless only ids are wanted. */
+  /** If undefined, the delivery count is incremented, unless only ids are requested. */
   readonly times: number | undefined;
   readonly isForced: boolean;
   readonly isIdOnly: boolean;
 };
 
-/** Gives a pending entry to another consumer. Returns its reply; undefined = it stays. */
+/**
+ * Transfers a pending entry to another consumer. Returns its reply, or undefined if not claimed.
+ */
 function claimOne(
   items: Items,
   { stream, groups, group }: Opened,

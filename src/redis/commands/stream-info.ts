@@ -27,7 +27,7 @@ function mapOf(fields: Readonly<Record<string, Reply>>): Reply {
 /** How many entries a group has not read; null = unknown. */
 function lagOf(stream: Stream, { lastId, entriesRead }: Group): number | null {
   if (stream.entriesAdded === 0) return 0;
-  // Whatever has left before the first entry, all that are there are unread.
+  // Regardless of what was deleted before the first entry, all remaining entries are unread.
   if (lastId < stream.firstId && stream.maxDeletedId < stream.firstId) return stream.length;
   if (stream.length === 0) return 0;
   const isKnown = entriesRead !== undefined && !stream.hasGapFrom(lastId);

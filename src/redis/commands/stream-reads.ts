@@ -26,7 +26,7 @@ import {
 import { itemCommands } from "./command.js";
 
 const none = emptyBytes;
-/** The most entries for a reader that names no count, and about their most bytes for any. */
+/** The entry limit for a read without COUNT, and the approximate byte limit for any read. */
 const unnamedCount = 20_000;
 const replyBytes = 8 * 1024 * 1024;
 
@@ -118,7 +118,7 @@ function read(items: Items, args: Args): Reply {
     return given === "$" ? highestId : given === "+" ? "last" : parsedId(arg);
   });
   for (const [at, key] of keys.entries()) {
-    // After a wait, a value of another type is no reason to end.
+    // After blocking, a value of another type is not an error.
     const isOther = items.hasWaited && items.kind(key) !== "stream";
     const stream = isOther ? undefined : openStream(items, key);
     const start = starts[at] ?? highestId;
@@ -131,7 +131,7 @@ function read(items: Items, args: Args): Reply {
     if (entries.length > 0) replies.push([key, entries]);
   }
   if (replies.length > 0) return { kind: "rows", entries: replies };
-  // Readers take nothing from each other.
+  // Readers do not compete for entries.
   items.wait(keys, "");
   return { kind: "no-list" };
 }
@@ -249,7 +249,7 @@ export const streamReadCommands = itemCommands("stream", {
   ],
 });
 
-/** The indexes of the arguments that stand for the last id of a stream, by those of their keys. */
+/** Maps each key's index to the index of its argument that means "last id", if any. */
 export function lastIdsIn(args: Args): ReadonlyMap<number, number> {
   const head = args.findIndex((arg) => upper(arg) === "STREAMS") + 1;
   const count = (args.length - head) / 2;

@@ -58,7 +58,9 @@ function lifetime(
   throw new CommandError(`ERR invalid expire time in '${command}' command`);
 }
 
-/** The condition at an index; undefined = it is none, or contradicts an earlier one. */
+/**
+ * Parses the condition at an index; undefined if there is none or it conflicts with an earlier one.
+ */
 function conditionAt(
   args: Args,
   at: number,

@@ -13,12 +13,12 @@ import {
 import type { Items } from "../types/items.js";
 import { itemCommands } from "./command.js";
 
-/** Words of the table: two strings of 4 KiB, which take some milliseconds. */
+/** The table's size limit in words: enough for two 4 KiB strings, which take a few milliseconds. */
 const wordsMax = (4096 + 256) * 128;
-/** This many of them take about as long as reading one element of a collection. */
+/** The number of table words that cost as much as reading one collection element. */
 const wordsPerElement = 50;
 
-/** Bytes that follow each other in both strings. */
+/** A contiguous range that both strings share. */
 type Match = { inFirst: number; inSecond: number; length: number };
 
 /**

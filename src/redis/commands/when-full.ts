@@ -1,7 +1,9 @@
 // The write commands that still run when a namespace is full and nothing can be evicted. Consumers
 // need them to work off a backlog, although some use more memory at first.
 
-/** Those that Redis runs at `maxmemory`, and the list moves, with which queues claim a job. */
+/**
+ * The commands that Redis runs at `maxmemory`, and the list moves, with which queues claim a job.
+ */
 export const runsWhenFull: ReadonlySet<string> = new Set([
   ...["del", "unlink", "getdel", "getex", "rename", "renamenx"],
   ...["expire", "pexpire", "expireat", "pexpireat", "persist"],

@@ -7,7 +7,7 @@ export type ScriptClock = {
   cpuMs(): number;
 };
 
-/** A script has used up what it may. */
+/** A script has exceeded a resource limit. */
 export class ScriptLimitError extends Error {
   override readonly name = "ScriptLimitError";
 }
@@ -15,16 +15,19 @@ export class ScriptLimitError extends Error {
 /** Bytes of strings that scripts may make or pass to commands, and the same in the background. */
 const defaultBytesMax = 32 * 1024 * 1024;
 const backgroundBytesMax = 256 * 1024 * 1024;
-/** Instructions take some ten milliseconds. The time is for those that take long, like commands. */
+/**
+ * The instruction limit takes some ten milliseconds. The time limit covers slow instructions, such
+ * as commands.
+ */
 const defaults = { instructions: 250_000, ms: 500 };
-/** What scripts may use before they leave a batch, or move to the background thread. */
+/** The limits at which a script leaves a batch or moves to the background thread. */
 const attempts = {
   batch: { instructions: 2000, ms: 5 },
   slice: { instructions: 100_000, ms: 50 },
 };
-/** The time that they have there; Redis calls a script busy after as long. */
+/** The time limit in the background thread, which matches Redis's busy script threshold. */
 export const backgroundScriptMs = 5000;
-/** About what the interpreter does in a millisecond, with some commands in between. */
+/** The interpreter's approximate speed, including occasional commands. */
 const instructionsPerMs = 5000;
 /** Milliseconds between checks of the CPU time. Most scripts end before the first. */
 const pollMs = 10;
@@ -37,7 +40,7 @@ export class ScriptBudget {
   #bytes = 0;
   #nextCheck: number;
   #threadMsAtFirst: number | undefined;
-  /** Once it is set, it stays: a script may catch errors. */
+  /** Never cleared once set, since a script may catch errors. */
   exceeded: ScriptLimitError | undefined;
   /** Whether earlier scripts have used up the limit, so that this one might succeed by itself. */
   isShared = false;
@@ -47,7 +50,7 @@ export class ScriptBudget {
   readonly #clock: ScriptClock;
   readonly #startedAt: number;
 
-  /** @param longMs the time of scripts that may run long; 0 = these may not */
+  /** @param longMs the time limit for long-running scripts; 0 if they are not allowed */
   constructor(clock: ScriptClock, longMs: number | keyof typeof attempts = 0) {
     this.#clock = clock;
     this.#startedAt = clock.now();
@@ -71,7 +74,7 @@ export class ScriptBudget {
    * Call it before each script. A script that may start has the full instructions and bytes, which
    * distinguishes one that exceeds them by itself from a step with too many scripts. The time is
    * shared.
-   * @throws {ScriptLimitError} when earlier scripts have used as much as one may
+   * @throws {ScriptLimitError} when earlier scripts have used up one script's budget
    */
   beginScript(): void {
     const instructions = this.#instructions / this.#instructionsMax;
@@ -104,7 +107,9 @@ export class ScriptBudget {
     return this.#clock.cpuMs() / 1000;
   }
 
-  /** Only processor time counts, since others may have the processor. @throws {ScriptLimitError} */
+  /**
+   * Only CPU time counts, since other processes may preempt this one. @throws {ScriptLimitError}
+   */
   checkTime(): void {
     const now = this.#clock.now();
     if (now < this.#nextCheck) return;

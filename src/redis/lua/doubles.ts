@@ -32,9 +32,10 @@ const [letterX, lowerCase] = ["x".charCodeAt(0), 0x20];
 /** No name of an infinite number is longer, unless it has many spaces around it. */
 const nameBytesMax = 16;
 
-// Both functions must run before the interpreter's libraries are loaded, which keep what they find.
+// Both functions must run before the interpreter's libraries are loaded, which capture the
+// functions that they find.
 
-/** Makes doubles of all numbers that reach a script. */
+/** Converts all numbers that reach a script to doubles. */
 export function useDoublesOnly(require: NodeJS.Require): void {
   const api = require("fengari/src/lapi.js") as Api;
   api.lua_pushinteger = api.lua_pushnumber;
@@ -65,7 +66,7 @@ export function useDoublesOnly(require: NodeJS.Require): void {
   };
 }
 
-/** Where a library needs a whole number, it cuts off the fraction. */
+/** Makes libraries truncate numbers where they need an integer. */
 export function cutOffFractions(require: NodeJS.Require): void {
   const api = require("fengari/src/lapi.js") as Api;
   const checks = require("fengari/src/lauxlib.js") as Arguments;

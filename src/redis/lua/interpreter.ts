@@ -16,7 +16,7 @@ import { type Table, tuneInterpreter } from "./tuning.js";
 export type LuaState = { readonly brand: "lua" };
 type LuaFunction = (state: LuaState) => number;
 
-/** The part of the C interface that is used here, by its names there. */
+/** The subset of the Lua C API used here, with its original names. */
 type Lua = {
   readonly LUA_OK: number;
   readonly LUA_MASKCOUNT: number;
@@ -71,13 +71,13 @@ type Auxiliary = {
   luaL_loadbuffer(state: LuaState, source: Uint8Array, length: number, name: Uint8Array): number;
 };
 type Settings = { lua_number2str(value: number): string };
-/** How the library `table` reads and writes elements. */
+/** The `table` library's functions for reading and writing elements. */
 type Elements = {
   lua_geti(state: LuaState, index: number, at: number): number;
   lua_rawlen(state: LuaState, index: number): number;
   lua_seti(state: LuaState, index: number, at: number): void;
 };
-/** How the library `table` joins texts. */
+/** The `table` library's functions for concatenating strings. */
 type Joining = {
   luaL_addlstring(buffer: object, text: Uint8Array, length: number): void;
   luaL_addvalue(buffer: { readonly L: LuaState }): void;
@@ -90,9 +90,9 @@ type Strings = {
   luaS_hashlongstr(text: { hash: string | null; getstr(): Uint8Array }): string;
 };
 
-/** How an instruction fails. */
+/** The function that raises runtime errors. */
 type Errors = { luaG_runerror(state: LuaState, text: Uint8Array): never };
-/** How every assignment reaches a table. */
+/** The function behind every table assignment. */
 type Tables = { luaH_setfrom(state: LuaState, table: Table, key: object, value: object): void };
 
 /** Instructions are counted in portions of this size. */
@@ -108,7 +108,7 @@ const instructionsPerFraction = 20;
 /** The budget of the running script. */
 let budget: ScriptBudget | undefined;
 
-/** Counts a string that is made or copied. */
+/** Charges for a string that is created or copied. */
 export function spend(bytes: number): void {
   budget?.spendBytes(bytes);
   spendText(bytes);
@@ -119,7 +119,7 @@ export function spendText(bytes: number): void {
   if (bytes >= bytesPerInstruction) spendSteps(Math.floor(bytes / bytesPerInstruction));
 }
 
-/** Counts what a library does within one instruction, as this many instructions. */
+/** Charges a library function's internal work as this many instructions. */
 export function spendSteps(instructions: number): void {
   budget?.spendInstructions(instructions);
 }
@@ -144,7 +144,7 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
   const before = process.env["FENGARICONF"];
   // Otherwise a whole number with a fraction of zero would be written as 3.0.
   process.env["FENGARICONF"] = JSON.stringify({ LUA_COMPAT_FLOATSTRING: true });
-  // These two need each other, and only this order works.
+  // These two modules depend on each other, and load only in this order.
   require("fengari/src/defs.js");
   const settings = require("fengari/src/luaconf.js") as Settings;
   settings.lua_number2str = (value) => numberText(value);
@@ -183,7 +183,7 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
 }
 
 function meterTableLibrary(require: NodeJS.Require): void {
-  // The library `table` moves all elements behind a place within one instruction.
+  // The `table` library shifts all following elements within a single instruction.
   const elements = require("fengari/src/lapi.js") as Elements;
   const { lua_geti: read, lua_seti: write } = elements;
   elements.lua_geti = (state, index, at) => {
@@ -220,7 +220,7 @@ export function setSealed(state: LuaState, index: number, isSealed: boolean): vo
 
 /**
  * Runs something that calls Lua, within a budget.
- * @throws {ScriptLimitError} when it needed more
+ * @throws {ScriptLimitError} when the script exceeds its budget
  */
 export function limited<T>(state: LuaState, given: ScriptBudget, run: () => T): T {
   const count = (): void => {
@@ -228,7 +228,7 @@ export function limited<T>(state: LuaState, given: ScriptBudget, run: () => T): 
       given.spendInstructions(portion);
       given.checkTime();
     } catch (error) {
-      // A script may catch errors, so that from now on each of its instructions fails.
+      // A script may catch errors, so make every further instruction fail.
       lua.lua_sethook(state, count, lua.LUA_MASKCOUNT, 1);
       throw error;
     }

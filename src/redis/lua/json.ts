@@ -14,26 +14,23 @@ import {
   typeName,
 } from "./interpreter.js";
 
-/** Stands for null, which is a value in JSON and none in Lua: `cjson.null`. */
+/** `cjson.null`, which represents JSON's null in Lua. */
 export const jsonNull = {};
 
 type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
 
 /** Settings that a script may change for its own run. */
 type Settings = {
-  /** Tables in tables, at most. */
+  /** The maximum table nesting. */
   encodeDepthMax: number;
   decodeDepthMax: number;
   /** Significant digits of numbers. */
   precision: number;
-  /**
-   * Lists with more than this many places, of which few are used, are errors or, if wanted,
-   * objects.
-   */
+  /** Sparse arrays above this length are errors, or are optionally encoded as objects. */
   sparse: { isConverted: boolean; ratio: number; safe: number };
 };
 
-/** JSON.parse takes the recursion that follows further than a stack goes. */
+/** JSON.parse accepts nesting deep enough to overflow the stack in the conversion that follows. */
 const depthMax = 1000;
 
 function defaults(): Settings {
@@ -104,7 +101,7 @@ function writeText(writer: Writer, text: Uint8Array): void {
   writer.u8(0x22);
 }
 
-/** The length of the list that a table is; undefined = it is an object. */
+/** Returns a table's length if it is an array, or undefined if it is an object. */
 function listLength(state: LuaState, index: number, { sparse }: Settings): number | undefined {
   let [count, last] = [0, 0];
   lua.lua_pushnil(state);
@@ -202,7 +199,7 @@ function given(state: LuaState, index: number, present: number, [min, max]: [num
 /** The settings of the running script. */
 let settings = defaults();
 
-/** Forgets what the last script has set. */
+/** Resets the settings changed by the previous script. */
 export function resetJson(): void {
   settings = defaults();
 }

@@ -8,7 +8,7 @@ import { failLua, type LuaState, lua, makeRoom, spendText } from "./interpreter.
 const depthMax = 16;
 const two32 = 2 ** 32;
 
-/** A number in big-endian order, as MessagePack has it. */
+/** Writes a big-endian number, as MessagePack requires. */
 function big(writer: Writer, value: number | bigint, bytes: number): void {
   let rest = BigInt.asUintN(bytes * 8, BigInt(value));
   const digits: number[] = [];
@@ -19,7 +19,9 @@ function big(writer: Writer, value: number | bigint, bytes: number): void {
   for (const digit of digits) writer.u8(digit);
 }
 
-/** A head with a length: in its own byte if it fits there, or in 1, 2 or 4 more. */
+/**
+ * Writes a header with a length: in the type byte if it fits, otherwise in 1, 2 or 4 more bytes.
+ */
 function head(
   writer: Writer,
   length: number,
@@ -230,7 +232,7 @@ function unpack(state: LuaState, from: number, max: number): Unpacker {
   return unpacker;
 }
 
-/** The values, behind the offset where the next one begins, or -1. */
+/** Returns the next offset, or -1, followed by the values. */
 function unpackSome(state: LuaState, max: number, from: number): number {
   lua.lua_settop(state, 1);
   lua.lua_pushnumber(state, 0);

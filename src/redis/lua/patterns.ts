@@ -2,12 +2,12 @@
 // run for minutes within one instruction; this one counts each matching step against the script's
 // limits.
 
-/** The pattern is none; the message is Lua's. */
+/** An invalid pattern. The message matches Lua's. */
 export class PatternError extends Error {
   override readonly name = "PatternError";
 }
 
-/** A part of the text that a pattern has found; `end` undefined = only the offset was asked for. */
+/** A captured range of the text. `end` is undefined for a position capture. */
 export type Capture = { readonly start: number; readonly end: number | undefined };
 
 type Open = { start: number; end: number | undefined; isOpen: boolean };
@@ -77,10 +77,10 @@ export class PatternSearch {
   }
 
   /**
-   * Whether the text has the pattern just here.
+   * Matches the pattern at exactly this offset.
    * @param from where the pattern begins: 1 to leave out a `^`
-   * @returns where the found part ends; undefined = it is not here
-   * @throws {PatternError} when it is no pattern
+   * @returns the end of the match, or undefined if there is no match here
+   * @throws {PatternError} when the pattern is invalid
    */
   at(offset: number, from = 0): number | undefined {
     this.#captures = [];
@@ -109,7 +109,7 @@ export class PatternSearch {
     }
   }
 
-  /** Goes along the pattern as long as there is only one way. */
+  /** Matches along the pattern for as long as no backtracking is needed. */
   #sequence(start: number, from: number): number | undefined {
     const [text, pattern] = [this.#text, this.#pattern];
     let [offset, at] = [start, from];
@@ -148,7 +148,7 @@ export class PatternSearch {
     return offset;
   }
 
-  /** Where the single character or set that begins here ends. */
+  /** Returns the end of the single character or set that starts here. */
   #endOfItem(at: number): number {
     const pattern = this.#pattern;
     if (pattern[at] === percent) {
@@ -257,7 +257,9 @@ export class PatternSearch {
     return undefined;
   }
 
-  /** Whether a set begins to hold here. Before and behind the text stands a zero. */
+  /**
+   * Whether this offset is a frontier of the set. The text is treated as surrounded by NUL bytes.
+   */
   #isBorder(offset: number, at: number): boolean {
     if (this.#pattern[at] !== openSet) {
       throw new PatternError("missing '[' after '%f' in pattern");

@@ -146,7 +146,7 @@ export function checkScript(source: Uint8Array, sha: string): void {
 
 /**
  * Runs a script.
- * @throws {CommandError} when it fails; then nothing that it did may count
+ * @throws {CommandError} when the script fails; its effects must then be discarded
  */
 export function runScript(script: Script, world: ScriptWorld): Reply {
   interpreter ??= new Interpreter();
@@ -237,7 +237,7 @@ function setFunctions(
   }
 }
 
-/** Flags by which scripts choose replicas. They change nothing here. */
+/** Replication flags for scripts, which have no effect here. */
 const copyFlags = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLICA: 2, REPL_ALL: 3 };
 const [major = 0, minor = 0, patch = 0] = redisVersion.split(".").map(Number);
 const numbers = {
@@ -335,7 +335,7 @@ function argumentsOf(state: LuaState): Uint8Array[] | undefined {
     if (type === lua.LUA_TNUMBER) args.push(bytesOf(doubleText(lua.lua_tonumber(state, at))));
     else if (type === lua.LUA_TSTRING) {
       const arg = lua.lua_tostring(state, at) ?? new Uint8Array(0);
-      // Short ones cost less than the call does.
+      // Short arguments cost less than the call itself.
       if (arg.length > 1024) spend(arg.length);
       args.push(arg);
     } else return undefined;

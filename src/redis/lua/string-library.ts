@@ -19,7 +19,7 @@ type Match = { readonly start: number; readonly end: number; readonly search: Pa
 const caret = "^".charCodeAt(0);
 const percent = "%".charCodeAt(0);
 const zero = "0".charCodeAt(0);
-/** A text that has one of these is more than itself as a pattern. */
+/** Characters that have a special meaning in patterns. */
 const signs: ReadonlySet<number> = new Set(Buffer.from("^$*+?.([%-"));
 /** Steps of a search that count as one instruction. */
 const stepsPerInstruction = 8;
@@ -42,7 +42,7 @@ function counter(): () => void {
   };
 }
 
-/** Runs something that may find a wrong pattern, which is an error of the script. */
+/** Runs a search, turning an invalid pattern into a script error. */
 function searching<T>(state: LuaState, run: () => T): T {
   try {
     return run();
@@ -52,7 +52,7 @@ function searching<T>(state: LuaState, run: () => T): T {
   }
 }
 
-/** The first offset from `from` on where a pattern fits. A `^` allows no other offset. */
+/** Finds the first match at or after `from`. A `^` anchors it at `from`. */
 function search(text: Uint8Array, pattern: Uint8Array, from: number): Match | undefined {
   const isFixed = pattern[0] === caret;
   const one = new PatternSearch(text, pattern, counter());
@@ -75,7 +75,7 @@ function pushCaptures(state: LuaState, text: Uint8Array, captures: readonly Capt
   return captures.length;
 }
 
-/** Where a search begins, from the third argument: from 1 on, or negative from the end. */
+/** Reads a search's start from the third argument: 1-based, or negative to count from the end. */
 function startOf(state: LuaState, { length }: Uint8Array): number {
   const given = lua.lua_tonumber(state, 3) || 1;
   const start = given < 0 ? length + given : given - 1;
@@ -146,7 +146,7 @@ const gmatch: Run = (state) => {
   return 1;
 };
 
-/** The pieces that take the place of what was found, with `%1` and its like filled in. */
+/** Returns the replacement's parts, with captures such as `%1` substituted. */
 function filled(
   state: LuaState,
   text: Uint8Array,

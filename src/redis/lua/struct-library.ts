@@ -9,7 +9,7 @@ type Field = {
   readonly size: number;
   readonly isSigned: boolean;
   readonly isBig: boolean;
-  /** Zeros before it, so that it begins at a multiple of its size. */
+  /** The number of zero bytes needed to align the field to its size. */
   readonly padding: (at: number) => number;
 };
 

@@ -7,7 +7,7 @@ import type { Args } from "../types/args.js";
 import { type LuaState, lua, makeRoom } from "./interpreter.js";
 import type { Table } from "./tuning.js";
 
-/** Tables in tables, at most. */
+/** The maximum table nesting. */
 const depthMax = 32;
 
 /** Text at an index of the stack, for messages. */
@@ -31,10 +31,10 @@ function pushTagged(state: LuaState, name: "ok" | "err", text: string): void {
   lua.lua_setfield(state, -2, fieldNames[name]);
 }
 
-/** In which version of the protocol a script sees replies: `redis.setresp`. */
+/** The RESP version in which a script sees replies, as set by `redis.setresp`. */
 export type ScriptMode = { version: RespVersion };
 
-/** In the second version a missing value is `false`, and in the third `nil`. */
+/** A missing value is `false` in RESP2 and `nil` in RESP3. */
 export function pushReply(state: LuaState, reply: Reply, mode: ScriptMode): void {
   makeRoom(state);
   if (reply === null) pushNothing(state, mode);
@@ -89,7 +89,7 @@ function pushRare(state: LuaState, reply: Rare, mode: ScriptMode): void {
   }
 }
 
-/** Kinds that only the third version has are tables with one field, which names the kind. */
+/** RESP3-only types become tables with a single field that names the type. */
 function pushThird(state: LuaState, reply: Rare, mode: ScriptMode): void {
   if (reply.kind === "boolean") lua.lua_pushboolean(state, reply.value);
   else if (reply.kind === "pairs") pushList(state, reply.entries, mode);

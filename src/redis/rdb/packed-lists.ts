@@ -29,7 +29,7 @@ function listpackEntry(bytes: Buffer, at: number): readonly [entry: Buffer, size
     [slice(bytes, at + head, length), head + length] as const;
   if (first < 0x80) return [digits(first), 1];
   if (first < 0xc0) return text(1, first & 0x3f);
-  // Thirteen bits with a sign.
+  // A 13-bit signed integer.
   if (first < 0xe0) return [digits((bytes.readUInt16BE(at) << 19) >> 19), 2];
   if (first < 0xf0) return text(2, bytes.readUInt16BE(at) & 0xfff);
   if (first === 0xf0) return text(5, bytes.readUInt32LE(at + 1));

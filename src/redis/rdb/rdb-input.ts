@@ -11,7 +11,7 @@ export function memorySource(bytes: Buffer): RdbSource {
   return { size: bytes.length, read: (offset, count) => bytes.subarray(offset, offset + count) };
 }
 
-/** A file that is not what Redis writes. */
+/** A file that is not valid RDB. */
 export class DamagedFile extends Error {
   override readonly name = "DamagedFile";
 }
@@ -19,7 +19,7 @@ export class DamagedFile extends Error {
 const bufferBytes = 256 * 1024;
 /** No string of Redis is longer, unless its server was configured otherwise. */
 const stringBytesMax = 1024 ** 3;
-/** Three bytes of LZF stand for at most 264. */
+/** Three bytes of LZF expand to at most 264. */
 const expansionMax = 88;
 const crcRows = crcTable();
 

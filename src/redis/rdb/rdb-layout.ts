@@ -1,4 +1,4 @@
-// What stands between the keys of an RDB file, including the auxiliary fields that only Holdfast
+// The records between the keys of an RDB file, including the auxiliary fields that only Holdfast
 // writes. Redis and Valkey skip auxiliary fields that they do not know.
 
 export const opcodes = {

@@ -35,7 +35,7 @@ export function* streamIn(input: RdbInput, form: number): Iterable<Part> {
   yield* stream.end({ lastId, counts: added === undefined ? undefined : { added, deletedId } });
 }
 
-/** Ids are counted from that of the node, and most entries have the fields of its first one. */
+/** Ids are relative to the node's id, and most entries share the first entry's fields. */
 function* entriesIn(
   stream: StreamContent,
   nodeId: Buffer,
@@ -99,7 +99,7 @@ function consumersIn(input: RdbInput, form: number): Pick<ConsumerGroup, "consum
   return { consumers, pending };
 }
 
-/** What XADD IDMP remembers of its producers, which is not served. */
+/** Skips the producer state of XADD IDMP, which is not supported. */
 function skipProducers(input: RdbInput): void {
   input.length();
   input.length();

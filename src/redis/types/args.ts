@@ -9,7 +9,7 @@ import { limits } from "../../model/limits.js";
 /** The arguments of a request; the first is the command's name. */
 export type Args = readonly Uint8Array[];
 
-/** A command refuses: the client gets this text. */
+/** A command error, whose text is sent to the client. */
 export class CommandError extends Error {
   override readonly name = "CommandError";
 }
@@ -23,10 +23,12 @@ export function unsupported(text: string): CacheError {
   return new CacheError("INVALID_ARGUMENT", text);
 }
 
-/** The longest string of Redis. */
+/** Redis's maximum string length. */
 const redisStringBytesMax = 512 * 1024 * 1024;
 
-/** @throws {CacheError | CommandError} when no string may be so long, here or in Redis, too */
+/**
+ * @throws {CacheError | CommandError} when the length exceeds Holdfast's limit, or Redis's as well
+ */
 export function requireLength(bytes: number, text: string): void {
   if (bytes <= limits.valueBytesMax) return;
   // ⚑ own-limit-undoes-step
@@ -120,8 +122,8 @@ export type GivenTime = {
 };
 
 /**
- * Milliseconds from now; below 0 = that was before.
- * @throws {CommandError} when it is no number, or too far away for 64 bits
+ * Milliseconds from now; negative if in the past.
+ * @throws {CommandError} when the time is not a number or overflows 64 bits
  */
 export function lifetimeOf(arg: Uint8Array | undefined, given: GivenTime): number {
   const { unitMs, isDate, command, wall } = given;

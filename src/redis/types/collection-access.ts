@@ -20,7 +20,7 @@ export type Range = { readonly index: number; readonly count: number };
 /** Elements in an order. Indexes are from 0 on. */
 export interface Elements<E> {
   readonly size: number;
-  /** If elements that have expired keep their indexes for a while: how many indexes there are. */
+  /** The number of indexes, if expired elements temporarily keep theirs. */
   readonly length?: number;
   /** The elements of up to `count` indexes. */
   from(index: number, count: number): Iterable<E>;
@@ -78,7 +78,7 @@ export interface Scores extends Named<Scored> {
   set(member: string, score: number): unknown;
   /** The index of an existing member. */
   rankOf(member: string): number;
-  /** How many members have a lower score, or with `isOver` also those with this one. */
+  /** Counts the members with a lower score, or with `isOver` a lower or equal score. */
   below(score: number, isOver: boolean): number;
   /** Ranks by name, for sets whose members all have the same score. */
   belowName(name: string, isOver: boolean): number;

@@ -32,11 +32,11 @@ export type CollectionForm<Any extends Elements<unknown>, Whole extends Any> = {
   readonly fill: (trees: Trees, whole: Whole) => void;
   /** Whether a value must stay inline although pages would be faster. */
   readonly staysInline?: (value: Uint8Array, size: number) => boolean;
-  /** How often each element is in the pages. */
+  /** How many times each element is stored in the pages. */
   readonly copies: number;
 };
 
-/** Names as keys, in their order. Texts of such characters have the order of their bytes. */
+/** Returns the names as keys, in order. These strings sort in the same order as their bytes. */
 function entriesOf(names: Iterable<string>, read: (name: string) => Uint8Array): Iterable<Entry> {
   return [...names].sort().map((name) => ({ key: bytesOf(name), value: read(name) }));
 }

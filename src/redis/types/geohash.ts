@@ -5,7 +5,7 @@
 /** In degrees. */
 export type Point = { readonly longitude: number; readonly latitude: number };
 
-/** What lies around a point, in meters. */
+/** A search area around a point, in meters. */
 export type Shape =
   | { readonly radius: number }
   | { readonly width: number; readonly height: number };
@@ -13,13 +13,13 @@ export type Shape =
 /** Scores from `min` on, and below `max`. */
 export type ScoreRange = { readonly min: number; readonly max: number };
 
-/** Web maps end here. */
+/** The latitude limit of the Web Mercator projection. */
 export const latitudeMax = 85.05112878;
 export const longitudeMax = 180;
 
 const bitsPerAxis = 26;
 const cellsPerAxis = 2 ** bitsPerAxis;
-/** In meters. Distances agree with those of Redis only with its number. */
+/** In meters. This must match Redis's constant for distances to agree. */
 const earthRadius = 6_372_797.560856;
 const radiansPerDegree = Math.PI / 180;
 /** Cells that cover an area: more of them fit it better, and each costs two searches. */
@@ -115,7 +115,7 @@ function reachOf({ latitude }: Point, shape: Shape): Point {
   return { longitude: east / radiansPerDegree, latitude: north / radiansPerDegree };
 }
 
-/** Ranges of scores, ascending and apart, that have all points of a shape. */
+/** Ascending, disjoint score ranges that cover all points of a shape. */
 export function rangesAround(centre: Point, shape: Shape): ScoreRange[] {
   const reach = reachOf(centre, shape);
   // Columns may lie beyond the date line. One more on each side makes up for rounding.

@@ -34,10 +34,12 @@ const corrupted = "INVALIDOBJ Corrupted HLL object detected";
 
 export class Sketch {
   readonly #registers = new Uint8Array(registerCount);
-  /** A sketch that was dense stays so. */
+  /** A dense sketch never becomes sparse again. */
   #isDense = false;
 
-  /** Adds all that a stored sketch has seen. @throws {CommandError} when the string is none */
+  /**
+   * Merges a stored sketch into this one. @throws {CommandError} when the string is not a sketch
+   */
   merge(value: Uint8Array): void {
     checkHead(value);
     if (value[encodingAt] === sparse) {

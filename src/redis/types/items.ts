@@ -43,7 +43,7 @@ import { Work } from "./work.js";
 
 /** Larger collections are in pages: decoding this much takes as long as changing some pages. */
 const wholeBytesMax = 1536;
-/** Below cluster version 4: the most bytes that a collection may have to be brought into pages. */
+/** Below cluster version 4, the largest collection that can be converted to pages. */
 const newBytesMax = limits.stepBytesMax * 0.8;
 /** Reading a smaller value is part of a command's usual cost. */
 const chargedBytesMin = 8192;
@@ -51,15 +51,15 @@ const chargedBytesMin = 8192;
 /** `keep` preserves the current TTL, or uses the namespace's default for a new key. */
 export type Ttl = StepWrite["ttl"];
 
-/** A key that a step has read or changed, for clients that keep what they read. */
+/** A key that a step has read or changed, for tracking clients. */
 export type SeenKey = {
   readonly key: Uint8Array;
   readonly isRead: boolean;
   /** The version of the item read; 0 if it was absent or the step has since changed it. */
   readonly version: number;
-  /** Whether the step has read what it had written itself. */
+  /** Whether the step read its own write. */
   readonly isNew: boolean;
-  /** Milliseconds until it expires; below 0 = never, or there is none. */
+  /** Milliseconds until expiry; negative if the key has no TTL or is absent. */
   readonly ttlMs: number;
 };
 
@@ -73,7 +73,7 @@ export type ChangedKey = {
 
 type ItemsOptions = {
   readonly random: Random;
-  /** Whether {@link Items.seen} will be asked. */
+  /** Whether {@link Items.seen} will be called. */
   readonly isWatched?: boolean;
   /** Whether {@link Items.ran} must return the keys that a command has changed. */
   readonly isAnnounced?: boolean;
@@ -130,8 +130,8 @@ export class Items {
   }
 
   /**
-   * Call it when a command has run. Returns what it has changed, if that is announced.
-   * @param keys what it has read
+   * Call this after each command. Returns its changes if notifications are enabled.
+   * @param keys the keys that the command read
    */
   ran(keys: readonly Uint8Array[] | undefined): readonly ChangedKey[] | undefined {
     if (keys !== undefined) for (const key of keys) this.#read?.set(textOf(key), this.#turn);
@@ -178,7 +178,7 @@ export class Items {
     return Math.min(keyMs, this.#msUntil(fieldsAt ?? 0));
   }
 
-  /** Whether the command runs again, after it had nothing to do. */
+  /** Whether the command is being retried after blocking. */
   get hasWaited(): boolean {
     return this.#items.hasWaited;
   }
@@ -229,18 +229,20 @@ export class Items {
     return value === undefined ? "none" : kindOf(value);
   }
 
-  /** @throws {CommandError} when it is no string */
+  /** @throws {CommandError} when the value is not a string */
   text(key: Uint8Array): Uint8Array | undefined {
     return this.#valueOf(key, "string");
   }
 
-  // Collections are empty when there is no item. They throw a CommandError when it is another kind.
+  // A missing key is an empty collection. A key of another type throws a CommandError.
 
   hash(key: Uint8Array): Hash {
     return this.#open(key, hashForm);
   }
 
-  /** The same in the form whose fields may expire. @throws {CacheError} during an upgrade */
+  /**
+   * Returns a hash in the form that supports field expiry. @throws {CacheError} during an upgrade
+   */
   expiringHash(key: Uint8Array): ExpiringHash {
     const hash = this.hash(key);
     if ("trees" in hash) return new ExpiringHash(hash.trees as Trees, this.now);
@@ -265,9 +267,9 @@ export class Items {
   }
 
   /**
-   * Which elements a command returns that wants this many from an index on: if it is read in parts,
-   * those of this part. In reverse, the last ones come first.
-   * @throws {CacheError} when they are too many for one step
+   * The range to return for `count` elements from `index`, limited to the current part if the reply
+   * is read in parts. In reverse, the last elements come first.
+   * @throws {CacheError} when there are too many elements for one step
    */
   returned(index: number, count: number, isReverse = false): Range {
     const { window } = this;
@@ -475,7 +477,7 @@ export class Items {
     return { item, how: { ttl: Number.isFinite(ms) ? boundedTtl(ms) : "none", tags } };
   }
 
-  /** Returns whether there was one. */
+  /** Returns whether the key existed. */
   remove(key: Uint8Array): boolean {
     return this.#items.get(key) !== undefined && this.invalidate(key);
   }
@@ -497,7 +499,7 @@ export class Items {
     return expiresAt === 0 ? Number.POSITIVE_INFINITY : Math.max(1, expiresAt - this.now);
   }
 
-  /** Lets it expire after this many milliseconds; at once if there are none left. */
+  /** Sets the key's TTL in milliseconds. A TTL of 0 or less expires it immediately. */
   expireIn(key: Uint8Array, ms: number | "none"): boolean {
     if (ms !== "none" && ms <= 0) return this.remove(key);
     const item = this.#items.get(key);

@@ -151,8 +151,8 @@ class PackedNames<Whole extends Named<unknown>> extends Packed<Whole> {
   }
 
   /**
-   * Replaces or appends the element with this name, and returns its offset. The caller must fill so
-   * many bytes before the name, and after it from `nameEnd` on.
+   * Replaces or appends the element with this name, and returns its offset. The caller must fill
+   * the given number of bytes before the name, and after it from `nameEnd` on.
    */
   protected put(name: string, before: number, after: number): number {
     const old = this.find(name);

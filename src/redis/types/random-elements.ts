@@ -27,8 +27,8 @@ function* repeating(size: number, random: Random): Generator<number> {
 }
 
 /**
- * With a negative count, an element may come several times.
- * @throws {CacheError} when they are too many for one step
+ * With a negative count, an element may appear several times.
+ * @throws {CacheError} when there are too many elements for one step
  */
 export function someOf<E>(
   elements: Elements<E>,

@@ -4,7 +4,7 @@ import { CommandError, integerOf, shortInteger, textOf } from "./args.js";
 import type { Range, Scored, Scores } from "./collection-access.js";
 import { indexRange } from "./collections.js";
 
-/** The part that a client wants. Without `limit`, all of it. */
+/** The range that a client requests. Without `limit`, all of it is returned. */
 export type RangeOptions = {
   readonly by: "rank" | "score" | "name";
   readonly isReverse: boolean;
@@ -55,7 +55,7 @@ function nameBound(arg: Uint8Array | undefined): Bound<string> | "-" | "+" {
   return { value: text.slice(1), isOpen: text.startsWith("(") };
 }
 
-/** How many members are before the least one between two bounds, and before the first above. */
+/** The ranks of the first member within two bounds, and of the first member above them. */
 function bordersOf(
   by: "score" | "name",
   minimum: Uint8Array | undefined,

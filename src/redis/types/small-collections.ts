@@ -102,7 +102,7 @@ function compare(one: Scored, other: Scored): number {
 }
 
 export class SmallScores extends Map<string, number> implements Scores {
-  /** Sorted when it is asked for. */
+  /** Sorted on demand. */
   #ordered: Scored[] | undefined;
 
   constructor(scores: Iterable<Scored> = []) {

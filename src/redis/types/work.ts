@@ -6,7 +6,7 @@ import { exceedsSlice } from "../../model/long-steps/signals.js";
 import { askForLess } from "../../resp/reply-writer.js";
 import { type Elements, lengthOf } from "./collection-access.js";
 
-/** Elements that each command has for free: many small commands cost what their requests cost. */
+/** Each command's free element allowance, since small commands cost no more than their requests. */
 const freeElements = 128;
 
 /** Bytes of elements that a step may read: most are copied, and one may be asked for many times. */
@@ -50,9 +50,9 @@ export class Work {
 
   /**
    * Counts elements before they are read or changed.
-   * @param instead how to do it in several steps
-   * @throws {CacheError} when they are too many. The whole step then has no effect: a transaction
-   * must not delete a list that it could not read.
+   * @param instead advice on splitting the work into several steps
+   * @throws {CacheError} when there are too many elements. The whole step then has no effect: a
+   * transaction must not delete a list that it could not read.
    */
   spend(elements: number, instead = "iterate over it with a cursor"): void {
     this.#own += elements;

@@ -11,7 +11,7 @@ export type AttemptOwner = {
   readonly deadline: number;
   /** Whether the caller already has its result. */
   readonly over: boolean;
-  /** Has the caller's trace, for the node's log. */
+  /** Carries the caller's trace, for the node's log. */
   readonly span?: { readonly trace: TraceContext | undefined } | undefined;
   answered(attempt: Attempt, result: unknown): void;
   /** The node refused, or the connection was lost. */
@@ -42,7 +42,7 @@ export class Attempt {
   declare startedAt: number;
   /** When its owner is notified that the response is overdue. */
   declare overdueAt: number;
-  /** Identifies it on the stream. −1 = not written yet, or answered. */
+  /** The attempt's tag on the stream; −1 before it is written and after it completes. */
   declare tag: number;
   /** Whether the operation was sent before, in another attempt. */
   declare isRepetition: boolean;
@@ -50,9 +50,9 @@ export class Attempt {
   declare isParked: boolean;
   /** Its position among all attempts written to the stream. */
   declare ticket: number;
-  /** How many attempts before it the node had not reached when it was written. */
+  /** The number of attempts queued ahead at the node when this one was written. */
   declare ahead: number;
-  /** The time that its caller had left when it was made. */
+  /** The caller's remaining time when the attempt was created. */
   declare readonly timeoutMs: number;
   /** Its size on the stream in bytes. */
   declare bytes: number;

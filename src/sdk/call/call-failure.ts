@@ -71,7 +71,7 @@ export function errorOfCall(error: ServiceError, address: string): CacheError {
   return errorOfCloseStatus(closeStatusOf(error), address);
 }
 
-/** The error for what a stream or a call left unanswered. */
+/** The error for requests still pending when a stream or call closed. */
 export function errorOfCloseStatus(closeStatus: CloseStatus, address: string): CacheError {
   const described = describedError(closeStatus.error);
   if (described !== undefined) return described;
@@ -116,7 +116,7 @@ export function unsentError(address: string, reason: string): CacheError {
   return plain("NO_PRIMARY", "unreachable", `request not sent to ${address}: ${reason}`);
 }
 
-/** The client fails operations at once while no node answers. */
+/** The error for operations that fail fast while no node responds. */
 export function outageError(): CacheError {
   const text = "no node responds; requests fail fast until the client reconnects automatically";
   return plain("NO_PRIMARY", "unreachable", text);

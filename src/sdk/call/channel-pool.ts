@@ -30,7 +30,7 @@ const channelOptions = {
   // Oversized items are refused before this, and a batch of large values has no fixed limit.
   "grpc.max_receive_message_length": -1,
   "grpc.max_send_message_length": -1,
-  // The client retries by itself, since repeated writes must carry the same identity.
+  // The client does its own retries, since repeated writes must carry the same identity.
   "grpc.enable_retries": 0,
   "grpc.use_local_subchannel_pool": 1,
 } as const;
@@ -40,7 +40,7 @@ export type ChannelTerms = {
   readonly proxy: boolean;
   /** undefined = without TLS. */
   readonly secure?: Pick<SecureChannels, "credentialsFor" | "certificate"> | undefined;
-  /** Ends all connections, also those that are still being made. Default: closing the channel. */
+  /** Closes all connections, including pending ones. By default, closing the channel does this. */
   readonly signal?: AbortSignal;
 };
 
@@ -81,7 +81,7 @@ const urgentBackoff: BackoffOptions = { initialMs: 200, maxMs: 2000, random: Mat
 
 /**
  * Milliseconds after which a pending connection is replaced by a new one. After packet loss, the
- * operating system waits ever longer before it retries by itself.
+ * operating system waits increasingly long between its own retries.
  */
 const connectMsMax = 10_000;
 

@@ -16,7 +16,7 @@ export type EndedCourse = {
 
 /**
  * A write is indeterminate if any of its attempts was. Otherwise a node's refusal is reported
- * first, since it says more than a missing answer.
+ * first, since it is more informative than a timeout.
  */
 export function finalError(failure: CacheError, ended: EndedCourse): CacheError {
   const error = errorOf(failure, ended);

@@ -7,7 +7,7 @@ import { failureOf } from "./call-failure.js";
 
 export type HedgeOptions = {
   readonly addresses: readonly string[];
-  /** Milliseconds of silence after which the next address is asked as well. */
+  /** The delay before the request is also sent to the next address. */
   readonly hedgeMs: number;
   /** Milliseconds until the request fails. */
   readonly timeoutMs: number;
@@ -16,7 +16,7 @@ export type HedgeOptions = {
 };
 
 /**
- * The first good answer from any address.
+ * Returns the first successful response from any address.
  * @throws {CacheError} a final refusal at once; otherwise the last error, when every address failed
  */
 export function queryPeers<Reply>(
@@ -26,7 +26,7 @@ export function queryPeers<Reply>(
   return new Promise((resolve, reject) => {
     const deadline = options.now() + options.timeoutMs;
     const waiting = [...options.addresses];
-    // Cancels the other requests after a good answer.
+    // Cancels the other requests after a successful response.
     const others = new AbortController();
     const { signal } = others;
     const either = options.signal ? AbortSignal.any([signal, options.signal]) : signal;

@@ -99,7 +99,7 @@ export class HeldStream implements FrameStream {
   readonly #onClosed: () => void;
   #stream: FrameStream | undefined;
   #listener: FrameListener | undefined;
-  /** The writer bounds what it has written and is not taken yet. */
+  /** The writer is responsible for bounding its unsent data. */
   #queued: ((stream: FrameStream) => void)[] = [];
   #isOver = false;
 

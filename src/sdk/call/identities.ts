@@ -35,7 +35,7 @@ export class Identities {
     return isReady(client) ? this.#connected.get(client) : undefined;
   }
 
-  /** Asks the node. A failure is described for a call that waited, and so was never sent. */
+  /** Queries the node. A failure is reported as for a call that waited and was never sent. */
   ask(address: string): Promise<Identity | CloseStatus> {
     const pool = this.#pool;
     if (pool.isClosed) return Promise.resolve(unsentCloseStatus("this client is closed"));

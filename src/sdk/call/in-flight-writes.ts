@@ -1,7 +1,7 @@
 // Counts a client's in-flight writes so that `close` can wait for them, since callers often do not
 // await their writes.
 
-/** Milliseconds that closing waits at most. */
+/** The maximum time that closing waits. */
 const endMsMax = 3000;
 
 export class InFlightWrites {
@@ -9,7 +9,7 @@ export class InFlightWrites {
   #whenNone: (() => void) | undefined;
   #ending: Promise<void> | undefined;
 
-  /** Counts a write until it has ended. Returns it. */
+  /** Tracks a write until it completes, and returns the same promise. */
   add<Result>(write: Promise<Result>): Promise<Result> {
     this.begun();
     write.then(this.ended, this.ended);

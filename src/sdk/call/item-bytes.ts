@@ -14,7 +14,7 @@ import { checkedKey, type Key } from "../item-fields.js";
 /** The encoded key and value, and the key's slot. */
 export type ItemBytes = Encoded & { readonly slot: Slot };
 
-/** One call that waits keeps a whole piece alive. Items above a quarter get one of their own. */
+/** One pending call retains a whole chunk. Items above a quarter of this size get their own. */
 const pieceBytes = 16 * 1024;
 /** Room for the keys and lengths of two fields. */
 const headerBytes = 12;

@@ -7,7 +7,7 @@ export type BreakerOptions = {
   /** Milliseconds for which a silent node is avoided. */
   readonly silentMs: number;
   /**
-   * The same for a node without a connection: a random time in this range. All its clients lost
+   * The backoff for a node without a connection: a random time in this range. All its clients lost
    * their connections together, and other nodes can serve them in the meantime.
    */
   readonly unreachableMs: { readonly least: number; readonly most: number };
@@ -45,7 +45,7 @@ export class NodeHealth {
 
   readonly #excluded = new Set<string>();
 
-  /** When any node last answered. */
+  /** When any node last responded. */
   answeredAt = never;
 
   /** Called once for each node that becomes suspect. */
@@ -57,7 +57,7 @@ export class NodeHealth {
 
   /**
    * Records that an attempt that began at `startedAt` had no response in time. If the node has
-   * answered anything else since then, it is slow with this request, not silent.
+   * responded to anything else since then, it is slow with this request, not unresponsive.
    */
   silent(address: string, startedAt: number, now: number): void {
     const breaker = this.#breakerOf(address);
@@ -79,7 +79,7 @@ export class NodeHealth {
     breaker.openUntil = never;
   }
 
-  /** Addresses that do not lead to their nodes from here. No request probes them. */
+  /** Addresses at which this client cannot reach the expected node. They are never probed. */
   get excluded(): ReadonlySet<string> {
     return this.#excluded;
   }

@@ -64,7 +64,7 @@ const backlogMax = 65_536;
 const frameOperationsMin = 24;
 const frameOperationsMax = 128;
 const frameBytesMax = 16 * 1024;
-/** How the usual number of operations in flight fades from turn to turn. */
+/** The decay per turn of the peak number of operations in flight. */
 const peakDecay = 0.98;
 /**
  * Bytes per millisecond that even a slow link carries. An attempt gets additional time for its own
@@ -74,14 +74,14 @@ const bytesPerMs = 8 * 1024;
 /**
  * Bytes that may wait for the connection to take them. This bounds the memory that a node costs if
  * it stops reading. Later operations are not encoded yet, since that would keep this process from
- * reading answers, and their time has not started.
+ * reading responses, and their time has not started.
  */
 const unsentBytesMax = 4 * 1024 * 1024;
 /** Frame writers kept for reuse. */
 const spareFramesMax = 8;
 /**
- * A node that has answered anything within this many milliseconds counts as active. After a longer
- * silence, the client sends a presence check if callers are waiting there for each other's loads.
+ * A node that has responded within this many milliseconds counts as active. After a longer silence,
+ * the client sends a presence check if callers are waiting there for each other's loads.
  */
 const progressMs = 400;
 /**
@@ -161,7 +161,7 @@ export class NodeStream {
     return this.#open === 0 && this.#backlog.length === 0;
   }
 
-  /** Operations that the node has not answered, or not been sent yet. */
+  /** The number of operations that are queued or awaiting a response. */
   get open(): number {
     return this.#open + this.#backlog.length;
   }
@@ -194,7 +194,7 @@ export class NodeStream {
   }
 
   /**
-   * Sends a presence check if waiting callers fill the room. Its response shows that the node has
+   * Sends a presence check if waiting callers fill the window. Its response shows that the node has
    * accepted everything written before, so that those operations no longer count.
    */
   #requestRoom(): void {
@@ -202,7 +202,7 @@ export class NodeStream {
     this.#write(this.#presence.ask(this.#parts.turn.now()));
   }
 
-  /** The caller has left, so the node need not send a full answer. */
+  /** The caller has left, so the node need not send a full response. */
   cancel(attempt: Attempt): void {
     if (attempt.tag < 0 || this.#attempts[attempt.tag] !== attempt) return;
     const operation = cache.v1.SessionOperation.encode({ cancel: attempt.tag });
@@ -240,7 +240,7 @@ export class NodeStream {
 
   /** Sends queued operations elsewhere if the node is silent, and drops finished or late ones. */
   #sortBacklog(now: number): void {
-    // A connection that is sending large items is active even without answers.
+    // A connection that is sending large items is active even without responses.
     const isSilent = Math.min(this.#silentMs(now), now - this.#takenAt) >= this.#progressMs();
     // One for all, since making an error costs more than sending a request.
     let shed: CacheError | undefined;
@@ -483,7 +483,7 @@ export class NodeStream {
     return !isPaced && this.#open < this.#window && this.#unsent.bytes < unsentBytesMax;
   }
 
-  /** Adapts the limit on operations in flight to how fast the node answers. */
+  /** Adapts the limit on operations in flight to how fast the node responds. */
   #learn({ operation, startedAt }: Attempt, now: number): void {
     if (operation.waitMs !== undefined) return;
     const tookMs = now - startedAt;

@@ -42,7 +42,7 @@ export class NodeStreams {
     this.#streams.get(address)?.report(cache.v1.NearReads.encode(reads).finish());
   }
 
-  /** The caller of an attempt has left. */
+  /** Cancels an attempt whose caller has left. */
   cancel(attempt: Attempt): void {
     this.#streams.get(nameOf(attempt))?.cancel(attempt);
   }

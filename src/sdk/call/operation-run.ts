@@ -57,7 +57,7 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     this.underWay = undefined;
   }
 
-  /** @param underWay counts it until it has ended */
+  /** @param underWay tracks the operation until it completes */
   begin(underWay?: InFlightWrites): void {
     const { parts, startedAt } = this;
     this.underWay = underWay;

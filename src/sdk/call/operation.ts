@@ -29,14 +29,14 @@ export type Operation<Result = unknown> = {
   readonly slot: Slot;
   /** Identifies a mutation that must take effect at most once. 0 for reads and deletes. */
   readonly requestSeq: number;
-  /** Whether a backup may answer. */
+  /** Whether a backup may serve the read. */
   readonly anyReplica: boolean;
   /** Whether its key is hot, so that any node should be asked rather than the nearest replica. */
   readonly spreads?: boolean;
   /** Writes it as one operation of a SessionRequest. */
   write(to: FrameWriter, attempt: AttemptFields): void;
   /**
-   * Reads the response. `node` gave it, unless the response names another.
+   * Reads the response, which is attributed to `node` unless it names another.
    * @throws {FrameError} when it is malformed; any error of the application's codec
    */
   read(from: FrameReader, result: ResultFrame, node: string): Result;
@@ -61,9 +61,9 @@ const reply = new ReplyFrame();
 const { GetResponse, SetResponse } = cache.v1;
 
 /**
- * Makes the result of a read from its reply. The reply object is reused for the next read.
+ * Builds the result of a read from its reply. The reply object is reused for the next read.
  * @param value undefined on a miss; `status` tells which kind
- * @param node the node that answered
+ * @param node the node that responded
  */
 export type ReadReply<Value, Result> = (
   reply: ReplyFrame,
@@ -77,13 +77,15 @@ export type Seen = {
   tokenOf(slot: Slot): Uint8Array;
   /** The last sequence in the token. */
   last(slot: Slot): number;
-  /** A read with a token up to this sequence was answered, so nothing of it is lost. */
+  /**
+   * Records a successful read with a token up to this sequence, which proves that nothing was lost.
+   */
   confirm(slot: Slot, upTo: number): void;
   /** A reply was at this sequence of the slot's shard. */
   note(slot: Slot, sequence: number): void;
 };
 
-/** The conditions under which a backup may answer a read, besides those in its fields. */
+/** The conditions under which a backup may serve a read, besides those in its fields. */
 export type ReplicaRead = {
   readonly seen?: Seen | undefined;
   /** For a caller that can load the value; receives GetResponse.load_rate. */

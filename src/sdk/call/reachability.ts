@@ -25,7 +25,7 @@ export type ReachabilityParts = {
   readonly detours?: Pick<Detours, "recordDetour">;
 };
 
-/** What operations use of {@link ClusterReachability}. */
+/** The part of {@link ClusterReachability} that operations use. */
 export type Reachability = Pick<
   ClusterReachability,
   "isDown" | "failed" | "entry" | "undecided" | "refused" | "endPartition"

@@ -19,7 +19,7 @@ import type { Run, RunParts } from "./run-parts.js";
 /** Milliseconds that a retry is delayed when the retry budget is used up. */
 const budgetPauseMs = 250;
 /**
- * The least time left for another attempt: a quarter of the whole time, but at most this many
+ * The minimum time needed for another attempt: a quarter of the timeout, but at most this many
  * milliseconds. With less, even a refusal would come too late and leave the outcome unknown.
  */
 const lastAttemptMsMax = 250;
@@ -48,7 +48,7 @@ export class Retries implements RouteHistory {
   #refusal: CacheError | undefined;
   #next: NodeJS.Timeout | undefined;
 
-  /** @param run has made its first attempt, or none */
+  /** @param run an operation with at most one attempt so far */
   constructor(run: Run) {
     this.#run = run;
     this.#parts = run.parts;
@@ -61,7 +61,7 @@ export class Retries implements RouteHistory {
     return this.#run.last?.address;
   }
 
-  /** During an outage, waits a moment for its end before it fails. */
+  /** During an outage, waits briefly for recovery before failing. */
   rest(): void {
     this.#next = setTimeout(
       () => {

@@ -28,7 +28,7 @@ export function backoffDelay(attempt: number, options: BackoffOptions): number {
 
 /**
  * How long attempt number `attempt` (from 1) may stay unanswered. It grows, so that a slow node is
- * not taken for a dead one.
+ * not mistaken for a dead one.
  */
 export function tryTimeout(attempt: number, baseMs: number): number {
   return attempt === 1 ? baseMs : baseMs * Math.min(4, 1.5 ** Math.min(attempt - 1, 8));

@@ -44,6 +44,6 @@ export type Run = {
   readonly last: Attempt | undefined;
   /** Makes the attempt with this number, from 1. The caller submits it. */
   attempt(route: Route, at: number, number: number): Attempt;
-  /** Ends it without a response. */
+  /** Fails the operation without a response. */
   fail(failure: CacheError): void;
 };

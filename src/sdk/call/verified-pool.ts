@@ -17,7 +17,7 @@ import { Identities, type Identity } from "./identities.js";
 import type { NodeHealth } from "./node-health.js";
 
 export type VerifiedPoolParts = {
-  /** Belongs to this pool from now on. */
+  /** This pool takes ownership of it. */
   readonly pool: ChannelPool;
   readonly endpoints: readonly string[];
   /** Whether to connect to no other address. */
@@ -38,7 +38,7 @@ type Route = { readonly target: Target; readonly headers?: Readonly<Record<strin
 
 type Search = {
   readonly target: Promise<Target>;
-  /** The same, but a failure once {@link holdMs} have passed at an address that never worked. */
+  /** Like the target, but fails after {@link holdMs} at an address that has never worked. */
   readonly prompt: Promise<Target>;
 };
 
@@ -169,7 +169,7 @@ export class VerifiedPool {
 
   #clientOf(address: string, close: () => void): Client {
     const createCall: ChannelInterface["createCall"] = (...given) => this.#call(address, given);
-    // A client needs no more of its channel to make calls.
+    // These are the only channel methods that a client needs to make calls.
     const channelOverride = { createCall, close } as ChannelInterface;
     return new Client(targetOf(address), credentials.createInsecure(), { channelOverride });
   }
@@ -284,7 +284,7 @@ export class VerifiedPool {
       clearTimeout(timer);
       this.#searches.delete(address);
       const { health, now } = this.#parts;
-      // An error of this cluster, such as UNAUTHENTICATED, says nothing against the address.
+      // An error of this cluster, such as UNAUTHENTICATED, does not mean that the address is wrong.
       if (typeof found !== "string") {
         if (found.error === undefined) this.#failed(address);
       } else if (health.include(address)) health.answered(address, now());

@@ -35,7 +35,7 @@ export class WaitingCallers {
     }
   }
 
-  /** Any operation of the stream was answered. */
+  /** Call this when any operation on the stream gets a response. */
   answered(attempt: Attempt): void {
     if (attempt.isParked) this.#parked--;
   }

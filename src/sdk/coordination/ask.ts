@@ -6,6 +6,6 @@ import type { CallOptions } from "../call-options.js";
 
 export type Ask = {
   readonly namespace: string;
-  /** Runs an operation. An error while it is made rejects the promise, too. */
+  /** Runs an operation. An error while building it rejects the promise, too. */
   run<Result>(options: CallOptions, make: () => Operation<Result>): Promise<Result>;
 };

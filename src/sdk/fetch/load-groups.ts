@@ -17,7 +17,9 @@ export type LoadGroup = { callers: number; load?: SharedLoad };
 
 /** Calls that the runtime drops never leave their group, so the table is cleared when full. */
 const groupsMax = 10_000;
-/** By `fetch` implementation, not by client: edge functions often create one for each request. */
+/**
+ * Keyed by `fetch` implementation, not by client: edge functions often create one for each request.
+ */
 const tables = new WeakMap<object, Map<string, LoadGroup>>();
 
 /** Runs `call` as a member of the group of calls with the same cluster, user, namespace and key. */

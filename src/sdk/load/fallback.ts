@@ -31,7 +31,7 @@ export class Fallback {
   /** Loads that ended since the last check for a stall, and the timer of these checks. */
   #ended = 0;
   #stalls: NodeJS.Timeout | undefined;
-  /** How often the cache has worked so far. */
+  /** The number of successful cache requests so far. */
   successes = 0;
   /** Load pacing by namespace, based on the nodes' reports about its origin. */
   readonly #paces: Map<string, OriginPace>;
@@ -83,7 +83,7 @@ export class Fallback {
     return pace;
   }
 
-  /** Waits this many milliseconds, or until the cache answers. Returns whether it did. */
+  /** Waits this many milliseconds, or until the cache responds. Returns whether it did. */
   pause(milliseconds: number): Promise<boolean> {
     return new Promise((resolve) => {
       const back: Pausing = () => {

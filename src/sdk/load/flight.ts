@@ -4,7 +4,9 @@
 export class Flight<Result> {
   /** Set by the caller that starts the flight, which also calls {@link answers}. */
   declare result: Promise<Result>;
-  /** When the turn ended in which it began, by `performance.now()`; undefined = not yet. */
+  /**
+   * The `performance.now()` at the end of the turn in which the flight began; undefined until then.
+   */
   sentAt: number | undefined;
   /** Copies the result for each caller after the first; undefined if they may share it. */
   copy: (() => Result) | undefined;

@@ -32,7 +32,10 @@ export type Claim<Value> = {
   readonly originBusy?: boolean;
   /** With MISS: why this user may read but not store the value. */
   readonly denial?: CacheError;
-  /** With STALE: a replica has answered, and only the primary can grant the lease to refresh it. */
+  /**
+   * With STALE: a replica has served the read, and only the primary can grant the lease to refresh
+   * it.
+   */
   readonly needsLease?: boolean;
 };
 

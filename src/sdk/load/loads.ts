@@ -140,7 +140,7 @@ export class Loads<Value> {
     return flight.result;
   }
 
-  /** Ends a flight, before any of its callers has the value. */
+  /** Ends a flight before any of its callers receives the value. */
   #landed(
     request: LoadQuery<Value>,
     flight: Flight<Value | undefined>,

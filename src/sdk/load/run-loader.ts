@@ -31,7 +31,7 @@ export async function runLoader<Value>(
   loader: Loader<Value>,
   { codec, settings, stale: present }: LoadParts<Value>,
 ): Promise<LoaderResult<Value>> {
-  // Its caller may have the stale value by now, and change it.
+  // The caller may already have received the stale value, and may modify it.
   const stale = present === undefined ? undefined : new StoredForm(codec, present).copy();
   let added: readonly string[] = [];
   let negativeTtl: Ttl | undefined;

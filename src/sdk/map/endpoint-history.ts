@@ -17,7 +17,10 @@ export class EndpointHistory {
     this.#reports.set(endpoint, { clusterId, wasFollowed });
   }
 
-  /** Whether this cluster has replaced the client's at the endpoint, or nothing says otherwise. */
+  /**
+   * Whether this cluster has replaced the client's at the endpoint, or there is no evidence to the
+   * contrary.
+   */
   isSuccessor(endpoint: string, clusterId: string): boolean {
     if (clusterId === "") return false;
     const own = this.#reports.get(endpoint);

@@ -13,7 +13,7 @@ export type MeasuredRegionParts = {
   readonly onRegion: (region: string) => void;
 };
 
-/** The health check of gRPC: every node answers it at once, whatever its release. */
+/** The gRPC health check, which nodes of every release serve immediately. */
 export const healthCheck = {
   path: "/grpc.health.v1.Health/Check",
   requestSerialize: (): Buffer => Buffer.alloc(0),
@@ -26,10 +26,10 @@ const callsEach = 4;
 const callMsMax = 2000;
 /** Nodes to ask in each region: one may be down. */
 const nodesEach = 2;
-/** Milliseconds until a client looks again: it may have moved, or a region may be new. */
+/** The interval between measurements, since the client may move or a region may be added. */
 const againMs = 10 * 60_000;
 
-/** Milliseconds until a node answers the simplest request; undefined = it does not. */
+/** Measures a node's round-trip time in milliseconds; undefined if it does not respond. */
 export async function pingMs(
   { pool, now }: Pick<MeasuredRegionParts, "pool" | "now">,
   address: string,

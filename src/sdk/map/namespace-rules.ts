@@ -6,7 +6,7 @@ import type { cache } from "../../gen/messages.js";
 export type NamespaceRules = {
   /** Whether every item can be had again from its origin. */
   readonly droppable: boolean;
-  /** For how long it is remembered that the origin lacks a value; 0 = not at all. */
+  /** The TTL of negative entries; 0 disables them. */
   readonly negativeMs: number;
   /** The setting `link`; absent if the namespace is not linked. */
   readonly link?: string;

@@ -26,14 +26,14 @@ export type FailedTry = { readonly address: string; readonly epoch: Epoch };
 /** Where this client runs. Nearby nodes are preferred. */
 export type Locality = { readonly region: string; readonly zone: string };
 
-/** After a fenced takeover, the shard counts as unsettled for this long, or until it answers. */
+/** After a fenced takeover, the shard counts as unsettled for this long, or until it responds. */
 const unsettledMs = 2500;
 /**
  * How many failed nodes an operation remembers. After two other nodes, the primary is tried again.
  */
 const triesRemembered = 2;
 /**
- * When only a different cluster has answered for this long, the client switches to it. The old
+ * When only a different cluster has responded for this long, the client switches to it. The old
  * cluster was created again at the same addresses, or recovered from one voter's data.
  */
 const foreignClusterMs = 2000;
@@ -50,7 +50,7 @@ export class Router {
   #elsewhere: readonly string[] = [];
   /** The serving nodes that are nearest by region. */
   #helpers: readonly string[] = [];
-  /** How many of them, from the first on, are in this client's region. */
+  /** The number of leading entries that are in this client's region. */
   #nearby = 0;
   /** Addresses of fenced nodes, which are tried last. */
   #away: ReadonlySet<string> = new Set();
@@ -104,8 +104,8 @@ export class Router {
   }
 
   /**
-   * Takes a newer map and ignores an older one. Returns false for another cluster's map, which is
-   * taken only once no other node responds.
+   * Adopts a newer map and ignores an older one. Returns false for another cluster's map, which is
+   * adopted only once no other node responds.
    * @param isEverywhere whether every configured endpoint has reported this map's cluster
    */
   learn(map: ClusterMap, now: number, isEverywhere = false): boolean {
@@ -120,7 +120,7 @@ export class Router {
     return true;
   }
 
-  /** Whether this other cluster has been the only one to answer for long enough. */
+  /** Whether this other cluster has been the only one to respond for long enough. */
   #isOnlyOption(id: string, now: number): boolean {
     if (this.#foreignCluster?.id !== id) this.#foreignCluster = { id, since: now };
     return now - this.#foreignCluster.since >= foreignClusterMs;
@@ -138,7 +138,7 @@ export class Router {
     this.#helpers = this.#activeNearby();
   }
 
-  /** Takes one shard's record from a refusal. Returns whether it was newer. */
+  /** Adopts one shard's record from a refusal. Returns whether it was newer. */
   learnShard(shard: ShardView, now: number): boolean {
     const before = this.#map.shards[shard.id];
     // The map lacks a shard from before its own version only if that was merged.

@@ -37,7 +37,7 @@ export class SeenSlots implements Seen {
   note(slot: Slot, sequence: number): void {
     if (sequence <= this.token.of(slot)) return;
     const { slots, mergedThrough = 0 } = this.#shardOf(slot);
-    // A version from before a merge could be taken for a lost write of the other part.
+    // A version from before a merge could be mistaken for a lost write of the other part.
     this.token.note(slots, Math.max(sequence, mergedThrough) as Sequence);
   }
 

@@ -78,7 +78,7 @@ export function isNewer(shard: ShardView, previous: ShardView | undefined): bool
   return shard.configVersion > previous.configVersion;
 }
 
-/** The map with these records, as far as they are newer than its own. */
+/** Returns the map updated with any of these records that are newer. */
 export function mapWithShards(map: ClusterMap, records: readonly ShardView[]): ClusterMap {
   const byId = new Map(map.shards.map((shard) => [shard.id, shard]));
   const newer = records.filter((record) => isNewer(record, byId.get(record.id)));

@@ -31,7 +31,7 @@ const hedgeMs = 300;
 const requestTimeoutMs = 2000;
 /** The timeout for a background request. */
 const surveyMs = 10_000;
-/** Milliseconds over which the clients of a lost node spread when they go to the next. */
+/** The period over which a lost node's clients spread their reconnections. */
 const spreadMs = 1000;
 /** If the stream does not bring a known change within this many milliseconds, it is fetched. */
 const refreshAfterMs = 250;
@@ -60,7 +60,7 @@ export class TopologyWatcher {
   /**
    * Fetches the whole topology. The client switches to another cluster only if that has replaced
    * the present one at a configured endpoint, and no node of the present one responds.
-   * @throws {CacheError} when no node answers within `timeoutMs`
+   * @throws {CacheError} when no node responds within `timeoutMs`
    */
   async fetch(timeoutMs: number = requestTimeoutMs): Promise<void> {
     const { router, now } = this.#parts;
@@ -146,7 +146,7 @@ export class TopologyWatcher {
     stream.on("end", () => this.#ended(stream));
   }
 
-  /** A node is silent. If it is the followed one, switch to another. */
+  /** Reports an unresponsive node. If it supplies the map stream, switches to another node. */
   avoid(address: string): void {
     if (this.#watched === address) this.#stream?.cancel();
   }

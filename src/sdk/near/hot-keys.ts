@@ -18,7 +18,7 @@ export type HotKey = {
   isKept: boolean;
   /** When mitigation ends, on this client's clock. */
   until: number;
-  /** Reads that the near cache answered since the last report. */
+  /** Near cache hits since the last report. */
   reads: number;
 };
 
@@ -26,7 +26,7 @@ export type HotKey = {
 export type HotReply = {
   readonly hotMs: number;
   readonly hot: boolean;
-  /** Whether a backup answered, which does not know if the value is worth keeping. */
+  /** Whether a backup served the read, since backups do not know if the value is worth caching. */
   readonly isFromReplica?: boolean;
 };
 
@@ -49,9 +49,9 @@ export type HotKeysParts = {
 export const hotTickMs = 400;
 /** Ticks between two reports. Nodes count by the second. */
 const ticksPerReport = 2;
-/** Hot keys of one namespace that a client helps with. */
+/** The maximum hot keys that a client tracks per namespace. */
 const keysMax = 64;
-/** How much longer than advised a client may help, so that not all ask again at the same time. */
+/** Jitter added to the hinted duration, so that clients do not all refetch at the same time. */
 const spreadShare = 0.3;
 
 /** The hot keys of one client. */
@@ -115,7 +115,7 @@ export class HotNamespace {
     return this.#keys.size === 0 ? undefined : this.#keys.get(nameOf(key));
   }
 
-  /** Takes the hint of a reply. */
+  /** Processes a reply's hot key hint. */
   learn(key: Key, slot: Slot, { hotMs, hot: isCached, isFromReplica = false }: HotReply): void {
     const { now, onHot, near, open, random } = this.#parts;
     const until = now() + hotMs * (1 + spreadShare * random());

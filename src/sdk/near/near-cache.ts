@@ -73,7 +73,7 @@ export class NearCache {
     });
   }
 
-  /** The near cache's part for a namespace; undefined when it is not to be kept. */
+  /** The near cache's part for a namespace; undefined when it is not cached. */
   namespace(name: string): NearNamespace | undefined {
     const { namespaces } = this.#parts.settings;
     if (namespaces.length > 0 && !namespaces.includes(name)) return undefined;

@@ -27,7 +27,7 @@ export type NearReply = Pick<
   ReplyFrame,
   "valueLength" | "version" | "ttlMs" | "ageMs" | "nearTtlMs" | "tags"
 > & {
-  /** The last sequence of the replica that answered; undefined = the primary did. */
+  /** The serving replica's last sequence; undefined if the primary served the read. */
   readonly position?: number | undefined;
 };
 
@@ -45,7 +45,7 @@ export type Keep<Value> = (reply: NearReply, value: Value, node: string) => void
 /** A response from a near cache. */
 export type CachedItem = Pick<NearItem, "answer" | "fields">;
 
-/** The response for one caller, who gets a value of its own. */
+/** A response that gives its caller a private copy of the value. */
 class OwnResponse implements CachedItem {
   readonly #item: NearItem;
   readonly #value: unknown;

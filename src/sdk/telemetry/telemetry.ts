@@ -43,7 +43,7 @@ export class CallSpan {
     this.#isList = isList;
   }
 
-  /** What nodes write in their logs; undefined if the span is not sampled. */
+  /** The trace context for the nodes' logs; undefined if the span is not sampled. */
   get trace(): TraceContext | undefined {
     if (this.#trace !== undefined) return this.#trace;
     const { traceId, spanId, traceFlags } = this.#span.spanContext();
@@ -51,7 +51,7 @@ export class CallSpan {
     return this.#trace;
   }
 
-  /** A node has answered a request of the call. */
+  /** Records the node that responded to one of the call's requests. */
   answeredBy(address: string): void {
     // The keys of a list are on many nodes.
     if (this.#isList || !this.#span.isRecording()) return;
@@ -150,7 +150,7 @@ export class Telemetry {
   }
 }
 
-/** The code of the client's errors, and the class of those of a loader. */
+/** Returns the code of a client error, or the class name of a loader's error. */
 function codeOf(error: unknown): string {
   const { code, name } = (error ?? {}) as { readonly code?: unknown; readonly name?: unknown };
   return typeof code === "string" ? code : typeof name === "string" ? name : "_OTHER";

@@ -37,7 +37,7 @@ const dayMs = 24 * 3_600_000;
 /** Certificates begin this much earlier, since clocks differ. */
 const earlierMs = 3_600_000;
 
-/** Makes a new authority. */
+/** Creates a certificate authority. */
 export async function makeAuthority(days: number): Promise<KeyPair> {
   const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const certificate = await X509CertificateGenerator.createSelfSigned({
@@ -46,7 +46,7 @@ export async function makeAuthority(days: number): Promise<KeyPair> {
     signingAlgorithm: algorithm,
     ...validFor(days),
     extensions: [
-      // It signs no other authorities.
+      // The authority cannot sign intermediate authorities.
       new BasicConstraintsExtension(true, 0, true),
       new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
       await SubjectKeyIdentifierExtension.create(keys.publicKey),
@@ -56,7 +56,7 @@ export async function makeAuthority(days: number): Promise<KeyPair> {
 }
 
 /**
- * Signs a new certificate with a new key. It ends with its authority at the latest.
+ * Issues a certificate with a new key. It expires no later than its authority.
  * @throws {Error} when the authority has expired, or its certificate and key do not belong together
  */
 export async function issue(authority: KeyPair, subject: Subject, days: number): Promise<KeyPair> {

@@ -16,8 +16,8 @@ const ownerOnly = 0o600;
 const worldReadable = 0o644;
 
 /**
- * Makes the folder's authority.
- * @throws {UsageError} when it has one already
+ * Creates a certificate authority in the folder.
+ * @throws {UsageError} when the folder has one already
  */
 export async function initAuthority(folder: string, days: number): Promise<string> {
   const [certPath, keyPath] = authorityPaths(folder);
@@ -90,7 +90,7 @@ function authorityPaths(folder: string): [cert: string, key: string] {
   return [join(folder, "ca.pem"), join(folder, "ca.key")];
 }
 
-/** The file has either its old content or the new one. */
+/** Replaces a file atomically. */
 function writeWhole(path: string, text: string, mode: number): void {
   const part = `${path}.new`;
   // A file that exists would keep its mode.

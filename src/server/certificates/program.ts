@@ -108,7 +108,7 @@ export async function runCertificates(args: readonly string[]): Promise<string> 
 
 const hostPattern = /^(?:\*\.)?[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$|^[0-9A-Fa-f:.]+$/;
 
-/** The hosts, and this machine's own names for programs beside the node. */
+/** The given hosts, plus this machine's own names for local clients. */
 function hostsOf(text: string): string[] {
   const given = text.split(",").flatMap((one) => one.trim() || []);
   const wrong = given.find((one) => !hostPattern.test(one));

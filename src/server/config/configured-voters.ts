@@ -12,7 +12,7 @@ export type ConfiguredVoter = {
   readonly address: string;
 };
 
-/** A node that founds the cluster together with others. */
+/** A node that bootstraps the cluster together with others. */
 export type InitialVoter = Pick<ConfiguredVoter, "id" | "address">;
 
 /** Either voters with data directories, or initial voters by name; never both. */

@@ -31,17 +31,19 @@ export type NodeConfig = {
   readonly data: string;
   /** The gRPC address, "host:port". */
   readonly listen: string;
-  /** The address for others. It differs from `listen` behind a proxy or on 0.0.0.0. */
+  /** The advertised address. It differs from `listen` behind a proxy or on 0.0.0.0. */
   readonly advertise: string;
   /** The HTTP address, "host:port"; empty = none. */
   readonly http: string;
-  /** Where clients of Redis Cluster connect, "host:port"; empty = nowhere. */
+  /** The "host:port" for Redis Cluster clients; empty if disabled. */
   readonly redis: string;
-  /** Where other clients of Redis connect, whose keys any node finds for them; empty = nowhere. */
+  /** The proxy address for standalone Redis clients, which serves any key; empty if disabled. */
   readonly redisProxy: string;
-  /** Empty = this node alone starts a new cluster, unless it joins or founds one with others. */
+  /**
+   * If empty, this node starts a new cluster alone, unless it joins or bootstraps one with others.
+   */
   readonly voters: readonly ConfiguredVoter[];
-  /** The nodes that found the cluster together. Any other node joins it there. */
+  /** The nodes that bootstrap the cluster. All other nodes join through them. */
   readonly founders: readonly InitialVoter[];
   /** Some nodes of the cluster to join, "host:port,…". */
   readonly join: string | undefined;
@@ -67,7 +69,7 @@ export type NodeConfig = {
   readonly splitAbove: number | undefined;
   /** Whether this node allows the cluster version to rise automatically. */
   readonly autoUpgrade: boolean;
-  /** The longest that the node may take to end, with all that it hands over and keeps. */
+  /** The shutdown timeout, including handovers and the checkpoint. */
   readonly stopMsMax: number;
   /** How many requests clients and users may send. */
   readonly rates: ClientRates;
@@ -111,7 +113,7 @@ export function readNodeConfig(flags: Flags, folder: string): NodeConfig {
   return checked(fieldsIn(flags, folder));
 }
 
-/** The same as the text of each field that is given. @throws {UsageError} naming the mistake */
+/** Returns the raw text of each given field. @throws {UsageError} naming the mistake */
 export function readNodeFields(flags: Flags, folder: string): ReadonlyMap<string, string> {
   const fields = fieldsIn(flags, folder);
   checked(fields);
@@ -159,7 +161,7 @@ function fieldsOf(content: Readonly<Record<string, unknown>>, path: string): Map
 function fieldIn(folder: string, name: string, given: Field): Field {
   const { origin } = given;
   const text = given.text.trim();
-  // Kubernetes leaves `$(NAME)` as it is when it knows no such variable.
+  // Kubernetes leaves `$(NAME)` unexpanded if the variable is undefined.
   const unfilled = /\$(?:\(\w+\)|\{\w+\})/.exec(text)?.[0];
   if (unfilled !== undefined) {
     throw new UsageError(`${origin} is "${text}", but the variable ${unfilled} was not expanded`);

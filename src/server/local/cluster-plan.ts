@@ -37,7 +37,7 @@ export type PlannedNode = {
   readonly config: string;
   readonly address: string;
   readonly httpAddress: string;
-  /** Where clients of Redis connect, with and without Redis Cluster; "none" = nowhere. */
+  /** The addresses for cluster and standalone Redis clients; "none" disables one. */
   readonly redisAddresses?: { readonly redis: string; readonly redisProxy: string };
 };
 
@@ -151,7 +151,7 @@ function redisAddress(first: number, at: number): string {
   return at < redisNodesMax && port <= 65_535 ? `127.0.0.1:${port}` : "none";
 }
 
-/** The plan without the ports for clients of Redis that are taken. */
+/** Returns the plan without the Redis ports that are already in use. */
 export function withoutRedis(
   planned: readonly PlannedNode[],
   taken: readonly string[],

@@ -22,7 +22,7 @@ const requestMsMax = 2000;
 const tokenMsMax = 20_000;
 const pauseMs = 100;
 
-/** Makes what is missing or expires soon. The directories of the nodes must exist. */
+/** Creates credentials that are missing or about to expire. The node directories must exist. */
 export async function prepareCredentials(
   data: string,
   nodes: readonly PlannedNode[],

@@ -11,7 +11,7 @@ export class NodeProcess {
   readonly node: PlannedNode;
   /** Resolves with a short reason when the process ends. */
   readonly ended: Promise<string>;
-  /** Its `--stop-timeout`; until it has started, the least default. */
+  /** The node's `--stop-timeout`, or the lowest default until it has started. */
   stopMsMax = 25_000;
   readonly #child: ChildProcess;
   #alive = true;
@@ -21,7 +21,7 @@ export class NodeProcess {
   constructor(node: PlannedNode) {
     this.node = node;
     const output = openSync(join(node.directory, "node.out"), "a");
-    // A user who tries things out expects to find them at the next start, however late it is.
+    // Users of a local cluster expect their data at the next start, however much later that is.
     const args = ["--config", node.config, "--trust-outages", "on"];
     this.#child = fork(mainModule(), args, {
       stdio: ["ignore", output, output, "ipc"],

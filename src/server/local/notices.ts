@@ -3,7 +3,10 @@
 export type NodeNotice =
   /** `stopMsMax` is its `--stop-timeout`, which grows with its memory. */
   | { readonly kind: "started"; readonly stopMsMax: number }
-  /** The node ends. `message` is one line. `storeIsLost`: it cannot open its store again. */
+  /**
+   * The node is exiting. `message` is one line. `storeIsLost` means that its store cannot be
+   * reopened.
+   */
   | { readonly kind: "failed"; readonly message: string; readonly storeIsLost: boolean };
 
 /** From the starter: the whole cluster stops, so do not hand over. */

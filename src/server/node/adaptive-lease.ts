@@ -18,7 +18,7 @@ const watchMs = 10_000;
 /** Milliseconds for a change of the settings. */
 const changeMs = 5000;
 
-/** The cluster version from which on the usual lease is remembered. */
+/** The first cluster version that stores the usual lease duration. */
 const since = 3;
 
 /** Watches this process until the returned function is called. */

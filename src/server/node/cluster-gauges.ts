@@ -50,7 +50,7 @@ export class ClusterGauges {
     metrics.show({ name: "holdfast_replication_lag_records", kind: "gauge" }, this.#lags());
   }
 
-  /** A node outside of its cluster knows only old things, which would raise false alarms. */
+  /** A node excluded from its cluster has only stale data, which would raise false alarms. */
   #measureHealth(metrics: PrometheusMetrics): void {
     const facts = factsIn(this.#node);
     const { total, serving, underReplicated } = facts.shards;

@@ -15,7 +15,7 @@ const ledMs: Duration = 3000;
 
 export class ExclusionDetector {
   readonly #node: NodeDriver;
-  /** When there was last no sign that the cluster does without this node. */
+  /** The last time at which this node did not appear to be excluded from the cluster. */
   #insideAt: Instant;
   /** When another node was last known to lead. */
   #ledAt = longAgo;

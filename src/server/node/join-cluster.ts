@@ -32,7 +32,7 @@ const waitLimitMs = { silent: 10_000, leaderless: 60_000 };
 const quietMs = 700;
 
 /**
- * The result of a search. `silent`: no node responds. `leaderless`: a node answers, but has no
+ * The result of a search. `silent`: no node responds. `leaderless`: a node responds, but has no
  * leader.
  */
 type SearchResult =
@@ -45,7 +45,7 @@ type SearchResult =
  * since all nodes may be started at once.
  * @param print called with a line about what the node waits for
  * @throws {UsageError} when no node responds, or a live node has the same name
- * @throws {CacheError} NO_LEADER when the nodes that answer have no leader
+ * @throws {CacheError} NO_LEADER when the responding nodes have no leader
  * @throws {DataDirectoryError} when another process uses the data directory
  */
 export async function joined(
@@ -66,7 +66,7 @@ export async function joined(
   const plainToo = config.tls?.optional === true;
   const tls = material && new TlsListener({ material, plainToo });
   await using room = await StartupServer.open(config.http, tls);
-  // While a cluster changes over, its nodes may not have TLS yet.
+  // During a migration to TLS, some nodes may not have it yet.
   const methods = [
     ...(material === undefined ? [] : [() => credentialsFor(material)]),
     ...(material === undefined || plainToo ? [credentials.createInsecure] : []),
@@ -108,7 +108,7 @@ function readVoters(file: string): readonly ConfiguredVoter[] {
   return readJsonFile(file) as readonly ConfiguredVoter[];
 }
 
-/** The first cluster with a leader at these addresses, or else the most advanced answer. */
+/** The first cluster with a leader at these addresses, or else the most advanced response. */
 async function clusterAmong(
   addresses: readonly string[],
   methods: readonly (() => ChannelCredentials)[],

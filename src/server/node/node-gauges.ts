@@ -210,8 +210,8 @@ async function countsByName(
   byNamespace: boolean,
   slices: Slices,
 ): Promise<Map<string, Record<Role, NamespaceCounts>>> {
-  // Replicas of an unused namespace share one object, and most replicas are unused. So it is
-  // counted how often each occurs, before anything is added.
+  // Replicas of an unused namespace share one object, and most replicas are unused. So count the
+  // occurrences of each object before summing.
   const times = { primary: new Map<NamespaceStats, number>(), backup: new Map() } as const;
   for (const { leads, stats } of countedBy(node)) {
     const seen: Map<NamespaceStats, number> = times[leads ? "primary" : "backup"];

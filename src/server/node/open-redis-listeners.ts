@@ -5,7 +5,7 @@ import type { RedisListener } from "../../api/resp/listener.js";
 import type { Logger } from "../../ports/logger.js";
 import type { NodeConfig } from "../config/node-config.js";
 
-/** Milliseconds between two tries, and tries between two warnings. */
+/** The retry interval, and the number of attempts between warnings. */
 const retryMs = 2000;
 const triesPerWarning = 1800;
 

@@ -20,7 +20,7 @@ export function notReady(node: NodeDriver, startUp: StartUp): string | undefined
  * Why the next node must not be stopped now: the problems of the cluster as the log has them;
  * undefined = it may. A node that restarts is still a member, so its replicas are missing until
  * they have caught up.
- * @param isLate whether the asker has waited long enough for nodes that are down
+ * @param isLate whether the caller has waited long enough for nodes that are down
  */
 export function unhealthy(node: NodeDriver, isLate: boolean): string | undefined {
   const facts = factsIn(node);

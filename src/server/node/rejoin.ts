@@ -8,8 +8,8 @@ import { syncPathNow } from "../../platform/sync-path.js";
 
 const markName = "removed";
 /**
- * Everything that a node writes but its journal, which the new node sets aside. Other processes of
- * its machine have folders beside these.
+ * All of a node's files except its journal, which the new node sets aside. Other processes on the
+ * machine keep their directories alongside.
  */
 const ownNames = ["raft", "store-id", "durable-mark", "copies", "cluster.json"];
 
@@ -18,12 +18,13 @@ export function markRemoved(directory: string): void {
   try {
     writeFileSync(join(directory, markName), "This node was removed from its cluster.\n");
   } catch {
-    // The cluster tells the next process again.
+    // The cluster will notify the next process again.
   }
 }
 
 /**
- * Deletes the store of a removed node. The mark goes last, so a crash leaves no half store.
+ * Deletes the store of a removed node. The marker is deleted last, so that a crash cannot leave a
+ * partial store.
  * @returns whether the node had been removed
  * @throws {DataDirectoryError} when another process uses the store
  */

@@ -80,7 +80,7 @@ const pageBytesMax = 256 * 1024;
 /**
  * Starts a node.
  * @param onFatal called when the node has stopped by itself and its process should end
- * @param fields reads the configuration again, for `Reload`. Default: it stays as it is
+ * @param fields reads the configuration again, for `Reload`. By default it never changes
  * @throws {DataDirectoryError} when the data directory is in use or cannot be used
  * @throws {CacheError} CORRUPT when the store is damaged
  * @throws {AddressInUseError} when an address cannot be bound
@@ -261,8 +261,8 @@ function leaving(node: NodeDriver, grpc: GrpcServer, redis: RedisListener): Runn
     const until = after(now, Math.min(handOverMs, stopMsMax));
     const untilCopied = after(now, Math.min(copyMs, stopMsMax));
     await new Promise<void>((done) => node.leave({ until, untilCopied }, done));
-    // A sealed node could only answer Redis clients with errors, which they do not retry.
-    // The time for the checkpoint is not theirs, though.
+    // A sealed node could only return errors, which Redis clients do not retry. However, they must
+    // not use up the time reserved for the checkpoint.
     const leftMs = Math.max(0, now + spareMs - systemClock.now());
     await Promise.race([redis.close(), delay(leftMs, undefined, { ref: false })]);
   };
@@ -370,7 +370,7 @@ function redisListener(
   });
 }
 
-/** Milliseconds to sync the last of what is written when a node ends. */
+/** The time reserved for the final sync at shutdown. */
 const syncMs = 1000;
 
 /** The last steps of a node. A second call of either waits for the first. */

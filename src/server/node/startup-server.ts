@@ -5,7 +5,7 @@ import { HttpServer } from "../../api/http/server.js";
 import { busyAddresses } from "../../platform/free-ports.js";
 import type { TlsListener } from "../../platform/tls-listener.js";
 
-/** Answers until the node itself takes over. */
+/** Serves requests until the node itself takes over. */
 export class StartupServer implements AsyncDisposable {
   reason = "starting";
   #server: HttpServer | undefined;

@@ -8,9 +8,9 @@ import { onEndSignal } from "../../platform/end-signals.js";
 import type { Flags } from "../config/flags.js";
 import type { NodeNotice } from "../local/notices.js";
 
-/** Milliseconds before a node that ended is started again. */
+/** The delay before an exited node is restarted. */
 const restartMs = 1000;
-/** A node that ends this many times within this time will not recover. */
+/** A node that exits this many times within this time will not recover. */
 const endsMax = 5;
 const endsMs = 60_000;
 
@@ -37,7 +37,7 @@ export class ProcessGroup {
     this.#children = plan.map((flags) => ({ flags, ...state }));
   }
 
-  /** Starts all. This process ends when they have. */
+  /** Starts all nodes. This process exits once they have exited. */
   run(): void {
     onEndSignal(() => this.#stop(0));
     for (const child of this.#children) this.#start(child);
@@ -81,7 +81,7 @@ export class ProcessGroup {
     }
   }
 
-  /** Each hands over to nodes of other machines, as on a signal of its own. */
+  /** Each node hands over to nodes on other machines, as if it had received the signal itself. */
   #stop(exitCode: number): void {
     if (this.#isStopping) return;
     this.#isStopping = true;

@@ -41,7 +41,7 @@ export function planProcesses(
   const isAlone = joined === undefined && first === 0;
   const all = Array.from({ length: processes }, (_, at) => {
     const flags = new Map(given);
-    // The file that all read may ask for several, too.
+    // The shared configuration file may also request several processes.
     if (given.has("config")) flags.set("processes", "1");
     else flags.delete("processes");
     flags.set("zone", zone).set("memory", `${memory}`);
@@ -56,7 +56,7 @@ export function planProcesses(
     }
     if (config.redisProxy !== "") flags.set("redis-proxy", later(config.redisProxy, at));
     if (isAlone) flags.set("voters", `${id}@${config.advertise}`);
-    // Without a certificate of its own, it uses that of the first node.
+    // A node without its own certificate uses the first node's.
     if (
       config.tls !== undefined &&
       exists(ownFile(config.tls.cert, id, own)) &&

@@ -7,7 +7,7 @@ import { type NodeConfig, nodeFlags, readNodeConfig } from "../config/node-confi
 import { ProcessGroup } from "./group.js";
 import { planProcesses, processesOf } from "./plan.js";
 
-/** Flags that make `holdfast` do one thing and end. */
+/** Flags that make `holdfast` do one thing and exit. */
 const oneShotFlags = ["help", "version", "format", "recover-from"];
 
 const print = (line: string): void => void process.stderr.write(`holdfast: ${line}\n`);

@@ -37,14 +37,14 @@ export type Changed =
 
 /** Identifies a change; see admin.proto. */
 export type ChangeTerms = {
-  /** Empty = this node creates one. */
+  /** If empty, this node generates an id. */
   readonly requestId: string;
   /** 0 = the last index that this node has applied. */
   readonly basisIndex: number;
   readonly deadline: Instant;
   /** The requesting user, recorded in the history; undefined if anonymous. */
   readonly by?: string | undefined;
-  /** Answers as usual, but changes nothing. The result's index is 0. */
+  /** Responds as usual, but changes nothing. The result's index is 0. */
   readonly dryRun?: boolean;
 };
 
@@ -67,7 +67,7 @@ export type StatusReport = {
   readonly state: ControlState;
   readonly leader: NodeId | undefined;
   readonly term: number;
-  /** Reports of the nodes that answered. The others count as not alive. */
+  /** Reports from the responding nodes. The others count as down. */
   readonly reports: ReadonlyMap<NodeId, NodeReport>;
   /** Shards that are served, according to their primaries. */
   readonly serving: ReadonlySet<ShardId>;
@@ -83,8 +83,8 @@ export type AdminServiceOptions = {
   readonly pid: number;
   readonly links?: () => readonly LinkHealth[];
   /**
-   * Returns whether a namespace has any key. Absent = the caller that changes `one_slot` knows
-   * that.
+   * Returns whether a namespace has any key. If absent, the caller that changes `one_slot` must
+   * check this.
    */
   readonly hasKeys?: (
     namespace: string,
@@ -94,7 +94,7 @@ export type AdminServiceOptions = {
 };
 
 const nothing = new Uint8Array(0);
-/** Milliseconds that other nodes have to report. */
+/** The timeout for other nodes' reports. */
 const reportMs = 1000;
 
 export class AdminService {
@@ -143,7 +143,7 @@ export class AdminService {
     };
   }
 
-  /** Combines the control state with reports from all nodes. Answers within about a second. */
+  /** Combines the control state with reports from all nodes. Responds within about a second. */
   status(respond: (status: StatusReport) => void): void {
     const deadline = after(this.#node.options.ports.clock.now(), reportMs);
     const reports = new Map<NodeId, NodeReport>([[this.#node.self, this.ownReport()]]);

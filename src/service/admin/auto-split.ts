@@ -24,7 +24,7 @@ export type AutoSplitOptions = MergePolicyOptions & {
 };
 
 const defaultIntervalMs = 10_000;
-/** A node that works for less than this part of the time gains nothing by a split. */
+/** A node below this utilization gains nothing from a split. */
 const busyFrom = 0.5;
 
 type Sample = { readonly at: Instant; readonly epoch: Epoch; readonly requests: number };
@@ -105,7 +105,7 @@ export class AutoSplit {
     });
   }
 
-  /** A split alone takes no request off the node. Returns whether a hand-over was asked for. */
+  /** A split alone does not reduce the node's load. Returns whether a handover was requested. */
   #handOverHalf({ shards }: ControlState, { busy }: Work): boolean {
     const shard = this.#hotHalf === undefined ? undefined : shards[this.#hotHalf];
     this.#hotHalf = undefined;

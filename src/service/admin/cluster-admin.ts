@@ -21,9 +21,9 @@ import { VotesFirst } from "./votes-first.js";
 /** The cluster version, as one node sees it. */
 export type VersionStatus = {
   readonly version: ClusterVersion;
-  /** undefined = this node's release knows none. */
+  /** Undefined if this node's release supports no later version. */
   readonly next: ClusterVersion | undefined;
-  /** The obstacles to the next version, one sentence each. If empty, it comes soon. */
+  /** The obstacles to the next version, one sentence each. If empty, the upgrade is imminent. */
   readonly waitsFor: readonly string[];
 };
 
@@ -128,13 +128,13 @@ export class ClusterAdmin {
     });
   }
 
-  /** Whether another region becomes home while the present one, if any, is not given up. */
+  /** Whether the change moves home without declaring the current home region lost. */
   #movesHome({ home = "", givenUp = "" }: SettingsChange): boolean {
     const { settings, clusterVersion } = this.#node.state;
     return clusterVersion >= 3 && home !== "" && home !== settings.home && givenUp === "";
   }
 
-  /** Why the leader cannot move the votes to where another home needs them. */
+  /** Why the leader cannot place the voters as the new home region requires. */
   #misplacedVotes(change: SettingsChange): string | undefined {
     if (!this.#movesHome(change)) return undefined;
     const { home = "", autoVoters } = change;

@@ -17,7 +17,7 @@ import { queryNodes } from "./query-nodes.js";
 import type { Resharding } from "./resharding.js";
 import type { ShardReport } from "./transfer-report.js";
 
-/** The current knowledge. Its parts arrive one after the other. */
+/** The latest known state. Its parts arrive separately. */
 export type Watched = {
   readonly status: StatusReport | undefined;
   readonly traffic: ClusterTraffic;
@@ -37,7 +37,7 @@ export type ClusterWatchParts = {
 /** Milliseconds between polls of the cluster, and of its traffic. */
 const statusMs = 1000;
 const trafficMs = 2000;
-/** Milliseconds that other nodes have to answer. */
+/** The response timeout for other nodes. */
 const responseMs = 1000;
 /** Before this cluster version, other nodes cannot be asked for their traffic. */
 const neededVersion = 2;

@@ -26,7 +26,7 @@ export type HealthSources = {
   };
 };
 
-/** Whether the shard's replicas are all in one region although writes are to survive its loss. */
+/** Whether the shard's replicas are all in one region although writes must survive its loss. */
 function isRefusing(
   { inSync, epoch }: ControlState["shards"][number],
   { nodes, settings }: ControlState,
@@ -50,7 +50,7 @@ export function healthFacts(sources: HealthSources): HealthFacts {
     isResponsive(node) && nodes.get(node)?.incarnation === incarnation;
   const serves = ({ id, primary }: (typeof shards)[number]): boolean =>
     asked === undefined ? primary !== undefined && isThere(primary) : asked.serving.has(id);
-  // One node alone lacks the second replica, too: there is only one of everything.
+  // A single node also counts as lacking a second replica, since it has no redundancy.
   const possible = Math.max(2, members.filter(holdsItems).length);
   const wanted = Math.min(settings.copies, possible);
   const unserved = shards.filter((shard) => !serves(shard)).map(({ id }) => id);

@@ -40,7 +40,7 @@ const report = struct({
 export type HotKeyReport = ValueOf<typeof report>;
 const hotKeysResponse = message(
   struct({
-    /** The part of the last second in which the node was working. */
+    /** The node's utilization over the last second. */
     busyPermille: counter(),
     keys: list(report),
   }),
@@ -55,9 +55,9 @@ export type HotKeysOfAll = {
   readonly asOf: StateAge;
 };
 
-/** Milliseconds that other nodes have to answer. */
+/** The response timeout for other nodes. */
 const responseMs = 1000;
-/** The first cluster version in which all nodes can be asked. */
+/** The first cluster version in which all nodes support this query. */
 const neededVersion = 2;
 
 export class HotKeyReports {

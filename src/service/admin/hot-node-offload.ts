@@ -13,9 +13,9 @@ import type { Resharding } from "./resharding.js";
 
 /** The load of a node. */
 export type NodeWork = {
-  /** The part of the last second in which it was working. */
+  /** The node's utilization over the last second. */
   readonly busy: number;
-  /** The part of its ability that hot keys take, and their shards. */
+  /** The fraction of the node's capacity used by hot keys, and their shards. */
   readonly hot: number;
   readonly hotShards: ReadonlySet<ShardId>;
 };
@@ -36,12 +36,12 @@ const idleMs = 6000;
 const idleBelow = 0.03;
 /** A node is offloaded after needing it in this many consecutive checks. */
 const checksNeeded = 4;
-/** A node needs relief when it is this busy, and hot keys take this part of its ability. */
+/** A node is offloaded at this utilization, if hot keys use this fraction of its capacity. */
 const busyFrom = 0.6;
 const hotFrom = 0.25;
-/** A node that helps is at most this busy, compared with the one it helps. */
+/** The maximum utilization of a receiving node, relative to the offloaded node. */
 const helperShare = 0.5;
-/** Below this part of its ability for hot keys, a node gets its shards back. */
+/** A node gets its shards back once hot keys use less than this fraction of its capacity. */
 const cooledBelow = 0.05;
 
 export function needsOffload({ busy, hot }: NodeWork): boolean {
@@ -80,7 +80,7 @@ export function offloadOf(
 export class HotNodeOffload {
   readonly #options: HotNodeOffloadOptions;
   #nextAt: Instant = longAgo;
-  /** At how many looks in a row each node needed relief. */
+  /** The number of consecutive checks at which each node was overloaded. */
   readonly #looks = new Map<NodeId, number>();
   /** Shards that were handed over, the epoch since then, and where they belong. */
   readonly #offloaded = new Map<ShardId, { readonly home: NodeId; readonly epoch: Epoch }>();

@@ -11,7 +11,7 @@ import {
 } from "./split-policy.js";
 
 export type MergePolicyOptions = SplitPolicyOptions & {
-  /** For how long two shards must be small. Default: a day, so that each day's peak keeps them. */
+  /** How long two shards must stay small. The default of a day spans the daily peak. */
   readonly smallMs?: Duration | undefined;
 };
 
@@ -22,10 +22,10 @@ export type MergeChoice = {
 };
 
 const dayMs: Duration = 24 * 3600 * 1000;
-/** Together they have at most this part of the load from which a shard may be split. */
+/** The maximum combined load of two shards, as a fraction of the split threshold. */
 const smallPart = 1 / 4;
 
-/** What one leader has seen of the neighbours. */
+/** One leader's observations of adjacent shards. */
 export class MergePolicy {
   readonly #options: MergePolicyOptions;
   /** When each pair of adjacent shards became small, keyed by their slots. */

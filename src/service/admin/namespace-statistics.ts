@@ -44,14 +44,14 @@ const row = struct({
 export type StatsRow = ValueOf<typeof row>;
 export const statsResponse = message(list(row));
 
-/** Sorted by namespace and shard. The sums lack the nodes that did not answer. */
+/** Sorted by namespace and shard. Totals exclude unresponsive nodes. */
 export type Statistics = {
   readonly rows: readonly StatsRow[];
   readonly silent: readonly NodeId[];
   readonly asOf: StateAge;
 };
 
-/** Milliseconds that other nodes have to answer. */
+/** The response timeout for other nodes. */
 const responseMs = 1000;
 
 export class NamespaceStatistics {
@@ -135,7 +135,9 @@ export function* countedBy(
   }
 }
 
-/** The same, summed over shards: `times` replicas with the same role have equal counters. */
+/**
+ * A node's counters, summed over shards: `times` replicas with the same role have equal counters.
+ */
 export function* countedByRole(
   node: NodeDriver,
   isExact = false,

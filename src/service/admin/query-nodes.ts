@@ -13,9 +13,9 @@ export type BroadcastRequest<Reply> = {
 };
 
 /**
- * Asks every node of `nodes`.
+ * Queries every node in `nodes`.
  * @param take called with each response
- * @param done called once, at the deadline at the latest, with the nodes that did not answer
+ * @param done called once, at the deadline at the latest, with the nodes that did not respond
  */
 export function queryNodes<Reply>(
   calls: PeerCalls,

@@ -22,7 +22,7 @@ export type RegionRow = RegionCounts & { readonly region: string; readonly nodes
 
 /** The first cluster version whose nodes know the request. */
 const version = 2;
-/** Milliseconds that other nodes have to answer. */
+/** The response timeout for other nodes. */
 const responseMs = 1000;
 
 /** The counters of this node. */
@@ -54,7 +54,7 @@ export class RegionStatistics {
     node.calls.serve("regions", ({ reply }) => reply(regionResponse.encode(regionCountsOf(node))));
   }
 
-  /** Asks all nodes. Empty in a cluster with one region. */
+  /** Queries all nodes. The result is empty in a single-region cluster. */
   ask(deadline: Instant, respond: (rows: readonly RegionRow[]) => void): void {
     const { self, calls, options, state } = this.#node;
     const members = [...state.nodes.values()].filter((node) => node.state !== "GONE");

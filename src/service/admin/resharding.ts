@@ -49,7 +49,7 @@ type MoveRequest = {
 
 type Respond = (changed: Changed) => void;
 
-/** Milliseconds that other nodes have to report. */
+/** The timeout for other nodes' reports. */
 const reportMs = 1000;
 const nothing = new Uint8Array(0);
 
@@ -106,7 +106,7 @@ export class Resharding {
     });
   }
 
-  /** Makes one shard of two neighbours. */
+  /** Merges two adjacent shards. */
   mergeShards(
     request: { readonly shard: number; readonly other: number; readonly reason: string },
     options: ChangeTerms,
@@ -222,7 +222,7 @@ export class Resharding {
     });
   }
 
-  /** Reads the state, makes a command from it, and proposes that. */
+  /** Reads the state, builds a command from it, and proposes the command. */
   #make(options: ChangeTerms, respond: Respond, make: (state: ControlState) => Command): void {
     this.#admin.read(options.deadline, (state, asOf) => {
       const remembered = rememberedOf(state, options.requestId);
@@ -282,7 +282,7 @@ function shardOf(state: ControlState, number: number): Shard {
   throw new CacheError("NOT_FOUND", `shard ${number} does not exist; ${range}`);
 }
 
-/** The first slot of the upper one of two neighbours. */
+/** The first slot of the higher of two adjacent shards. */
 function boundaryOf(shard: Shard, other: Shard, { shards }: ControlState): Slot {
   const touches = ({ slots }: Shard) =>
     slots.lo === shard.slots.hi + 1 || slots.hi + 1 === shard.slots.lo;

@@ -13,7 +13,7 @@ export type LoadedShard = Load & {
   readonly isOverloaded: boolean;
 };
 
-/** The cluster at one moment. */
+/** A snapshot of the cluster's load. */
 export type LoadSample = {
   readonly loads: readonly LoadedShard[];
   /** The memory of each node that holds items. */
@@ -49,10 +49,10 @@ const shardsMax = { perNode: 32, atLeast: 128 };
 /** If a half keeps this share of the requests, they are for a single slot: no split can help. */
 const oneSlotShare = 0.8;
 
-/** A reason to split; `excess` is how many times the limit the shard has. */
+/** A reason to split. `excess` is the shard's load as a multiple of the limit. */
 type Need = SplitChoice & { readonly excess: number };
 
-/** What one leader has seen of the shards. */
+/** One leader's observations of the shards. */
 export class SplitPolicy {
   readonly #above: number | undefined;
   readonly #floor: Load;

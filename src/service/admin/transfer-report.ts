@@ -14,7 +14,7 @@ const shardReport = struct({
   shard: counter<ShardId>(),
   items: counter(),
   bytes: counter(),
-  /** Reads answered and records written. Comparable within an epoch. */
+  /** Reads served and records written. Comparable within an epoch. */
   requests: counter(),
   /** Full transfers in progress, and how much of the shard each has sent. */
   transfers: list(transfer),

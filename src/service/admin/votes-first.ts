@@ -5,10 +5,10 @@
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 
-/** Milliseconds between two requests to the leader, and for one of them. */
+/** The interval between requests to the leader, and the timeout of each. */
 const pollMs = 50;
 const requestMs = 1000;
-/** Milliseconds of the caller's time that are left for the change itself. */
+/** The part of the caller's timeout reserved for the change itself. */
 const pauseMs = 500;
 
 type Wait = {
@@ -33,7 +33,10 @@ export class VotesFirst {
     });
   }
 
-  /** Calls `done` once: with an empty text when the votes suit it, or with what is missing. */
+  /**
+   * Calls `done` once, with an empty string if the voters suit the new home, or else the unmet
+   * requirement.
+   */
   moved(home: string, deadline: Instant, done: Wait["done"]): void {
     const now = this.#node.options.ports.clock.now();
     const until = after(deadline, -pauseMs);

@@ -45,7 +45,7 @@ export type Relayed = Extract<RelayResponse, { kind: "replies" | "item" | "keys"
 
 /** The polling interval, in milliseconds, for conditions that have no event. */
 const pauseMs = 10;
-/** Milliseconds that a request must have left to be sent to an importer again. */
+/** The minimum remaining time for resending a request to an importer. */
 const againMsMin = 300;
 
 export class ImportGate {
@@ -59,7 +59,7 @@ export class ImportGate {
     this.#parts = parts;
   }
 
-  /** undefined = no import is in progress there. */
+  /** Returns undefined if no import is in progress in the namespace. */
   phaseOf(namespace: string): ImportPhase | undefined {
     const namespaces = this.#parts.namespaces();
     if (this.#seen !== namespaces) {
@@ -153,8 +153,8 @@ export class ImportGate {
   }
 
   /**
-   * Responds once this node has a version of the namespace's settings, and every write has ended
-   * that began before. False = the deadline came first.
+   * Responds once this node has the given settings version and all earlier writes have finished, or
+   * with false at the deadline.
    */
   awaitSettled(
     { namespace, configVersion }: { readonly namespace: string; readonly configVersion: number },

@@ -34,9 +34,9 @@ export type ImportedParts = {
 };
 
 const relayedKinds = new Set(["get", "load", "fill", "set", "delete", "touch", "increment"]);
-/** Milliseconds that a step waits at once after the switch: the way back waits for its end. */
+/** The longest that a step blocks at a time after the cutover, since a rollback waits for it. */
 const turnMs = 500;
-/** Milliseconds between two requests of a caller that waits for another's load. */
+/** The polling interval while waiting for another caller's load. */
 const loadPauseMs = 15;
 
 export class ImportedCache implements ClientCache {
@@ -138,8 +138,8 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
 }
 
 /**
- * Lists the keys of the old server while it decides. Its cursors lie above the cluster's own, and a
- * walk that meets the switch begins again: a key may come twice, but none is missed.
+ * Lists the source server's keys while it is authoritative. Its cursors are above the cluster's
+ * own. A scan that spans the cutover restarts, so keys may repeat but none is missed.
  */
 export function importedKeys(keys: Pick<KeyScan, "scan">, parts: ImportedParts): typeof keys {
   const here: KeyScan["scan"] = (request, deadline, respond) => {

@@ -3,18 +3,18 @@
 import type { MemoryAdvice } from "../../model/statistics/memory-report.js";
 import { type MissCurve, missesPerSecondAt } from "../../model/statistics/miss-curve.js";
 
-/** A namespace, as far as moves of memory are concerned. */
+/** A namespace as a candidate for memory moves. */
 export type Contender = {
   readonly name: string;
   readonly maxBytes: number;
   readonly bytes: number;
   /** undefined = not known well enough. */
   readonly curve: MissCurve | undefined;
-  /** The least that it must keep. `maxBytes` or more = it gives nothing. */
+  /** The minimum size. At `maxBytes` or above, the namespace donates nothing. */
   readonly keptBytes: number;
 };
 
-/** A move must save this part of the loads of both namespaces. */
+/** A move must save this fraction of the loads of both namespaces. */
 const savedPartMin = 0.01;
 /** The gain must rest on this many simulated reads, or it may be chance. */
 const gainedReadsMin = 30;
@@ -22,7 +22,7 @@ const gainedReadsMin = 30;
 const gainFactorMin = 1.5;
 /** A smaller move is preferred if it achieves this fraction of the best move's benefit. */
 const nearlyAll = 0.95;
-/** Without a curve, a namespace keeps this many times what it holds. */
+/** Without a curve, a namespace keeps this multiple of its current usage. */
 const headroom = 1.5;
 /** The sizes that are tried, as parts of the most that can move. */
 const tries = 20;
@@ -56,7 +56,7 @@ export function adviceFor(
   return advice.slice(0, adviceMax);
 }
 
-/** Rounds down to two digits of the unit in which people would write it. */
+/** Rounds down to two significant digits in a human-readable unit. */
 export function roundBytes(bytes: number): number {
   const unit = bytes >= 2 ** 20 ? 2 ** 20 : 2 ** 10;
   const step = unit * 10 ** Math.max(0, Math.floor(Math.log10(bytes / unit)) - 1);
@@ -65,7 +65,7 @@ export function roundBytes(bytes: number): number {
 
 function bestMove(from: Contender, to: Contender): MemoryAdvice | undefined {
   const { curve } = to;
-  // The curve says nothing below a half, or beyond four times the size.
+  // The curve only covers sizes from half to four times the current size.
   const max = Math.min(spareBytesOf(from), 3 * to.maxBytes);
   if (curve === undefined || max <= 0) return undefined;
   const missesPerSecond = missesOf(from, 0) + missesOf(to, 0);
@@ -88,7 +88,7 @@ function spareBytesOf({ maxBytes, bytes, curve, keptBytes }: Contender): number 
   return maxBytes - Math.max(keptBytes, maxBytes / 2, curve === undefined ? headroom * bytes : 0);
 }
 
-/** Its misses a second with this many more bytes. */
+/** The namespace's misses per second with this many additional bytes. */
 function missesOf({ curve, maxBytes }: Contender, moreBytes: number): number {
   return curve === undefined ? 0 : missesPerSecondAt(curve, 1 + moreBytes / maxBytes);
 }

@@ -7,10 +7,10 @@ import { adviceFor, type Contender, roundBytes } from "./advice.js";
 
 /** Curves must have been counted for this long. They restart with every change of size. */
 const defaultSettledMs = 5 * 60_000;
-/** One step takes at most this part from one namespace, and adds at most this part to the other. */
+/** The largest fractions by which one move shrinks the donor and grows the recipient. */
 const takenPartMax = 0.1;
 const addedPartMax = 0.5;
-/** How long memory does not move back. The time doubles whenever it has, up to the maximum. */
+/** The cooldown before a move may be reversed. It doubles with each reversal, up to the maximum. */
 const holdMsMin = 30 * 60_000;
 const holdMsMax = 7 * 24 * 60 * 60_000;
 
@@ -44,7 +44,7 @@ export class Balancer {
     return bytes > 0 ? { ...move, bytes } : undefined;
   }
 
-  /** A step was taken. */
+  /** Records a completed move. */
   moved({ from, to }: MemoryAdvice, now: Instant): void {
     const heldMs = this.#holds.get(directionOf(from, to))?.ms ?? 0;
     const ms = Math.min(holdMsMax, Math.max(holdMsMin, 2 * heldMs));

@@ -12,7 +12,7 @@ import type {
 import { NamePatterns } from "./name-patterns.js";
 
 const minuteMs = 60_000;
-/** Where the groups of ages end, in minutes; 0 = never. */
+/** The upper bounds of the age buckets, in minutes; 0 means unbounded. */
 const ageEnds = [1, 10, 60, 24 * 60, 7 * 24 * 60, 0].map((minutes) => minutes * minuteMs);
 const patternsMax = 20;
 const itemsPerStep = 32;
@@ -21,7 +21,7 @@ export type ContentsRequest = {
   /** The namespace's exact totals, which the sample is scaled to. */
   readonly items: number;
   readonly bytes: number;
-  /** Only keys that begin so count. */
+  /** Only keys with this prefix are counted. */
   readonly prefix: Uint8Array;
 };
 

@@ -20,7 +20,7 @@ import {
 import { isVolatile } from "../../model/namespace-config.js";
 import { queryNodes } from "../admin/query-nodes.js";
 
-/** Milliseconds that other nodes have to answer. */
+/** The response timeout for other nodes. */
 const responseMs = 1000;
 const usages = message(list(shardUsage));
 
@@ -33,7 +33,8 @@ export class DrainCheck {
   }
 
   /**
-   * Answers within about a second; undefined = the drain fits, as far as the nodes have reported.
+   * Responds within about a second, with undefined if the drain fits according to the nodes'
+   * reports.
    */
   ask(
     state: ControlState,

@@ -14,7 +14,7 @@ export type MemoryBalancerParts = {
   readonly node: NodeDriver;
   readonly admin: Pick<AdminService, "change">;
   readonly memory: Pick<MemoryReports, "contenders">;
-  /** Milliseconds between checks, and for which curves must have been counted. */
+  /** The check interval, and the minimum measurement period of the curves. */
   readonly pollMs?: number;
   readonly settledMs?: number;
 };

@@ -42,7 +42,7 @@ import { PacedWork } from "./paced-work.js";
 export type MemoryRequest = {
   /** Empty = all. */
   readonly namespace: string;
-  /** Only the contents of the keys that begin so. It needs a namespace. */
+  /** Restricts the contents to keys with this prefix. Requires a namespace. */
   readonly prefix: Uint8Array;
 };
 
@@ -62,9 +62,9 @@ type Contents = ReadonlyMap<NamespaceId, MemoryContents>;
 
 /** The items that all nodes sample together: a share of the memory is then right within a point. */
 const sampleSize = 10_000;
-/** Milliseconds that other nodes have to answer. */
+/** The response timeout for other nodes. */
 const responseMs = 10_000;
-/** The first cluster version in which all nodes can be asked. */
+/** The first cluster version in which all nodes support this query. */
 const neededVersion = 3;
 
 export class MemoryReports {
@@ -81,7 +81,7 @@ export class MemoryReports {
     parts.node.onStop(() => this.#work.stop());
   }
 
-  /** Totals and curves are those of this moment. Contents may be up to a few minutes old. */
+  /** Totals and curves are current. Contents may be up to a few minutes old. */
   ask(
     request: MemoryRequest,
     deadline: Instant,
@@ -114,7 +114,7 @@ export class MemoryReports {
     });
   }
 
-  /** The namespaces whose sizes may change. There are none unless all nodes answer. */
+  /** The namespaces whose sizes may change. There are none unless all nodes respond. */
   contenders(
     deadline: Instant,
     respond: (contenders: readonly Contender[], state: ControlState) => void,
@@ -191,7 +191,7 @@ function measure(state: ControlState, { byNode }: Surveys): Measured[] {
   return [...state.namespaces.values()].map((record) => {
     const parts = rows.get(record.id) ?? [];
     const counts = parts.map(({ curve }) => curve);
-    // The misses of one node say nothing about all, and those at another size nothing about this.
+    // Counts are usable only if they come from all nodes and were taken at the current size.
     const isPresent = (one: CurveCounts | undefined): one is CurveCounts =>
       one?.maxBytes === record.config.maxBytes;
     return {
@@ -236,7 +236,7 @@ function* group(
         all.push(...items);
         samples.set(namespace, all);
       } catch (error) {
-        // The rest of the sample stands for a part that a peer has garbled.
+        // If a peer's part is corrupt, the rest of the sample represents it.
         if (!(error instanceof DecodeError)) throw error;
       }
     }

@@ -5,10 +5,12 @@
 const separators = /([:/|._\-#=?&@,;{} ]+)/;
 /** Any further words are treated as a single word. */
 const wordsMax = 12;
-/** The most words that stay, so that there are few patterns. */
+/** The vocabulary size limit, which keeps the number of patterns small. */
 const vocabularyMax = 48;
 
-/** The part of the memory that a word needs to stay: first in a name, later, and with digits. */
+/**
+ * The memory share that a word needs to be kept: as a first word, as a later word, and with digits.
+ */
 const partsMin = { first: 0.002, later: 0.02, numbered: 0.1 };
 
 /** The total size of all names that contain a word, and the size of the largest. */
@@ -20,7 +22,7 @@ export class NamePatterns {
   #bytes = 0;
   #vocabulary: ReadonlySet<string> | undefined;
 
-  /** A name that stands for this many bytes of memory. */
+  /** Counts a name that represents this many bytes of memory. */
   count(name: string, bytes: number): void {
     this.#bytes += bytes;
     const counted = new Set<string>();

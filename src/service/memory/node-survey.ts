@@ -25,7 +25,7 @@ import { PacedWork } from "./paced-work.js";
 const requestShape = struct({
   /** About how many items to sample; 0 = none. */
   sampleSize: counter(),
-  /** Whose; empty = those of the largest namespaces. */
+  /** The namespace to sample; empty for the largest namespaces. */
   namespace: text(),
 });
 export type SurveyRequest = ValueOf<typeof requestShape>;
@@ -58,7 +58,7 @@ type Totals = { items: number; bytes: number };
 /** Milliseconds between two steps of the curves. */
 const passMs = 1000;
 const itemsPerPart = 128;
-/** A sample ends here, however long keys and tags are. */
+/** The size limit of a sample, however long its keys and tags are. */
 const sampleBytesMax = limits.messageBytesMax / 4;
 /** The items that may be examined for each sampled one, to find those of small namespaces. */
 const visitsPerItem = 32;

@@ -10,10 +10,10 @@ import type { Timers } from "../../ports/timers.js";
 /** Milliseconds of work at a time, and the pause after them. */
 const sliceMs = 2;
 const pauseMs = 1 as Duration;
-/** A result is reused for this many times as long as it took, but not longer than the maximum. */
+/** A result is cached for this multiple of its computation time, up to the maximum. */
 const reuseFactor = 300;
 const reuseMsMax = 120_000;
-/** The part of the time that different requests may take, and the milliseconds for a burst. */
+/** The fraction of time available to distinct requests, and the burst allowance in milliseconds. */
 const timePart = 0.003;
 const burstMs = 5000;
 /** Results that are kept or in flight, and callers that wait for one. */

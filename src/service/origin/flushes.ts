@@ -43,9 +43,9 @@ type Lane = {
   problem: string | undefined;
 };
 
-/** Milliseconds between the starts of two transactions: the changes of a key meanwhile are one. */
+/** The interval between transactions. A key's changes within it are coalesced. */
 const everyMs = 1000;
-/** Milliseconds that the origin has for a transaction. */
+/** The timeout for an origin transaction. */
 const flushMs = 30_000;
 
 export class Flushes {
@@ -53,7 +53,7 @@ export class Flushes {
   readonly #lanes = new Map<string, Lane>();
   #seen: Namespaces | undefined;
   #behind: ReadonlySet<NamespaceId> = new Set();
-  /** Transactions that worked, and those that did not or whose end is unknown. */
+  /** Successful transactions, and those that failed or have an unknown outcome. */
   readonly counts = { done: 0, failed: 0 };
 
   constructor(parts: FlushesParts) {
@@ -141,7 +141,7 @@ function fitting(waiting: readonly ReadyFlush[]): readonly ReadyFlush[] {
   return count < 0 ? waiting : waiting.slice(0, Math.max(1, count));
 }
 
-/** Why nothing was written; undefined = it was. */
+/** Why the flush wrote nothing; undefined if it succeeded. */
 function problemIn(end: TaskEnd): string | undefined {
   if (end.kind === "failed") return end.error.message;
   if (end.kind !== "flushed") return "unexpected response from the origin worker";

@@ -35,7 +35,7 @@ export class OriginCache implements ClientCache {
     this.#behind = new WriteBehind(parts, this.#reads);
   }
 
-  /** Call it regularly: some writes wait for what they depend on. */
+  /** Call this periodically to retry waiting writes. */
   tick(): void {
     this.#behind.tick();
   }

@@ -7,7 +7,7 @@ import type { Flushed, FlushPart } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
 import type { Clock } from "../../ports/clock.js";
 
-/** Something that a worker does for a node. */
+/** A task that a worker runs for a node. */
 export type OriginTask =
   | { readonly kind: "load"; readonly key: Uint8Array }
   /** An undefined `value` deletes the row. */
@@ -17,11 +17,11 @@ export type OriginTask =
   /** For the old Redis of an import; see model/relay. */
   | { readonly kind: "relay"; readonly question: Uint8Array; readonly isRead: boolean };
 
-/** An item as the origin has it. */
+/** An item as stored in the origin. */
 export type OriginItem = {
   readonly value: Uint8Array;
   readonly tags: readonly string[];
-  /** 0 = it must not be kept; undefined = as the namespace says. */
+  /** 0 means do not cache; undefined means the namespace's default. */
   readonly ttlMs: number | undefined;
 };
 
@@ -39,13 +39,16 @@ export type TaskEnd =
   | { readonly kind: "not-found" }
   | ({ readonly kind: "inspection" } & Inspection)
   | ({ readonly kind: "flushed" } & Flushed)
-  /** INDETERMINATE = a write may have happened. `isUnused` = the origin was not asked. */
+  /**
+   * With INDETERMINATE, a write may have happened. `isUnused` means that the origin was not
+   * contacted.
+   */
   | { readonly kind: "failed"; readonly error: CacheError; readonly isUnused?: boolean };
 
 /** A worker's report on itself. */
 export type WorkerView = {
   readonly name: string;
-  /** Namespaces whose items it can load, those that it can write, and write in batches. */
+  /** The namespaces that the worker can load, write, and write in batches. */
   readonly loadsFor: readonly string[];
   readonly writesFor: readonly string[];
   readonly flushesFor: readonly string[];
@@ -66,7 +69,7 @@ type Asked = {
   readonly namespace: string;
   readonly task: OriginTask;
   readonly deadline: Instant;
-  /** When to give up if no worker comes. */
+  /** The deadline for finding a worker. */
   readonly workerBy: Instant;
   readonly done: (end: TaskEnd) => void;
 };
@@ -94,8 +97,8 @@ export type WorkerLink<View extends WorkerView> = {
 };
 
 /**
- * Milliseconds that a write waits for a worker. Clients ask another node soon after, and then no
- * refusal tells them for sure that nothing was written.
+ * How long a write waits for a worker. Clients soon retry on another node, after which a rejection
+ * no longer proves that nothing was written.
  */
 const writableMs = 400;
 
@@ -149,8 +152,8 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   }
 
   /**
-   * Waits a moment for a worker that can write items of the namespace. Calls `done` once, with the
-   * reason if there is none. Ask before anything is done for a write that cannot happen.
+   * Waits briefly for a worker that can write items of the namespace. Calls `done` once, with the
+   * reason if there is none. Call this first, so that an impossible write has no side effects.
    */
   whenWritable(
     { namespace, deadline }: { readonly namespace: string; readonly deadline: Instant },
@@ -208,7 +211,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     return best;
   }
 
-  /** The one with the highest term: all others have been replaced. */
+  /** Returns the importer with the highest term, which has replaced all others. */
   #importerOf(namespace: string): Worker<View> | undefined {
     let best: { readonly worker: Worker<View>; readonly term: number } | undefined;
     for (const worker of this.#workers) {

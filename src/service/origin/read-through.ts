@@ -18,9 +18,9 @@ export type OriginParts = {
   readonly clock: Clock;
 };
 
-/** Milliseconds of the caller's time for storing the item and answering. */
+/** The part of the caller's timeout reserved for storing the item and responding. */
 const responseMs = 50;
-/** Milliseconds to redeem a lease, whatever time the caller has left. */
+/** The timeout for a fill, regardless of the caller's deadline. */
 export const fillMs = 1000;
 
 export class ReadThrough {
@@ -30,7 +30,7 @@ export class ReadThrough {
     this.#parts = parts;
   }
 
-  /** Answers with the item, loaded if need be. */
+  /** Responds with the item, loading it if necessary. */
   read(request: GetRequest, options: ExecuteOptions, respond: Respond): void {
     const { cache, clock } = this.#parts;
     const leaseMs = options.deadline - clock.now() - responseMs;
@@ -74,7 +74,7 @@ export class ReadThrough {
       const isRetained = lease !== undefined && item?.ttlMs !== 0;
       this.#fill(request, lease, isRetained ? item : "unused", (filled) => {
         const status = filled?.ok && filled.reply.kind === "fill" ? filled.reply.status : undefined;
-        // A change came in between, so the item may be outdated already.
+        // The key changed in the meantime, so the item may already be outdated.
         if (isRetained && status === "SUPERSEDED") {
           this.read(request, { ...options, epoch: 0 }, respond);
         } else respond({ ok: true, reply: loadedReply(reply, item, filled) });

@@ -18,8 +18,8 @@ export type RefusedParts = {
 const versionNeeded = 2;
 
 /**
- * Lists these items, one shard after the other, and settles them.
- * @param wanted `keys`: only these; empty = all
+ * Lists and resolves rejected items, shard by shard.
+ * @param wanted `keys` selects the items; empty means all
  * @param done called once, by the deadline at the latest, with the items as they were before
  */
 export function settleRefused(

@@ -44,7 +44,7 @@ export function sampleKeys(
     running++;
     scan(shard.slots.lo, random.u32(), share, true);
   };
-  /** Examines items from a cursor on, and once from the beginning if the end comes first. */
+  /** Scans from a cursor, wrapping around to the start at most once. */
   const scan = (
     slot: (typeof shards)[0]["slots"]["lo"],
     cursor: number,

@@ -22,7 +22,7 @@ type Write = {
   readonly respond: Respond;
 };
 
-/** Milliseconds of the caller's time for the way back: silence would say nothing of the reason. */
+/** Time reserved for the response, so that the caller gets a reason instead of a timeout. */
 const responseMs = 100;
 
 export class WriteBehind {
@@ -36,9 +36,9 @@ export class WriteBehind {
     this.#reads = reads;
   }
 
-  /** Answers once two in-sync replicas have the change. */
+  /** Responds once two in-sync replicas have the change. */
   write(request: WriteRequest, options: ExecuteOptions, respond: Respond): void {
-    // A value that a client has loaded is no change.
+    // Storing a loaded value does not change the origin.
     if (request.kind === "set" && request.loadStamp !== undefined) {
       this.#parts.cache.execute(request, options, respond);
       return;
@@ -48,7 +48,7 @@ export class WriteBehind {
     else this.#attempt({ request: behind, options, respond }, true);
   }
 
-  /** Lets waiting writes try again. */
+  /** Retries waiting writes. */
   tick(): void {
     for (const write of this.#waiting.splice(0)) this.#attempt(write, false);
   }

@@ -53,9 +53,7 @@ export class WriteThrough {
     });
   }
 
-  /**
-   * Records on all replicas that the write has begun: its repetition must not write a second time.
-   */
+  /** Records on all replicas that the write has started, so that a retry cannot write twice. */
   #mark(write: Write, killed: DeleteReply): void {
     const { request, options, respond } = write;
     const identity = request.kind === "set" ? request.identity : undefined;
@@ -83,7 +81,7 @@ export class WriteThrough {
     const leaseMs = options.deadline - clock.now();
     const query = { ...leaseRequest(request, leaseMs), waitMs: 0 };
     cache.execute(query, { ...options, epoch: 0 }, (requested) => {
-      // Without the lease, the item is killed again after the write.
+      // Without the lease, the item is invalidated again after the write.
       this.#writeOrigin(write, killed, requested.ok ? leaseIn(requested.reply) : undefined);
     });
   }
@@ -95,7 +93,7 @@ export class WriteThrough {
     const scope = { namespace, deadline: options.deadline };
     this.#parts.workers.ask({ kind: "write", key, value }, scope, (end) => {
       if (end.kind === "failed") {
-        // If it happened anyway, the worker that follows the origin's log invalidates it.
+        // If the write happened anyway, change data capture invalidates the item.
         if (lease !== undefined) this.#execute(fillRequest(request, lease, "unused"));
         respond({ ok: false, error: end.error });
       } else if (lease === undefined) this.#killAgain(write);
@@ -128,7 +126,9 @@ export class WriteThrough {
     });
   }
 
-  /** The origin has the change. The cache must not have the item from before. */
+  /**
+   * Invalidates the item again, since the origin has changed and the old value must not be served.
+   */
   #killAgain(write: Write): void {
     const { request, respond } = write;
     this.#kill(write, 0, (killed) => {
@@ -159,7 +159,7 @@ export class WriteThrough {
     });
   }
 
-  /** Ends a lease, whatever time the caller has left. */
+  /** Ends a lease, regardless of the caller's deadline. */
   #execute(
     request: ReturnType<typeof fillRequest>,
     done: (executed: Executed) => void = () => undefined,

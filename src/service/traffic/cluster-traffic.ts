@@ -24,13 +24,13 @@ type Sum = Omit<TrafficPoint, "requests" | "p50" | "p99"> & { readonly latencies
 type ByNamespace = Map<string, Sum>;
 
 export class ClusterTraffic {
-  /** Sums of the slots that are over, and the revision in which each last changed. */
+  /** Totals of completed intervals, and the revision in which each last changed. */
   readonly #over = new Map<number, { revision: number; readonly sums: ByNamespace }>();
   /** Each node's present slot. */
   readonly #present = new Map<NodeId, TrafficSlot>();
   #revision = 0;
 
-  /** Counts answers; see {@link since}. */
+  /** Counts responses; see {@link since}. */
   get revision(): number {
     return this.#revision;
   }
@@ -48,9 +48,7 @@ export class ClusterTraffic {
     }
   }
 
-  /**
-   * Only primaries count items. A dead one's last report has those that its successors report now.
-   */
+  /** Only primaries count items. A dead primary's last report would duplicate its successors'. */
   countItemsOf(primaries: ReadonlySet<NodeId | undefined>): void {
     for (const [node, { at, rows }] of this.#present) {
       if (primaries.has(node)) continue;

@@ -20,7 +20,7 @@ export class MeteredRequests {
   readonly latencies = new Latencies();
   /** The number of failed requests. */
   failures = 0;
-  /** The code of the last one. */
+  /** The code of the last failure. */
   failureCode = "";
 
   constructor(protocol: string, operation: string, namespace: string) {

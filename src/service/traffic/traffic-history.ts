@@ -14,7 +14,7 @@ import {
 import { countedByRole } from "../admin/namespace-statistics.js";
 import type { MeteredRequests, RequestMeter } from "./request-meter.js";
 
-/** Milliseconds of a slot. Slots are numbered by the wall clock. */
+/** The length of an interval (slot). Intervals are numbered by wall time. */
 export const slotMs = 20_000;
 /** An hour. */
 export const slotsMax = 180;
@@ -24,7 +24,7 @@ const row = struct({
   /** Bucket, count, bucket, count, … of the requests that clients sent to this node. */
   latencies: list(counter()),
   failures: counter(),
-  /** Reads answered here, with a value (or with "there is none") and without. */
+  /** Local hits, including negative entries, and misses. */
   hits: counter(),
   misses: counter(),
   /** At the end of the slot, in the shards that this node leads. */
@@ -40,7 +40,7 @@ export type TrafficSlot = ValueOf<typeof slot>;
 
 /** Asks for all slots from this one on. */
 export const trafficRequest = message(struct({ from: counter() }));
-/** `present` is not over yet. Slots in which nothing changed are missing. */
+/** `present` is the current, incomplete interval. Intervals without changes are omitted. */
 const responseShape = struct({ present: counter(), slots: list(slot) });
 export type TrafficResponse = ValueOf<typeof responseShape>;
 /** Returns the peer call that fetches traffic history at a cluster version. */
@@ -169,7 +169,7 @@ export class TrafficHistory {
   }
 }
 
-/** Reads that found something, if only an old value or that the origin has none. */
+/** Counts stale values and negative entries as hits. */
 function readsOf({ hits, stale, negative }: NamespaceCounts): number {
   return hits + stale + negative;
 }

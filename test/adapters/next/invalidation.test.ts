@@ -36,7 +36,7 @@ const day = 86_400;
 type Visit = {
   readonly state: "fresh" | "stale" | "miss";
   readonly body: string | undefined;
-  /** @param key another one than was read, as for a nested `unstable_cache` */
+  /** @param key a different key than the one read, as for a nested `unstable_cache` */
   store(body: string, tags: readonly string[], key?: string): Promise<void>;
 };
 type Instance = {
@@ -97,7 +97,7 @@ const itemsOf = (cache: Cache) => cache.namespace("default", { codec: anyValue }
 const stateOf = async (instance: Instance, key = "key", softTags: string[] = []) =>
   (await instance.visit(key, softTags)).state;
 
-/** What an instance of an earlier release does to revalidate a tag. */
+/** Revalidates a tag as an earlier release does. */
 async function revalidateAsReleased(cache: Cache, tag: string, durations?: Durations) {
   await itemsOf(cache).set(`next:${durations ? "stale" : "expired"}:${tag}`, durations ?? {});
   if (durations === undefined && tag !== overlong) await cache.invalidateTags([tag]);
@@ -309,7 +309,7 @@ async function compareWithModel(cache: Cache, instances: Instance[], all: Steps)
       tagsOf.set(render.began, choice % 2 === 0 ? tags : [...many, ...tags]);
       await render.visit.store(`${render.began}`, tagsOf.get(render.began) ?? []);
     } else if (action === "evict") {
-      // A record of an earlier release is all that there is of its revalidation.
+      // An earlier release leaves only a record of its revalidation.
       const keys = [];
       for await (const one of itemsOf(cache).keys()) if (`${one}`.includes("{")) keys.push(one);
       await itemsOf(cache).invalidateKeys(

@@ -107,7 +107,7 @@ describe.skipIf(isMissing)("a connection", () => {
     await db.connection().execute((one) => raw.raw(text).execute(one));
     if (text.includes("briefly")) await untilHit(read);
     else {
-      // By the reason: a statement that may write causes a bypass too, but only a brief one.
+      // Check the reason, since a statement that may write also causes a brief bypass.
       expect(await scene.outcomes(read)).toEqual([expect.stringContaining("may differ")]);
       expect(await read()).toEqual([{ id: 2 }]);
     }

@@ -63,7 +63,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
   const untilHit = (run: () => PromiseLike<unknown>) =>
     eventually(async () => expect(await outcomeOf(run)).toBe("hit"));
   let changes = 0;
-  /** A cached result shows what another process does to a row. */
+  /** Checks that a cached result reflects another process's change to a row. */
   const follows = async (run: () => PromiseLike<unknown>, id: number) => {
     await untilHit(run);
     const name = `change ${++changes}`;

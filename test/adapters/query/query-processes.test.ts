@@ -96,7 +96,7 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
       const outcomes: string[] = [];
       for (let round = 0; round < 5; round++) {
         if (round === 2 && restarts.includes(orm)) await scene.leave();
-        // The first write surely affects a result.
+        // The first write is certain to affect a result.
         const action = round === 0 ? "pay" : random.pick(["pay", "movePost"] as const);
         const id = round === 0 ? Number(reads[0]?.id) : random.pick(ids);
         const value = action === "pay" ? random.u32() : random.pick(ids);

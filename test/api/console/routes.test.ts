@@ -11,7 +11,7 @@ import { eventually } from "../../eventually.js";
 import { freePort } from "../../support/port-block.js";
 
 const source = new SimulatedSource(3, 16);
-/** The other node of the cluster, on whose page people may have begun. */
+/** The cluster's other node, whose page the user may have opened first. */
 const other = { address: "127.0.0.1:7402", httpAddress: "127.0.0.1:7502" };
 source.nodes = () => [other] as never;
 const http = serve(openGuard);
@@ -36,7 +36,7 @@ afterAll(() => http.close());
 
 type Reply = { status: number; headers: Record<string, unknown>; text: string; end(): void };
 
-/** Sends a request, and gives what has come once `isEnough`, by default at the end. */
+/** Sends a request, and returns the response once `isEnough` holds or, by default, at its end. */
 function ask(
   method: string,
   path: string,

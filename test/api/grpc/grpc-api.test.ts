@@ -439,7 +439,7 @@ describe("topology", () => {
     expect(updates[1]).toMatchObject({
       full: false,
       shards: [],
-      // The first one leaves it room.
+      // The first namespace leaves enough memory for the next.
       namespaces: [{ name: "default" }, { name: "watched" }],
     });
     stream.cancel();

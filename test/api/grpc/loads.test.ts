@@ -100,7 +100,7 @@ it("passes the lease of a unary caller that no longer waits to the next", async 
     return client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, done);
   };
   const left = load(4000, () => undefined);
-  // An answer on the same connection shows that the node has heard of everything before it.
+  // A response on the same connection proves that the node has received everything before it.
   const isHeard = () => new Promise<void>((resolve) => void load(0, resolve));
   await isHeard();
   left.cancel();

@@ -39,7 +39,7 @@ class Cluster {
   }
 }
 
-/** One stream of one node, as far as a client has read it. */
+/** The part of one node's stream that a client has read. */
 class Stream {
   #sent: Topology | undefined;
   #streamed: ClusterMap | undefined;

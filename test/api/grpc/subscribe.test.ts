@@ -67,7 +67,7 @@ class Follower {
 const item = (text: string): Message => ({ namespace: "default", key: Buffer.from(text) });
 const start = (shard: number): Message => ({ positions: [{ shard }], client_id: "test" });
 
-/** Writes a key and tells its shard. */
+/** Writes a key and returns its shard. */
 async function written(text: string, more: Message = {}): Promise<number> {
   const reply = await node.call("CacheService.Set", {
     ...item(text),

@@ -15,7 +15,7 @@ afterAll(async () => listener[Symbol.asyncDispose]());
 
 const json = { "content-type": "application/json" };
 
-/** A plain request, with the token unless it says otherwise. */
+/** A plain request, with the token by default. */
 async function ask(path: string, body?: unknown, headers: Record<string, string> = {}) {
   const isBytes = typeof body === "string" || body instanceof Uint8Array;
   const response = await fetch(`${listener.url}${path}`, {

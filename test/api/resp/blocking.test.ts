@@ -17,14 +17,14 @@ beforeAll(async () => {
 afterAll(() => listener[Symbol.asyncDispose]());
 beforeEach(() => redis.flushall());
 
-/** Resolves once so many clients wait. */
+/** Resolves once `count` clients are blocked. */
 async function waiting(count: number): Promise<void> {
   await eventually(async () => {
     expect(await redis.info("clients")).toContain(`blocked_clients:${count}\r`);
   });
 }
 
-/** A client that has begun to wait behind the others, and the name that it adds to `served`. */
+/** Blocks a client behind the others. It adds its name to `served` when it is unblocked. */
 async function waitBehind(others: number, served: string[], name: string): Promise<void> {
   const client = listener.client();
   client.blpop("{q}", 0).then(

@@ -21,7 +21,7 @@ afterAll(async () => {
   await listener[Symbol.asyncDispose]();
 });
 
-/** A connection without a client, and what came over it. */
+/** A raw connection and the data received on it. */
 async function stranger(port = listener.proxy) {
   const socket = connect(port, "127.0.0.1");
   sockets.push(socket);
@@ -45,7 +45,7 @@ it("reads no more requests of a client that leaves its replies unread", async ()
   await redis.set("large", Buffer.alloc(mib, "v"));
   const { socket, said } = await stranger();
   socket.pause();
-  // Two gigabytes of replies, by the quick path and by steps.
+  // Two gigabytes of replies, through the fast path and through steps.
   socket.write("GET large\r\nGETRANGE large 0 -1\r\n".repeat(1000));
   await eventually(async () => expect(await keptForClients()).toBeGreaterThan(0));
   expect(await redis.ping()).toBe("PONG");
@@ -86,7 +86,7 @@ it("disconnects a subscriber that does not read, without affecting the others", 
     await eventually(() => expect(heard).toBe(published));
   }
   expect(published * message.length).toBeGreaterThan(limits.respUnreadBytesMax);
-  // A socket that is paused does not notice its end.
+  // A paused socket does not notice that it was closed.
   socket.resume();
   await eventually(() => expect(said.isClosed).toBe(true));
 });

@@ -61,11 +61,11 @@ it("has sixteen isolated databases that are created on first use", async () => {
   const names = (await client.admin.namespaces()).map(({ name }) => name);
   expect(names).toContain("db1");
   expect(names).not.toContain("db2");
-  // The first item has to wait for its namespace, and what follows for the item.
+  // The first write waits for its namespace, and later commands wait for that write.
   const third = endpoint.client({ db: 4 });
   const replies = await third.pipeline().set("k", "v").del("k").get("k").exec();
   expect(replies?.map(([, reply]) => reply)).toEqual(["OK", 1, null]);
-  // An unused one is available on first use.
+  // An unused database is available on first use.
   await client.admin.createNamespace("carts", { redis_db: "2" });
   const carts = endpoint.client({ db: 2 });
   await carts.set("cart:1", "full");
@@ -100,7 +100,7 @@ it("lists every key once while shards are split", async () => {
 
 it("notifies prefix-tracking clients of other clients' writes", async () => {
   const redis = endpoint.client();
-  // This client learns of it on a channel only in the second version of the protocol.
+  // This client is notified through a channel only in RESP2.
   const listener = endpoint.client({ protocol: 2 });
   const received: string[] = [];
   listener.on("message", (_channel, message) => received.push(String(message)));

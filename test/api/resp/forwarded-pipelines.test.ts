@@ -72,7 +72,7 @@ describe("on a forwarding node", () => {
     return requests;
   }
 
-  /** Counts forwards, and lets the answers of some get lost after they have taken effect. */
+  /** Counts forwards, and drops some responses after their requests have taken effect. */
   function watchForwards(isLost: (forward: number) => boolean = () => false) {
     const { calls } = other.running.node;
     const call = calls.call.bind(calls);
@@ -179,7 +179,7 @@ describe("on a forwarding node", () => {
   it("a second command on a key does not hold up those on other keys", async () => {
     // A time slice that ended between two commands on one key would hold up the rest.
     vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
-    // No forward leaves before many wait, so that the machine's speed does not matter.
+    // Hold forwards until many are queued, so that the machine's speed does not matter.
     const { calls } = other.running.node;
     const call = calls.call.bind(calls);
     const held: Parameters<typeof call>[] = [];

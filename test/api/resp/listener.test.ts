@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => listener[Symbol.asyncDispose]());
 beforeEach(() => redis.flushall());
 
-/** The server's answer to these bytes until it ends the connection, or has said `wanted`. */
+/** Sends raw bytes, and returns the response up to the disconnect or the text `wanted`. */
 function raw(bytes: string | Buffer, wanted = "\0", port = listener.proxy): Promise<string> {
   return new Promise((resolve) => {
     let output = "";

@@ -1,5 +1,4 @@
-// A database that keeps all its keys in one slot, as its clients see it: those of Redis Cluster, of
-// the proxy port, and of the SDK.
+// A single-slot database, as seen by cluster clients, proxy port clients and the SDK.
 import { Cluster } from "ioredis";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { type CacheClient, connect, json } from "../../../src/sdk/index.js";

@@ -11,7 +11,7 @@ import type { Shard } from "../../../src/model/shard-map.js";
 
 const [self, other] = [nodeId("n1"), nodeId("n2")];
 
-/** Two nodes, of which the other one leads everything. */
+/** Two nodes, with all primaries on the remote one. */
 async function stand() {
   const state = { now: instant(0) as Instant, isConnected: true, isFrozen: false };
   const unanswered: ((outcome: unknown) => void)[] = [];
@@ -52,11 +52,11 @@ it("does not redirect to a recently lost node until it is known to be alive", as
   expect(await ports()).toContain("7552");
   state.isConnected = false;
   expect(peers.addressOf(other)).toBeUndefined();
-  // Its slots are served over this node, which waits for their next owner.
+  // Its slots are served through this node, which waits for their next owner.
   expect(await ports()).toContain("7551");
   expect(await ports()).not.toContain("7552");
   state.now = instant(5000);
-  // It still leads everything, so only this node cannot reach it.
+  // The peer still has all primaries, so it is unreachable only from this node.
   expect(peers.addressOf(other)).toBe("127.0.0.1:7552");
   state.isConnected = true;
   peers.tick(state.now);

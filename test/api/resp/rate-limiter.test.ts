@@ -5,7 +5,7 @@ import { startRedisNode } from "../../redis/redis-node.js";
 
 const flags = { "client-rate": "20" };
 
-/** The errors of so many requests in one pipeline. */
+/** Sends `requests` commands in one pipeline, and returns the errors. */
 async function flood(client: Redis, requests: number): Promise<string[]> {
   const pipeline = client.pipeline();
   for (let request = 0; request < requests; request++) pipeline.get("k");
@@ -23,7 +23,7 @@ it("rejects one client's requests above its rate limit and serves the others", a
     new Set(["BUSY request rate limit exceeded for this client or its user; retry in N ms"]),
   );
   expect(await modest.set("k", "v")).toBe("OK");
-  // One request with many keys counts like as many requests.
+  // A multi-key request counts as one request per key.
   const keys = Array.from({ length: 2000 }, (_, at) => `${at}`);
   expect(await modest.mget(keys)).toHaveLength(keys.length);
   await expect(modest.get("k")).rejects.toThrow("BUSY");

@@ -262,7 +262,7 @@ it.each([
     ...sent,
   });
   expect([response.status, await response.json()]).toEqual([400, { error: expect.any(String) }]);
-  // It is answered after any flush that the request might have begun.
+  // This reply follows any flush that the request might have started.
   await client.call("HOLDFAST.INVALIDATE", "TAG", "none");
   expect(await state()).toEqual(["1", "1"]);
 });

@@ -53,7 +53,7 @@ function nodesOf(key: string): [RedisNode, RedisNode] {
   return isFirst ? [first, second] : [second, first];
 }
 
-/** Every command of a family. Those for all types run with the strings. */
+/** All commands of a family. Generic commands are tested with strings. */
 function commandsOf(group: string): Command[] {
   const { kind, fills } = families[group] ?? expect.unreachable();
   const random = new Random(1);
@@ -61,7 +61,7 @@ function commandsOf(group: string): Command[] {
   const fill = () => fills.map((one) => expand(one, random, values));
   const own = allItemCommands
     .filter((one) => (one.group in families ? one.group : "string") === group)
-    // What it leaves is random.
+    // SPOP leaves a random result, so it runs last.
     .toSorted((a, b) => Number(a.name === "spop") - Number(b.name === "spop"));
   return own.flatMap(({ name }, at) => [
     ...(at % 6 === 0 ? fill() : []),
@@ -243,7 +243,7 @@ it("does not let a repeated read see a later write", async () => {
     ["SET", "token", "later"],
   ]);
   await eventually(() => expect(held).toHaveBeenCalledTimes(2));
-  // As when the shard gets a new epoch.
+  // Simulate a new epoch for the shard.
   (held.mock.contexts[0] as ShardResponses).demote();
   settle.mockRestore();
   expect(await replies).toEqual([expect.stringMatching(/^-INDETERMINATE/), null, "OK"]);

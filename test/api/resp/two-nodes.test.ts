@@ -12,7 +12,7 @@ it("counts replicas for WAIT and notifies subscribers on both nodes", async () =
   await redis.set("early", "1");
   expect([await redis.wait(0, 0), await redis.wait(1, 50)]).toEqual([0, 0]);
   await redis.pipeline().set("a", "1").hset("b", "f", "1").incr("c").exec();
-  // It waits through the changes of the shards' members, until the new node has everything.
+  // WAIT blocks through the membership changes until the new node has caught up.
   const copies = redis.wait(1, 0);
   await using second = await startRedisNode({ id: "n2", join: first.endpoint });
   expect(await copies).toBe(1);

@@ -45,7 +45,7 @@ describe("shards with a common budget", () => {
         if (i % 50 === 0) expect(world.has(5, "large")).toBe(true);
       }
       expect(world.held().bytes).toBeLessThanOrEqual((Math.ceil(size) + 0.5) * mib);
-      // Once it is cold, it goes like any other, and the usual limit returns.
+      // Once it is cold, it is evicted like any other, and the usual limit returns.
       for (let i = 0; i < 2000; i++) world.set(i, `late${i}`, 4000);
       expect(world.has(5, "large")).toBe(false);
       expect(world.held().bytes / mib).toBeCloseTo(4, 1);
@@ -82,7 +82,7 @@ describe("shards with a common budget", () => {
     expect(world.set(0, "large", 8 * mib - 1000)).toBe("apply");
     expect(world.has(0, "large")).toBe(true);
     expect(world.held(0).bytes).toBeGreaterThan(0.95 * full);
-    // Nobody waits any more, so no room is kept.
+    // No write is waiting any more, so no space is reserved.
     for (let i = 0; i < 9000; i++) world.set(0, `late${i}`, 1000);
     expect(world.held(0).bytes).toBeGreaterThan(0.99 * full);
   });

@@ -37,7 +37,7 @@ describe("the node-wide eviction order", () => {
   it.each(policies)("lets a busy shard evict other shards' unused items, under %s", (eviction) => {
     const world = new World(16, { maxItems: 1600, eviction });
     for (const [at, key] of keys("old", 1600).entries()) world.set(at, key, 10);
-    // Three times the shard's part, as when all keys of a customer have one hash tag.
+    // Three times the shard's share, as when all keys of a customer have one hash tag.
     const random = new Random(2);
     const run = () => keys("", 6000).filter(() => request(world, 0, `k${random.between(1, 300)}`));
     run();
@@ -198,7 +198,7 @@ describe("the node-wide eviction order", () => {
       for (const [at, key] of keys(`${round}:`, 100).entries())
         world.set(1 + (at % 15), key, 60_000);
     }
-    // Unused, it gives way like any other.
+    // Once unused, it is evicted like any other.
     for (const [at, key] of keys("late", 2500).entries()) world.set(1 + (at % 15), key, 60_000);
     expect(world.held(0).items).toBe(0);
   });
@@ -211,7 +211,7 @@ describe("the node-wide eviction order", () => {
     const at = world.split(0);
     for (let step = 0; step < steps; step++) world.engine.tidy();
     for (const key of keys("new", 2000)) world.set(at(key), key, 10);
-    // The halves' parts of the items that wait are rounded down.
+    // Each half's share of the items awaiting transfer is rounded down.
     expect(world.evicted.length).toBeGreaterThanOrEqual(1999);
     expect(world.evicted).toEqual([...cold, ...warm].slice(0, world.evicted.length));
   });
@@ -258,7 +258,7 @@ describe("the node-wide eviction order", () => {
       world.settle();
       world.held();
       const led = world.stores.filter(({ shard }) => world.leads(shard));
-      // A released replica still leaves the others what it lacks of its share.
+      // A released replica still lends the unused part of its share to the others.
       const lenders = world.stores.filter(({ shard }) => world.roles[shard] !== "backup").length;
       const held = led.reduce((sum, { shard }) => sum + world.held(shard).bytes, 0);
       expect(held).toBeLessThanOrEqual((present.maxBytes * lenders * (1 + 1 / 32)) / count);

@@ -20,7 +20,7 @@ function filled(policy: EvictionPolicy, items: ItemAccess): LiveOrder {
   return order;
 }
 
-/** Lets the first victim go and returns it. */
+/** Evicts and returns the first victim. */
 function evict(order: LiveOrder): Handle {
   let victim = 0;
   order.visit((item) => {
@@ -110,7 +110,7 @@ describe("a large eviction order", () => {
 
   it.each(segmented)("with policy %s has small tables, whichever rule is active", (policy) => {
     const order = filled(policy, new ItemArrays(2 * count, undefined));
-    // Shadows, of which the sample is always the same size, are most of the rest.
+    // Most of the remainder is the shadow caches, whose sample has a fixed size.
     const most = 3 * count + 500_000;
     expect(order.tableBytes).toBeLessThan(most);
     // A loop that is a little too long, then the latest keys again and again.
@@ -142,7 +142,7 @@ describe("the tables of a large order", () => {
     for (let step = 0; step < 4; step++) {
       keys = Math.round(keys * 1.3);
       sketch.ensure(keys);
-      // With every growth a halving that was in progress is finished, and none begins.
+      // Growing finishes any halving in progress, and starts no new one.
       for (let key = 0; key < 1000; key++) {
         expect(sketch.estimate(mix32(key))).toBeGreaterThanOrEqual(12);
       }

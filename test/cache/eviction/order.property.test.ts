@@ -52,7 +52,7 @@ class World {
     this.order = new LiveOrder(this.items, policy);
   }
 
-  /** Keys, first to leave first. */
+  /** The keys in eviction order. */
   keys(): number[] {
     const keyOf = new Map([...this.held].map(([one, item]) => [item, one]));
     return ranking(this.order).map((item) => keyOf.get(item) ?? -1);
@@ -191,7 +191,7 @@ describe("an eviction order", () => {
       const world = new World(from);
       for (let one = 0; one < 600; one++) world.run({ do: "request", key: one });
       world.order.switchTo(to);
-      // Every third old key is used again, some keys are new, and something leaves for each.
+      // Reuse every third old key and add some new keys, evicting one item for each.
       const used = new Set<number>();
       let coldest = 0;
       for (let turn = 0; world.order.converting; turn++) {

@@ -13,12 +13,10 @@ const hashes = 2 ** 32;
 
 type Row = { hash: number; expiresAt: number };
 
-/**
- * Where random hashes lie: anywhere, or so near each other that tags and hashes are equal.
- */
+/** The distribution of random hashes: uniform, or so clustered that tags and hashes collide. */
 type Spread = "all" | "near" | "one";
 
-/** An index, its items by handle, and a walk that goes on between other operations. */
+/** An index, its items by handle, and a scan that continues between other operations. */
 class World {
   readonly rows = new Map<Handle, Row>();
   readonly table: SegmentTable;
@@ -27,7 +25,7 @@ class World {
   #next = 1;
   now = 0;
   #walked = 0;
-  /** Items that were there since the walk began, by their first handle, and how often seen. */
+  /** Items present since the scan began, by original handle, with their visit counts. */
   #staying = new Map<Handle, { times: number }>();
 
   constructor(seed: number, table = new SegmentTable()) {
@@ -113,7 +111,7 @@ class World {
     }
   }
 
-  /** Lets time pass and frees what has expired, a few items at a time. */
+  /** Advances time and frees expired items, a few at a time. */
   expire(ms: number, max: number): void {
     this.now += ms;
     let dead = 0;
@@ -127,7 +125,7 @@ class World {
       const count = this.index.visitDue(this.now, limits, (item) => {
         if (!this.#isDead(this.row(item))) throw new Error(`${item} has not expired`);
         visited.push(item);
-        // One that stays comes up again.
+        // An item that is not removed is returned again.
         if (this.#random.between(0, 9) === 0) return;
         this.remove(item);
         dead--;

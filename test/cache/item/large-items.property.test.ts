@@ -16,7 +16,7 @@ class World {
   readonly arena: Arena;
   readonly layout: ItemLayout;
   readonly items = new Map<number, { readonly key: Uint8Array; readonly fields: StoredFields }>();
-  /** Σ footprint. */
+  /** The total footprint. */
   charged = 0;
   readonly #random = new Random(3);
   readonly #noise = Uint8Array.from({ length: 4096 }, () => this.#random.between(0, 255));
@@ -116,7 +116,7 @@ describe("large items", () => {
   });
 
   it("use little more than their accounted size as sizes change", () => {
-    // Pages as a node has them that keeps so little.
+    // The page size of a node with this little memory.
     const pageBytes = 32 * 1024;
     const world = new World({ pageBytes });
     const liveBytes = 16 * 1024 * 1024;

@@ -29,7 +29,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-/** An arena, and what was written to each of its slots: one byte all over. */
+/** An arena, and the byte that each of its slots was filled with. */
 class World {
   readonly arena: Arena;
   readonly #slots = new Map<number, number>();
@@ -85,7 +85,7 @@ class World {
     this.#slots.set(slot, this.#fill(this.#bytes(slot)));
   }
 
-  /** Frees so many at random, or all. */
+  /** Frees up to `count` random slots. */
   #free(count: number): void {
     const slots = [...this.#slots.keys()];
     for (let left = slots.length; left > Math.max(0, slots.length - count); left--) {

@@ -9,7 +9,7 @@ function allocateMany(arena: Arena, bytes: number, count: number): number[] {
   return Array.from({ length: count }, () => arena.allocate(bytes));
 }
 
-/** Compacts to the end and says where the slots are now. */
+/** Compacts fully, and returns the slots' new handles. */
 function compacted(arena: Arena, slots: readonly number[]): number[] {
   const indexes = new Map(slots.map((slot, index) => [slot, index]));
   const moved = [...slots];

@@ -7,7 +7,7 @@ const pageBytes = 64 * 1024;
 const liveBytes = 8 * 1024 * 1024;
 const itemBytes = 48;
 
-/** Items that know their place in a list, by which they are replaced at random. */
+/** Items that store their index in a list, so that they can be replaced at random. */
 class Cache {
   readonly arena = new Arena({ pageBytes });
   readonly #items: number[] = [];
@@ -15,13 +15,13 @@ class Cache {
   moves = 0;
   frees = 0;
 
-  /** Adds an item, and evicts others at random until the data are no more than before. */
+  /** Adds an item, and evicts random items until the total size is no larger than before. */
   set(valueBytes: number): void {
     this.#assign(this.arena.allocate(itemBytes + valueBytes), this.#items.length);
     while (this.arena.usedBytes > liveBytes) this.#evict();
   }
 
-  /** Moves as many as were freed, and so many more. */
+  /** Moves as many slots as were freed, plus `more`. */
   compact(more: number): number {
     const moved = this.arena.compact(this.frees - this.moves + more, (from, to) => {
       this.#assign(to, this.#indexOf(from) ?? -1);

@@ -11,7 +11,7 @@ const owners = [7, 8, 7 + 2 ** 32].map((id, seed) => ({ id: namespaceId(id), see
 it("assigns each tag one id and frees it with the last reference", () => {
   const step = fc.record({
     owner: fc.nat(owners.length - 1),
-    // Enough tags for the tables to grow, and some long ones for their texts to be gathered.
+    // Enough tags for the tables to grow, and some long ones to trigger compaction of their text.
     tag: fc.nat(150).map((at) => (at % 10 === 0 ? `${at}`.repeat(60) : `tag-${at}-ü`)),
     releases: fc.boolean(),
   });

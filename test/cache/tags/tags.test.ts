@@ -8,7 +8,7 @@ import { type LoneOptions, LoneShard } from "../single-shard.js";
 
 const tagged = (key: string, ...tags: string[]) => setRequest(key, "v", { tags });
 
-/** Remembers three tags, unless it has to know more. */
+/** Retains three tags, unless correctness requires more. */
 class Shard extends LoneShard {
   constructor(options: LoneOptions = {}) {
     super({ limits: { tagsRememberedMax: 3 }, ...options });
@@ -22,12 +22,12 @@ class Shard extends LoneShard {
     }
   }
 
-  /** Looks at so many items for what is dead. */
+  /** Checks up to `max` items and frees the dead ones. */
   sweep(max = 100): void {
     this.store.sweep(sequence(this.last), max);
   }
 
-  /** How a load ends that began at a sequence. */
+  /** Returns the outcome of a load that began at a given sequence. */
   load(key: string, begun: number, ...tags: string[]): string {
     const evaluation = this.send(setRequest(key, "late", { loadStamp: begun, tags }));
     return evaluation.kind === "refuse" ? evaluation.code : evaluation.outcome.status;
@@ -97,7 +97,7 @@ describe("an invalidated item", () => {
     const shard = new Shard();
     shard.send(tagged("a", "user"));
     const common = sequence(shard.last);
-    // This replica led an epoch that nobody else knows, then follows one that began before it.
+    // This replica was primary in an epoch unknown to the others, then follows an earlier epoch.
     shard.last = 2 * firstEpoch;
     shard.send(invalidateRequest(["other"]));
     expect(shard.present(["a"])).toEqual(["a"]);

@@ -34,7 +34,8 @@ describe("the first install", () => {
     const namespace = machine.state.namespaces.get("default");
     // 112 MiB of memory / (2 replicas · 1.12)
     expect(namespace).toMatchObject({ version: machine.index, config: { maxBytes: 50 * mib } });
-    // Half of the memory is gone when the last shard is installed: no reason to cut again.
+    // Half the memory is gone when the last shard is installed, which must not shrink the budget
+    // again.
     machine.must(machine.failover([], machine.member("n2")));
     machine.serve(1, "n1");
     expect(machine.state.namespaces.get("default")).toBe(namespace);
@@ -75,7 +76,7 @@ describe("Failover", () => {
       inSync: [machine.member("n2")],
     });
     expect(machine.shard(1)).toMatchObject({ epoch: at, primary: machine.member("n3") });
-    // In another's shard the fenced replica stays in sync until that primary removes it.
+    // In another primary's shard, the fenced replica stays in sync until that primary removes it.
     expect(machine.shard(2)).toBe(before[2]);
     expect(machine.state.losses).toEqual([
       {

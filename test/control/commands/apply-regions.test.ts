@@ -121,7 +121,7 @@ describe("a read replica", () => {
     machine.must(promote());
     const { index } = machine;
     expect(machine.shard(0)).toMatchObject({ primary: to, inSync: [to], staleEpoch: index });
-    // The others may come back and tell what is missing.
+    // The other replicas may return and report the missing writes.
     expect(
       machine
         .shard(0)

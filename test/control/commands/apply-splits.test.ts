@@ -18,7 +18,7 @@ const split = (machine: Machine): Command => ({
   lastSequence: 7,
 });
 
-/** Shard 0 on n1 and n2 has slots 0 to 8191, and is to be cut at 1000. */
+/** Shard 0 on n1 and n2 has slots 0 to 8191, and will be split at 1000. */
 function asked(): Machine {
   const machine = threeNodes(2).serve(0, "n1", "n2").serve(1, "n2", "n3");
   machine.must(beginSplit(1000));

@@ -6,14 +6,12 @@ import {
 } from "../../../src/model/namespace-config.js";
 import { gib, type Machine, mib, threeNodes } from "../machine.js";
 
-/**
- * What the first namespace may have of so much memory, with two replicas and the usual reserves.
- */
+/** The first namespace's budget for this much memory, with two replicas and the usual reserves. */
 const fitting = (memory: number) => Math.floor((memory * 0.9) / (2 * 1.12) / mib) * mib;
 
 const raise = (to: number) => ({ kind: "raise-version", to, reason: "test" }) as const;
 
-/** A cluster that was bootstrapped just now, and has just got its version. */
+/** A newly bootstrapped cluster whose version has just been set. */
 function fresh(): Machine {
   const machine = threeNodes();
   for (let id = 0; id < 4; id++) machine.serve(id, "n1", "n2");

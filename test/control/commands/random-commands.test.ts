@@ -24,7 +24,7 @@ const parameters = {
   markInterruptAsFailure: true,
 };
 
-/** Three nodes and four served shards, from which a sequence goes on. */
+/** Three nodes and four served shards, from which a sequence continues. */
 const begun = (): Machine =>
   threeNodes(4, { onNoReplica: "cold" })
     .serve(0, "n1", "n2")

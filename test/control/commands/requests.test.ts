@@ -56,7 +56,7 @@ it("evicts the oldest result when full, and refuses requests that may have been 
     expect(expired).toMatchObject({ ok: false, code: "REQUEST_EXPIRED" });
     expect(machine.state.requests.has(requestId)).toBe(false);
   }
-  // A remembered request is answered whatever its basis; a new and recent one is applied.
+  // A known request gets its stored result regardless of its basis; a new, recent one is applied.
   expect(machine.apply(flush, { requestId: "r1", basisIndex }).ok).toBe(true);
   expect(generation(machine)).toBe(before);
   machine.apply(flush, { requestId: "recent" });
@@ -67,7 +67,7 @@ it("reapplies no old request after a pre-recovery row is evicted", () => {
   const machine = threeNodes();
   const basisIndex = machine.index;
   fill(machine, limits.adminRequestsMax);
-  // A recovery keeps the rows, and expires every request that is based on what was before it.
+  // A recovery keeps the rows, and expires every request based on an earlier index.
   const requestFloor = machine.index;
   machine.state = { ...machine.state, requestFloor };
   const before = generation(machine) ?? 0;
@@ -78,7 +78,7 @@ it("reapplies no old request after a pre-recovery row is evicted", () => {
   const late = machine.apply(flush, { requestId: "from before", basisIndex });
   expect(late).toMatchObject({ ok: false, code: "REQUEST_EXPIRED" });
   expect(generation(machine)).toBe(before + 2);
-  // Based on the recovery itself, a request is as good as any.
+  // A request based on the recovery itself is valid.
   expect(machine.apply(flush, { requestId: "new", basisIndex: requestFloor }).ok).toBe(true);
 });
 
@@ -91,7 +91,7 @@ it("refuses an empty id, and a basis that its sender cannot have seen", () => {
   expect(generation(machine)).toBe(1);
 });
 
-/** As if so many further requests, r1 and on, had been applied. */
+/** Simulates `count` further requests, starting with r1. */
 function fill(machine: Machine, count: number): void {
   const requests = new Map(machine.state.requests);
   for (let n = 1; n <= count; n++) {

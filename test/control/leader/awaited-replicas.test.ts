@@ -17,7 +17,7 @@ function replicasOn(world: World, name: string): number[] {
     .map(({ id }) => id);
 }
 
-/** The shards that got a replica on a node that had none of them. */
+/** The shards that gained a replica on a node that previously had none. */
 function copiedAgain(world: World): number[] {
   return world
     .commands("change-copies")

@@ -9,7 +9,7 @@ import type { Term } from "../../../src/model/ids.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 import { Machine } from "../machine.js";
 
-/** Shards of which each tells whenever this field of it is looked at. */
+/** Wraps shards to count accesses to one field. */
 function counted(shards: readonly Shard[], field: keyof Shard, look: () => void): Shard[] {
   return shards.map((shard) => {
     const value = shard[field];

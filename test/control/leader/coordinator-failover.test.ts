@@ -113,7 +113,7 @@ describe("the lease freeze", () => {
     world.node("n1").holder.giveUp();
     world.beat();
     expect(world.heldProposals).toMatchObject([{ command: { fence: { node: "n1" } } }]);
-    // A round is not begun right after the last.
+    // A round does not start immediately after the previous one.
     world.run(75);
     expect(world.heldReads.length).toBeGreaterThan(0);
     world.endHeldReads();
@@ -228,7 +228,7 @@ describe("the wait of a new primary", () => {
     world.run(2000, () => world.commands("failover").length > 1);
     const second = world.node(world.shard(0).primary?.node ?? "");
     expect(second.id).not.toBe(first.id);
-    // It gives its lease up at once, so that nothing of its own is to be waited for.
+    // The node relinquishes its lease immediately, so there is no need to wait for it.
     second.holder.giveUp();
     world.run(600, () => world.commands("failover").length > 2);
     const third = world.node(world.shard(0).primary?.node ?? "");
@@ -255,7 +255,7 @@ describe("a new leader", () => {
   it("lets no promoted replica serve until a full lease after the election ⚑", () => {
     const world = settled();
     const [shard] = ledBy(world, "n1");
-    // The node gives up towards the new leader, which knows nothing of what the old one confirmed.
+    // The node relinquishes to the new leader, which does not know the old leader's grants.
     world.lead();
     const electedAt = world.now;
     world.node("n1").holder.giveUp();

@@ -5,7 +5,7 @@ import type { MoveItem } from "../../../src/control/commands/command.js";
 import { expectationOf, replicasOf } from "../../../src/model/shard-map.js";
 import { World } from "./coordinator-world.js";
 
-/** When replicas joined, each with how many joined together. */
+/** The times at which replicas joined, and how many joined each time. */
 function joins(world: World): { readonly at: number; readonly count: number }[] {
   return world.proposed.flatMap(({ at, command }) => {
     if (command.kind !== "change-copies") return [];
@@ -18,7 +18,7 @@ function replicasOn(world: World, node: string): number {
   return world.state.shards.flatMap(replicasOf).filter((member) => member.node === node).length;
 }
 
-/** Moves of so many replicas, backups or primaries, to a node that has none of their shards. */
+/** Moves of several replicas, backups or primaries, to a node that has none of their shards. */
 function movesTo(
   world: World,
   to: string,
@@ -46,7 +46,7 @@ function areDone(world: World, items: readonly MoveItem[]): boolean {
   });
 }
 
-/** Every replica that joins is in sync at once, but those on one node. */
+/** Every joining replica catches up immediately, except on one node. */
 function catchUpBut(world: World, full: string): void {
   for (const shard of world.state.shards) {
     const ready = shard.joining.filter(({ node }) => node !== full);

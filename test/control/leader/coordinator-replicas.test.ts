@@ -99,7 +99,7 @@ describe("surplus replicas", () => {
       world.run(25);
       for (const shard of world.state.shards) expect(shard.inSync.length).toBeGreaterThanOrEqual(3);
     }
-    // While one was cut off another replica was made, so that there was something to do without.
+    // Another replica was built during the partition, so one is now surplus.
     expect(world.messages("drop-request", from)).not.toHaveLength(0);
   });
 });

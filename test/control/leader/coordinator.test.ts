@@ -62,7 +62,7 @@ describe("initial placement", () => {
     );
     expect(replicas.length).toBeGreaterThanOrEqual(7);
     expect(budget()).toBe(85 * 2 ** 20);
-    // One that nobody awaited waits to be asked for; its memory counts all the same.
+    // An unexpected node gets no shards until requested, but its memory counts.
     world.start("n4");
     world.run(8000);
     expect(

@@ -10,7 +10,7 @@ const term = 3 as Term;
 const machine = threeNodes().serve(0, "n1", "n2", "n3");
 const [near, far] = [machine.member("n2"), machine.member("n3")];
 
-/** Runs rounds until one reaches the far candidate, which always needs as long. */
+/** Runs rounds until one reaches the distant candidate, whose latency is constant. */
 function roundsUntilHeard(farMs: number): number {
   const rounds = new PositionRounds(term);
   const shard = machine.shard(0);

@@ -10,7 +10,7 @@ const historyMs = 30_000;
 const names = ["n1", "n2", "n3", "n4", "n5"];
 const regions = ["eu", "eu", "us", "us", "ap"];
 
-/** What operators and primaries ask for while a leader is at work. */
+/** Requests from operators and primaries while a leader is active. */
 const requests: readonly Step["kind"][] = [
   "begin-drain",
   "set-node-state",
@@ -98,7 +98,7 @@ function heal(world: World): void {
   }
 }
 
-/** Everything that the leader did, one line for each time. */
+/** A log of the leader's actions, with one line per instant. */
 function deedsOf(seed: number, plansAlways: boolean): readonly string[] {
   const random = new Random(seed);
   const spread = seed % 2 === 0 ? { regions } : { nodes: names.length, settings: { copies: 3 } };

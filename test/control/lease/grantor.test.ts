@@ -283,7 +283,7 @@ describe("a process that sends heartbeats", () => {
     bench.beat({ heardSeq: 1 });
     bench.round();
     bench.grants();
-    // A confirmation that is still on its way, or lost, is made up for by the next one.
+    // The next confirmation makes up for one that is delayed or lost.
     bench.beat({ heardSeq: 1 });
     expect(bench.grantor.isInContact(member)).toBe(false);
     bench.round();

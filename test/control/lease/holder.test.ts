@@ -21,7 +21,7 @@ const content: HeartbeatContent = {
   lagging: false,
 };
 
-/** A holder on a clock of its own; wall time runs with it unless a test says otherwise. */
+/** A holder with its own clock. Wall time advances with it by default. */
 class Bench {
   readonly holder = new LeaseHolder({ self, settings: settingsForLease(1000) });
   now = 50_000;

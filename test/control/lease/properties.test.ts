@@ -35,7 +35,7 @@ it.each(seeds)("no two processes serve one shard at the same instant (seed %d)",
     world.step();
     all = check(world, seed) === shardCount ? all + 1 : 0;
   }
-  // Not a vacuous truth: shards were served under fire, and all are again once it ends.
+  // Rule out a vacuous pass: shards were served during the faults, and all are served afterwards.
   expect(served).toBeGreaterThan(3000);
   expect(all).toBe(50);
 });

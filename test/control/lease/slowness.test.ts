@@ -5,7 +5,7 @@ import { Slowness } from "../../../src/control/lease/slowness.js";
 import { defaultSettings } from "../../../src/model/settings.js";
 import { threeNodes } from "../machine.js";
 
-/** A process whose timers are so late, second after second. */
+/** A process with the given timer delay in each successive second. */
 function watched(...lateMs: number[]) {
   const slowness = new Slowness();
   lateMs.forEach((late, second) => {

@@ -19,7 +19,7 @@ import {
 
 const key = (hash: number): KeyAddress => keyAddress(shardId(3), hash);
 
-/** An origin whose permits are here, and a way to load at a time. */
+/** An origin with local permits, and a function that starts a load at a given time. */
 function origin(more: Partial<NamespaceConfig>, permits = more.originConcurrency ?? 0) {
   const config = { ...defaultNamespaceConfig, ...more };
   const one = new Origin(config, new Random(1));
@@ -53,12 +53,12 @@ describe("permits", () => {
     one.await(key(4), instant(0));
     expect(one.report).toEqual({ held: 2, wanted: 2 });
     end(1, "worked", 10);
-    // The new one has to stand in line.
+    // The new load has to queue.
     expect(load(5, 10)).toBe(false);
     expect(admitted(10)).toEqual([3]);
     expect([load(5, 10), load(3, 10)]).toEqual([false, true]);
     expect(admitted(10)).toEqual([]);
-    // A load that nobody ends is over when its time is.
+    // A load that is never completed times out.
     one.tick(instant(1000));
     expect(admitted(1000)).toEqual([4]);
   });
@@ -108,7 +108,7 @@ it("opens the circuit breaker when many keys fail, probes, and closes it on succ
   expect(load(100, 20)).toBe(false);
   const tried = [101, 102, 103, 104, 105].filter((at) => load(at, 1300));
   expect(tried).toEqual([101, 102, 103]);
-  // They hang: after another rest others find out.
+  // The trial loads hang, so new trials are admitted after another backoff.
   expect([110, 111].filter((at) => load(at, 2600))).toEqual([110, 111]);
   end(110, "worked", 2610);
   end(111, "worked", 2610);

@@ -11,12 +11,12 @@ import type { FakeNode } from "../leader/coordinator-fake-node.js";
 import { HostileWorld, stepMs } from "../lease/lease-world.js";
 
 const timeoutMs = 300;
-/** Longer than any loads, leases and elections of before can have an effect. */
+/** Long enough for all earlier loads, leases and elections to have no more effect. */
 const calmMs = 2500;
 
 type Running = { readonly node: FakeNode; readonly load: string; readonly endsAt: number };
 
-/** Callers that want more than the origin may give, at whichever processes serve. */
+/** Callers that exceed the origin's limit on all serving processes. */
 class Callers {
   readonly #world: HostileWorld;
   readonly #random: Random;
@@ -39,7 +39,7 @@ class Callers {
     }
     for (const { node, load, endsAt } of this.running) {
       if (endsAt > t) continue;
-      // The caller's answer may find nobody.
+      // The caller's report may reach no process.
       const reached = serving.find((one) => one.node === node);
       if (reached !== undefined) originOf(node)?.end(load, "worked", reached.now);
     }
@@ -105,12 +105,12 @@ it.each([1, 2, 3, 4, 5, 6])("loads never exceed twice the budget (seed %d)", (se
   for (const end = world.t + 6000; world.t < end; ) {
     world.step();
     callers.step();
-    // Messages are still lost, and occasionally a process is given up for that.
+    // Messages are still lost, and occasionally a process is fenced as a result.
     if (nodes !== world.state.nodes) calmFrom = world.t + calmMs;
     nodes = world.state.nodes;
     if (world.t > calmFrom) expect(callers.running.length).toBeLessThanOrEqual(budget);
   }
-  // Nobody starves, although there may be fewer permits than nodes.
+  // No node starves, although there may be fewer permits than nodes.
   for (const [node, servedMs] of callers.servedMs) {
     if (servedMs > 3500) expect(callers.begun.get(node) ?? 0).toBeGreaterThan(0);
   }

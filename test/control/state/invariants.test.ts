@@ -7,7 +7,7 @@ import { Machine, threeNodes } from "../machine.js";
 
 const served = (): Machine => threeNodes(2).serve(0, "n1", "n2").serve(1, "n2", "n3");
 
-/** The complaint when the next state differs by these fields, as if the next entry made it so. */
+/** Returns the violation reported if the next entry changed these fields. */
 function output(machine: Machine, change: Partial<ControlState>): string | undefined {
   const before = machine.state;
   const index = before.appliedIndex + 1;
@@ -15,7 +15,7 @@ function output(machine: Machine, change: Partial<ControlState>): string | undef
   return brokenInvariant(before, after);
 }
 
-/** The same when shard 0 differs. */
+/** Returns the violation reported for a change to shard 0. */
 function saidOfShard(machine: Machine, change: Partial<Shard>): string | undefined {
   const configVersion = (machine.state.appliedIndex + 1) as never;
   const shard = { ...machine.shard(0), configVersion, ...change };

@@ -22,7 +22,7 @@ function watched<T extends object>(record: T, name: keyof T, read: () => void): 
   });
 }
 
-/** A machine with so many namespaces and remembered requests; `reads` counts looks at them. */
+/** A state machine with `count` namespaces and stored requests; `reads` counts accesses to them. */
 function filled(count: number) {
   const machine = threeNodes();
   const reads = { namespaces: 0, requests: 0 };

@@ -20,7 +20,7 @@ const namespace = {
 };
 const viral = utf8("viral");
 
-/** A node that can answer 10,000 small requests a second, and its clock. */
+/** A node that can serve 10,000 small requests a second, and its clock. */
 function node() {
   let worked = 0;
   let now = 0;
@@ -38,7 +38,7 @@ function node() {
   return {
     hot,
     request,
-    /** A second with so many requests for the key, and so many for random others. */
+    /** Simulates one second with the given requests for the hot key and for random keys. */
     second(uses: { viral?: number; writes?: number; others?: number; near?: number }): void {
       const { viral: reads = 0, writes = 0, others = 0, near = 0 } = uses;
       for (let i = 0; i < Math.max(reads, writes, others); i++) {

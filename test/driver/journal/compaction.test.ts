@@ -115,7 +115,7 @@ it("compacts at the first write after the deferred items are stored", () => {
 
 it("compacts a segment that is too large for any deferred record to explain", () => {
   const { segment, write } = journaled();
-  // Stands for a long series of large records, each of which left items deferred.
+  // Simulates a long series of large records, each of which left items deferred.
   segment.bytes += 2 * limits.longStepBytesMax;
   write(largeWrite);
   expect(segment.state).toBe("closed");

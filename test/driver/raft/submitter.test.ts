@@ -18,7 +18,7 @@ import { limits } from "../../../src/model/limits.js";
 import type { PeerTransport } from "../../../src/ports/peer-transport.js";
 import { threeNodes } from "../../control/machine.js";
 
-/** A node on its own, and peers that take every question and answer none. */
+/** An isolated node whose peers accept requests but never respond. */
 function strandedNode(voters: readonly NodeId[], leader?: NodeId, state?: ControlState) {
   const scheduler = new Scheduler();
   const random = new Random(5);
@@ -96,7 +96,7 @@ it("does not flood a slow leader with retries", () => {
       submitter.offer({ kind: "delete-namespace", name: `${shard}` }, 0);
     }
   };
-  // As often as shards repeat what is not applied yet.
+  // Repeat as often as shards retry unapplied proposals.
   for (let turn = 0; turn < 4; turn++) {
     offerAll();
     run(200);
@@ -127,7 +127,7 @@ it("confirms an existing registration without a new log entry", () => {
     return ended;
   };
   expect(register(record.bootId)).toMatchObject([{ result: { ok: true, value: incarnation } }]);
-  // Another process must get into the log, which takes no proposal here.
+  // A different process needs a log entry, but this log accepts no proposals.
   expect(register("another")).toMatchObject([{ ok: false }]);
 });
 

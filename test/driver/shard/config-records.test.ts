@@ -15,7 +15,7 @@ function namespace(number: number, version = number): NamespaceRecord {
   return { id, name, version, effectiveVersion: 0, generation: 1, config };
 }
 
-/** A primary that runs so many namespaces, and counts what it asks its store about configs. */
+/** A primary with `count` namespaces, which counts its config lookups in the store. */
 function running(count: number) {
   const names = Array.from({ length: count }, (_, at) => namespace(100 + at));
   let present: ControlState = {

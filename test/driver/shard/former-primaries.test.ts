@@ -5,7 +5,7 @@ import { FormerPrimaries } from "../../../src/driver/shard/former-primaries.js";
 import type { Slot } from "../../../src/model/ids.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 
-/** Shards from `[node, lo, hi]`, with their places as ids. */
+/** Shards from `[node, lo, hi]`, with their indexes as ids. */
 const map = (...shards: [string | undefined, number, number][]) =>
   shards.map(
     ([node, lo, hi], id) => ({ id, slots: { lo, hi }, primary: node && { node } }) as Shard,

@@ -10,7 +10,7 @@ const shard = shardId(3);
 const member = { node: nodeId("n2"), incarnation: incarnation(7) };
 const now = instant(0);
 
-/** A primary whose record can be changed, and what it was made to do. */
+/** A primary with a mutable shard record, and a log of its actions. */
 function primary(isTakeoverWaitOver = true) {
   const record = { epoch: 5, configVersion: 20, pendingOp: 11 as number | undefined };
   const done: unknown[] = [];
@@ -40,7 +40,7 @@ it("drops an in-sync replica only under the intended shard configuration", () =>
   expect(done).toEqual([]);
   drop(20);
   expect(done).toEqual([["drop", member]]);
-  // The entry that the request depends on is yet to come, and the request is over once it was used.
+  // The request arrives before the entry that it depends on, and is used only once.
   drop(21);
   expect(done).toHaveLength(1);
   record.configVersion = 21;

@@ -17,9 +17,9 @@ import {
 import { configRecord, emptyResult, setRequest } from "../../cache/requests.js";
 
 /**
- * Shards with so many dead items each, and a clock that runs in milliseconds.
- * @param costMs what freeing one item takes, by how many were freed before
- * @param share of the items that are looked at, how many are dead
+ * Shards with the given numbers of dead items, and a clock that runs in milliseconds.
+ * @param costMs the time to free one item, given the number already freed
+ * @param share the fraction of examined items that are dead
  */
 function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share = 1) {
   let now = 0;
@@ -49,7 +49,7 @@ function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share 
       soon: (work) => work(),
     },
   });
-  /** @param ticks how many ticks each call of the reclaimer stands for */
+  /** @param ticks how many ticks each call of the reclaimer covers */
   const run = (ms: number, ticks = 1) => {
     for (const end = now + ms; now < end; now++) {
       if (now % (25 * ticks) === 0) reclaimer.tick(ticks);
@@ -129,7 +129,7 @@ it("keeps up with eight thousand sets a second whose sizes change", () => {
       const request = setRequest(`key-${sets}`, new Uint8Array(bytes));
       const decided = store.evaluate(request, { now, last: sequence(last) });
       if (decided.kind === "apply") for (const record of decided.records) log(record);
-      // An item that is read stays longer than one that was written beside it.
+      // An item that is read stays longer than one that was written at the same time.
       const past = Math.floor((random.float() * bytesMax) / (bytes + 48));
       if (random.chance(0.2)) store.read(namespace, utf8(`key-${sets - past}`), now, read);
       if (++sets % 200 !== 0) continue;

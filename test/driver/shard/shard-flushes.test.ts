@@ -16,7 +16,7 @@ const write: BehindRequest = {
   ...{ writeConcern: undefined, identity: undefined },
 };
 
-/** A primary with a change that only it has: its backup never answers, and is given up. */
+/** A primary with an unreplicated change. Its backup never responds and is dropped. */
 function withDirtyItem() {
   const all = primary();
   all.send(write);

@@ -42,7 +42,7 @@ function fill(lease: number, more: Partial<FillRequest> = {}): FillRequest {
   };
 }
 
-/** An answer in a few words: status, value and whether it came with a lease. */
+/** Summarizes a response: its status, its value, and whether it carries a lease. */
 function outcomeOf(executed: Executed | undefined): string {
   if (executed === undefined) return "nothing";
   if (!executed.ok) return executed.error.code;
@@ -58,7 +58,7 @@ function leaseOf(executed: Executed | undefined): number {
   return reply?.lease?.stamp ?? Number.NaN;
 }
 
-/** A primary without backups, whose turns end by themselves. */
+/** A primary without backups, whose turns end automatically. */
 function alone() {
   const world = primary();
   world.driver.configure(shard(6, [self], { backups: [] }), state, instant(5));
@@ -235,7 +235,7 @@ it("revokes a load lease that was not delivered because the node's lease expired
   const { driver, send, tick, lease, answers, all } = alone();
   for (let i = 0; i < 3; i++) send(load({ waitMs: 5000, leaseMs: 5000 }), 10, 10_000);
   const before = driver.replica.last();
-  // It ends once the next caller has got the load, and before the answer.
+  // The lease ends after the next caller is granted the load, but before the response.
   const held = () => driver.replica.last() < before + 2;
   Object.defineProperty(lease, "held", { get: held, configurable: true });
   send(fill(leaseOf(answers[0]), { loaded: { kind: "failed" } }), 20);

@@ -12,7 +12,7 @@ const key = Uint8Array.of(1);
 const wait = { keys: [key], line: "list" };
 const written = { kind: "set", namespace: namespaceId(1), key } as unknown as DataRecord;
 
-/** A shard with a list of so many elements, and callers who take one each. */
+/** A shard with a list, and callers that each pop one element. */
 function shard(stepMs = 0) {
   const list = { length: 0 };
   const responses: string[] = [];
@@ -62,7 +62,7 @@ it("serves the longest waiters first, counting time waited on other nodes", () =
   tries.count = 0;
   push(1);
   expect(responses).toEqual(["moved takes"]);
-  // The first one that finds nothing answers for all behind it.
+  // Once one waiter finds nothing, the waiters behind it are not retried.
   expect(tries.count).toBe(2);
   push(5);
   expect(responses).toEqual(["moved takes", "new takes", "newer takes"]);

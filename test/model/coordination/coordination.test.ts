@@ -32,7 +32,7 @@ describe("a rate limit", () => {
           const sum = within.reduce((total, one) => total + one.cost, 0);
           expect(sum).toBeLessThanOrEqual(max);
           expect(marks.length).toBeLessThanOrEqual(34);
-          // A place is free 1/32 of a period late at most.
+          // Capacity is freed at most 1/32 of a period late.
           const older = passed.filter(({ at }) => at > now - periodMs * (1 + 1 / 32) - 2);
           const counted = older.reduce((total, one) => total + one.cost, 0);
           if (!taken.allowed) expect(counted + cost).toBeGreaterThan(max);
@@ -81,16 +81,16 @@ describe("a lock", () => {
     expect(ask("c", 2)).toMatchObject({ fence: 0, ahead: 2 });
     expect(ask("a", 3).fence).toBe(1);
     ask("a", 4, "leave");
-    // An attempt that took a detour arrives when its caller has left.
+    // A delayed attempt arrives after its caller has left.
     expect(ask("a", 4)).toMatchObject({ fence: 0 });
     expect(ask("c", 5)).toMatchObject({ fence: 0, ahead: 1 });
     expect(ask("b", 6).fence).toBeGreaterThan(1);
-    // The third caller has stopped asking, and loses its place.
+    // The third caller has stopped polling, and loses its place.
     ask("d", 400);
     ask("b", 500, "leave");
     expect(ask("d", 501).fence).toBe(0);
     expect(ask("d", 600).fence).toBeGreaterThan(0);
-    // A holder whose time is over has lost the lock, also if nobody else came.
+    // A holder whose TTL has expired loses the lock, even without contention.
     expect(ask("d", 1600, "renew").fence).toBe(0);
     expect(ask("e", 1601).fence).toBeGreaterThan(0);
     expect(ask("d", 1602, "renew")).toMatchObject({ fence: 0 });

@@ -89,7 +89,7 @@ it("batches and deduplicates queued invalidations", async () => {
   }
   await vi.advanceTimersByTimeAsync(200);
   await Promise.all(sent);
-  // For each namespace the first two, which found their lane empty, and one for the rest.
+  // For each namespace: the first two, which found their lane empty, and one for the rest.
   expect(requests.map(({ names }) => names.length)).toEqual([1, 1, 1, 1, 100, 100]);
 });
 

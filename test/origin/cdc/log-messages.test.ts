@@ -24,7 +24,7 @@ const { tables } = originSettings({
 });
 const relation = { relationOid: 1 } as Pgoutput.MessageRelation;
 
-/** What a message makes outdated: keys and tags, or everything. */
+/** Returns what a message invalidates: keys and tags, or everything. */
 function outdatedBy(message: Partial<Pgoutput.Message>, parts: readonly StoredPart[]): string[] {
   const feed = new ChangeFeed({ from: 0n, replicas: 0 });
   feed.begin(7, 10n);

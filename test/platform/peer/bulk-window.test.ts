@@ -32,7 +32,7 @@ it.each([
   { bytesPerMs: 10_000, roundTripMs: 1, queuedMsMax: 120 },
   { bytesPerMs: 40_000, roundTripMs: 150, queuedMsMax: 200 },
   { bytesPerMs: 5000, roundTripMs: 150, queuedMsMax: 350 },
-  // 10 and 2 Mbit/s: a heartbeat and its answer must both pass well within a lease.
+  // 10 and 2 Mbit/s: a heartbeat and its response must both pass well within a lease.
   { bytesPerMs: 1250, roundTripMs: 1, queuedMsMax: 120 },
   { bytesPerMs: 250, roundTripMs: 20, queuedMsMax: 300 },
 ])("fills a link of $bytesPerMs B/ms and $roundTripMs ms with little queueing", (line) => {

@@ -67,7 +67,7 @@ it.each(["n1", "n2", "both"])(
     const sending = setInterval(() => {
       const body = String(sent.length);
       sent.push(body);
-      // Some need parts.
+      // Some messages must be split into parts.
       const payload = Buffer.from(body.padEnd(sent.length % 8 === 0 ? 600_000 : 10));
       a.transport.send(n2, "bulk", { kind: "replication", payload });
       b.transport.send(n1, "bulk", { kind: "replication", payload });
@@ -191,7 +191,7 @@ it("drops the connection immediately when the accepting side redials", async () 
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
   await settled(a, b);
   proxy.stuck = true;
-  // Another address makes n2 end the connection, of which n1 hears nothing.
+  // A new address makes n2 close the connection without n1 noticing.
   b.transport.setAddress(n1, `[::ffff:127.0.0.1]:${a.port}`);
   b.transport.send(n1, "control", raft("here again"));
   await eventually(() => expect(a.received).toHaveLength(1));
@@ -227,7 +227,7 @@ it("compresses cross-region messages where it helps, and keeps their order", asy
   const sent = [pages, noise, Buffer.from("short"), pages, noise];
   for (const payload of sent) {
     a.transport.send(n2, "bulk", { kind: "replication", payload });
-    // A frame of its own for each.
+    // Send each message in its own frame.
     await new Promise((resolve) => setImmediate(resolve));
   }
   await eventually(() => expect(b.received.length).toBe(sent.length));
@@ -239,7 +239,7 @@ it("compresses cross-region messages where it helps, and keeps their order", asy
 });
 
 it.each(carriers)("bypasses the proxy configured in the environment (%s)", async (carrier) => {
-  // Nobody listens there: what went that way would never arrive.
+  // Nothing listens at the proxy address, so proxied traffic would never arrive.
   for (const name of ["grpc_proxy", "http_proxy"]) vi.stubEnv(name, "http://127.0.0.1:1");
   for (const name of ["no_grpc_proxy", "no_proxy"]) vi.stubEnv(name, "");
   try {
@@ -359,7 +359,7 @@ it("leaks nothing from attempts to reach a peer that is not up yet", async () =>
   const port = await listening(later);
   await new Promise((resolve) => later.close(resolve));
   a.transport.setAddress(n2, `127.0.0.1:${port}`);
-  // Several attempts.
+  // Allow time for several attempts.
   await delay(2000);
   await listening(later, port);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
@@ -377,7 +377,7 @@ it("follows a peer to a new address", async () => {
   connect(a, b);
   await settled(a, b);
   const moved = await startNode(n2);
-  // The process that was left still dials.
+  // The replaced process still dials.
   a.transport.onMeeting(() => "beside");
   a.transport.setAddress(n2, `127.0.0.1:${moved.port}`);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
@@ -397,7 +397,7 @@ it("tries every candidate address of a peer and learns the right one", async () 
   a.transport.setAddress(n2, "127.0.0.1:1", `127.0.0.1:${b.port}`);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
   expect(new Set(received)).toEqual(new Set(["n1 n1.example:7401"]));
-  // Another place to look at is no reason to leave the peer.
+  // An additional address is no reason to disconnect the peer.
   a.transport.setAddress(n2, "127.0.0.1:1", "127.0.0.1:2", `127.0.0.1:${b.port}`);
   expect(a.transport.isConnected(n2)).toBe(true);
 });

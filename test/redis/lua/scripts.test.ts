@@ -94,7 +94,7 @@ describe("a script", () => {
       try {
         run(text);
       } catch {
-        // Some are refused, which is right, too.
+        // Some are rejected, which is also correct.
       }
       expect(run("return tostring(math.random())")).toEqual(random);
       expect(fromUtf8(run("return string.format('%s', cjson.encode(1 / 3))") as Uint8Array)).toBe(

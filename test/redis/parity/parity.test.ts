@@ -16,7 +16,7 @@ import { sameRequests } from "./requests.js";
 import { sameTogether } from "./single-slot.js";
 import { sameStreams } from "./streams.js";
 
-/** A server's answer to these lines. It answers the last one when it has answered all. */
+/** Returns a server's replies to these lines. The last line's reply marks the end. */
 function ask(port: number, lines: readonly string[]): Promise<string[]> {
   return new Promise((resolve, reject) => {
     let output = "";
@@ -32,17 +32,17 @@ function ask(port: number, lines: readonly string[]): Promise<string[]> {
   });
 }
 
-/** The error of a script without the place where it happened. */
+/** Strips the source location from a script error. */
 function withoutPlace(reply: string): string {
   return reply.replace(/ script: [0-9a-f]{40}.*$/, "");
 }
 
-/** Positions with as many digits as a double has: Redis 7 prints more. */
+/** Rounds positions to double precision, since Redis 7 prints more digits. */
 function withDoubles(reply: string): string {
   return reply.replace(/-?\d+\.\d{13,17}/g, (digits) => String(Number(digits)));
 }
 
-/** Numbers from 0 to below 1. */
+/** Generates numbers in [0, 1). */
 function seeded(seed: number): () => number {
   let count = seed;
   return () => (mix32(count++) >>> 0) / 2 ** 32;
@@ -192,7 +192,7 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
       await client.admin.createNamespace("together", config).catch(() => undefined);
       const lines = ["SELECT 9", ...text.trim().split(/\s*\n\s*/)];
       const [theirs, ours] = [await ask(port, lines), await ask(listener.proxy, lines)];
-      // The error names the place in the script, and Redis what it called.
+      // The error includes the script location, and Redis adds the command called.
       expect(ours.map(withoutPlace)).toEqual(theirs.map(withoutPlace));
     },
   );

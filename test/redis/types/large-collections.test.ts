@@ -137,7 +137,7 @@ describe("a full read of a collection", () => {
     do {
       const [next, fields] = await redis.hscan("h", cursor, "COUNT", 200);
       for (let at = 0; at < fields.length; at += 2) scanned.add(fields[at] ?? "");
-      // What was there from the start stays, and pages before and behind are changed.
+      // The original elements stay, while pages before and after the cursor change.
       await redis.hset("h", `new:${next}`, "v", `a:${next}`, "v".repeat(900));
       cursor = next;
     } while (cursor !== "0");

@@ -69,7 +69,7 @@ describe("a change", () => {
     cluster.change = (requestId, apply) => {
       ids.push(requestId);
       const index = handle(requestId, apply);
-      // It happened, but the first answer is lost.
+      // The change is applied, but the first response is lost.
       if (ids.length === 1) throw new Refusal("INDETERMINATE", "lost");
       return index;
     };

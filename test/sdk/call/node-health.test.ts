@@ -26,10 +26,10 @@ it("probes a node with one request, whose result decides for the others", () => 
   health.onSuspect = (address) => void suspects.push(address);
   health.silent("a", 0, 500);
   expect([health.admits("a", 1000), health.admits("a", 1000)]).toEqual([true, false]);
-  // Not answered: the node is avoided as before, and no event is repeated.
+  // Without a response, the node is still avoided, and no event is repeated.
   health.silent("a", 1000, 1400);
   expect([health.admits("a", 1899), health.admits("a", 1900)]).toEqual([false, true]);
-  // The call that tried it has gone: another may try.
+  // The probing call has ended, so another may probe.
   expect([health.admits("a", 2399), health.admits("a", 2400)]).toEqual([false, true]);
   health.answered("a", 2450);
   expect([health.admits("a", 2451), health.admits("a", 2451)]).toEqual([true, true]);
@@ -49,7 +49,7 @@ it("avoids an unreachable node for a jittered period, or until it responds", () 
     const health = healthWith(() => random.float());
     health.unreachable("a", 0);
     const end = health.suspectUntil("a");
-    // A call that asks it all the same does not put its return off.
+    // A call that tries the node anyway does not extend its backoff.
     health.unreachable("a", end - 1);
     expect(health.suspectUntil("a")).toBe(end);
     health.answered("a", 50);

@@ -10,7 +10,7 @@ import { Turn } from "../../../src/sdk/call/turn.js";
 import { openCall } from "../../../src/stream/grpc-stream.js";
 import { eventually } from "../../eventually.js";
 
-/** A clock that the test sets: how slow the machine is makes no difference. */
+/** A manual clock, so that the machine's speed does not matter. */
 class SetTurn extends Turn {
   time = 0;
   override now(): number {
@@ -167,13 +167,13 @@ it("counts load waiters against the window until the node has accepted them", as
   const route = { address: "a:1", epoch: 1, settled: true };
   for (let n = 0; n < 2000; n++) {
     const attempt = new Attempt(owner, operation, route, performance.now(), 1e12);
-    // As a storm of callers asks again who was refused: that must not flood the node, either.
+    // A storm of retries after rejections must not flood the node either.
     attempt.isRepetition = n % 2 === 0;
     stream.submit(attempt);
   }
   const atFirst = tags.length;
   expect(atFirst).toBeLessThan(1000);
-  // The question behind them, whether the node is there, is answered; none of them is.
+  // Only the presence check behind them gets a response.
   const results = [{ tag: atFirst, get: {} }];
   connection.push(Buffer.from(cache.v1.SessionResponse.encode({ results }).finish()));
   await expect.poll(() => tags.length).toBeGreaterThan(1.9 * atFirst);

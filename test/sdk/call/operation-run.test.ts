@@ -17,7 +17,7 @@ it("sends nothing after reporting a refusal to its caller", async () => {
   const submit = (attempt: Attempt): void => {
     asked.push(attempt.address);
     const { owner, address } = attempt;
-    // Nobody is at the first address, and too much waits for the second.
+    // The first address is unreachable, and the second has too many queued requests.
     if (asked.length === 1) queueMicrotask(() => owner.failed(attempt, unsentError(address, "no")));
     else owner.failed(attempt, new CacheError("OVERLOADED", "too many wait"));
   };

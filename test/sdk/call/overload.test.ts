@@ -26,7 +26,7 @@ class SlowNode {
     },
     write: (frame, taken) => {
       const { operations, hasShed } = cache.v1.SessionRequest.decode(frame);
-      // Touches stand for operations on a stalled shard.
+      // Touches represent operations on a stalled shard.
       this.#queue.push(...operations.filter(({ touch }) => !touch));
       this.hasHeardOfShedding ||= hasShed;
       this.#atEnd.push(taken);

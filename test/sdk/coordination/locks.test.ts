@@ -64,7 +64,7 @@ it("detects a lock lost during a process pause", async () => {
   const fences: number[] = [];
   const call = locks.lock("a", { ttl: "1s" }, async (held) => {
     fences.push(held.fence);
-    // For the cluster, the time of this holder is over.
+    // On the cluster's clock, this holder's TTL expires.
     cache.advance("2s");
     await locks.lock("a", {}, ({ fence }) => void fences.push(fence));
     await delay(600_000, undefined, { signal: held.signal });

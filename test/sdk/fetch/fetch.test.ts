@@ -1,4 +1,4 @@
-// The client for `fetch` against a real node: the same answers as from the SDK, and what it does
+// The client for `fetch` against a real node: the same results as from the SDK, and what it does
 // when nodes or loaders fail.
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { CacheError, connect, type FetchOptions, json, text } from "../../../src/sdk/fetch.js";

@@ -21,14 +21,14 @@ import { ResultFrame } from "../../../src/wire/reply-frames.js";
 
 it("does not give a caller a value read before an earlier invalidation", async () => {
   const store = new FakeStore(["default"]);
-  /** How long answers are on their way. */
+  /** Delays responses in transit. */
   let way: Promise<void> = Promise.resolve();
   const submit = (attempt: Attempt): void => {
     const request = new FrameWriter();
     attempt.operation.write(request, { tag: 0, deadlineMs: 1, epoch: 0, ackedUpTo: 0 });
     const [sent] = cache.v1.SessionRequest.decode(request.written).operations;
     if (sent === undefined) throw new Error("nothing was sent");
-    // The node answers at once; the answer arrives later.
+    // The node responds immediately, but the response arrives later.
     const answer = cache.v1.SessionResult.encode(store.answer(sent)).finish();
     void way.then(() => {
       if (attempt.owner.over) return;

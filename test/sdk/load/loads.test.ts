@@ -30,7 +30,7 @@ function fake() {
   return { cache, troubles, items };
 }
 
-/** A loader that is done when the test says so. */
+/** A loader that completes on demand. */
 function gated() {
   let open: (value: string) => void = () => {};
   const gate = new Promise<string>((resolve) => {
@@ -131,7 +131,7 @@ describe("without the cache", () => {
     expect(troubles).toHaveLength(6);
     cache.refuse("NO_PRIMARY");
     for (let at = 0; at < 9; at++) await one.getOrLoad(`${at}`, () => "v", hasty);
-    // Silence within so little time says nothing; that nobody is there does.
+    // A timeout this short proves nothing, but a refused connection does.
     expect(troubles).toHaveLength(6 + 5);
   });
 
@@ -166,7 +166,7 @@ describe("a caller waiting for another's load", () => {
   const countOf = (node: FakeNode, method: string) =>
     node.calls.filter((call) => call.method === method).length;
 
-  /** One who waits at n1. */
+  /** Starts a caller that waits at n1. */
   async function waitingAt(cluster: FakeCluster, client: CacheClient) {
     const [key = ""] = cluster.keysOn("n1", 1);
     cluster.loading.add(key);
@@ -422,7 +422,7 @@ describe("a loaded value", () => {
   };
   const ada = (): User => ({ name: "Ada", roles: [] });
 
-  /** Changes one after the other, and expects that none sees what another has done. */
+  /** Mutates each value in turn, and expects the others to be unaffected. */
   function changeEach(values: readonly (User | undefined)[]): void {
     for (const user of values) {
       expect(user).toEqual(ada());

@@ -141,7 +141,7 @@ it("runs each loader in the asynchronous context of its caller", async () => {
   await using client = await connect({ endpoints: [node.address] });
   const items = client.namespace("default", { codec: text });
   const request = new AsyncLocalStorage<string>();
-  // Both answers arrive in one frame.
+  // Both responses arrive in one frame.
   const loads = ["a", "b"].map((key) =>
     request.run(key, () => items.getOrLoad(key, () => request.getStore())),
   );

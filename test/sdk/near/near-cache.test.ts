@@ -23,7 +23,7 @@ const hits = (): number => near.near?.hits ?? 0;
 const items = () => near.namespace("default", { codec: text });
 const far = () => other.namespace("default", { codec: text });
 
-/** Reads until the answer comes from this process. */
+/** Reads until the near cache serves the value. */
 async function kept(key: string): Promise<string | undefined> {
   return eventually(async () => {
     const before = hits();
@@ -33,7 +33,7 @@ async function kept(key: string): Promise<string | undefined> {
   });
 }
 
-/** Reads until the answer is another one. */
+/** Reads until the value changes. */
 const changed = (key: string, from: string | undefined): Promise<void> =>
   eventually(async () => expect(await items().get(key)).not.toBe(from));
 

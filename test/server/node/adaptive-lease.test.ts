@@ -22,7 +22,7 @@ function leader(settings = defaultSettings) {
   const change = vi.fn();
   const clock = { now: () => now as Instant, wall: () => now };
   const end = adaptLeases(node as never, { change }, clock as never);
-  /** The time between two ticks passes, and then the process stands still for `lateMs`. */
+  /** Advances by one tick interval, plus a process pause of `lateMs`. */
   const tick = (lateMs = 0): void => {
     now += 50;
     vi.advanceTimersByTime(50);

@@ -40,7 +40,7 @@ async function start(id: string): Promise<RunningNode> {
   return node;
 }
 
-/** The voters of whom a node's log says that they have no vote. */
+/** The voters that a node's log reports as having lost their vote. */
 function warnings(id: string): readonly unknown[] {
   const lines = readFileSync(join(data, `${id}.log`), "utf8")
     .trimEnd()
@@ -69,8 +69,8 @@ it("a shared voter list creates one cluster once all voters are up", async () =>
   expect(n4.node.raftStatus().role).toBe("learner");
   const { clusterId } = n1.node.state;
 
-  // A node that lost its data directory follows, and gets no vote by its name. The leader would
-  // pass the vote on.
+  // A node that lost its data directory becomes a learner; its name alone gives it no vote. The
+  // leader would reassign the vote.
   await using client = await connect({ endpoints: [`127.0.0.1:${ports.get("n1")}`] });
   await client.admin.setCluster({ auto_voters: "off" });
   await stop("n3");
@@ -82,7 +82,7 @@ it("a shared voter list creates one cluster once all voters are up", async () =>
   await eventually(() => expect(n1.node.lostVotes).toEqual(["n3"]));
   await eventually(() => expect([warnings("n1"), warnings("n3")]).toEqual([["n3"], ["n3"]]));
 
-  // The text is of no more use to who took part: it knows the others by their disks.
+  // A node that took part no longer needs this setting, since it knows the others by store id.
   await stop("n1");
   await stop("n2");
   const [one, two] = [await start("n1"), await start("n2")];

@@ -10,7 +10,7 @@ import {
 
 const [hot, idle, busy] = ["n1", "n2", "n3"] as NodeId[] as [NodeId, NodeId, NodeId];
 
-/** Shards by their number: the nodes in sync, the primary first. */
+/** Each argument lists a shard's in-sync nodes, primary first. */
 function stateOf(...shards: readonly (readonly NodeId[])[]): ControlState {
   const nodes = new Map([hot, idle, busy].map((id) => [id, { id, state: "ACTIVE" }]));
   const records = shards.map((holders, id) => {

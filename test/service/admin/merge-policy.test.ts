@@ -10,13 +10,13 @@ const hourMs = 3600_000;
 
 type Situation = {
   readonly load?: (hour: number) => Partial<Load>;
-  /** Of the last shard. */
+  /** Applies to the last shard. */
   readonly marks?: Partial<LoadedShard["shard"]>;
   readonly isAutomatic?: boolean;
   readonly above?: number;
 };
 
-/** The hours of four days at which three shards on nodes of 1 GB are to merge. */
+/** The hours of four days at which three shards on nodes of 1 GB are chosen for a merge. */
 function mergesIn(situation: Situation): number[] {
   const { load, marks = { isSplitOff: true }, isAutomatic = true, above } = situation;
   const policy = new MergePolicy({ above });

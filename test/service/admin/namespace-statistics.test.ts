@@ -8,7 +8,7 @@ import { configRecord, emptyResult, firstEpoch } from "../../cache/requests.js";
 
 const namespaces = 20;
 
-/** A node that leads every other of so many replicas, as far as counting goes. */
+/** A stub node with the given number of replicas, every second of which is a primary. */
 function node(replicas: number) {
   const engine = createCacheEngine();
   const stores = Array.from({ length: replicas }, (_, id) => engine.open(shardId(id)));
@@ -34,7 +34,7 @@ it.each([10, 100])("adds up unused namespaces once for all of %i replicas", (rep
   expect(rows).toHaveLength(2 * namespaces);
   const shares = rows.map(({ stats, times }) => stats.shareBytes * times);
   expect(new Set(shares)).toEqual(new Set([(100 * replicas) / 2]));
-  // One that was read has counts of its own.
+  // A replica that was read has its own counts.
   stores[0]?.read(namespaceId(10), Buffer.from("k"), shardTime(1), emptyResult());
   const after = [...countedByRole(driver)];
   expect(after).toHaveLength(2 * namespaces + 1);

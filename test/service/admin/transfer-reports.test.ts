@@ -32,7 +32,7 @@ it("queries only the primaries of the requested moves' shards", () => {
   );
 
   const ask = (shardsIn?: (state: ControlState) => ReadonlySet<ShardId>) => {
-    // Nodes ask each other regular questions, too: wait until such a round is over.
+    // Nodes also poll each other, so wait until such a round has finished.
     let calls = 0;
     cluster.network.intercept = ({ message }) => {
       if (message.kind === "call") calls++;

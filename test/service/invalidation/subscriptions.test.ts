@@ -64,7 +64,7 @@ function record(at: number, ordinal: number): Shard {
 }
 
 let now: Instant;
-/** How often somebody asked the node what time it is. */
+/** The number of times that the node's clock was read. */
 let clockReads: number;
 let hasLease: boolean;
 let driver: ShardDriver;
@@ -118,7 +118,7 @@ function write(key: string): void {
   driver.execute(request, { deadline: instant(1000), now, respond: () => undefined });
 }
 
-/** A subscriber that follows the shard, and may refuse to take more. */
+/** A subscriber to the shard that can apply backpressure. */
 function follow(
   from = { epoch: epoch(0), sequence: sequence(0) },
   namespaces?: ReadonlySet<string>,
@@ -234,7 +234,7 @@ it.each([5, 50])(
     progress();
     clockReads = 0;
     for (let turn = 0; turn < 100; turn++) progress();
-    // A check of what is due to a subscriber asks for the time.
+    // Any check for a subscriber's pending events would read the clock.
     expect(clockReads).toBe(0);
     write("a");
     progress();

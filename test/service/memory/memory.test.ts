@@ -40,7 +40,7 @@ it("does not treat a segment of one large item's key as frequent", () => {
   expect(patterns.patternOf("order:2025")).toBe("order:*");
 });
 
-/** A full namespace of which so many MiB are read evenly, 1000 times a second. */
+/** A full namespace whose working set is read uniformly, 1000 times a second. */
 function contender(name: string, sizeMib: number, readMib: number, observedMs = 1e6): Contender {
   const missesPerSecond = curveScales.map((scale) => {
     return 10 + 990 * Math.max(0, 1 - (scale * sizeMib) / readMib);
@@ -76,7 +76,7 @@ describe("advice", () => {
 });
 
 describe("the balancer", () => {
-  /** Looks once a minute at two namespaces of 500 MiB, whose needs may change. */
+  /** Runs the balancer once a minute on two namespaces of 500 MiB, whose needs may change. */
   function balance(minutes: number, needs: (minute: number) => Record<string, number>) {
     const balancer = new Balancer();
     const sizes: Record<string, number> = { a: 500, b: 500 };

@@ -22,7 +22,7 @@ export type FrameListenerOptions = {
   readonly clusterId: () => string;
   /** Handlers by method path. */
   readonly handlers: ReadonlyMap<string, StreamHandler>;
-  /** The longest frame of a caller that was let through. */
+  /** The maximum frame size for an authorized caller. */
   readonly frameBytesMax: number;
 };
 

@@ -12,7 +12,7 @@ import type { MeteredRequests } from "../../../service/traffic/request-meter.js"
 export type HeldSetsParts = {
   readonly soon: (work: () => void) => void;
   readonly now: () => Instant;
-  /** @param achieved the replicas that have it */
+  /** @param achieved the number of replicas that have the write */
   readonly stored: (tag: number, version: Sequence, achieved: number) => void;
   readonly failed: (tag: number, error: CacheError, shard: ShardId) => void;
 };
@@ -70,7 +70,7 @@ export class HeldSets implements Waiter {
     if (tag !== nobody && shard !== undefined) this.#parts.failed(tag, error, shard.shard);
   }
 
-  /** The caller has left, and may use its tag again. False = no set with this tag waits. */
+  /** Cancels a held set, freeing its tag. Returns false if no set has this tag. */
   cancel(tag: number): boolean {
     const ticket = this.#tags.indexOf(tag);
     if (ticket < 0) return false;
@@ -79,7 +79,7 @@ export class HeldSets implements Waiter {
     return true;
   }
 
-  /** All callers have left. */
+  /** Call this when all callers have disconnected. */
   abandon(): void {
     this.#tags.fill(nobody);
     this.open = 0;

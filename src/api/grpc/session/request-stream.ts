@@ -113,7 +113,7 @@ export class RequestStream {
   /** Whether a frame is being read. Its responses are sent together at its end. */
   #reading = false;
   readonly #shedder = new LoadShedder();
-  /** When the current frame first had to wait, and how long ago that was when reading went on. */
+  /** When the current frame first had to wait, and how long ago that was when reading resumed. */
   #queuedAt: Instant = longAgo;
   #queuedMs = 0;
   #yielding = false;

@@ -19,7 +19,7 @@ const notOwn = errorReply(
   "NOPERM the connection belongs to another user; this requires the operator role on *",
 );
 
-/** @throws {CommandError} when it has characters that would break a list of clients */
+/** @throws {CommandError} when the name has characters that would break CLIENT LIST */
 export function nameOf(arg: Uint8Array | undefined): string {
   const name = textOf(arg ?? none);
   if (/^[!-~]*$/.test(name)) return name;
@@ -183,7 +183,7 @@ async function list(self: Client, args: Args): Promise<Reply> {
 
 const modes = { ON: "yes", OFF: "no", SKIP: "not the next" } as const;
 
-/** CLIENT REPLY: from now on, or once, the client does without replies. */
+/** CLIENT REPLY: suppresses all further replies, or only the next. */
 function reply(self: Client, args: Args): Reply | undefined {
   const mode = upper(args[2]);
   if (mode !== "ON" && mode !== "OFF" && mode !== "SKIP") return errorReply(syntaxError);

@@ -47,7 +47,7 @@ function hello(client: Client, args: Args): Reply {
     } else if (option === "SETNAME" && at + 1 < args.length) name = nameOf(args[++at]);
     else return errorReply(`ERR Syntax error in HELLO option '${textOf(args[at] ?? none)}'`);
   }
-  // Only now, so that a malformed request leaves the connection with its user.
+  // Authenticate last, so that a malformed request does not change the connection's user.
   const failure = credentials && client.signIn(...credentials);
   if (failure !== undefined) return failure;
   if (client.caller === undefined) {

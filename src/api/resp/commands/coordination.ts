@@ -14,7 +14,7 @@ import type { Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
 
-/** Milliseconds for which a caller that waits keeps its place without asking. */
+/** How long a waiter keeps its queue position without polling. */
 const placeMs = 5000;
 const wants = ["TAKE", "RENEW", "LEAVE"];
 

@@ -1,4 +1,4 @@
-// Answers reads in a Redis database that has no namespace yet. Only a write creates one.
+// Serves reads in a Redis database that has no namespace yet. Only a write creates one.
 
 import { setTimeout } from "node:timers";
 import { replyTo, replyToRead } from "../../../driver/shard/replies.js";

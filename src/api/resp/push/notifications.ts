@@ -22,7 +22,7 @@ const eventOfCause: Readonly<Record<RemovalCause, Omit<KeyEvent, "key">>> = {
   evicted: { letter: "e", name: "evicted" },
 };
 
-/** Messages that leave together, and the bytes of those that may wait for their turn. */
+/** The maximum messages per batch, and the maximum bytes queued. */
 const batchMax = 1024;
 const waitingBytesMax = 16 * 1024 * 1024;
 /** The approximate memory overhead of a queued message. */
@@ -87,7 +87,7 @@ function sizeOf({ channel, message }: Published): number {
   return channel.length + message.length + messageBytes;
 }
 
-/** The key that a message announces; undefined = it is no keyspace notification. */
+/** Returns a keyspace notification's key, or undefined for other messages. */
 export function announcedKey({ channel, message }: Published): Uint8Array | undefined {
   const [prefix, kind] = /^__key(space|event)@\d+__:/.exec(textOf(channel.subarray(0, 32))) ?? [];
   return kind === "event"

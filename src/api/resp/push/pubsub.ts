@@ -105,7 +105,7 @@ export class PubSub {
     this.publish(messages).catch(() => undefined);
   }
 
-  /** Passes messages on to the subscribers here. Resolves with their number. */
+  /** Delivers messages to local subscribers. Resolves with the number of receivers. */
   deliver(messages: readonly Published[]): Promise<number> {
     const { channel: channels, pattern, shard } = this.#followers;
     const mayHaveSubscribers = ({ channel, isSharded }: Published): boolean =>

@@ -31,7 +31,7 @@ import { Failback } from "../regions/failback.js";
 import type { LeaderView, RosterEntry } from "../roster.js";
 import { groupOf } from "./departures.js";
 
-/** A hand-over without a release after this time is given up. */
+/** A hand-over without a release after this time is aborted. */
 const handOverTimeoutMs: Duration = 3000;
 /** The backoff after a shard's handover is aborted. */
 const handOverPauseMs: Duration = 1000;
@@ -58,11 +58,11 @@ type Beginning = {
   readonly led: ReadonlyMap<NodeId, number>;
   readonly move: MoveRecord | undefined;
   readonly split: SplitOperation | undefined;
-  /** The region where primaries belong, once it is whole. */
+  /** The region where primaries belong, once all its nodes are up. */
   readonly home: string | undefined;
 };
 
-/** The hand-overs of one leadership. */
+/** Manages handovers for one leader term. */
 export class HandOvers {
   readonly #failback = new Failback();
   readonly #firstSeen = new Map<number, Instant>();

@@ -31,7 +31,7 @@ const movesPerReplicaMax = 4;
 
 type Attempt = { readonly id: number; moves: number; movedAt: Instant; pausedAt?: Instant };
 
-/** The merges of one leadership. */
+/** Manages merges for one leader term. */
 export class Merging {
   #attempt: Attempt | undefined;
 

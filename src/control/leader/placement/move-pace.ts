@@ -7,7 +7,7 @@ import type { LeaderView } from "../roster.js";
 
 /** One move at a time for this many nodes: the others serve the clients. */
 const nodesPerMove = 4;
-/** A move is followed by a pause as long as the move itself, but at most this long. */
+/** A move is followed by a pause of its own duration, up to this limit. */
 const pauseMsMax: Duration = 250;
 
 /** The pace of the moves during one leadership. */

@@ -23,7 +23,7 @@ import { planReplicas } from "./replica-plans.js";
 /** Only one entry with joins at a time. */
 const topic = "joins of moves";
 
-/** The moves of one leadership. */
+/** Schedules moves for one leader term. */
 export class MoveSchedule {
   /** When each move's target became unavailable, by operation. */
   readonly #awaySince = new Map<number, Instant>();

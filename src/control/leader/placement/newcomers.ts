@@ -54,8 +54,8 @@ function wasSplitGivenUp(newcomers: readonly RosterEntry[], { state }: LeaderVie
 }
 
 /**
- * Halves the shards of a cluster that began small, until it has as many as it would begin with now.
- * False = it has enough, or their number was set explicitly.
+ * Splits the shards of a cluster that started small, until it has the default count for its size.
+ * Returns false if it has enough, or if the count was set explicitly.
  */
 function splitFew({ state, roster }: LeaderView, proposals: ProposalTracker): boolean {
   const { shards, settings } = state;

@@ -24,11 +24,11 @@ const windowMs: Duration = 600_000;
 
 const topic = "leveling";
 
-/** The evening out of one leadership. */
+/** Balances primaries for one leader term. */
 export class PrimaryBalance {
   readonly #returns = new Map<NodeId, readonly Instant[]>();
   readonly #pace = new Pace();
-  /** No node leads more before this. */
+  /** No node is given more primaries before this time. */
   readonly #quietUntil: Instant;
   /** The inputs of the last pass that found nothing to do. */
   #level: readonly unknown[] = [];

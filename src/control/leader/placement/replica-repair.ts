@@ -29,7 +29,7 @@ import { planReplicas } from "./replica-plans.js";
 type ReplicaChange = ChangeCopies["items"][number];
 type DropItem = DropRequest["items"][number];
 
-/** The repair work of one leadership. */
+/** Repairs replica sets for one leader term. */
 export class ReplicaRepair {
   /** Replicas that a primary was asked to drop, and when. */
   readonly #requested = new Map<ShardId, { readonly item: DropItem; readonly at: Instant }>();
@@ -285,7 +285,7 @@ export class ReplicaRepair {
     });
   }
 
-  /** The one whose node has the most replicas. */
+  /** Returns the member whose node has the most replicas. */
   #fullest(members: readonly Member[], { shards }: ControlState): Member | undefined {
     if (this.#counted?.shards !== shards) this.#counted = { shards, copies: replicaCounts(shards) };
     const { copies } = this.#counted;

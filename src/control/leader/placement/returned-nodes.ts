@@ -8,7 +8,7 @@ import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 import { loadsOf, planShares, poorNodes } from "./rebalance.js";
 
-/** The returned nodes of one leadership. */
+/** Tracks returning nodes for one leader term. */
 export class ReturnedNodes {
   /** Nodes that came back and have not been handled yet. */
   readonly #open = new Set<NodeId>();
@@ -30,7 +30,7 @@ export class ReturnedNodes {
     const poor = poorNodes(state);
     for (const { record } of roster.active) {
       const isPoor = this.#open.delete(record.id) && poor.has(record.id);
-      // The next one has its turn when these moves are over.
+      // The next node is handled once these moves have finished.
       if (isPoor && fill(record.id, state, proposals)) return;
     }
   }

@@ -6,7 +6,7 @@ import type { ShardId } from "../../../model/ids.js";
 import { memberText, type Shard } from "../../../model/shard-map.js";
 import type { PlanTime } from "../plan-time.js";
 
-/** Longer than most replicas take; while a larger one continues, others may begin. */
+/** Longer than most transfers take. While a slower one continues, others may start. */
 const slowMs: Duration = 30_000;
 
 /** How long the shards' joining replicas have been joining, during one leadership. */

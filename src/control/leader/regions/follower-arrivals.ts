@@ -13,7 +13,7 @@ const numbersAfter = 2 ** 33;
 /** The pause between two rounds. */
 const pauseMs: Duration = 250;
 
-/** The requests of one leadership. */
+/** Tracks the requests of one leader term. */
 export class FollowerArrivals {
   readonly #positions: PositionRounds;
   #responses: ReadonlyMap<ShardId, readonly CandidatePosition[]> = new Map();

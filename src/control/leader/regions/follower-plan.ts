@@ -103,7 +103,7 @@ export class FollowerPlan {
     return { drop, awaited };
   }
 
-  /** Lets other nodes follow, a few shards at a time, where some have far more than their share. */
+  /** Moves read replicas, a few shards at a time, off nodes that have far more than their share. */
   #spread(
     regions: readonly FollowingRegion[],
     cluster: LeaderView,

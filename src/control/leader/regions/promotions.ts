@@ -13,7 +13,7 @@ import type { LeaderView } from "../roster.js";
 /** Apart from the numbers of a failover's rounds. */
 const numbersAfter = 2 ** 32;
 
-/** The promotions of one leadership. */
+/** Manages read replica promotions for one leader term. */
 export class Promotions {
   readonly #positions: PositionRounds;
 

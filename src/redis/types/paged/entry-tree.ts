@@ -43,7 +43,7 @@ export interface EntryTree<S extends Spot = Spot> {
   at(spot: S): Entry;
   /** Adds an entry before this index. The caller keeps the order of the keys. */
   insert(spot: S, key: Uint8Array, value: Uint8Array): void;
-  /** Gives the entry that was found another value. */
+  /** Replaces the value of a found entry. */
   replace(spot: S, value: Uint8Array): void;
   /** Removes this many entries from an index on. */
   remove(index: number, count: number): void;

@@ -11,13 +11,16 @@ import { bytesOfScore, scoreIn, scoreOrder, scoreOrderBytes } from "./score-byte
 import type { Trees } from "./trees.js";
 
 export type Deadline = {
-  /** Whole milliseconds of shard time, which decides: it never goes back, even across failovers. */
+  /**
+   * The authoritative deadline in whole milliseconds of shard time, which is monotonic across
+   * failovers.
+   */
   readonly at: number;
   /** The deadline as a Unix time in milliseconds, exactly as the client specified it. */
   readonly wall: number;
 };
 
-/** Due fields that a write removes beyond as many as it has given deadlines. */
+/** The expired fields that a write removes, in addition to one per deadline that it sets. */
 const removedPerWrite = 32;
 
 export class ExpiringHash extends PagedHash {
@@ -47,7 +50,7 @@ export class ExpiringHash extends PagedHash {
     return this.#deadlineAt(this.#dueCount());
   }
 
-  /** When no field is left; undefined = some stay. */
+  /** When the last field expires; undefined if some never do. */
   get lastDeadline(): number | undefined {
     const { size } = this.#byDeadline;
     return size === this.tree.size ? this.#deadlineAt(size - 1) : undefined;
@@ -60,7 +63,7 @@ export class ExpiringHash extends PagedHash {
     return { at: scoreIn(value), wall: scoreIn(value, false, scoreOrderBytes) };
   }
 
-  /** Changes the deadline of an existing field; undefined = it has none from now on. */
+  /** Sets an existing field's deadline, or removes it if undefined. */
   setDeadline(field: string, deadline: Deadline | undefined): void {
     const key = bytesOf(field);
     const spot = this.#byField.seek(key);
@@ -123,7 +126,7 @@ export class ExpiringHash extends PagedHash {
     }
   }
 
-  /** Removes some fields that are due. They leave faster than writes can add others. */
+  /** Removes some expired fields, at a higher rate than writes can add new ones. */
   removeDue(): void {
     const count = Math.min(this.#dueCount(), removedPerWrite + this.#deadlinesAdded);
     const entries = this.#byDeadline.entries(0, count);

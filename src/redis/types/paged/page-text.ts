@@ -66,7 +66,7 @@ export function entryBytes(key: Uint8Array, value: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Strings, each after its length. */
+/** Encodes length-prefixed strings. */
 export function stringsBytes(strings: readonly Uint8Array[]): Uint8Array {
   let size = 0;
   for (const { length } of strings) size += varintBytes(length) + length;
@@ -90,7 +90,7 @@ export function rowBytes({ page, entries, key }: Row): Uint8Array {
   return bytes;
 }
 
-/** The offset behind the entry that begins here. */
+/** The end offset of the entry that starts here. */
 export function entryEnd(bytes: Uint8Array, at: number): number {
   const first = bytes[at] ?? 0;
   const second = bytes[at + 1] ?? 0;
@@ -100,7 +100,7 @@ export function entryEnd(bytes: Uint8Array, at: number): number {
   return read.next + key + value;
 }
 
-/** The offset behind the row that begins here. */
+/** The end offset of the row that starts here. */
 export function rowEnd(bytes: Uint8Array, at: number): number {
   const first = bytes[at + rowHead] ?? 0;
   if (first < 0x80) return at + rowHead + 1 + first;

@@ -26,9 +26,7 @@ import {
 
 /** The most bytes of a page, unless a single entry has more. With its key it fits into 4 KiB. */
 const pageMax = 4000;
-/**
- * Pages below this size are joined with a neighbour if both together have no more than the next.
- */
+/** A page below this size is merged with a neighbour if their total is within the next limit. */
 const smallPage = pageMax / 4;
 const joinedMax = (pageMax * 3) / 4;
 /** Rows of an internal page, however long their keys. With one, each split would add a level. */

@@ -64,7 +64,7 @@ class PagedNames {
     return spot.isFound;
   }
 
-  /** Most commands look for a name before they change it, and need not look twice. */
+  /** Caches the lookup, since most commands find a name before changing it. */
   protected find(name: string): PathSpot {
     if (this.#lastSought?.name === name) return this.#lastSought.spot;
     const spot = this.tree.seek(bytesOf(name));
@@ -80,7 +80,8 @@ class PagedNames {
   }
 
   /**
-   * Whole pages, since the cursor names one: changes in between move entries to other indexes.
+   * Returns whole pages, and the cursor is a page number, since changes between calls shift
+   * indexes.
    *
    * If that page is gone, it was joined with another or the collection was rebuilt, so the scan
    * starts again. The cursor counts these restarts, and all but the first make the parts larger. A
@@ -190,7 +191,7 @@ export class PagedList implements List {
 
 /**
  * A sorted set has two trees: scores by member, and members by score. The keys of the second begin
- * with the score, in bytes that have the order of numbers.
+ * with the score, in an order-preserving encoding.
  */
 export class PagedScores extends PagedNames implements Scores {
   readonly #order: PageTree;

@@ -15,7 +15,7 @@ export function bytesOfScore(score: number): Uint8Array {
   return pooledCopy(bytes);
 }
 
-/** A member's key in the order of scores. Both zeros are one number there. */
+/** A member's sort key by score. Positive and negative zero are equal. */
 export function scoreOrder(score: number, member: string): Uint8Array {
   view.setFloat64(0, score === 0 ? 0 : score);
   turn((bytes[0] ?? 0) >= 0x80);
@@ -32,7 +32,9 @@ export function scoreIn(from: Uint8Array, isOrdered = false, at = 0): number {
   return view.getFloat64(0);
 }
 
-/** Negative numbers have all bits inverted, so that the lower ones come first; others the sign. */
+/**
+ * Inverts all bits of a negative number, so that lower values sort first; otherwise only the sign.
+ */
 function turn(isNegative: boolean): void {
   if (isNegative) for (let i = 0; i < scoreOrderBytes; i++) bytes[i] = ~(bytes[i] ?? 0);
   else bytes[0] = (bytes[0] ?? 0) ^ 0x80;

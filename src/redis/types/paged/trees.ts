@@ -17,8 +17,8 @@ export type PagedState = {
 };
 
 /**
- * New pages begin at a random number. The cursor of a scan names a page, and must not be taken for
- * another one after the collection was written again.
+ * New pages begin at a random number. The cursor of a scan names a page, and must not match a
+ * different page after the collection is rewritten.
  */
 export function firstState(random: Random): PagedState {
   return { nextPage: random.between(0, 2 ** 30 - 1), trees: [] };

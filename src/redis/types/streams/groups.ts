@@ -17,7 +17,9 @@ export type Group = {
 
 export type Consumer = {
   readonly name: string;
-  /** Milliseconds since 1970 when it last asked, and when it last got something; -1 = never. */
+  /**
+   * Unix times in milliseconds of the last attempted and the last successful read; -1 means never.
+   */
   seenAt: number;
   activeAt: number;
   pending: number;
@@ -162,7 +164,7 @@ export class Groups {
     return spot.isFound ? pendingIn(id, this.#pending.at(spot).value) : undefined;
   }
 
-  /** Records that an entry was given to a consumer. Its own counts are up to the caller. */
+  /** Records an entry's delivery to a consumer. The caller updates the consumer's counts. */
   putPending(group: string, { id, consumer, givenAt, times }: Pending): void {
     const writer = new Writer(64).f64(givenAt).varint(times).raw(bytesOf(consumer));
     put(this.#pending, pendingKey(group, id), writer.finishPooled());

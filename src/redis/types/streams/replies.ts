@@ -6,7 +6,7 @@ import { Stream, type StreamEntry } from "./stream.js";
 import { idText } from "./stream-id.js";
 import { WholeTrees } from "./trees.js";
 
-/** @throws {CommandError} when the key has something else */
+/** @throws {CommandError} when the key holds another type */
 export function openStream(items: Items, key: Uint8Array): Stream | undefined {
   const trees = items.streamTrees(key);
   return trees && new Stream(trees, items.work);

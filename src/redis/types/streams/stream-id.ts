@@ -55,7 +55,7 @@ function partIn(text: string): bigint | undefined {
 
 /**
  * Reads an id.
- * @param number what an id without a second part has there
+ * @param number the default sequence number for an id without one
  * @throws {CommandError} when it is malformed
  */
 export function parsedId(arg: Uint8Array | undefined, number = 0n): StreamId {
@@ -67,7 +67,7 @@ export function parsedId(arg: Uint8Array | undefined, number = 0n): StreamId {
   return idOf(ms, second);
 }
 
-/** An end of a range: `-`, `+`, an id, or behind `(` one that is left out. */
+/** Parses a range bound: `-`, `+`, an id, or `(` followed by an exclusive id. */
 export function boundOf(arg: Uint8Array | undefined, isStart: boolean): StreamId {
   const text = arg === undefined ? "" : textOf(arg);
   if (text === "-") return lowestId;

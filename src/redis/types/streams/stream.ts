@@ -33,13 +33,13 @@ export type StreamEntry = {
 /** What XADD and XTRIM remove: entries beyond a length, or before an id. */
 export type Trim = {
   readonly keeps: { readonly length: number } | { readonly from: StreamId };
-  /** Whether some more may stay, so that entries leave in blocks. */
+  /** Whether trimming is approximate, so that entries are removed in blocks. */
   readonly isRough: boolean;
   /** The most to remove; 0 = no limit. */
   readonly limit: number;
 };
 
-/** Entries that leave together where a trim is rough. */
+/** The number of entries that an approximate trim removes as a block. */
 const blockEntries = 100;
 const factsKey = bytesOf("s");
 
@@ -50,7 +50,7 @@ export class Stream {
   lastId = lowestId;
   /** The greatest id of an entry that was deleted from within. */
   maxDeletedId = lowestId;
-  /** How many entries there ever were. */
+  /** The number of entries ever added. */
   entriesAdded = 0;
   /** Whether any group has gained a consumer since the stream was opened. */
   hasNewConsumer = false;
@@ -186,7 +186,7 @@ export class Stream {
     return this.length > 0 && this.maxDeletedId !== lowestId && id <= this.maxDeletedId;
   }
 
-  /** How many entries there ever were up to an id; undefined = that is unknown. */
+  /** The number of entries ever added up to an id; undefined if unknown. */
   countTo(id: StreamId): number | undefined {
     const { entriesAdded, length, lastId, maxDeletedId, firstId } = this;
     if (entriesAdded === 0) return 0;

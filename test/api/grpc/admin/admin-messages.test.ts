@@ -33,7 +33,7 @@ it("has a field for every setting of a namespace", () => {
   const config = { ...defaultNamespaceConfig, trustedOutageMs: 5000 };
   const bytes = NamespaceConfig.encode(configToMessage(config)).finish();
   expect(configFromMessage(NamespaceConfig.decode(bytes))).toEqual({ ok: true, config });
-  // Of a node that does not know the newest settings yet.
+  // A message from a node that predates the newest settings.
   const older = { ...configToMessage(config), trustedOutage: undefined };
   const answered = NamespaceConfig.decode(NamespaceConfig.encode(older as never).finish());
   expect(configFromMessage(answered)).toEqual({ ok: true, config: defaultNamespaceConfig });

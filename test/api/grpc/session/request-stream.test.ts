@@ -42,7 +42,7 @@ class Stream {
     this.#call.write({ operations });
   }
 
-  /** The results of these tags, once all are there. */
+  /** Waits for the results of these tags. */
   async of(...tags: number[]): Promise<Result[]> {
     await eventually(() => {
       const missing = tags.filter((tag) => !this.results.some((one) => one.tag === tag));
@@ -60,7 +60,7 @@ class Stream {
 
 const item = (text: string): Message => ({ namespace: "default", key: Buffer.from(text) });
 
-/** A message inside a result; empty when it is not there. */
+/** Returns a message within a result, or an empty one if it is absent. */
 const part = (result: Result | undefined, field: string): Message =>
   (result?.[field] ?? {}) as Message;
 

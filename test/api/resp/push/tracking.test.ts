@@ -12,7 +12,7 @@ let endpoint: RedisNode;
 let redis: Redis;
 let other: Redis;
 let id = "";
-/** The keys that the clients that redirect to it are told to forget, one text for each message. */
+/** The invalidated keys redirected to this client, as one string per message. */
 const heard: string[] = [];
 beforeAll(async () => {
   endpoint = await startRedisNode();
@@ -70,7 +70,7 @@ it("tracks keys read by a transaction or script until they change", async () => 
   await redis.mset("{t}a", "1", "{t}b", "1", "{t}c", "1");
   await redis.multi().get("{t}a").incr("{t}b").exec();
   await redis.eval("return redis.call('get', KEYS[1])", 1, "{t}c");
-  // A script that reads nothing keeps nothing, and lets the client keep what it has.
+  // A script without reads tracks nothing, and does not invalidate the client's cache.
   await redis.eval("return redis.call('incr', KEYS[1])", 2, "{t}b", "{t}c");
   await other.mset("{t}b", "2", "{t}c", "2");
   await other.set("{t}a", "2");

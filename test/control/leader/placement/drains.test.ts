@@ -29,7 +29,7 @@ function shardOn(world: World, primary: string, backup: string): Shard {
   return match;
 }
 
-/** Keeps the in-sync sets as primaries do, but the replicas of some shards never fit on `full`. */
+/** Maintains in-sync sets as primaries do, except that some shards never fit on `full`. */
 function careBut(world: World, full: string, misfits: ReadonlySet<number>): void {
   for (const { id } of world.state.shards) {
     const shard = world.shard(id);

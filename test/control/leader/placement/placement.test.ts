@@ -41,7 +41,7 @@ const nodesArbitrary = fc.uniqueArray(
   { minLength: 1, maxLength: 9, selector: (one) => one.id },
 );
 
-/** Equal nodes of random names: N of them, and one more. */
+/** N equal nodes with random names, plus one more. */
 const growth = fc.uniqueArray(fc.stringMatching(/^[a-z0-9]{1,8}$/), {
   minLength: 2,
   maxLength: 12,
@@ -159,8 +159,8 @@ describe("placeShards", () => {
 });
 
 describe("adding one node to N", () => {
-  // 1/(N+1) must move, for that is the new node's share. Bounded loads push some others on: the
-  // means over names stay near the share, and no set of names exceeds this much more.
+  // 1/(N+1) of the shards must move to the new node, and bounded loads displace a few more. The
+  // mean over all name sets stays near that share, and no set exceeds it by more than this.
   const surplusPrimaries = 0.17;
   const surplusReplicas = 0.12;
 

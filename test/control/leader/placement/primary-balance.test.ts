@@ -18,7 +18,7 @@ function led(world: World): number[] {
   );
 }
 
-/** A node stands still for longer than its lease, and goes on. */
+/** Pauses a node for longer than its lease, then resumes it. */
 function pause(world: World, name: string): void {
   const node = world.node(name);
   Object.assign(node, { speaks: false, hears: false });
@@ -34,7 +34,7 @@ function handOver(world: World, shard: number, to: string, relieves?: boolean): 
   expect(world.shard(shard).primary?.node).toBe(to);
 }
 
-/** Hands everything that one node leads to another. */
+/** Hands all of one node's primaries to another. */
 function handAllOver(world: World, from: string, to: string, relieves?: boolean): void {
   for (const { id, primary } of world.state.shards) {
     if (primary?.node === from) handOver(world, id, to, relieves);

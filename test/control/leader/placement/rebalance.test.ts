@@ -15,7 +15,7 @@ import { gib, Machine } from "../../machine.js";
 
 const parameters = { seed: 20_250_104, numRuns: 60 };
 
-/** A cluster whose shards stand as the first placement puts them. */
+/** A cluster with its initial shard placement. */
 function placed(options: {
   nodes: readonly string[];
   shards: number;
@@ -123,7 +123,7 @@ it("plans deterministically and converges", () => {
       const machine = placed({ ...options, nodes: names(options.nodes) });
       machine.register("new");
       let { state } = machine;
-      // A shard is moved once a plan, so that another may follow.
+      // Each plan moves a shard at most once, so several plans may be needed.
       for (let round = 0; round < 3; round++) {
         const plan = planRebalance(state);
         expect(planRebalance(decodeControlState(encodeControlState(state)))).toEqual(plan);
