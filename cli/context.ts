@@ -29,7 +29,7 @@ export type GlobalOptions = {
   /** If undefined, the profile or the environment applies. */
   readonly endpointsOnly: true | undefined;
   readonly output: OutputFormat;
-  /** undefined = the verb's own default. */
+  /** Undefined means the verb's own default. */
   readonly timeout: GivenDuration | undefined;
   readonly namespace: string | undefined;
   /** All values of `--namespace`, for the commands that take several. */

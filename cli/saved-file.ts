@@ -5,7 +5,7 @@ import { savedText } from "../src/base/saved-text.js";
 import { UsageError } from "./exit-code.js";
 import type { Terminal } from "./terminal.js";
 
-/** @param path `-` = stdin. @throws {UsageError} naming the file when it cannot be read */
+/** @param path `-` means stdin. @throws {UsageError} naming the file when it cannot be read */
 export async function fileText(terminal: Terminal, path: string): Promise<string> {
   try {
     return savedText(path === "-" ? await terminal.input() : await readFile(path));

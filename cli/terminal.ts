@@ -17,7 +17,7 @@ export type Terminal = {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Reads stdin to its end. */
   readonly input: () => Promise<Uint8Array>;
-  /** Prompts the user for yes or no; undefined = not interactive, as in a script. */
+  /** Prompts the user for yes or no; undefined means not interactive, as in a script. */
   readonly ask?: ((prompt: string) => Promise<boolean>) | undefined;
   /**
    * Calls `interrupted` at Ctrl-C or SIGTERM, until the returned function is called. Only the first

@@ -39,7 +39,7 @@ export function sizeOption(text: string): number {
   throw new InvalidArgumentError("Expected a size such as 100, 64kb or 1mb.");
 }
 
-/** A parser of whole numbers within bounds. */
+/** A parser of integers within bounds. */
 export function integerOption(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;

@@ -48,7 +48,7 @@ export function addHistory(program: Command, register: RegisterVerb): void {
   });
 }
 
-/** @param limit how many past events to print first; 0 = all */
+/** @param limit how many past events to print first; 0 means all */
 function follow(context: Context, limit: number): Promise<ExitCode> {
   let afterIndex = 0;
   const poll = (signal: AbortSignal) =>

@@ -238,7 +238,7 @@ function namespaceRecord(namespace: NamespaceView) {
   return { name, configVersion, generation, config: configToApi(config) };
 }
 
-/** @param before undefined = the namespace would be created */
+/** @param before undefined means the namespace would be created */
 function showPlan(
   context: Context,
   name: string,

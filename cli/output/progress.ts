@@ -8,7 +8,7 @@ import { coloursFor } from "./colour.js";
 export type ProgressOptions = {
   /** Begins the line, for example `waiting for …` or `replay`. */
   readonly what: string;
-  /** The amount of work; undefined = unknown. */
+  /** The amount of work; undefined means unknown. */
   readonly total: number | undefined;
   /** Describes the work that continues in the background if the user interrupts the command. */
   readonly goesOn?: string | undefined;

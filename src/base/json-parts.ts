@@ -6,7 +6,7 @@
  */
 export function jsonParts(text: string): ReadonlyMap<string, string> | undefined {
   try {
-    // So the scan below meets nothing that is malformed.
+    // Parse first, so that the scan below only sees well-formed input.
     const whole: unknown = JSON.parse(text);
     return typeof whole === "object" && whole !== null ? scanned(text) : undefined;
   } catch {

@@ -14,10 +14,10 @@ const waitedPart = 1 / 4;
 export class LoadShedder {
   #firstMissAt = Number.NEGATIVE_INFINITY;
   #calmAt = Number.NEGATIVE_INFINITY;
-  /** The longest timeout that is known to be too short; 0 = none. */
+  /** The longest timeout that is known to be too short; 0 means none. */
   #timeoutMs: Duration = 0;
 
-  /** A request has reached its deadline while those before it were being served. */
+  /** Records that a request missed its deadline while earlier requests were being served. */
   missed(timeoutMs: Duration, now: number): void {
     if (now >= this.#calmAt) {
       this.#firstMissAt = now;

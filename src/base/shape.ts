@@ -269,7 +269,10 @@ export type FieldRow = Pick<Shape<unknown>, "write" | "read"> & {
   readonly wrong: Shape<unknown>["wrong"] | undefined;
 };
 
-/** One field of a {@link sparse} struct. `isBit` = it is a boolean, which needs only its bit. */
+/**
+ * One field of a {@link sparse} struct. `isBit` means that it is a boolean, which needs only its
+ * bit.
+ */
 export type SparseRow = FieldRow & {
   readonly usual: unknown;
   readonly bit: number;

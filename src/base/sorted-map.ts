@@ -20,7 +20,10 @@ export function ofPart<K, V, Result>(
   };
 }
 
-/** The most entries in a part. Copying them costs about as much as copying the list of parts. */
+/**
+ * The maximum number of entries in a part. Copying them costs about as much as copying the list of
+ * parts.
+ */
 const partMax = 64;
 
 /** Texts are ordered by code unit, numbers by value. */

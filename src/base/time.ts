@@ -31,8 +31,8 @@ export function earlier(a: Instant, b: Instant): Instant {
 }
 
 /**
- * Whether two instants are in the same interval of a node's clock. So whatever happens once an
- * interval happens together, without knowing of each other.
+ * Whether two instants are in the same interval of a node's clock. This aligns periodic tasks
+ * without coordination.
  */
 export function isSameBeat(a: Instant, b: Instant, interval: Duration): boolean {
   return Math.floor(a / interval) === Math.floor(b / interval);

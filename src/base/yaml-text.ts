@@ -6,7 +6,9 @@ export function withLineFeeds(text: string): string {
   return text.replace(/\r\n?/g, "\n");
 }
 
-/** The likely cause of a syntax error in a line, counted from 1; undefined = none is evident. */
+/**
+ * The likely cause of a syntax error in a line, counted from 1; undefined means none is evident.
+ */
 export function pasteProblem(text: string, line: number): string | undefined {
   const content = withLineFeeds(text).split("\n")[line - 1] ?? "";
   if (content.trimStart().startsWith("```")) return "remove the Markdown code fence";

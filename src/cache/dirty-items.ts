@@ -15,7 +15,7 @@ const dirtyRow = struct({
   isGone: flag,
   /** Whether the key has since been invalidated. If so, the item is removed once it is clean. */
   isKilled: flag,
-  /** The expiry that it gets once it is clean; 0 = never. */
+  /** The expiry that it gets once it is clean; 0 means never. */
   expiresAt: double<ShardTime>(),
   /** Shard time of the first change that the origin lacks. */
   since: double<ShardTime>(),
@@ -104,7 +104,7 @@ export class DirtyItems {
     if (row !== undefined) this.note(id, { ...row, isKilled: true });
   }
 
-  /** Changes the expiry of a dirty item. False = it is not dirty. */
+  /** Changes the expiry of a dirty item. Returns false if it is not dirty. */
   touch(id: NamespaceId, key: Uint8Array, expiresAt: ShardTime): boolean {
     const row = this.get(id, key);
     if (row !== undefined) this.note(id, { ...row, expiresAt });

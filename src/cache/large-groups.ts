@@ -85,7 +85,7 @@ export function awaitsDeferred(state: ShardState, namespace: Namespace, growth: 
   return all > 0 && !hasNodeRoom(state, namespace, all + growth);
 }
 
-/** Call it on a complete replica, with memory reserved for the record's items. */
+/** Call this on a complete replica, with memory reserved for the record's items. */
 export function deferGroup(state: ShardState, namespace: Namespace, group: Group): void {
   const { record, written, sequence } = group;
   const { changes } = record;

@@ -8,7 +8,7 @@ export class LargeSizes {
   readonly sizes = new Map<number, number>();
   /** The sum of all sizes. */
   bytes = 0;
-  /** No item is larger. */
+  /** An upper bound on item size. */
   bound = 0;
   #isBoundExact = true;
 

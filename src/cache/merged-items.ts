@@ -105,7 +105,7 @@ function moveItem(item: Handle, { state, behindMs }: MergedState, merged: ShardS
   return state.give(item, merged, true, { behindMs, expiresAt: later(expiresAt, behindMs) });
 }
 
-/** When an item expires, or became stale; undefined = it is dead. */
+/** When an item expires, or became stale; undefined if it is dead. */
 function expiryOf(state: ShardState, namespace: Namespace, item: Handle): ShardTime | undefined {
   // ⚑ merged-without-the-dead
   if (state.isDead(namespace, item)) return undefined;

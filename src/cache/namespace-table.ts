@@ -133,7 +133,9 @@ export class NamespaceTable {
     this.#name(view);
   }
 
-  /** Invalidates a whole namespace without building it. False = the shard does not have it. */
+  /**
+   * Invalidates a whole namespace without building it. Returns false if the shard does not have it.
+   */
   invalidate(id: NamespaceId, at: { sequence: Sequence; counts: boolean }): boolean {
     const counted = at.counts ? 1 : 0;
     const idle = this.#idle.get(id);

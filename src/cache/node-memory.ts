@@ -44,7 +44,7 @@ type Remains = { readonly index: HashIndex; readonly owners: readonly number[]; 
 
 /** If memory still runs out, items are limited to this fraction of their usage at that time. */
 const partOnceFull = 0.95;
-/** When this part of memory is in use, new items need space that others have freed. */
+/** When this fraction of memory is in use, new items need space that others have freed. */
 const nearlyFull = 0.97;
 /** The part of the free space in partly used pages that counts as usable. */
 const usableScattered = 0.75;
@@ -132,7 +132,7 @@ export class NodeMemory {
 
   /**
    * The current limit for `bytes`: a part of the memory, and less for a while after memory ran out.
-   * Call it a few times a second.
+   * Call this a few times a second.
    * @param hasGrants without them, only a lower limit makes room for a replica that did not fit
    */
   bytesMax(hasGrants: boolean): number {
@@ -157,7 +157,7 @@ export class NodeMemory {
     return this.#bytesMax;
   }
 
-  /** The order of the shards that the node leads; undefined = no replica here has had an item. */
+  /** The order of the shards that the node leads; undefined if no replica here has had an item. */
   orderOf(namespace: NamespaceId): NodeOrder | undefined {
     return this.#orders.get(namespace);
   }
@@ -249,7 +249,7 @@ export class NodeMemory {
     return this.#createLate(create, key.length + fields.value.length);
   }
 
-  /** Stores a slice of the items of large records. False = there was nothing to do. */
+  /** Stores a slice of the items of large records. Returns false if there was nothing to do. */
   writeDeferred(): boolean {
     if (this.deferred.size === 0) return false;
     const [oldest] = this.deferred;
@@ -268,7 +268,7 @@ export class NodeMemory {
   /**
    * One maintenance step, well below a millisecond: takes items of former primaries out of the
    * node's orders, frees those of dropped stores, then compacts memory so that it can be returned.
-   * False = nothing to do.
+   * Returns false if there is nothing to do.
    */
   tidy(): boolean {
     this.layout.room.release();
@@ -341,15 +341,15 @@ export class NodeMemory {
   }
 
   /**
-   * Compacts memory until `fits` succeeds. When memory is short, this is worth the pause. False =
-   * it never fitted.
+   * Compacts memory until `fits` succeeds. When memory is short, this is worth the pause. Returns
+   * false if it never fitted.
    */
   #makeRoom(fits: () => boolean): boolean {
     for (let pushes = 0; this.#push(); pushes++) if (pushes < pushesMax && fits()) return true;
     return fits();
   }
 
-  /** A large maintenance step; false = nothing to do. */
+  /** A large maintenance step; false means that there is nothing to do. */
   #push(): boolean {
     // A deferred write happens during a lookup, whose caller may hold handles.
     if (this.layout.room.usesDetached) return false;

@@ -94,7 +94,7 @@ export function viewOf({ items }: ShardState, page: Handle): Uint8Array {
 const pageBuffers = new ArrayBuffer(1024 * 1024);
 let pageBuffersUsed = 0;
 
-/** Invalidates all page buffers. Call it before a step is evaluated or applied. */
+/** Invalidates all page buffers. Call this before a step is evaluated or applied. */
 export function reusePageBuffers(): void {
   pageBuffersUsed = 0;
 }

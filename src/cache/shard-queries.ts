@@ -34,7 +34,7 @@ export function itemsAt(state: ShardState, hash: number, out: Handle[]): void {
   }
 }
 
-/** The last record that may have invalidated items of any namespace; 0 = none. */
+/** The last record that may have invalidated items of any namespace; 0 means none. */
 export function newestKill(state: ShardState): Sequence {
   let newest = 0 as Sequence;
   for (const namespace of state.namespaces.values()) {

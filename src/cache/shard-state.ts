@@ -169,7 +169,7 @@ export class ShardState {
   }
 
   /**
-   * The replica here that an item belongs to, or waits for after a split or merge; undefined = it
+   * The replica here that an item belongs to, or waits for after a split or merge; undefined if it
    * has none.
    */
   successorOf(item: Handle): Holder | undefined {
@@ -386,7 +386,7 @@ export class ShardState {
   /**
    * Notifies the listener that an item is about to be removed. An item past its TTL is reported as
    * expired, whatever the cause.
-   * @param cause undefined = a live item is dropped silently
+   * @param cause undefined means that a live item is dropped silently
    */
   announce(item: Handle, cause: RemovalCause | undefined, now: ShardTime): void {
     const { listener } = this.rules;
@@ -482,7 +482,7 @@ export class ShardState {
     this.namespaces.add(namespace);
   }
 
-  /** Call it before a namespace gets its first item here. @throws {OutOfMemory} */
+  /** Call this before a namespace gets its first item here. @throws {OutOfMemory} */
   own(namespace: Namespace): void {
     if (namespace.owner !== 0) return;
     const { index } = this;
@@ -579,7 +579,7 @@ export class ShardState {
     return end;
   }
 
-  /** All items, in the order of hashes. Add and remove none meanwhile. */
+  /** All items in hash order. Do not add or remove items while iterating. */
   *all(): Generator<Handle> {
     const range: Handle[] = [];
     for (let from = 0; from < walkEnd; ) {

@@ -18,7 +18,7 @@ export type ItemSource = {
 /** A new shard without items, and the part of all items that it will probably get. */
 type Successor = { readonly state: ShardState; readonly part: number };
 
-/** The most items checked to make room for one write. */
+/** The maximum number of items checked to make room for one write. */
 const coldestMax = 1024;
 
 /** The items that new shards have yet to receive. */

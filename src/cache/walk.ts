@@ -20,7 +20,10 @@ import { type Handle, none } from "./eviction/item-access.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 
-/** The most items in one chunk, except for further ones at the last hash: well below 1 ms. */
+/**
+ * The maximum number of items in one chunk, except for further ones at the last hash: well below 1
+ * ms.
+ */
 const itemsMax = 512;
 /** Items that are taken from the index at once: a chunk of large ones needs few. */
 const itemsPerCheck = 64;
@@ -102,7 +105,7 @@ export function walkFrom(
   return { items: run.finish(), skipped, to, done: to >= walkEnd };
 }
 
-/** The most items that one chunk of {@link walkSome} examines. */
+/** The maximum number of items that one chunk of {@link walkSome} examines. */
 const visitsMax = 16_384;
 
 /** Like {@link walkFrom} for the items that pass a test. Others cost little, even if many. */

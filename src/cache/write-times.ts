@@ -14,7 +14,7 @@ const errorMin = 1 / 128;
  * different times. The ages of others are at most 3 % too long, and never too short.
  */
 export class WriteTimes {
-  /** The sequences from which on another time applies, ascending. */
+  /** The sequences from which another time applies, ascending. */
   #sequences = new Float64Array(1);
   #times = new Float64Array(1);
   #count = 0;
@@ -37,7 +37,7 @@ export class WriteTimes {
     return this.#times[Math.max(0, at)]! as ShardTime;
   }
 
-  /** The last entry that is not after the sequence; −1 = all are. */
+  /** The last entry that is not after the sequence; −1 means all are. */
   #find(sequence: number): number {
     let low = 0;
     let high = this.#count;

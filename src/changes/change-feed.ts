@@ -130,7 +130,7 @@ export class ChangeFeed {
     return this.#hidden > 0;
   }
 
-  /** The position that a replica has to reach next; undefined = none. */
+  /** The position that a replica has to reach next; undefined means none. */
   awaitedReplay(replica: number): LogPosition | undefined {
     return this.#replicas[replica]?.awaited;
   }
@@ -298,7 +298,7 @@ export class ChangeFeed {
     this.#filling = { id: id + 1, targets: new Targets() };
   }
 
-  /** Moves the confirmed position over all transactions that are done with. */
+  /** Advances the confirmed position past all fully processed transactions. */
   #settle(): void {
     const hasReceipt = (batch: number): boolean => {
       // The database discards confirmed WAL. If the worker died without it, the old value would

@@ -10,7 +10,9 @@ type Waiting = {
   /** Up to here, nothing else waits. */
   until: LogPosition;
   readonly targets: Targets;
-  /** The batch of the second invalidation; undefined = the replica does not have it yet. */
+  /**
+   * The batch of the second invalidation; undefined means that the replica does not have it yet.
+   */
   batch: number | undefined;
 };
 

@@ -11,7 +11,9 @@ export type StoredPart = {
   readonly kind: string;
   /** Whether its changes appear in the WAL. False for UNLOGGED tables. */
   readonly isLogged: boolean;
-  /** The table under whose number the log has its changes; null = they are not published. */
+  /**
+   * The table under whose number the log has its changes; null means that they are not published.
+   */
   readonly loggedAs: string | null;
   /** Whether the publication leaves out some rows. */
   readonly isFiltered: boolean;
@@ -26,16 +28,21 @@ export type StoredPart = {
 export type SchemaSnapshot = {
   readonly schema: string;
   readonly table: string;
-  /** null = there is no such table. */
+  /** Null means that there is no such table. */
   readonly oid: string | null;
   readonly columns: readonly string[];
-  /** The columns of the primary key, each with how its values are compared; undefined = unknown. */
+  /**
+   * The columns of the primary key, each with how its values are compared; undefined means unknown.
+   */
   readonly key: readonly { readonly name: string; readonly kind: string | null }[];
   /** Changes with anything that can alter the representation of all rows. */
   readonly shape: string;
   /** The labels of enumerations in its columns. */
   readonly labels: readonly string[];
-  /** The publication, and which of its entries concern the table; null = there is no such one. */
+  /**
+   * The publication, and which of its entries concern the table; null means that there is no such
+   * one.
+   */
   readonly publication: string | null;
   /** Whether the publication has all kinds of changes. */
   readonly isComplete: boolean;

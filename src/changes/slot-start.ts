@@ -60,7 +60,7 @@ export type SlotFacts = {
 
 /**
  * - drop: the existing slot is unusable
- * - create: a temporary slot, from which on no change is missed
+ * - create: a temporary slot, from which no change is missed
  * - stream: from the slot found, or else from the temporary one
  */
 export type SlotStep = "drop" | "create" | "stream";

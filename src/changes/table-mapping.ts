@@ -8,12 +8,12 @@ import type { Row, Template } from "./template.js";
 /** The mapping of a table's rows to items. */
 export type TableMapping = {
   readonly namespace: string;
-  /** undefined = rows have no items of their own, only tags. */
+  /** Undefined means rows have no items of their own, only tags. */
   readonly key: Template | undefined;
   readonly tags: readonly Template[];
 };
 
-/** A row before and after a change; undefined = it did not exist. */
+/** A row before and after a change; undefined means that it did not exist. */
 export type RowChange = { readonly before: Row | undefined; readonly after: Row | undefined };
 
 /**

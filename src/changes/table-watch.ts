@@ -20,7 +20,9 @@ export type WatchFacts = {
   readonly isChanged: boolean;
   /** Which readers see all transactions that began before that snapshot. */
   readonly reach: Reach;
-  /** The reach when the namespaces were last invalidated for the snapshot; undefined = never. */
+  /**
+   * The reach when the namespaces were last invalidated for the snapshot; undefined means never.
+   */
   readonly cleared: Reach | undefined;
   /** Whether the slot's name belongs to the snapshot, or the slot ends with its connection. */
   readonly isNamed: boolean;

@@ -13,7 +13,7 @@ export class Template {
   readonly columns: readonly string[];
   readonly #parts: readonly Part[];
 
-  /** @throws {RangeError} when a brace has no partner, or a key could be read in two ways */
+  /** @throws {RangeError} when a brace is unmatched or a key would be ambiguous */
   constructor(text: string) {
     this.#parts = partsOf(text);
     this.columns = this.#parts.flatMap((part) => ("column" in part ? [part.column] : []));

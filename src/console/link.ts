@@ -30,7 +30,7 @@ const tokenKey = "holdfast-token";
 
 export class Link {
   readonly #listener: Listener;
-  /** The node in use. Empty = the one that served the page. */
+  /** The node in use. Empty means the one that served the page. */
   #base = "";
   /** The node's name, once reported. */
   #node = location.host;

@@ -18,7 +18,7 @@ export type Series = {
   readonly failures: number;
   /** The time of the last failure, such as "5 min ago (NO_PRIMARY)"; empty if none. */
   readonly failedWhen: string;
-  /** Milliseconds between two values. */
+  /** Milliseconds between values. */
   readonly stepMs: number;
 };
 
@@ -37,7 +37,7 @@ export class TrafficLog {
     for (const at of this.#slots.keys()) if (at <= last.present - slotsMax) this.#slots.delete(at);
   }
 
-  /** The values of a namespace, the oldest first; empty = all together. */
+  /** The values of a namespace, the oldest first; empty means all together. */
   of(namespace: string): Series {
     const { present, passedMs, slotMs } = this.#last;
     const first = Math.min(...this.#slots.keys(), present);

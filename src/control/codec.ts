@@ -57,7 +57,7 @@ export function encodeControlState(state: ControlState): Uint8Array {
   return stateFormat.encode(state, state.clusterVersion);
 }
 
-/** @throws {DecodeError} when the bytes are no control state */
+/** @throws {DecodeError} when the bytes are not a valid control state */
 export function decodeControlState(bytes: Uint8Array): ControlState {
   const stored = stateFormat.decode(bytes);
   for (const [at, shard] of stored.shards.entries()) {

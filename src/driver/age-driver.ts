@@ -29,7 +29,7 @@ type Call = Parameters<CallServer>[0];
 
 /** The first cluster version whose nodes know this request. */
 const version = 2;
-/** Milliseconds between two requests to a node. */
+/** Milliseconds between requests to a node. */
 const pollMs = 200;
 /** How long after a read further reads are expected. */
 const readersMs = 10_000;

@@ -20,7 +20,7 @@ export type DepartureOptions = {
   readonly wake: () => void;
 };
 
-/** Milliseconds between two checks. */
+/** Milliseconds between checks. */
 const stepMs = 25;
 
 /** How long a departing node waits for the others to take over its work. */

@@ -11,7 +11,7 @@ const lateShare = 1.25;
 
 type Holder = {
   lastContactAt: Instant;
-  /** The heartbeat whose confirmation can wait; 0 = none. */
+  /** The heartbeat whose confirmation can wait; 0 means none. */
   patientSeq: number;
   held: Confirmation | undefined;
 };

@@ -52,7 +52,7 @@ export class LargeMessages {
   }
 
   /**
-   * False = too many bytes are in flight.
+   * Returns false if too many bytes are in flight.
    * @param id unique among this node's messages
    * @param onLoss called once if the message may not arrive, perhaps at once
    */

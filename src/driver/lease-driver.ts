@@ -43,7 +43,7 @@ export class LeaseDriver {
   #lagMs = 0;
   #confirmedAt: Instant = longAgo;
   #held = false;
-  /** When this process had to stop serving its shards; undefined = it serves. */
+  /** When this process had to stop serving its shards; undefined means that it serves. */
   #silentSince: Instant | undefined;
 
   constructor(options: LeaseDriverOptions) {
@@ -127,7 +127,7 @@ export class LeaseDriver {
     if (shard.takeover === "fenced") this.expedite();
   }
 
-  /** Handles the leader's confirmation. True = the lease was renewed. */
+  /** Handles the leader's confirmation. Returns true if the lease was renewed. */
   confirm(confirmation: Confirmation, now: Instant): boolean {
     for (const wait of confirmation.serveAfter) this.#waits.shorten(wait, now);
     const outcome = this.#holder.confirm(confirmation, now, this.#options.clock.wall());
@@ -164,7 +164,7 @@ export class LeaseDriver {
     return this.#holder.nextAt;
   }
 
-  /** Sends a heartbeat if one is due soon. `lateMs` = how late this call is. */
+  /** Sends a heartbeat if one is due soon. `lateMs` is how late this call is. */
   tick(now: Instant, lateMs: Duration): void {
     this.#lagMs = Math.max(this.#lagMs, lateMs);
     this.#logServingChange(now);

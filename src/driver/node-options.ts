@@ -27,7 +27,7 @@ export type NodePorts = {
   readonly metrics: Metrics;
   readonly identity: Identity;
   readonly stepRunner: StepRunner;
-  /** Storage for shutdown checkpoints; absent = replicas do not survive a restart. */
+  /** Storage for shutdown checkpoints; absent means replicas do not survive a restart. */
   readonly checkpoints?: Checkpoints;
   readonly journalFiles: JournalFiles;
 };
@@ -45,8 +45,8 @@ export type NodeOptions = {
   readonly zone: string;
   readonly memoryBytes: number;
   /**
-   * The part of the time since its last call in which this process was working, 0 to 1. Default:
-   * unknown; then no key counts as hot.
+   * Returns the process's utilization since the last call, from 0 to 1. If omitted, no key counts
+   * as hot.
    */
   readonly busyShare?: () => number;
   /** A lower bound of the small requests that it can serve per second, for slow machines. */
@@ -60,7 +60,8 @@ export type NodeOptions = {
   /** Whether `voters` are the current voters, as reported by the cluster that this node joined. */
   readonly joined: boolean;
   /**
-   * The names of all initial voters of the cluster, this node included. Empty = it exists already.
+   * The names of all initial voters of the cluster, this node included. Empty means that it exists
+   * already.
    */
   readonly founders: readonly NodeId[];
   /** Addresses for reaching peers, which override the registry. */

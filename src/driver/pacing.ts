@@ -16,7 +16,7 @@ import type { Pace } from "./ticker.js";
 const idleSince = 3;
 /** How long an idle node's heartbeat waits to be sent with a response to the leader. */
 const followMs = 50;
-/** A process that works for this part of the time is not quiet, even if nothing changes. */
+/** A process at this utilization does not count as idle, even if nothing changes. */
 const quietShareMax = 0.05;
 
 /** Returns "again" if it has pending work, so that the node must not become quiet. */

@@ -124,7 +124,9 @@ export type PeerCall<Result> = {
   readonly onResend?: (reason: ResendReason) => void;
 };
 
-/** `lost` = the transport or the peer has reported that the call or its response may be lost. */
+/**
+ * `lost` means the transport or the peer has reported that the call or its response may be lost.
+ */
 export type ResendReason = "lost" | "overdue";
 
 /** Milliseconds for which late responses are accepted. */

@@ -32,7 +32,7 @@ export type ShardImage = Position & {
 export type NamedConfig = { readonly name: string; readonly config: NamespaceConfig };
 
 export type ExportOptions = {
-  /** undefined = all. */
+  /** Undefined means all. */
   readonly namespaces: readonly string[] | undefined;
   /** Whose encoding hashes with expiring fields get. */
   readonly dialect: Vendor;
@@ -194,7 +194,7 @@ export class RdbExport implements Disposable {
   }
 }
 
-/** Whether all keys have the hidden prefix of `one_slot`; undefined = there are none. */
+/** Whether all keys have the hidden prefix of `one_slot`; undefined if there are none. */
 export function looksOneSlot(image: ShardImage, namespace: ResolvedNamespace): boolean | undefined {
   const tag = homeTagOf(namespace.id);
   let hasKeys = false;

@@ -95,7 +95,7 @@ export class Board {
 
   /**
    * Announces that this importer owns the namespace. Returns the version of its claim, which grows
-   * from claim to claim; undefined = another importer has it.
+   * from claim to claim; undefined means another importer has it.
    */
   async claim(status: ImportStatus): Promise<number | undefined> {
     const key = `status:${status.namespace}`;
@@ -121,7 +121,7 @@ export class Board {
     await this.#items().delete(`status:${namespace}`);
   }
 
-  /** undefined = no importer runs. */
+  /** Returns undefined if no importer runs. */
   status(namespace: string): Promise<ImportStatus | undefined> {
     return this.#get(`status:${namespace}`);
   }

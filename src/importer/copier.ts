@@ -19,7 +19,7 @@ export type CopierOptions = Sides & {
    * removes the keys that `from` lacks. Otherwise only `prune` does that.
    */
   readonly isForward: boolean;
-  /** Called for every key that has changed; undefined = any may have. */
+  /** Called for every key that has changed; undefined means any may have. */
   readonly onChange?: (key: Uint8Array | undefined) => void;
 };
 

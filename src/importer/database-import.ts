@@ -23,7 +23,7 @@ export type DatabaseImportParts = {
   readonly old: RedisServer;
   readonly source: string;
   readonly database: number;
-  /** The databases that the operator named; undefined = all are migrated. */
+  /** The databases that the operator named; undefined means all are migrated. */
   readonly chosen: readonly number[] | undefined;
   /** Looks for new databases, and returns why one of them cannot be migrated. */
   readonly checkDatabases: () => Promise<string | undefined>;

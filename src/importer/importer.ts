@@ -35,7 +35,7 @@ type Assignment = EnrolledDatabase & {
   isFinished: boolean;
 };
 
-/** Milliseconds between two claims, and between two inspections. */
+/** Milliseconds between claims, and between two inspections. */
 const claimMs = 250;
 const inspectionMs = 1000;
 /** The term for a reserved namespace, which any claim exceeds. */
@@ -71,7 +71,7 @@ export class Importer implements AsyncDisposable {
 
   /**
    * Checks both sides and starts the import, which then survives failures of either side.
-   * @throws {CacheError} ORIGIN_FAILED when the old server cannot be used
+   * @throws {CacheError} ORIGIN_FAILED when the source server cannot be used
    * @throws {CacheError} INVALID_ARGUMENT when a namespace cannot take the import
    */
   static async start(options: ImportOptions, parts: ImporterParts): Promise<Importer> {

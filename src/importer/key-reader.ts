@@ -41,7 +41,7 @@ const collections = new Map<string, { readonly count: string; readonly read: Rea
 ]);
 
 /**
- * Returns the content and the number of elements; undefined = there is no such key.
+ * Returns the content and the number of elements; undefined if there is no such key.
  * @throws {NotCopyable} @throws {ServerError} @throws {Unreachable}, also while its parts are read
  */
 export async function readKey(
@@ -97,7 +97,7 @@ async function* readDump(
   yield* (payload instanceof Uint8Array ? dumpParts(payload, Date.now) : undefined) ?? fallback;
 }
 
-/** undefined = the server does not offer the command. */
+/** Returns undefined if the server does not offer the command. */
 async function callIfAvailable(
   server: RedisServer,
   key: Uint8Array,

@@ -106,7 +106,7 @@ class Draft {
     this.#bytes += bytes;
   }
 
-  /** @param leftMs of the key's life */
+  /** @param leftMs the key's remaining TTL */
   async finish(leftMs: number | undefined): Promise<WriteEnd> {
     const name = this.#name;
     if (name === undefined) return "empty";

@@ -37,7 +37,7 @@ const membersAtOnce = 500;
 const membersMax = 100_000;
 const keysMax = 10_000;
 
-/** The members that commands may change, by key; undefined = they may change more than that. */
+/** The members that commands may change, by key; undefined if they may change more than that. */
 export function membersOf(commands: readonly Args[]): ReadonlyMap<string, Args> | undefined {
   const members = new Map<string, Uint8Array[]>();
   for (const [name, key, ...args] of commands) {
@@ -63,7 +63,7 @@ export class MemberCopies {
   }
 
   /**
-   * Opens a relayed write; undefined = the key is not large. Call the result when the write has
+   * Opens a relayed write; undefined if the key is not large. Call the result when the write has
    * ended. It returns false if too many members are waiting.
    */
   beginWrite(name: string, members: Args): (() => boolean) | undefined {
@@ -149,7 +149,7 @@ export class MemberCopies {
   }
 }
 
-/** Returns how many more members the target has; undefined = one side lacks the key. */
+/** Returns how many more members the target has; undefined means one side lacks the key. */
 async function copyMembers(
   { from, to }: Sides,
   key: Uint8Array,

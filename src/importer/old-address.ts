@@ -89,7 +89,7 @@ function pemIn(name: string, path: string): PemText {
   }
 }
 
-/** Opens connections to one database of the old server, or of another node of its cluster. */
+/** Opens connections to one database of the source server, or of another node of its cluster. */
 export function oldDial(old: OldAddress, database: number): Dial {
   return async (address, version) => {
     const connection = new Connection(await socketTo(address, old), address);

@@ -6,7 +6,7 @@ import { textOf } from "./connection.js";
 import { clientName } from "./old-address.js";
 import type { RedisServer } from "./redis-server.js";
 
-/** Seconds for which a client counts after its last command. */
+/** How many seconds a client counts as active after its last command. */
 const quietSeconds = 5;
 /** Commands sent by monitors, replicas and idle pools. */
 const harmless = new Set([
@@ -16,7 +16,7 @@ const harmless = new Set([
 
 /**
  * Lists the source's clients by address and last command; null if it does not report them.
- * @param databases those that are migrated; undefined = all
+ * @param databases those that are migrated; undefined means all
  */
 export async function oldClientsOf(
   old: RedisServer,

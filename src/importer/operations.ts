@@ -12,7 +12,7 @@ import { isInProgress } from "./enrollment.js";
 export type ImportView = {
   readonly namespace: string;
   readonly phase: ImportPhase;
-  /** null = no importer runs. */
+  /** Null means that no importer runs. */
   readonly status: ImportStatus | null;
 };
 

@@ -175,7 +175,9 @@ export class RedisServer {
   }
 }
 
-/** Sends commands together. undefined = a watched key has changed. @throws {Unreachable} */
+/**
+ * Sends commands together. Returns undefined if a watched key has changed. @throws {Unreachable}
+ */
 export async function sendAll(
   connection: Connection,
   commands: readonly Command[],

@@ -12,18 +12,18 @@ import { RelayedItems } from "./relayed-items.js";
 
 export type RelayParts = {
   readonly old: RedisServer;
-  /** Called with keys that may have been changed; undefined = all. */
+  /** Called with keys that may have been changed; undefined means all. */
   readonly onWritten: (key: Uint8Array | undefined) => void;
   /** Called instead for Redis commands, before they run. Its result is called afterwards. */
   readonly beginWrite: (write: Commands) => (mayHaveChanged: boolean) => void;
-  /** Resolves once all earlier changes of the old server were received. */
+  /** Resolves once all earlier changes of the source server were received. */
   readonly caughtUp: () => Promise<void>;
   /** The namespace's TTL settings in milliseconds; 0 means none. */
   readonly lives: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
 };
 
 /**
- * The authoritative side: the old server, or the cluster with that version of the namespace's
+ * The authoritative side: the source server, or the cluster with that version of the namespace's
  * settings.
  */
 export type Route = "old" | Extract<RelayResponse, { kind: "switched" | "again" }>;
@@ -46,7 +46,7 @@ export class Relay {
   readonly #running = new Set<Promise<unknown>>();
   readonly #spares: { readonly name: string; readonly connection: Connection }[] = [];
   readonly #cursors = new LRUCache<number, bigint>({ max: 10_000 });
-  /** undefined = requests are held. */
+  /** Undefined means requests are held. */
   #route: Route | undefined;
   #held: (() => void)[] = [];
 

@@ -27,7 +27,7 @@ export type DatabaseReport = {
   readonly database: number;
   readonly namespace: string;
   copied: number;
-  /** The namespace had these already. */
+  /** The number of keys that the namespace already had. */
   kept: number;
   expired: number;
   /** Keys that cannot be copied, and some of them with the reason. */

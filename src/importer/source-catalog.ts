@@ -39,7 +39,7 @@ export class SourceCatalog {
     });
   }
 
-  /** How the server keeps its data on disk; undefined = it does not, or does not report it. */
+  /** How the server keeps its data on disk; undefined if it does not, or does not report it. */
   persistence(): Promise<string | undefined> {
     return this.#with(async (connection) => {
       if (/^aof_enabled:1/m.test(textOf(await connection.send(["INFO"])))) return "an AOF";

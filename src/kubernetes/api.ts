@@ -27,7 +27,7 @@ export type StatefulSet = {
 export type Pod = {
   readonly name: string;
   readonly revision: string | undefined;
-  /** `stopped` = the node's container is not running. */
+  /** `stopped` means that the node's container is not running. */
   readonly state: "stopped" | "unready" | "ready" | "terminating";
   /** @throws {Error} if the pod has changed since it was read */
   delete(): Promise<void>;

@@ -15,9 +15,9 @@ export type ControllerOptions = {
   /** The StatefulSet's name. */
   readonly name: string;
   readonly endpoints: readonly string[];
-  /** A folder with ca.pem, client-admin.pem and client-admin.key; undefined = no TLS. */
+  /** A folder with ca.pem, client-admin.pem and client-admin.key; undefined means no TLS. */
   readonly credentials: string | undefined;
-  /** undefined = certificates are issued externally. */
+  /** Undefined means certificates are issued externally. */
   readonly certificates: CertificateSecrets | undefined;
   readonly scaleDown: ScaleDown;
   readonly rollingUpdate: RollingUpdate;

@@ -42,7 +42,7 @@ const allowing: Readonly<Record<Exclude<Action, "peer">, readonly Role[]>> = {
 
 /**
  * Returns a readable reason for denying the action, or undefined if it is allowed.
- * @param namespace undefined = the cluster itself
+ * @param namespace undefined means the cluster itself
  */
 export function denial(who: Principal, action: Action, namespace?: string): string | undefined {
   switch (who.kind) {
@@ -79,7 +79,7 @@ function denialOfUser(
 /** The namespaces on which a caller may perform an action. */
 export type NamespaceView = { has(namespace: string): boolean };
 
-/** undefined = all namespaces. The cost of a lookup does not depend on how many there are. */
+/** Undefined means all namespaces. The cost of a lookup does not depend on how many there are. */
 export function viewOf(who: Principal, action: Action): NamespaceView | undefined {
   if (isUnlimited(who, action)) return undefined;
   return { has: (namespace) => denial(who, action, namespace) === undefined };

@@ -25,7 +25,7 @@ export type HealthFacts = {
     /** Shards that refuse in-sync writes, since only one region has their replicas. */
     readonly refusing?: number;
   };
-  /** The regions that in-sync writes do without until they have caught up. */
+  /** The regions that in-sync writes do not wait for until they have caught up. */
   readonly leftOut?: readonly string[];
   readonly recovering?: readonly Recovering[];
   readonly disks?: readonly DiskStatus[];
@@ -36,12 +36,12 @@ export type HealthFacts = {
   readonly locations?: readonly (Location & { readonly id: string })[];
   readonly delays?: readonly NodeDelays[];
   readonly hasLeader: boolean;
-  /** The control plane's voters; empty = unknown. */
+  /** The control plane's voters; empty means unknown. */
   readonly voters: readonly string[];
   /** Unresponsive voters, and voters that respond with a different data directory. */
   readonly silentVoters: readonly string[];
   readonly lostVotes: readonly string[];
-  /** The configured replication factor; undefined = unknown. */
+  /** The configured replication factor; undefined means unknown. */
   readonly copies: number | undefined;
 };
 
@@ -128,7 +128,7 @@ function regionProblems({ shards, leftOut = [] }: HealthFacts): Problem[] {
 
 function replicaProblems({ shards, members, copies }: HealthFacts): Problem[] {
   const { total, underReplicated: lacking, shortOfCopies } = shards;
-  // One node can hold no second replica. More is no fault of the cluster.
+  // A single node cannot hold a second replica, which is not a fault of the cluster.
   if (members.length === 1) {
     return lacking === 0 ? [] : [notice("single node, so shards are not replicated")];
   }

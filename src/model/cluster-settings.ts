@@ -13,7 +13,7 @@ import {
   type Settings,
 } from "./settings.js";
 
-/** Changes of settings; undefined = unchanged. */
+/** Changes of settings; undefined means unchanged. */
 export type SettingsChange = {
   readonly leaseMs: Duration | undefined;
   readonly copies: number | undefined;
@@ -21,7 +21,7 @@ export type SettingsChange = {
   readonly autoVoters?: boolean | undefined;
   readonly autoBalance?: boolean | undefined;
   readonly autoSplit?: boolean | undefined;
-  /** A region; empty = none. */
+  /** A region; empty means none. */
   readonly home?: string | undefined;
   readonly survive?: "zone" | "region" | undefined;
   readonly followers?: number | undefined;
@@ -29,14 +29,14 @@ export type SettingsChange = {
   readonly onHomeLost?: "cold" | "stale" | undefined;
   /** The fallback for the home region. If empty, the region with the most memory. */
   readonly nextRegion?: string | undefined;
-  /** A region that is permanently lost; empty = none. */
+  /** A region that is permanently lost; empty means none. */
   readonly givenUp?: string | undefined;
   readonly returnWaitMs?: Duration | undefined;
   /** With leaseMs: the usual lease, to which a slow machine returns. */
   readonly leaseUsualMs?: Duration | undefined;
   readonly journal?: JournalMode | undefined;
   readonly recoveryTimeoutMs?: Duration | undefined;
-  /** Names separated by commas; empty = none. */
+  /** Names separated by commas; empty means none. */
   readonly links?: string | undefined;
   readonly redisEvents?: EventScope | undefined;
 };

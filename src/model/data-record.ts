@@ -56,7 +56,7 @@ const mutationOutcome = struct({
   status: word(mutationStatuses),
   /** An increment's result, or the version that failed a condition; otherwise 0. */
   value: signed,
-  /** An increment's or touch's expiry in shard time; 0 = none. */
+  /** An increment's or touch's expiry in shard time; 0 means none. */
   expiresAt: recordTime,
 });
 export type MutationOutcome = ValueOf<typeof mutationOutcome>;
@@ -94,16 +94,16 @@ export type PagesOf = ValueOf<typeof pagesOf>;
  * docs/internals/contributing.md). Declare it `omittable` to leave it out elsewhere.
  */
 const itemFields = {
-  /** Shard time at which it expires; 0 = never. */
+  /** Shard time at which it expires; 0 means never. */
   expiresAt: rarely(recordTime, 0 as ShardTime),
   tags: rarely(itemTags, []),
   /** Milliseconds for which the value may be served stale after it expires. */
   graceMs: rarely(counter(), 0),
-  /** The highest version at the origin (source_version condition); 0 = none. */
+  /** The highest version at the origin (source_version condition); 0 means none. */
   sourceVersion: rarely(counter(), 0),
   /** Whether the write is acknowledged only when all in-sync replicas have it. */
   insync: rarely(flag, false),
-  /** The pages with the rest of its value; undefined = there are none. */
+  /** The pages with the rest of its value; undefined means that there are none. */
   pages: rarely(omittable(optional(pagesOf), undefined), undefined, 3),
   /** Set if a load stored it in a namespace that never evicts; see `trusted_outage=auto`. */
   isLoaded: rarely(omittable(optional(flag), undefined), undefined, 4),
@@ -266,7 +266,7 @@ export const dataRecord = union({
   /** Marks as stale all items of the namespace whose load began before this record. */
   soften: struct({
     namespace,
-    /** Only items with this tag; empty = all. */
+    /** Only items with this tag; empty means all. */
     tag: text(),
   }),
   /** Makes an item stale at once. Like a delete, it raises the key's stamp. */
@@ -293,7 +293,7 @@ export const dataRecord = union({
     value: itemValue,
     /** Whether the item was deleted, so that the origin has to delete it, too. */
     isGone: flag,
-    /** Shard time at which it expires, but never before it is clean; 0 = never. */
+    /** Shard time at which it expires, but never before it is clean; 0 means never. */
     expiresAt: recordTime,
     dedupe: optional(dedupe),
   }),

@@ -75,7 +75,7 @@ const itemNumberRows = Object.entries(itemNumbers) as readonly [ItemNumber, numb
 export const noItemNumbers: ItemNumbers = { ttlJitterPct: undefined, graceMs: undefined };
 
 /**
- * The numbers that a caller gave; undefined = the namespace's default.
+ * The numbers that a caller gave; undefined means the namespace's default.
  * @param nameOf the name of a field in errors
  * @throws {CacheError} INVALID_ARGUMENT when one is out of range
  */
@@ -149,9 +149,11 @@ const local = omittable(since(4, optional(locality), undefined), undefined);
 export const dataRequest = union({
   get: struct({
     ...item,
-    /** undefined = linearizable. */
+    /** Undefined means linearizable. */
     readMode,
-    /** Only for bounded reads: how old the response may be; undefined = the namespace's default. */
+    /**
+     * Only for bounded reads: how old the response may be; undefined means the namespace's default.
+     */
     maxStalenessMs: unsent<number>(),
     /**
      * Session reads only: the sequences that the session has seen in the key's shard, ascending.
@@ -169,13 +171,13 @@ export const dataRequest = union({
     ...item,
     value: bytes,
     ttl,
-    /** Percent; undefined = the namespace's default. */
+    /** Percent; undefined means the namespace's default. */
     ttlJitterPct: optional(counter()),
     tags: list(text()),
     graceMs: optional(counter()),
     condition: setCondition,
     writeConcern,
-    /** The sequence when the load of this value began, from a MISS reply; undefined = now. */
+    /** The sequence when the load of this value began, from a MISS reply; undefined means now. */
     loadStamp: optional(counter()),
     identity: optional(identity),
     /** Whether deletes after `loadStamp` do not count. Dropping it only refuses more values. */
@@ -203,7 +205,7 @@ export const dataRequest = union({
     namespace: text(),
     /** The slots to cover. Refused when they are not all in the shard's range. */
     slots: slotRange,
-    /** Empty = the whole namespace. */
+    /** Empty means the whole namespace. */
     tags: list(text()),
     wait: word(["PRIMARY", "IN_SYNC"]),
     /** Whether the items may still be served as stale, within their grace. */
@@ -234,7 +236,7 @@ export const dataRequest = union({
     lease: counter(),
     loaded,
     ttl,
-    /** Percent; undefined = the namespace's, but at least 10. */
+    /** Percent; undefined means the namespace's default, but at least 10. */
     ttlJitterPct: optional(counter()),
     tags: list(text()),
     graceMs: optional(counter()),
@@ -272,10 +274,10 @@ export const dataRequest = union({
   scan: struct({
     namespace: text(),
     slot: bits16<Slot>(),
-    /** Where to continue; 0 = at the beginning. */
+    /** Where to continue; 0 means at the beginning. */
     cursor: counter(),
     prefix: bytes,
-    /** A glob, as in model/glob; empty = every key. */
+    /** A glob, as in model/glob; empty means every key. */
     pattern: bytes,
     /** How many items to examine. */
     looks: counter(),
@@ -345,7 +347,7 @@ const loadLease = struct({ stamp: counter<Sequence>(), leaseMs: counter() });
 
 /** Replicas that had the write when the reply was sent. */
 const achieved = counter();
-/** Milliseconds until it expires; undefined = never. */
+/** Milliseconds until it expires; undefined means never. */
 const ttlMs = optional(counter());
 
 export const dataReply = union({

@@ -102,7 +102,7 @@ export const limits = {
   respUnreadBytesMax: 32 * mib,
   /** The total request and reply bytes that a node buffers for all such clients. */
   respClientsBytesMax: 256 * mib,
-  /** Such clients of one node. Each has a socket, and fewer are served where files are few. */
+  /** Redis clients per node. Each needs a socket, so a low open file limit reduces this. */
   respClientsMax: 50_000,
   /** Keys that a client may ask for in one Scan. */
   scanKeysMax: 10_000,

@@ -62,7 +62,7 @@ export const storedPosition = struct({
 });
 export type StoredPosition = ValueOf<typeof storedPosition>;
 
-/** The position in one namespace; 0 = none. */
+/** The position in one namespace; 0 means none. */
 export function positionIn(position: StoredPosition | undefined, namespace: string): Sequence {
   const held = position?.held.find((one) => one.namespace === namespace);
   return (held ?? position)?.sequence ?? (0 as Sequence);
@@ -92,7 +92,7 @@ export const linkHealth = struct({
   name: text(),
   isIncoming: flag,
   lagMs: counter(),
-  /** Empty = none is known. */
+  /** Empty means none is known. */
   error: text(),
 });
 export type LinkHealth = ValueOf<typeof linkHealth>;

@@ -67,7 +67,7 @@ export type Choice<T extends string = string> = Common<T> & {
   readonly allowed: readonly T[];
   readonly later?: Readonly<Partial<Record<T, ClusterVersion>>>;
 };
-/** A whole number in its base unit. `noneAllowed`: 0, also written `none`, means no limit. */
+/** An integer in its base unit. `noneAllowed`: 0, also written `none`, means no limit. */
 export type Quantity = Common<number> & {
   readonly kind: "bytes" | "ms" | "percent" | "count";
   readonly min: number;
@@ -353,7 +353,7 @@ const namespaceSettings = { ...firstSettings, ...laterSettings };
 
 type Settings = typeof namespaceSettings;
 
-/** The settings of one namespace. Sizes in bytes, durations in milliseconds; 0 = none. */
+/** The settings of one namespace. Sizes in bytes, durations in milliseconds; 0 means none. */
 export type NamespaceConfig = { readonly [Key in keyof Settings]: Settings[Key]["default"] };
 
 /**
@@ -372,7 +372,7 @@ const newDefaultsSince = 4;
 /** A setting with a value that clusters of an earlier version cannot store. */
 export type TooNew = { readonly what: string; readonly needed: ClusterVersion };
 
-/** The first setting that a cluster of this version would lose or misread; undefined = none. */
+/** The first setting that a cluster of this version would lose or misread; undefined means none. */
 export function tooNewIn(config: NamespaceConfig, version: ClusterVersion): TooNew | undefined {
   for (const [key, setting] of settingRows) {
     const value = config[key];

@@ -128,7 +128,7 @@ function camelCase(name: string): string {
   return name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }
 
-/** All problems of a config; empty = it is valid. Each text names its field. */
+/** All problems of a config; empty means that it is valid. Each text names its field. */
 export function checkNamespaceConfig(config: NamespaceConfig): string[] {
   return findProblems(config);
 }

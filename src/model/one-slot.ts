@@ -11,7 +11,7 @@ export function homeTagOf(namespace: NamespaceId): Uint8Array {
   return utf8(`{${namespace.toString(36)}}`);
 }
 
-/** The slot of all keys behind such a tag. */
+/** The slot of all keys with this namespace's tag. */
 export function homeSlotOf(namespace: NamespaceId): Slot {
   return slotOf(homeTagOf(namespace));
 }

@@ -46,7 +46,9 @@ export class PlainItem implements SetRecord, Dedupe {
   stamp = 0 as Sequence;
   expiresAt = 0 as ShardTime;
   insync = false;
-  /** The reply to a forwarded Redis command (resp/reply-code.ts); 0 = it is a native set. */
+  /**
+   * The reply to a forwarded Redis command (resp/reply-code.ts); 0 means that it is a native set.
+   */
   replyCode = 0;
 
   /**

@@ -38,7 +38,7 @@ const requestShape = union({
   item: struct({ request: dataRequest }),
   /** Empty texts match every key. */
   scan: struct({ cursor: counter(), count: counter(), pattern: bytes, type: text() }),
-  /** Deletes keys; without any, all. */
+  /** Deletes the given keys, or all keys if the list is empty. */
   delete: struct({ keys: args }),
 });
 

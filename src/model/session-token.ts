@@ -10,7 +10,7 @@ import { slotCount } from "./slot.js";
 type Seen = {
   readonly lo: number;
   readonly hi: number;
-  /** Ascending: the last of each epoch that is not known to be in the present one's history. */
+  /** Ascending: the last of each epoch that is not known to be in the current one's history. */
   readonly sequences: readonly Sequence[];
 };
 
@@ -36,7 +36,7 @@ export class SessionToken {
     return token;
   }
 
-  /** The last sequence seen of a slot's shard; 0 = none. */
+  /** The last sequence seen of a slot's shard; 0 means none. */
   of(keySlot: Slot): Sequence {
     return this.all(keySlot).at(-1) ?? noSequence;
   }

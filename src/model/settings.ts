@@ -47,15 +47,17 @@ export const settings = struct({
   restoreAfterMs: double(),
   /** Whether the cluster version is raised automatically once every node supports the next one. */
   autoUpgrade: since(2, flag, true),
-  /** The target of a running change of the lease length; undefined = none. */
+  /** The target of a running change of the lease length; undefined means none. */
   leaseGoalMs: since(2, optional(double()), undefined),
   /**
    * Whether the control plane chooses its voters automatically, until an operator changes them.
-   * undefined = no leader has checked yet whether an operator did so before this setting existed.
+   * Undefined means that no leader has checked yet whether an operator did so before this setting
+   * existed.
    */
   autoVoters: since(2, optional(flag), undefined),
   /**
-   * The region of all primaries and their replicas; empty = replicas are spread over all regions.
+   * The region of all primaries and their replicas; empty means replicas are spread over all
+   * regions.
    */
   home: since(2, text(), ""),
   /**
@@ -76,7 +78,7 @@ export const settings = struct({
    * with the most memory.
    */
   nextRegion: since(2, text(), ""),
-  /** A region that an operator declared lost, so that its data is not awaited. Empty = none. */
+  /** A region that an operator declared lost, so that its data is not awaited. Empty means none. */
   givenUp: since(2, text(), ""),
   /**
    * With survive=region, the comma-separated regions that in-sync writes no longer wait for because
@@ -86,8 +88,8 @@ export const settings = struct({
   /** How long to wait for a gracefully stopped node before rebuilding its replicas elsewhere. */
   returnWaitMs: since(3, double(), 120_000),
   /**
-   * The configured lease, while leases are longer because the leader's machine is slow; undefined =
-   * they are not.
+   * The configured lease, while leases are longer because the leader's machine is slow; undefined
+   * means that they are not.
    */
   leaseUsualMs: since(3, optional(double()), undefined),
   /** Whether a node that joins gets its share of the shards without `cachectl node add`. */
@@ -95,9 +97,9 @@ export const settings = struct({
   /** Whether hot or large shards are split without `cachectl shard split`. */
   autoSplit: since(3, flag, false),
   journal: since(4, word<JournalMode>(journalModes), "written"),
-  /** How long a closed shard waits for the journals of its last replicas; 0 = without limit. */
+  /** How long a closed shard waits for the journals of its last replicas; 0 means no limit. */
   recoveryTimeoutMs: since(4, double(), 120_000),
-  /** The targets of this cluster's links, separated by commas (PROTOCOL §20). Empty = none. */
+  /** The targets of this cluster's links, separated by commas (PROTOCOL §20). Empty means none. */
   links: since(4, text(), ""),
   /** Whose keys a cluster port announces in keyspace notifications. */
   redisEvents: since(5, word<EventScope>(eventScopes), "cluster"),

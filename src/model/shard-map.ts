@@ -119,7 +119,7 @@ export type RecoveryMember = ValueOf<typeof recoveryMember>;
 /** Describes the data that a node's journal holds for a closed shard. */
 const offer = struct({
   by: member,
-  /** 0 = nothing. */
+  /** 0 means nothing. */
   last: counter<Sequence>(),
   /** Whether it has all slots and namespaces. */
   isWhole: flag,
@@ -232,14 +232,16 @@ export const shard = struct({
   isSplitOff: omittable(since(3, optional(flag), undefined), undefined),
   /** Set while it grants no locks in some namespaces (PROTOCOL §17). */
   lockWait: omittable(since(4, optional(lockWait), undefined), undefined),
-  /** Includes the in-sync set unless it is closed; undefined = it has no durable namespace. */
+  /**
+   * Includes the in-sync set unless it is closed; undefined means that it has no durable namespace.
+   */
   recoverySet: omittable(since(4, optional(list(recoveryMember)), undefined), undefined),
   /** Set while its durable namespaces are closed (PROTOCOL §21). */
   recovery: omittable(since(4, optional(recovery), undefined), undefined),
   /** The last cold start that began with recovered data. */
   restored: omittable(since(4, optional(restoration), undefined), undefined),
   recoveryNotes: omittable(since(5, optional(recoveryNotes), undefined), undefined),
-  /** Oldest first; undefined = none. */
+  /** Oldest first; undefined means none. */
   gaps: omittable(since(5, optional(list(recoveryGap)), undefined), undefined),
 });
 export interface Shard extends ValueOf<typeof shard> {}
@@ -342,7 +344,7 @@ export function isReplaced(epoch: number, present: Pick<Shard, "idSince"> | unde
   return present === undefined || epoch < (present.idSince ?? 0);
 }
 
-/** The last epoch at which an id was given to other slots; 0 = no shards were ever merged. */
+/** The last epoch at which an id was given to other slots; 0 if no shards were ever merged. */
 export function lastRenumbering(shards: readonly Shard[]): number {
   return shards.reduce((last, { idSince = 0 }) => Math.max(last, idSince), 0);
 }

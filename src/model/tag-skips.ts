@@ -37,6 +37,8 @@ export type TagSkipping = {
    */
   build(last: Sequence, max: number): Sequence;
   adopt(): void;
-  /** Rejects earlier loads of the tag if no item can have it. False = it must be logged. */
+  /**
+   * Rejects earlier loads of the tag if no item can have it. Returns false if it must be logged.
+   */
   skip(namespace: NamespaceId, tag: HashedTag, last: Sequence, now: Instant): boolean;
 };

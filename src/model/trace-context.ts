@@ -13,7 +13,7 @@ export const traceContextBytes: number = traceBytes + 8;
 const header = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
 const sampled = 1;
 
-/** Reads the header `traceparent`; undefined = it is malformed, or the trace is not sampled. */
+/** Reads the header `traceparent`; undefined if it is malformed, or the trace is not sampled. */
 export function traceContextOf(traceparent: string): TraceContext | undefined {
   const [, trace, span, flags] = header.exec(traceparent) ?? [];
   if (trace === undefined || span === undefined || flags === undefined) return undefined;

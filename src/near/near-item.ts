@@ -11,7 +11,7 @@ export type NearFields = {
   readonly length: number;
   readonly version: number;
   readonly tags: readonly string[];
-  /** Times of the client's clock; infinite = no expiry. */
+  /** Times of the client's clock; infinite means no expiry. */
   readonly expiresAt: number;
   readonly keepUntil: number;
   readonly writtenAt: number;

@@ -13,7 +13,7 @@ const lostMax = 16;
 /** A near cache's state for one shard. Moments come from the {@link NearTable}. */
 export class NearShard {
   readonly id: ShardId;
-  /** The position from which its stream continues; 0 = the beginning. */
+  /** The position from which its stream continues; 0 means the beginning. */
   epoch = 0 as Epoch;
   sequence = 0 as Sequence;
   slots: SlotRange | undefined;
@@ -41,7 +41,7 @@ export class NearShard {
     return this.#lost.some(({ after, before }) => version > after && version < before);
   }
 
-  /** A replica with another id, for slots that leave this shard. */
+  /** A copy with another id, for slots that leave this shard. */
   fork(id: ShardId): NearShard {
     const fork = new NearShard(id);
     fork.epoch = this.epoch;

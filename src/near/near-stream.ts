@@ -35,7 +35,7 @@ export type NearStreamParts = {
   readonly send: (request: cache.v1.SubscribeRequest.$Properties) => void;
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** For how long after a probe was sent its response proves freshness. */
+  /** How long after a probe was sent its response proves freshness. */
   readonly stalenessMs: number;
   /** Sent with the first message. */
   readonly greeting: cache.v1.SubscribeRequest.$Properties;
@@ -58,7 +58,7 @@ export class NearStream {
   #arrived = 0;
   #probes = 0;
   #greeted = false;
-  /** The latest mark that waits for an asynchronous consumer; 0 = none. */
+  /** The latest mark that waits for an asynchronous consumer; 0 means none. */
   #pendingMark = 0;
 
   constructor(parts: NearStreamParts) {

@@ -105,7 +105,7 @@ export class NearTable {
     return item;
   }
 
-  /** Call it before a read is sent. Returns undefined if its result could not be kept. */
+  /** Call this before a read is sent. Returns undefined if its result could not be kept. */
   beginRead(namespace: NearNamespace, key: string, slot: Slot): NearRead | undefined {
     const { sequence } = this.#bySlot[slot] ?? nowhere;
     if (sequence === 0 || ambiguous.test(key)) return undefined;

@@ -68,7 +68,7 @@ async function loaded({ source, signal }: Parts, key: Uint8Array): Promise<Sourc
   }
 }
 
-/** `unlike` = the item is gone, or does not represent the row. */
+/** `unlike` means that the item is gone, or does not represent the row. */
 async function compare(
   parts: Parts,
   namespace: string,
@@ -157,7 +157,7 @@ function isSameTime(one: string, other: string): boolean {
   return apartMs === 0 || (!hasZones && apartMs <= zonesMs && apartMs % quarterMs === 0);
 }
 
-/** Milliseconds since 1970; without a zone, as if it were UTC. */
+/** Unix time in milliseconds; without a zone, as if it were UTC. */
 function msOf(text: string, zone: string | undefined): number {
   return Date.parse(zone === undefined && text.length > "2026-01-01".length ? `${text}Z` : text);
 }

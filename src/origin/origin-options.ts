@@ -84,18 +84,18 @@ export type MappedTable = QualifiedTable & {
 
 /** How a table's rows map to cache items, and how a worker handles them. */
 type SourceMapping = TableMapping & {
-  /** The column that holds the item's value; undefined = the whole row as JSON. */
+  /** The column that holds the item's value; undefined means the whole row as JSON. */
   readonly value: string | undefined;
   readonly follows: boolean;
 };
 
 export type OriginSettings = {
   readonly client: ConnectOptions;
-  /** undefined = there is no database, only services. */
+  /** Undefined means that there is no database, only services. */
   readonly postgres: string | undefined;
   readonly publication: string;
   readonly tables: readonly MappedTable[];
-  /** Tables whose changes invalidate cached results of queries; undefined = none. */
+  /** Tables whose changes invalidate cached results of queries; undefined means none. */
   readonly queries?: "all" | readonly QualifiedTable[] | undefined;
   readonly maxStalenessMs: number;
   readonly services: ReadonlyMap<string, ServiceSettings>;

@@ -273,7 +273,9 @@ export class OriginWorker implements AsyncDisposable {
     }
   }
 
-  /** Follows the old Redis, if there is one. It may be down for a while when the worker starts. */
+  /**
+   * Follows the source Redis, if there is one. It may be down for a while when the worker starts.
+   */
   async #import(dial: NodeLinksParts["dial"]): Promise<void> {
     const { signal } = this.#end;
     const options = this.#settings.import;

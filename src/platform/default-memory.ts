@@ -7,7 +7,7 @@ const mib = 1024 * 1024;
 /** An amount that most machines can spare, in MiB. */
 const defaultMiB = 1024;
 
-/** The least that a node is useful with, in MiB. */
+/** The minimum useful memory for a node, in MiB. */
 const minMiB = 64;
 
 /**

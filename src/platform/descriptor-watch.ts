@@ -4,7 +4,7 @@
 import { closeSync, openSync, readFileSync } from "node:fs";
 import type { Logger } from "../ports/logger.js";
 
-/** Milliseconds between two checks. Each opens a file. */
+/** Milliseconds between checks. Each opens a file. */
 const everyMs = 2000;
 
 /**
@@ -25,7 +25,7 @@ export function watchDescriptors(logger: Logger): () => void {
   return () => clearInterval(timer);
 }
 
-/** How many files and sockets this process may have open; undefined = unknown here. */
+/** How many files and sockets this process may have open; undefined means unknown here. */
 export function openFilesMax(): number | undefined {
   try {
     const line = /^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "latin1"));

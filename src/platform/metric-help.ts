@@ -105,7 +105,7 @@ export const metricHelp: Readonly<Record<string, string>> = {
 };
 
 /**
- * Counters without labels are shown from 0 on. Prometheus sees no increase if a counter appears
+ * Counters without labels are initialized to 0. Prometheus sees no increase if a counter appears
  * together with its first count.
  */
 export const plainTotals: readonly string[] = [

@@ -18,7 +18,9 @@ export type PinoLogger = Logger & {
 };
 
 export type PinoLoggerOptions = {
-  /** The file to append to, created with its folders if missing; undefined = standard output. */
+  /**
+   * The file to append to, created with its folders if missing; undefined means standard output.
+   */
   readonly file?: string;
   /** Default: info. */
   readonly level?: LogLevel;

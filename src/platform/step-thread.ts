@@ -49,7 +49,7 @@ class Link {
     Atomics.notify(sent, 0);
   }
 
-  /** Blocks for up to `ms`; undefined = nothing has arrived. */
+  /** Blocks for up to `ms`; undefined if nothing has arrived. */
   poll(ms: number): Message | undefined {
     const { port, received } = this.#parts;
     const count = Atomics.load(received, 0);

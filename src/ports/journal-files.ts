@@ -33,7 +33,9 @@ export type JournalFiles = {
   ): void;
   /** Deletes a closed file, in call order. If that fails, a later process deletes it. */
   remove(file: number): void;
-  /** A length that the file is known to have had on disk; 0 = unknown. It is stored elsewhere. */
+  /**
+   * A length that the file is known to have had on disk; 0 means unknown. It is stored elsewhere.
+   */
   syncedBytes(file: number, done: (bytes: number) => void): void;
   /** Keeps closed files in a folder of this name, where they outlast `remove` and a power cut. */
   setAside(

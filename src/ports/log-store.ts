@@ -12,8 +12,8 @@ export type StoredEntry = { readonly index: number; readonly bytes: Uint8Array }
 /** Everything in one Raft `Ready` that must become durable together, in one synced batch. */
 export type StoreBatch = {
   /**
-   * The cluster version needed to read the store once it contains the batch; absent = unchanged.
-   * The store prevents older releases from opening it.
+   * The cluster version needed to read the store once it contains the batch; absent means
+   * unchanged. The store prevents older releases from opening it.
    */
   readonly version?: ClusterVersion;
   readonly hardState?: Uint8Array;

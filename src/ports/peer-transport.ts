@@ -21,7 +21,7 @@ export type PeerFacts = {
   readonly versions: SpokenVersions;
   /** Whether its operator asked not to raise the cluster version automatically. */
   readonly holdsVersion: boolean;
-  /** The random name of the process; absent = an earlier release. */
+  /** The random name of the process; absent means an earlier release. */
   readonly process?: string;
   /** The address at which this node reached the peer; absent if only the peer has connected. */
   readonly address?: string;
@@ -30,9 +30,9 @@ export type PeerFacts = {
 /** A process that connects here, as it describes itself. */
 export type PeerProcess = {
   readonly node: NodeId;
-  /** Empty = an earlier release. */
+  /** Empty means an earlier release. */
   readonly process: string;
-  /** Its address for other nodes, "host:port"; empty = unchanged. */
+  /** Its address for other nodes, "host:port"; empty means unchanged. */
   readonly address: string;
 };
 
@@ -50,10 +50,10 @@ export type Admission = "welcome" | "beside" | "later" | { readonly refusal: str
 export type PeerTransport = {
   /**
    * Sends a message, which may be lost. Never throws or blocks; the queue is bounded by `limits`.
-   * False = it will certainly not be sent: there is no connection, or the queue is full.
+   * Returns false if it will certainly not be sent: there is no connection, or the queue is full.
    */
   send(to: NodeId, lane: PeerLane, message: PeerMessage): boolean;
-  /** Sets the handler of all received messages. Call it once, before anything is sent. */
+  /** Sets the handler of all received messages. Call this once, before anything is sent. */
   onMessage(handler: (from: NodeId, message: PeerMessage, process: string) => void): void;
   /**
    * Sets the listener for losses: calls or responses that were accepted for a peer may not arrive,
@@ -74,10 +74,10 @@ export type PeerTransport = {
   sentBytesTo?(node: NodeId): number;
   /**
    * Sets the callback that decides whether to admit each connecting process. `others` are the
-   * connected processes of the same name. Call it once; without a host, all are welcome.
+   * connected processes of the same name. Call this once; without a host, all are welcome.
    */
   onMeeting(receive: (guest: PeerProcess, others: readonly PeerProcess[]) => Admission): void;
-  /** Sets the listener for how other nodes receive this process. Call it once. */
+  /** Sets the listener for how other nodes receive this process. Call this once. */
   onAdmission?(receive: (by: NodeId, admission: Admission) => void): void;
   /**
    * The facts that the connected process reported; undefined without a connection. For this node:

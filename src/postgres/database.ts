@@ -217,7 +217,7 @@ export class Database implements AsyncDisposable {
     if (processID) await this.rows("SELECT pg_terminate_backend($1)", [processID]);
   }
 
-  /** The session with the oldest open writing transaction; undefined = none. */
+  /** The session with the oldest open writing transaction; undefined means none. */
   async oldestWriter(): Promise<string | undefined> {
     const [row] = await this.rows<{ pid: number | null; source: string; state: string | null }>(
       `SELECT pid, concat_ws(' ', a.application_name, 'in database', a.datname) AS source, a.state

@@ -86,7 +86,7 @@ export class NginxFiles implements PurgeTarget {
   }
 }
 
-/** Undefined = the file has gone meanwhile. */
+/** Returns undefined if the file has gone meanwhile. */
 async function pageOf(path: string, cached: Page | undefined): Promise<Page | undefined> {
   const file = await open(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return undefined;

@@ -11,7 +11,7 @@ export type PurgeFeedParts = {
   readonly source: FeedSource;
   /** The name that operators see. */
   readonly name: string;
-  /** Empty = all. */
+  /** Empty means all. */
   readonly namespaces: readonly string[];
   /** The positions saved by the previous process. */
   readonly positions: SavedPositions;

@@ -45,7 +45,7 @@ export type PurgeOptions = WorkerOptions & {
   readonly state?: string | undefined;
   /**
    * The delay before each purge is repeated, for pages that were still being rendered from old
-   * values. Default: 5 s; 0 = never.
+   * values. Default: 5 s; 0 means never.
    */
   readonly again?: number | string | undefined;
 };

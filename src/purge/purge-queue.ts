@@ -50,10 +50,10 @@ export class PurgeQueue {
   #notBefore = 0;
   #backoffMs = backoffMsMin;
   #timer: NodeJS.Timeout | undefined;
-  /** Why the last request failed; undefined = it succeeded. */
+  /** Why the last request failed; undefined means that it succeeded. */
   error: string | undefined;
 
-  /** @param againMs the delay before each purge is repeated; 0 = never */
+  /** @param againMs the delay before each purge is repeated; 0 means never */
   constructor(target: PurgeTarget, againMs: number, reports: QueueReports) {
     this.#target = target;
     this.#againMs = againMs;

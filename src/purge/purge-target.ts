@@ -9,14 +9,14 @@ export type RequestRate = { readonly perSecond: number; readonly burst: number }
 export type PurgeTarget = {
   /** For the log and the state file. */
   readonly name: string;
-  /** The most tags in one request. */
+  /** The maximum number of tags in one request. */
   readonly tagsMax: number;
-  /** undefined = unlimited. */
+  /** Undefined means unlimited. */
   readonly rate: RequestRate | undefined;
   /** An additional limit on full purges. */
   readonly fullPurgeRate?: RequestRate;
   /**
-   * Purges the pages that have one of the keys; undefined = all pages.
+   * Purges the pages that have one of the keys; undefined means all pages.
    * @throws {PurgeError} when the purge is not confirmed
    */
   purge(keys: readonly string[] | undefined, signal: AbortSignal): Promise<void>;
@@ -24,7 +24,7 @@ export type PurgeTarget = {
 
 export class PurgeError extends Error {
   override readonly name = "PurgeError";
-  /** The delay that the target requested; 0 = none. */
+  /** The delay that the target requested; 0 means none. */
   readonly retryAfterMs: number;
 
   constructor(message: string, retryAfterMs = 0) {

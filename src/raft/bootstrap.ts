@@ -31,7 +31,7 @@ export const bootstrapStatus = union({
 });
 export type BootstrapStatus = ValueOf<typeof bootstrapStatus>;
 
-/** The response for an asker of an earlier release, which knows fewer kinds. */
+/** The response for a requester of an earlier release, which knows fewer kinds. */
 export function forEarlierRelease(status: BootstrapStatus): BootstrapStatus {
   if (status.kind === "begun") return { kind: "agreed", voters: status.voters };
   return status.kind === "anew" ? { kind: "new", self: status.self, names: status.names } : status;
@@ -74,7 +74,8 @@ export class ClusterBootstrap {
   /** The value of `known` when each request was sent. */
   readonly #knew = new Map<NodeId, readonly GroupMember[]>();
   /**
-   * The nodes that each other initial voter has met; undefined = its release does not report them.
+   * The nodes that each other initial voter has met; undefined means its release does not report
+   * them.
    */
   readonly #meetings = new Map<NodeId, readonly GroupMember[] | undefined>();
   /** The addresses by which this node is known. */
@@ -134,7 +135,7 @@ export class ClusterBootstrap {
     return [this.#agreed ?? [], ...lists].flat();
   }
 
-  /** Records another initial voter's request; undefined = it was empty. */
+  /** Records another initial voter's request; undefined if it was empty. */
   onRequest(from: NodeId, request: BootstrapRequest | undefined): void {
     this.#meetings.set(from, request?.met);
   }

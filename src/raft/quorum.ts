@@ -31,7 +31,7 @@ export function quorumIndex(
   return logIndex(lowest);
 }
 
-/** The outcome with the votes so far. undefined = not voted yet. */
+/** The outcome with the votes so far. Undefined means not voted yet. */
 export function voteOutcome(
   membership: Membership,
   voteOf: (voter: GroupMember) => boolean | undefined,

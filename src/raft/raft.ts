@@ -91,7 +91,7 @@ export class Raft {
     return earlier(electionDeadline, after(lastTickAt, (2 / 3) * config.electionTimeoutMs[0]));
   }
 
-  /** Handles deadlines. Call it every 25 ms, or while nothing happens at `dueAt`. */
+  /** Handles deadlines. Call this every 25 ms, or while nothing happens at `dueAt`. */
   tick(now: Instant): void {
     const state = this.#state;
     state.observe(now);
@@ -222,7 +222,7 @@ export class Raft {
 
   /**
    * Messages that may leave although a Ready is outstanding, since they do not depend on its batch.
-   * Call it when the disk is slow, because heartbeats would otherwise wait for it.
+   * Call this when the disk is slow, because heartbeats would otherwise wait for it.
    */
   takeMessages(): readonly RaftMessage[] {
     const state = this.#state;

@@ -45,11 +45,11 @@ export type StepWorld = {
   readonly clock: ScriptClock & { wall(): number };
   readonly random: Random;
   readonly refusal: Refusal;
-  /** How many subscribers in the cluster would receive a message. Absent = none. */
+  /** How many subscribers in the cluster would receive a message. Absent means none. */
   readonly subscribers?: (audience: Audience) => number;
   /**
    * Where the program runs: on a main thread, which defers steps of more than `slice` elements, or
-   * in the background. Absent = there is no background thread.
+   * in the background. Absent means that there is no background thread.
    */
   readonly thread?: { readonly slice: number } | "background";
 };
@@ -81,7 +81,9 @@ class Step implements ScriptHost {
   #needsRoom = false;
   /** As in Redis, only a script's first write decides that. */
   #script: "none" | "unwritten" | "written" = "none";
-  /** Elements that it may process before it is deferred; undefined = it cannot be deferred. */
+  /**
+   * Elements that it may process before it is deferred; undefined means that it cannot be deferred.
+   */
   readonly slice: number | undefined;
   readonly hasShardedMessages: boolean;
   readonly #world: StepWorld;

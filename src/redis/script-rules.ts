@@ -43,7 +43,7 @@ export class ScriptSlot {
     this.#isOneSlot = isOneSlot;
   }
 
-  /** The first of a call's keys that is in another slot; undefined = there is none. */
+  /** The first of a call's keys that is in another slot; undefined if there is none. */
   foreignKey(keys: Args): Uint8Array | undefined {
     if (this.#isOneSlot) return undefined;
     for (const key of keys) if (slotOf(key) !== this.#slot) return key;

@@ -47,7 +47,7 @@ export type ScriptHost = {
   readonly hasShardedMessages: boolean;
   subscribers(channel: Uint8Array, isSharded: boolean): number;
   readonly refusal: Refusal;
-  /** undefined = the step cannot move to the background thread. */
+  /** Undefined means the step cannot move to the background thread. */
   readonly slice: number | undefined;
   /** Runs a command on items. */
   readonly run: (args: Args) => Reply;
@@ -200,7 +200,7 @@ class ScriptCalls {
   }
 }
 
-/** A script's reply to a command that concerns no items; undefined = it is another command. */
+/** A script's reply to a command that concerns no items; undefined if it is another command. */
 function ownReply(name: string, args: Args, step: ScriptHost, at: number): Reply | undefined {
   const [, first, second] = args;
   if (name === "time" && args.length === 1) {

@@ -72,7 +72,7 @@ export class AgeProofs {
   }
 
   /**
-   * The newest proof that the replica of a shard has reached; undefined = none.
+   * The newest proof that the replica of a shard has reached; undefined means none.
    * @param has whether the replica has everything up to a sequence of an epoch
    */
   of(shard: ShardId, has: (epoch: Epoch, last: Sequence) => boolean): AgeProof | undefined {

@@ -67,7 +67,7 @@ export class Backup {
   readonly #settings: () => ResolvedSettings;
   readonly #rewind: Rewind;
   #shard: Shard;
-  /** When the unanswered resume was sent, or will be after a backoff; undefined = none. */
+  /** When the unanswered resume was sent, or will be after a backoff; undefined means none. */
   #resumedAt: Instant | undefined;
   #assembly: TablesAssembly | undefined;
   #incoming: IncomingRecord | undefined;
@@ -135,7 +135,7 @@ export class Backup {
 
   /**
    * Discards the items to free memory, and asks for them again after a backoff. A complete replica
-   * keeps them until its primary has stopped counting on it. False = that has begun already.
+   * keeps them until its primary has stopped counting on it. False means that it has begun already.
    */
   shed(now: Instant): boolean {
     if (this.#needsFull === "no-room") return false;
@@ -375,7 +375,7 @@ export class Backup {
       isWhole = install();
     }, now);
     if (!isInstalled) return;
-    // An item that should have been here is not: the walk repeats this range.
+    // An expected item is missing, so the scan repeats this range.
     if (!isWhole) {
       this.#gap(now);
       return;

@@ -23,7 +23,7 @@ type Reading = {
 };
 
 export class CheckpointReader {
-  /** Why evictable items are skipped; undefined = all fit so far. */
+  /** Why evictable items are skipped; undefined means all fit so far. */
   shortage: string | undefined;
   readonly #open: (shard: ShardId) => ShardStore | undefined;
   readonly #done: (store: ShardStore, replica: RestoredReplica) => void;
@@ -32,7 +32,7 @@ export class CheckpointReader {
   #current: Reading | undefined;
 
   /**
-   * @param open an empty store for the shard; undefined = its replica is not wanted
+   * @param open an empty store for the shard; undefined means its replica is not wanted
    * @param done receives every restored replica
    * @param isWanted whether an opened store still exists: its shard may be merged meanwhile
    */

@@ -47,7 +47,7 @@ export type FeederOptions = {
   readonly contacts: Contacts;
   /** The sequence that every message reports as acked. */
   readonly acked: () => Sequence;
-  /** The region of a member's node; undefined = unknown. */
+  /** The region of a member's node; undefined means unknown. */
   readonly regionOf: (member: Member) => string | undefined;
 };
 

@@ -6,7 +6,7 @@ import type { Epoch } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 import type { ReplicationMessage } from "./message.js";
 
-/** How a message's epoch compares with the present one. */
+/** How a message's epoch compares with the current one. */
 export type Verdict = "current" | "lower" | "higher";
 
 /** Waiting messages of a higher epoch; more are dropped, and resumes repair that. */

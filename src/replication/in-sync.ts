@@ -37,7 +37,7 @@ type Unresolved = {
 type Excluded = { readonly member: Member; readonly until: Instant };
 
 export type InSyncView = {
-  /** The sequence a replica has acked; `noSequence` = not at this epoch, or not complete. */
+  /** The sequence a replica has acked; `noSequence` means not at this epoch, or not complete. */
   readonly ackedBy: (member: Member) => Sequence;
   /** Whether a replica was silent or stuck for too long, or must be removed to be rebuilt. */
   readonly lagging: (member: Member) => boolean;
@@ -53,7 +53,9 @@ export class InSyncSet {
   #candidates: Candidate[] = [];
   #excluded: readonly Excluded[] = [];
   #unresolved: Unresolved | undefined;
-  /** The other members that an acknowledgement needs; undefined = they may have changed. */
+  /**
+   * The other members that an acknowledgement needs; undefined means that they may have changed.
+   */
   #needed: readonly Member[] | undefined;
 
   constructor(self: Member, shard: Shard, repeatMs: Duration) {

@@ -67,7 +67,7 @@ export class Outbox {
     this.#reports.released = undefined;
   }
 
-  /** Everything since the last drain; undefined = nothing. */
+  /** Everything since the last drain; undefined if there is nothing. */
   drain(): ReplicaReady | undefined {
     const reports = this.#reports;
     this.#reports = undefined;

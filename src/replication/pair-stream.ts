@@ -102,7 +102,7 @@ export class PendingAck {
     this.#exceptions = exceptions;
   }
 
-  /** undefined = none is owed. */
+  /** Undefined means none is owed. */
   take(): Result | undefined {
     if (!this.isOwed) return undefined;
     const response = { first: this.#first, last: this.#last, exceptions: this.#exceptions };

@@ -12,15 +12,15 @@ import { noClient, noTags, PlainItem } from "../model/plain-item.js";
 /** The position of "set" among the kinds of record. */
 const setCode = 3;
 const two28 = 2 ** 28;
-/** The most bytes of a record besides key, value and client. */
+/** The maximum number of bytes of a record besides key, value and client. */
 const fieldBytesMax = 104;
 
-/** The most items that are kept for the next frame. */
+/** The maximum number of items that are kept for the next frame. */
 const reusedMax = 1024;
 
 const clients = new InternedTexts();
 
-/** The most bytes that {@link writePlain} needs. */
+/** The maximum number of bytes that {@link writePlain} needs. */
 export function roomForPlain(item: PlainItem): number {
   if (item.recordEnd > 0) return item.recordEnd - item.recordAt;
   let contents = item.keyEnd - item.keyAt + item.valueEnd - item.valueAt;
@@ -106,7 +106,7 @@ export class PlainReader {
   readonly #view: DataView;
   /** Beyond the frame's end once a number was malformed. */
   #at = 0;
-  /** The last record with a client. Most of a frame are of a few. */
+  /** The last record with a client id. Most of a frame's records come from a few clients. */
   #last: PlainItem | undefined = undefined;
   readonly #items: PlainItem[];
   #used = 0;
@@ -159,7 +159,7 @@ export class PlainReader {
     return item;
   }
 
-  /** False = they are malformed, or beyond a limit. */
+  /** Returns false if they are malformed, or beyond a limit. */
   #readTags(item: PlainItem): boolean {
     const count = this.#varint();
     if (count === 0 || count > limits.tagsPerItemMax) return false;
@@ -174,7 +174,7 @@ export class PlainReader {
     return tagsProblem(tags) === undefined;
   }
 
-  /** False = it is not the outcome of a plain set. */
+  /** Returns false if it is not the outcome of a plain set. */
   #readOutcome(item: PlainItem): boolean {
     const bytes = this.#bytes;
     const length = this.#varint();

@@ -400,7 +400,7 @@ export class Primary {
     });
   }
 
-  /** Why an ack does not count; undefined = it does. */
+  /** Why an ack does not count; undefined if it does. */
   #faultOf(ack: Ack, progress: ReplicaProgress | undefined): string | undefined {
     if (progress === undefined) return "not-a-copy";
     if (ack.round !== progress.round || !progress.fed) return "stale-round";

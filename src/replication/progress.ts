@@ -23,7 +23,7 @@ export class ReplicaProgress {
   /** Whether the replica has listed the changes that only it has; see lost-changes.ts. */
   hasNamedLost = false;
   state: ReplicaProgressStatus["state"] = "probing";
-  /** The round of the last resume that was answered; 0 = none yet. */
+  /** The round of the last resume that was answered; 0 means none yet. */
   round = 0;
   /** A message of this round has shown that the response arrived. */
   confirmed = false;
@@ -38,7 +38,7 @@ export class ReplicaProgress {
   resumesFrom: Sequence;
   /** The last record of a rewinding replica; only its own lineage has it. */
   abandoned: Sequence = noSequence;
-  /** The replica's cursor in its walk; `walkEnd` = it is complete. */
+  /** The replica's cursor in its walk; `walkEnd` means that it is complete. */
   cursor = 0;
   /** Absolute log index of the next record to send. */
   next = 0;
@@ -59,7 +59,7 @@ export class ReplicaProgress {
    * larger numbers would be boxed.
    */
   readonly sentAhead = new Set<number>();
-  /** The items that the replica kept from before the walk; undefined = it began empty. */
+  /** The items that the replica kept from before the walk; undefined means that it began empty. */
   retained: RetainedItems | undefined;
   /** Items of the current walk that were sent, and their bytes. */
   itemsWalked = 0;

@@ -41,8 +41,8 @@ export class ReplicaData {
   /** Epochs in its records whose primary was this process, or the one that it continues. */
   readonly led = new Set<Epoch>();
   /**
-   * For how long the shard was unserved before this process started; undefined once records show
-   * that a primary has handled the outage, or that there was none.
+   * How long the shard was unserved before this process started; undefined once records show that a
+   * primary has handled the outage, or that there was none.
    */
   outageMs: number | undefined;
   /**

@@ -25,7 +25,7 @@ export type ReplicaJournal = {
   retain(): void;
   /** The store is about to change without records, so the journal must start over. */
   abandon(): void;
-  /** Writes what was applied since the last call. Call it once per turn. */
+  /** Writes what was applied since the last call. Call this once per turn. */
   flush(): void;
   /** Whether the journal could restore the replica's durable items, or does not have to. */
   readonly isReady: boolean;

@@ -134,7 +134,7 @@ export class Replica {
     return isWhole ? partsOf(this.#shardId, this.#data, now) : undefined;
   }
 
-  /** Call it with the shard's record after every change, in log order. */
+  /** Call this with the shard's record after every change, in log order. */
   configure(shard: Shard, now: Instant): void {
     assert(shard.id === this.#shardId, () => `shard ${shard.id} configured as ${this.#shardId}`);
     const previous = this.#shard;
@@ -194,7 +194,8 @@ export class Replica {
   }
 
   /**
-   * Processes expired deadlines and logs a due TIME record. Call it every 25 ms, or 100 when idle.
+   * Processes expired deadlines and logs a due TIME record. Call this every 25 ms, or 100 when
+   * idle.
    */
   tick(now: Instant): void {
     this.#now = now;
@@ -272,7 +273,7 @@ export class Replica {
     };
   }
 
-  /** Call it when the journal has become ready, or has synced something. */
+  /** Call this when the journal has become ready, or has synced something. */
   journalAdvanced(now: Instant): void {
     this.#primary?.journalAdvanced();
     this.#backup?.journalAdvanced(now);
@@ -310,7 +311,7 @@ export class Replica {
   }
 
   /**
-   * Call it when a reply waits for records that were sent earlier. Replicas delay the
+   * Call this when a reply waits for records that were sent earlier. Replicas delay the
    * acknowledgement of asynchronous sets until their next tick.
    */
   requestAcks(): void {

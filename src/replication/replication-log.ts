@@ -64,7 +64,7 @@ export class StreamEntry implements StreamRecord {
   }
 }
 
-/** Records that lie side by side in the log, valid until it changes. Messages carry them so. */
+/** Contiguous records in the log, valid until it changes. Messages carry records in this form. */
 export class RecordRun {
   readonly view: DataView;
   readonly start: number;

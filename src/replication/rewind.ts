@@ -32,7 +32,7 @@ export class Rewind {
   readonly #settings: () => ResolvedSettings;
   readonly #ask: RewindOptions["ask"];
   #staging: Staging | undefined;
-  /** When the unanswered fetch was sent; undefined = none. */
+  /** When the unanswered fetch was sent; undefined means none. */
   #requestedAt: Instant | undefined;
   #unanswered = 0;
 

@@ -185,7 +185,7 @@ export class Staging {
     return true;
   }
 
-  /** Sets the stream aside. False = there is a gap. */
+  /** Sets the stream aside. Returns false if there is a gap. */
   addRecords(message: Append): boolean {
     let previous = message.previous;
     for (const entry of message.records) {

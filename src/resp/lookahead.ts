@@ -56,7 +56,7 @@ export class Lookahead {
     return length >= 0 && this.#endsLine(this.argEnd);
   }
 
-  /** Reads a line with a type byte and a number; −1 = there is none. */
+  /** Reads a line with a type byte and a number; −1 if there is none. */
   #number(type: number): number {
     const { bytes } = this;
     if (this.at >= this.#limit || bytes[this.at] !== type) return -1;

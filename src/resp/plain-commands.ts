@@ -26,7 +26,10 @@ export class PlainCommands {
   /** The start offset of the last string. */
   #stringAt = 0;
 
-  /** Fills the item with the command at `at`. False = no complete plain command is buffered. */
+  /**
+   * Fills the item with the command at `at`. Returns false if no complete plain command is
+   * buffered.
+   */
   find(view: DataView, at: number, limit: number, item: PlainItem): boolean {
     if (at + nameBytes > limit || view.getInt32(at + 4, true) !== threeLetters) return false;
     const args = view.getInt32(at, true);
@@ -52,7 +55,7 @@ export class PlainCommands {
     return end >= 0;
   }
 
-  /** Reads a string's length. Returns where its bytes end; −1 = it is not there. */
+  /** Reads a string's length. Returns where its bytes end; −1 if it is not there. */
   #string(view: DataView, start: number, limit: number): number {
     if (start >= limit || view.getUint8(start) !== dollar) return -1;
     const stop = Math.min(limit, start + 1 + lengthDigitsMax);

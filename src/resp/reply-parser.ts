@@ -22,7 +22,7 @@ const lines = "+-:_,#(";
 type Head = { readonly type: string; readonly end: number; readonly size: number };
 
 /**
- * undefined = the line is not complete.
+ * Returns undefined if the line is not complete.
  * @throws {ProtocolError} when it is not a valid reply line
  */
 function headAt(bytes: Uint8Array, at: number): Head | undefined {

@@ -50,7 +50,7 @@ export function isError(reply: Reply): reply is ErrorReply {
   return typeof reply === "object" && reply !== null && "kind" in reply && reply.kind === "error";
 }
 
-/** The bytes of a reply that a primary has encoded; empty = it is another kind. */
+/** The bytes of a reply that a primary has encoded; empty means that it is another kind. */
 export function encodedBytes(reply: Reply): Uint8Array {
   const isEncoded = typeof reply === "object" && reply !== null && "kind" in reply;
   return isEncoded && reply.kind === "encoded" ? reply.bytes : emptyBytes;

@@ -171,7 +171,7 @@ export class RequestParser {
   }
 
   /**
-   * Finds the next request. False = it has not arrived completely.
+   * Finds the next request. Returns false if it has not arrived completely.
    * @throws {ProtocolError} when there can be no further request
    */
   next(): boolean {
@@ -205,7 +205,7 @@ export class RequestParser {
     return args;
   }
 
-  /** Reads the first line of a request. False = it is not complete. */
+  /** Reads the first line of a request. Returns false if it is not complete. */
   #begin(): boolean {
     this.#from = this.#at;
     this.count = 0;
@@ -222,7 +222,7 @@ export class RequestParser {
     return true;
   }
 
-  /** Reads the next argument. False = it is not complete. */
+  /** Reads the next argument. Returns false if it is not complete. */
   #arg(): boolean {
     if (this.#length < 0) {
       const first = this.#buffer[this.#at];

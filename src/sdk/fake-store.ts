@@ -29,9 +29,9 @@ type Item = {
   readonly value: Uint8Array;
   readonly version: number;
   readonly writtenAt: number;
-  /** Infinite = never. */
+  /** Infinite means never. */
   readonly expiresAt: number;
-  /** When it was last softly invalidated, which makes it stale; infinite = never. */
+  /** When it was last softly invalidated, which makes it stale; infinite means never. */
   readonly softenedAt: number;
   readonly graceMs: number;
   /** Whether this is a negative entry, which plain reads treat as a miss. */

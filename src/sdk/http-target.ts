@@ -4,7 +4,7 @@
 export type HttpTarget = {
   /** Without user and password. */
   readonly url: string;
-  /** The header for Basic authentication (RFC 7617); undefined = the URL had no credentials. */
+  /** The header for Basic authentication (RFC 7617); undefined means the URL had no credentials. */
   readonly authorization: string | undefined;
 };
 

@@ -112,7 +112,7 @@ function borrowedForm<Value>(codec: Codec<Value>, value: Value): Uint8Array {
 }
 
 /**
- * Milliseconds. −1 = no expiry, 0 = the namespace's default.
+ * Milliseconds. −1 means no expiry, 0 means the namespace's default.
  * @throws {CacheError} INVALID_ARGUMENT when it is not a TTL
  */
 export function ttlOf(ttl: Ttl | undefined): number {
@@ -188,7 +188,7 @@ export function listOf<One>(name: string, list: readonly One[]): readonly One[] 
 }
 
 /**
- * The wire's number for a write concern; 0 = unset.
+ * The wire's number for a write concern; 0 means unset.
  * @throws {CacheError} INVALID_ARGUMENT when it is unknown
  */
 export function concernOf(writeConcern: WriteConcern | undefined): number {

@@ -18,7 +18,7 @@ export type NodeLinksParts = {
   readonly perform: (task: cache.v1.OriginTask) => Promise<cache.v1.TaskResult.$Properties>;
 };
 
-/** Milliseconds between two reports, and before a lost stream is opened again. */
+/** Milliseconds between reports, and before a lost stream is opened again. */
 const reportMs = 500;
 const againMs = 250;
 /** The timeout for a node to accept the worker, since a dead machine sends no rejection. */

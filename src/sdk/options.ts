@@ -142,7 +142,7 @@ export type ClientSettings = {
   readonly hotKeys: boolean;
   readonly proxy: boolean;
   readonly telemetry: OpenTelemetry | undefined;
-  /** undefined = without TLS. */
+  /** Undefined means no TLS. */
   readonly security: SecuritySettings | undefined;
 };
 
@@ -173,8 +173,8 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
     throw invalid(`clientId must have 1 to ${nameMax} characters`);
   }
   assertValid(textProblem("clientId", id));
-  // Numbers of writes start at 1 in every process. With the same id, the servers would take new
-  // writes for repetitions of old ones.
+  // Write numbers start at 1 in every process. With the same id, the servers would mistake new
+  // writes for retries.
   const unique = randomBytes(uniqueBytes).toString("hex");
   return {
     endpoints: checkedEndpoints(options.endpoints ?? endpointsOf(process.env) ?? defaultEndpoints),
@@ -278,7 +278,9 @@ export function isEndpoint(text: string): boolean {
   return port >= 1 && port <= 65_535;
 }
 
-/** Names the first entry that is not "host:port", without a password; undefined = there is none. */
+/**
+ * Names the first entry that is not "host:port", without a password; undefined if there is none.
+ */
 export function endpointsProblem(endpoints: readonly string[]): string | undefined {
   const wrong = endpoints.findIndex((one) => !isEndpoint(one));
   if (wrong < 0) return undefined;

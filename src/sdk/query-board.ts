@@ -34,7 +34,9 @@ export type FollowedTable = {
   readonly guards?: readonly string[] | "any";
   /** The functions that its row-level security calls. */
   readonly calls?: readonly string[];
-  /** Other tables that a write changes as well, by cascades; null = any, by triggers or rules. */
+  /**
+   * Other tables that a write changes as well, by cascades; null means any, by triggers or rules.
+   */
   readonly changes: readonly string[] | null;
 };
 
@@ -73,7 +75,9 @@ export const partitionReason = "is a partition; query its parent table instead";
 
 /** While this item exists, all commits older than `maxStalenessMs` are invalidated. */
 export type Heartbeat = {
-  /** The id of the current board; null = writers must wait, but readers may not use the cache. */
+  /**
+   * The id of the current board; null means writers must wait, but readers may not use the cache.
+   */
   readonly board: string | null;
   readonly maxStalenessMs: number;
 };

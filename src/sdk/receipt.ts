@@ -12,7 +12,7 @@ export type ShardReceipt = {
   /** The range of hash slots, inclusive. */
   readonly slots: SlotRange;
   readonly epoch: Epoch;
-  /** The sequence number from which on the shard has none of the invalidated items. */
+  /** The sequence number from which the shard has none of the invalidated items. */
   readonly sequence: number;
   /** The number of replicas that had applied it when the response was sent. */
   readonly achieved: number;
@@ -87,7 +87,9 @@ export type InvalidationTrace = {
   readonly nearCaches: readonly ReachedView[];
 };
 
-/** A node or near cache, and the milliseconds until it applied the invalidation; null = not yet. */
+/**
+ * A node or near cache, and the milliseconds until it applied the invalidation; null means not yet.
+ */
 export type ReachedView = { readonly name: string; readonly ms: number | null };
 
 /** The state of a link from this cluster to another. */
@@ -99,7 +101,7 @@ export type LinkView = {
   readonly lagMs: number;
   /** The approximate number of unconfirmed keys, tags and namespaces. */
   readonly pending: number;
-  /** Why the link is not making progress; null = no known reason. */
+  /** Why the link is not making progress; null means no known reason. */
   readonly error: string | null;
 };
 

@@ -24,7 +24,7 @@ export type SecurityOptions = {
 const tlsFields: ReadonlySet<string> = new Set(["ca", "cert", "key"]);
 
 /**
- * The client's security; undefined = none.
+ * The client's security; undefined means none.
  * @throws {CacheError} INVALID_ARGUMENT when an option is malformed. No message holds a secret
  */
 export function securityOf(

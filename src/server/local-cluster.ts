@@ -54,7 +54,9 @@ const flagSpecs: FlagSpecs = {
   help: helpFlag,
 };
 
-/** The most nodes of a local cluster, since HTTP ports start 100 above the gRPC ports. */
+/**
+ * The maximum number of nodes of a local cluster, since HTTP ports start 100 above the gRPC ports.
+ */
 const nodesMax = 64;
 /** Milliseconds before the starter reports that the cluster is not complete yet. */
 const timeoutMs = 15_000;

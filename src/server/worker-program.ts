@@ -29,7 +29,7 @@ type Program = {
 };
 
 export type RunningWorker = {
-  /** Why `/readyz` fails; undefined = ready. */
+  /** Why `/readyz` fails; undefined means ready. */
   readonly notReady: () => string | undefined;
   /** Called before each scrape. */
   readonly measure: (metrics: PrometheusMetrics) => void;

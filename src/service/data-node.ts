@@ -41,7 +41,7 @@ export type DataNode = {
   isCutOff(): boolean;
   /** Whether it is partitioned from this node. */
   isCutOffFrom(node: NodeId): boolean;
-  /** The name of the connected process of a node; undefined = there is none. */
+  /** The name of the connected process of a node; undefined if there is none. */
   processOf(node: NodeId): string | undefined;
   /** The origin of a namespace, by its name; undefined if it has no budget. */
   origin(namespace: string): Pick<Origin, "perSecond"> | undefined;

@@ -21,7 +21,7 @@ export class DirectCall implements ShardCall {
     this.longDeadline = longDeadline;
   }
 
-  /** undefined = it has failed, or is still running. */
+  /** Undefined means that it has failed, or is still running. */
   get reply(): DataReply | undefined {
     return this.#executed?.ok === true ? this.#executed.reply : undefined;
   }
@@ -32,8 +32,8 @@ export class DirectCall implements ShardCall {
   };
 
   /**
-   * False = nothing has happened, and the request has to be routed.
-   * @param epoch that the caller routed by; 0 = none
+   * Returns false if nothing has happened, and the request has to be routed.
+   * @param epoch the epoch that the caller routed by, or 0
    */
   start(
     node: Pick<DataNode, "map" | "self" | "shard">,

@@ -83,7 +83,7 @@ export class FastPath {
   #state: unknown;
   #map: ShardMap;
   #slotTable: ShardMap["slotTable"];
-  /** undefined = there is no batch. */
+  /** Undefined means that there is no batch. */
   #shards: ShardTable | undefined;
   /** The batch's request count, and the trailing run of one kind that has not been metered yet. */
   #answered = 0;
@@ -106,7 +106,8 @@ export class FastPath {
   }
 
   /**
-   * Begins a batch; nothing else may use the node before its `end`. False = that is not possible.
+   * Begins a batch; nothing else may use the node before its `end`. Returns false if that is not
+   * possible.
    */
   begin(): boolean {
     const node = this.#node;
@@ -123,7 +124,7 @@ export class FastPath {
     return this.routeOf(namespace);
   }
 
-  /** undefined = this node knows no such namespace. Call it after `begin`. */
+  /** Returns undefined if this node knows no such namespace. Call this after `begin`. */
   routeOf(namespace: string): FastPathRoute | undefined {
     if (this.#lastRoute?.name === namespace) return this.#lastRoute;
     let route = this.#routes.get(namespace);
@@ -155,7 +156,7 @@ export class FastPath {
 
   /**
    * Sets the item, which then has its record's sequence. Returns the replica that has logged it;
-   * undefined = declined, and nothing has changed.
+   * undefined means declined, and nothing has changed.
    * @param mayWait whether the caller uses {@link ShardFastPath.awaitReplicas} for an `insync` item
    */
   write(route: FastPathRoute, epoch: number, mayWait: boolean): ShardFastPath | undefined {
@@ -168,8 +169,8 @@ export class FastPath {
   }
 
   /**
-   * Starts any request on its local primary, outside a batch. undefined = nothing has happened.
-   * Unless the call has its reply, pass it to the listener's cache as `started`.
+   * Starts any request on its local primary, outside a batch. Returns undefined if nothing has
+   * happened. Unless the call has its reply, pass it to the listener's cache as `started`.
    */
   start(request: DataRequest): DirectCall | undefined {
     const node = this.#node;

@@ -23,10 +23,10 @@ export type KeyScanRequest = {
   readonly namespace: string;
   /** The cursor from the last response, or 0 to start. */
   readonly cursor: number;
-  /** About how many keys to return. */
+  /** Roughly how many keys to return. */
   readonly count: number;
   readonly prefix: Uint8Array;
-  /** See model/glob; empty = every key. */
+  /** See model/glob; empty means every key. */
   readonly pattern: Uint8Array;
   /** How many bytes of each value to return. */
   readonly headBytes: number;
@@ -35,7 +35,7 @@ export type KeyScanRequest = {
   /** The connection's session state, if replicas may serve the scan; see {@link ExecuteOptions}. */
   readonly readYourWrites?: ExecuteOptions["readYourWrites"];
   readonly readMode?: ReadMode | undefined;
-  /** For the old Redis of an import: only keys of this type. */
+  /** For the source Redis of an import: only keys of this type. */
   readonly type?: string | undefined;
   /** Whether to list the cluster's own keys even while an import's source is authoritative. */
   readonly isImporter?: boolean | undefined;
@@ -51,7 +51,7 @@ export type ScannedKeys = {
 
 export type KeyScanOptions = {
   readonly cache: Pick<CacheService, "execute">;
-  /** Absent = no namespace keeps its keys in one slot. */
+  /** Absent means no namespace keeps its keys in one slot. */
   readonly slots?: Pick<OneSlots, "homeOf">;
   readonly clock: Clock;
   readonly map: () => ShardMap;
@@ -60,7 +60,7 @@ export type KeyScanOptions = {
 
 /** The time after which a scan returns partial results. */
 const scanMs = 20;
-/** Fewer looks are not worth a request. */
+/** A request that examines fewer items is not worthwhile. */
 const visitsMin = 64;
 /** The number of shards that a scan queries concurrently. */
 const asksAtOnceMax = 16;

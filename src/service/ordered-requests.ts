@@ -146,7 +146,10 @@ export class OrderedRequests implements ClientCache {
     return primary !== undefined && nodes.get(primary)?.region !== region;
   }
 
-  /** undefined = it cannot be part of a batch. A repeated read could see the writes behind it. */
+  /**
+   * Returns undefined if it cannot be part of a batch. A repeated read could see the writes behind
+   * it.
+   */
   #remotePrimaryOf({ request, options }: QueuedRequest): NodeId | undefined {
     const node = this.#node;
     if (request.kind !== "step" || request.isRead || options.isRepeated !== undefined)

@@ -11,12 +11,12 @@ import { noSequence } from "../model/sequence.js";
 import type { Shard } from "../model/shard-map.js";
 import type { DataNode } from "./data-node.js";
 
-/** Newer proofs are asked for when the present one has used up this share of the allowed age. */
+/** Newer proofs are asked for when the current one has used up this share of the allowed age. */
 const renewalShare = 0.5;
 
 /** Nodes of the first release ask for the position of one shard when they need it. */
 export const positionRequest = message(counter<ShardId>());
-/** undefined = the node does not serve the shard. */
+/** Undefined means that the node does not serve the shard. */
 export const positionResponse = message(optional(position));
 
 export class ReplicaReads {

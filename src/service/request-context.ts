@@ -54,7 +54,7 @@ export type ExecuteOptions = {
   readonly deadline: Instant;
   /** False for a forwarded request. It is never forwarded twice, but refused with WRONG_OWNER. */
   readonly mayForward: boolean;
-  /** The epoch that the caller routed by; 0 = none. */
+  /** The epoch that the caller routed by; 0 means none. */
   readonly epoch: number;
   /** Whether an earlier attempt may have taken effect. A refusal must then not claim otherwise. */
   readonly isRepeated?: boolean | undefined;
@@ -109,7 +109,7 @@ export type RequestContext = {
   earlier: EarlierAttempts | undefined;
   /** The error of the last owner that was asked. */
   lastError: CacheError | undefined;
-  /** The present attempt, if it is at another node. */
+  /** The current attempt, if it is at another node. */
   forwarded: Forward | undefined;
   /** The request's index among the running forwards; −1 if it is not being forwarded. */
   forwardAt: number;

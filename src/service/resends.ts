@@ -56,7 +56,7 @@ export class EarlierAttempts {
     if (attempt !== undefined) this.#open.add(attempt);
   }
 
-  /** @param reply undefined = the call has timed out, or is probably lost */
+  /** @param reply undefined means that the call has timed out, or is probably lost */
   end(epoch: number, attempt: object, reply?: Executed): void {
     this.#open.delete(attempt);
     // ⚑ late-reply-is-used

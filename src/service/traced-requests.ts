@@ -16,7 +16,7 @@ const linesPerSecond = 20;
 export type TracedRequest = {
   readonly trace: TraceContext;
   readonly begun: Instant;
-  /** undefined = it succeeded. */
+  /** Undefined means that it succeeded. */
   readonly error: CacheError | undefined;
   /** Describes the request. */
   readonly about: LogFields;

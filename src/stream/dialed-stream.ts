@@ -18,7 +18,7 @@ export type DialSecurity = {
 export type DialOptions = Opening & {
   /** "host:port". */
   readonly address: string;
-  /** undefined = without TLS. */
+  /** Undefined means no TLS. */
   readonly tls: DialSecurity | undefined;
   /** The longest frame that the node may send. */
   readonly frameBytesMax: number;
@@ -28,7 +28,7 @@ export type DialOptions = Opening & {
    */
   readonly answerMsMax?: number | undefined;
   /**
-   * Opens the same stream as a gRPC call; undefined = the stream ends unsent.
+   * Opens the same stream as a gRPC call; undefined means the stream ends unsent.
    * @param wasConnected false if the connection was never established
    */
   readonly fallBack: (wasConnected: boolean) => FrameStream | undefined;

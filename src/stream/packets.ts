@@ -135,7 +135,7 @@ export function encodeOpening({ path, authorization }: Opening): Buffer {
   return writer.written;
 }
 
-/** undefined = the bytes are malformed. */
+/** Returns undefined if the bytes are malformed. */
 export function decodeOpening(bytes: Buffer): Opening | undefined {
   const fields = fieldsOf(bytes);
   return fields && { path: String(fields.first ?? ""), authorization: fields.second?.toString() };
@@ -148,7 +148,7 @@ export function encodeAcceptance(clusterId: string): Buffer {
   return writer.written;
 }
 
-/** The cluster id in an acceptance; empty = it names none. */
+/** The cluster id in an acceptance; empty means that it names none. */
 export function decodeAcceptance(bytes: Buffer): string {
   return String(fieldsOf(bytes)?.first ?? "");
 }
@@ -161,7 +161,7 @@ export function encodeCloseStatus({ code, details, error }: CloseStatus): Buffer
   return writer.written;
 }
 
-/** undefined = the bytes are malformed. */
+/** Returns undefined if the bytes are malformed. */
 export function decodeCloseStatus(bytes: Buffer): CloseStatus | undefined {
   const fields = fieldsOf(bytes);
   return (

@@ -6,7 +6,7 @@ import { viewOf } from "../base/byte-ranges.js";
 import type { FrameReader } from "./frame-reader.js";
 import { type FrameWriter, putUint, varintLength } from "./frame-writer.js";
 
-/** The field numbers of SessionResult that identify a result; 0 = none. */
+/** The field numbers of SessionResult that identify a result; 0 means none. */
 export const resultField = {
   none: 0,
   get: 2,
@@ -46,7 +46,7 @@ export type HotHint = { readonly ms: number; readonly keep: boolean };
 
 /**
  * Writes a hit as one result.
- * @param ttlMs milliseconds until it expires; −1 = never
+ * @param ttlMs milliseconds until it expires; −1 means never
  * @param near only if a near cache asked
  * @param hot only if the key is hot, and the client takes hints
  */
@@ -207,7 +207,7 @@ export class ReplyFrame {
   valueAt = 0;
   valueEnd = 0;
   version = 0;
-  /** Milliseconds until it expires; −1 = never. */
+  /** Milliseconds until it expires; −1 means never. */
   ttlMs = -1;
   ageMs = 0;
   loadStamp = 0;
@@ -215,7 +215,7 @@ export class ReplyFrame {
   /** For near caches; see {@link NearTerms}. */
   nearTtlMs = 0;
   tags: string[] = noTags;
-  /** See {@link HotHint}; 0 = the key is not hot. */
+  /** See {@link HotHint}; 0 means that the key is not hot. */
   hotMs = 0;
   /** Whether a hot key's value is worth keeping. */
   hot = false;

@@ -7,7 +7,7 @@ import { utf8In } from "../base/bytes.js";
 import type { FrameReader } from "./frame-reader.js";
 import { type FrameWriter, putPadded, putUint, varintLength } from "./frame-writer.js";
 
-/** The field numbers of SessionOperation that identify an operation; 0 = none. */
+/** The field numbers of SessionOperation that identify an operation; 0 means none. */
 export const operationField = {
   none: 0,
   get: 3,
@@ -38,7 +38,7 @@ export type AttemptFields = {
   tag: number;
   /** Milliseconds that the caller will still wait. */
   deadlineMs: number;
-  /** The shard's epoch that the attempt was routed by. 0 = none. */
+  /** The shard's epoch that the attempt was routed by. 0 means none. */
   epoch: number;
   /** The servers may forget the outcomes of this client's mutations up to this one. */
   ackedUpTo: number;
@@ -98,10 +98,10 @@ function putBytes(to: DataView, at: number, key: number, bytes: Uint8Array): num
 export type LoadFields = {
   /** The number of the LeaseMode. */
   readonly lease: number;
-  /** Milliseconds; 0 = do not wait. */
+  /** Milliseconds; 0 means do not wait. */
   readonly waitMs: number;
   readonly acceptStale: boolean;
-  /** Milliseconds; 0 = the node's default. */
+  /** Milliseconds; 0 means the node's default. */
   readonly leaseMs: number;
 };
 
@@ -110,13 +110,13 @@ export type GetFields = {
   readonly namespace: Encoded;
   /** The key. */
   readonly item: Encoded;
-  /** The number of the ReadMode; 0 = unset. */
+  /** The number of the ReadMode; 0 means unset. */
   readonly readMode: number;
   /** Whether the caller has a near cache. */
   readonly near: boolean;
-  /** For bounded reads, in milliseconds; undefined = the namespace's default. */
+  /** For bounded reads, in milliseconds; undefined means the namespace's default. */
   readonly maxStalenessMs?: number | undefined;
-  /** The greatest sequence of the key's shard that the caller has written; 0 = none. */
+  /** The greatest sequence of the key's shard that the caller has written; 0 means none. */
   readonly atLeast?: number;
   readonly load?: LoadFields | undefined;
   /** For reads from a replica: the number of GetRequest.Loader. */
@@ -161,13 +161,13 @@ export type SetFields = {
   readonly common: Encoded;
   /** The key and the value. */
   readonly item: Encoded;
-  /** Milliseconds; −1 = no expiry, 0 = the namespace's default. */
+  /** Milliseconds; −1 means no expiry, 0 means the namespace's default. */
   readonly ttlMs: number;
   /** Rare fields of the SetRequest. */
   readonly rare: Encoded;
-  /** The number of the WriteConcern; 0 = unset. */
+  /** The number of the WriteConcern; 0 means unset. */
   readonly writeConcern: number;
-  /** The load stamp of the miss that made the caller load the value; 0 = none. */
+  /** The load stamp of the miss that made the caller load the value; 0 means none. */
   readonly loadStamp: number;
   readonly requestSeq: number;
 };

@@ -105,7 +105,7 @@ export class BuiltPages {
     return true;
   }
 
-  /** undefined = it is not known which pages are still valid. */
+  /** Returns undefined if it is not known which pages are still valid. */
   async #baseline(items: Items): Promise<Baseline | undefined> {
     const prefix = this.#prefix;
     const key = `${prefix}build:${this.id}`;

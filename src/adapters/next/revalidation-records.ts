@@ -30,7 +30,7 @@ type Stored = Durations & {
   readonly earlier?: readonly Call[];
 };
 
-/** A revalidation. In a record, its age is that at the time when the record was written. */
+/** A revalidation. In a record, its age is as of the time the record was written. */
 type Call = Durations & { readonly ageMs: number };
 
 export type RevalidationRecord = Stored & {

@@ -1,7 +1,7 @@
 // Types of the values that Next.js passes to its `cacheHandler`, and the extraction of their tags.
 
 export type CacheControl = {
-  /** Seconds; false = never. */
+  /** Seconds; false means never. */
   readonly revalidate: number | false;
   readonly expire?: number | undefined;
 };

@@ -92,7 +92,7 @@ export function createUseCacheHandler(
       if (pending.get(key) === stored) pending.delete(key);
     },
 
-    /** Next.js waits for it before the first render of a request, also if it skips `get`. */
+    /** Next.js waits for it before the first render of a request, even if it skips `get`. */
     refreshTags: () => items.refreshStamp(),
 
     /** Infinity: `get` itself checks the tags of the page. */

@@ -14,7 +14,7 @@ export function bareName(name: string): string {
   return name.slice(name.indexOf(".") + 1);
 }
 
-/** An undefined database or list of names may be any. */
+/** An undefined database or list of names matches everything. */
 export function recordAccess(
   database: string | undefined,
   names: readonly string[] | undefined,

@@ -18,7 +18,7 @@ type Relation = {
   readonly view: { readonly version: string; readonly hasColumnAliases: boolean } | null;
 };
 export type Explanation = {
-  /** null = planning would take too many locks. */
+  /** Null means planning would take too many locks. */
   readonly plan: readonly [{ readonly Plan: PlanNode }] | null;
   readonly parameters: readonly string[] | null;
   readonly relations: readonly Relation[] | null;

@@ -28,7 +28,7 @@ export type Connection = {
   killSession?(withConnection: WithConnection): Promise<void>;
 };
 export type Compiler = { compileQuery(...args: unknown[]): Compiled };
-/** Does work with a real connection of the pool. */
+/** Runs work on one of the pool's underlying connections. */
 export type WithConnection = <Result>(
   work: (connection: Connection) => Promise<Result>,
 ) => Promise<Result>;

@@ -64,7 +64,7 @@ export function watchPinning(made: { readonly prototype: object } | undefined): 
 /** The pool of one Kysely. */
 class Pool implements Listener {
   readonly #provide: WithConnection;
-  /** undefined = no connection was seen yet. */
+  /** Undefined means that no connection was seen yet. */
   #hasOwnDialect: boolean | undefined;
   /** Created for the first cached query. */
   #queries: QueryCache | undefined;

@@ -26,7 +26,7 @@ export type OwnWritesParts = {
 type Commit = {
   readonly at: number;
   readonly writes: readonly Write[];
-  /** undefined = not known yet, so it could be any. */
+  /** Undefined means not known yet, so it could be any. */
   database: string | undefined;
   tables: readonly string[] | undefined;
   ask: Ask;

@@ -21,7 +21,7 @@ export type Load<Result> = (prelude?: Prelude) => Promise<Result>;
 
 export type Loaded<Result> = {
   readonly result: Result;
-  /** undefined = the result is only for its own caller. */
+  /** Undefined means that the result is only for its own caller. */
   readonly tags: readonly string[] | undefined;
 };
 
@@ -36,7 +36,7 @@ export function hasReplayed(rows: Rows | undefined, watermark: bigint): boolean 
   return typeof at === "string" && positionOf(at) >= watermark;
 }
 
-/** Call it with the load lease. */
+/** Call this with the load lease. */
 export async function loadQuery<Result>(
   load: Load<Result>,
   { tags, standbyEpoch, parents }: Plan,

@@ -41,7 +41,7 @@ export type ReadQuery = {
 
 /** A possible write by a statement. Names are not schema-qualified. */
 export type Write = {
-  /** The tables that it writes directly; undefined = any. */
+  /** The tables that it writes directly; undefined means any. */
   readonly tables: readonly string[] | undefined;
   /** The functions that it calls, which may write too. */
   readonly calls: readonly string[];

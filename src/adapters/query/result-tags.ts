@@ -83,7 +83,9 @@ function ifShort(
   return { table, tags, description: `${table}: rows with the same ${names}` };
 }
 
-/** The values that the selected rows can have in these columns; undefined = any, or too many. */
+/**
+ * The values that the selected rows can have in these columns; undefined means any, or too many.
+ */
 export function combinationsOf(
   columns: readonly KeyColumn[],
   only: TableUse["only"],
@@ -100,7 +102,7 @@ export function combinationsOf(
   return rows;
 }
 
-/** The value as PostgreSQL writes it in the WAL; undefined = that is not certain. */
+/** The value as PostgreSQL writes it in the WAL; undefined if that is not certain. */
 function textOf(value: unknown, kind: KeyKind): string | undefined {
   if (typeof value === "bigint" || Number.isSafeInteger(value)) {
     return kind === "number" ? `${value}` : undefined;

@@ -64,7 +64,7 @@ export type Classification = {
   readonly isQuery: boolean;
   /** Why such a query is never cached. */
   readonly bypass: string | undefined;
-  /** undefined = it changes nothing. */
+  /** Undefined means that it changes nothing. */
   readonly write: Write | undefined;
   readonly unknownCalls: readonly string[];
   /** Includes the tables and views that such a query names. */
@@ -192,7 +192,7 @@ export function changingOf(calls: readonly string[]): string | undefined {
   return calls.find((name) => changingCalls.test(name));
 }
 
-/** Why a statement may return a different result for the same rows; undefined = it does not. */
+/** Why a statement may return a different result for the same rows; undefined if it does not. */
 export function changingIn(text: string): string | undefined {
   const call = changingOf(callsIn(text));
   if (call !== undefined) return `it calls ${call}`;

@@ -26,7 +26,7 @@ export function isEffective({ tables, calls }: Write, board: QueryBoard | undefi
   return tables?.length !== 0 || calls.some((name) => board?.writers.includes(name));
 }
 
-/** The changed tables that may have cached results, including by cascades; undefined = any. */
+/** The changed tables that may have cached results, including by cascades; undefined means any. */
 export function cachedTablesOf(
   writes: readonly Write[],
   board: QueryBoard,

@@ -48,7 +48,7 @@ type Shown =
 
 /** An authenticated caller. Check {@link Guard.mayDo} before each of its actions. */
 export class Caller {
-  /** The user's name, for the history; undefined = anonymous. */
+  /** The user's name, for the history; undefined means anonymous. */
   readonly name: string | undefined;
   /** Undefined if the caller is unrestricted, as when security is off. */
   readonly shown: Shown | undefined;
@@ -147,7 +147,7 @@ export class Guard {
 
   /**
    * Returns the reason for denying an action, or undefined if it is allowed.
-   * @param namespace undefined = the cluster itself
+   * @param namespace undefined means the cluster itself
    * @returns PERMISSION_DENIED, or UNAUTHENTICATED once its credentials have expired or are revoked
    */
   mayDo(caller: Caller, action: Action, namespace?: string): CacheError | undefined {
@@ -180,7 +180,7 @@ export class Guard {
     this.#listeners.push(listener);
   }
 
-  /** Call it after each change of the control state, and regularly, since tokens expire. */
+  /** Call this after each change of the control state, and regularly, since tokens expire. */
   refresh(): void {
     if (this.isOpen) return;
     const [users, now] = [this.#options.users(), this.#options.clock.wall()];

@@ -8,7 +8,7 @@ import { limits } from "../../model/limits.js";
 import type { Clock } from "../../ports/clock.js";
 
 export type ClientRates = {
-  /** Requests a second; undefined = no bound. */
+  /** Requests per second; undefined if unlimited. */
   readonly perClient: number | undefined;
   readonly perUser: number | undefined;
 };

@@ -6,7 +6,7 @@ export type Welcome = {
   /** The node that serves the page. */
   readonly node: string;
   readonly release: string;
-  /** null = anonymous. */
+  /** Null means anonymous. */
   readonly user: string | null;
   /** Whether the caller may fail over, drain and see the history. */
   readonly mayOperate: boolean;
@@ -18,7 +18,7 @@ export type Welcome = {
 export type SettingView = {
   readonly name: string;
   readonly help: string;
-  /** Empty = any text of the right form. */
+  /** Empty means any text of the right form. */
   readonly words: readonly string[];
 };
 
@@ -32,14 +32,14 @@ export type NodeView = {
   /** The URL of the node's console; empty if it has none. */
   readonly url: string;
   readonly memoryBytes: number;
-  /** null = not known. */
+  /** Null means unknown. */
   readonly usedBytes: number | null;
 };
 
 export type ClusterView = {
   readonly name: string;
   readonly isWell: boolean;
-  /** One sentence each, the worst first; empty = no problems. */
+  /** One sentence each, the worst first; empty means no problems. */
   readonly problems: readonly string[];
   readonly copies: number;
   readonly version: number;
@@ -55,14 +55,14 @@ export type ShardView = {
   /** The other replicas that are in sync, and those that are not yet. */
   readonly copies: readonly string[];
   readonly joining: readonly string[];
-  /** The read replicas; absent = none. */
+  /** The read replicas; absent means none. */
   readonly followers?: readonly string[] | undefined;
   readonly serves: boolean;
 };
 
 /** Sums over all nodes. Latencies in milliseconds. */
 export type TrafficRow = readonly [
-  /** Empty = all that the caller may see. */
+  /** Empty means all that the caller may see. */
   namespace: string,
   requests: number,
   failures: number,
@@ -99,7 +99,7 @@ export type OperationView = {
   readonly id: number;
   readonly title: string;
   readonly step: string;
-  /** 0 to 1; null = not known. */
+  /** 0 to 1; null means unknown. */
   readonly progress: number | null;
   readonly detail: string;
 };
@@ -118,7 +118,7 @@ export type LossView = {
   /** For example `Shard 3` or `21 shards (0–20)`. */
   readonly shards: string;
   readonly time: number | null;
-  /** null = not known until the former primary returns. */
+  /** Null means unknown until the former primary returns. */
   readonly lost: number | null;
   readonly text: string;
 };
@@ -168,7 +168,7 @@ export type NamespaceMemoryView = {
       readonly key: string;
       readonly bytes: number;
       readonly ageMs: number;
-      /** 0 = it never expires. */
+      /** 0 means that it never expires. */
       readonly ttlMs: number;
       readonly unread: boolean;
     }[];
@@ -191,7 +191,7 @@ export type MemoryView = {
 /** `id` is the key in base64; `text` is for display and may be truncated. */
 export type KeyView = { readonly id: string; readonly text: string; readonly type: string };
 
-/** One page of a key search. `cursor` continues it; 0 = complete. */
+/** One page of a key search. `cursor` continues it; 0 means complete. */
 export type KeysView = { readonly keys: readonly KeyView[]; readonly cursor: number };
 
 export type ItemView = {
@@ -203,7 +203,7 @@ export type ItemView = {
   /** The first elements of a collection, such as [field, value]. */
   readonly elements: readonly (readonly string[])[];
   readonly version: number;
-  /** null = no expiry. */
+  /** Null means no expiry. */
   readonly ttlMs: number | null;
   readonly tags: readonly string[];
   readonly shard: number;

@@ -5,7 +5,7 @@ import type { AccessGuard, Caller } from "../admission/guard.js";
 
 /** The user of a page, with the current rights. */
 export type Viewer = {
-  /** The user's name, for the history; undefined = anonymous. */
+  /** The user's name, for the history; undefined means anonymous. */
   readonly name: string | undefined;
   readonly mayOperate: boolean;
   /** Whether the viewer may see every namespace. */

@@ -58,7 +58,10 @@ export type CacheBackend = {
   readonly map: () => ShardMap;
 };
 
-/** The most bytes in a batch's reply: the limit of a gRPC message, minus room for its envelope. */
+/**
+ * The maximum number of bytes in a batch's reply: the limit of a gRPC message, minus room for its
+ * envelope.
+ */
 const batchReplyBytesMax = limits.messageBytesMax - 1024 * 1024;
 /** About how many keys a scan returns by default. */
 const scanKeys = 100;
@@ -185,7 +188,7 @@ function scanHandler(
     context,
     (request, deadline, reply) => {
       const { cursor, count, prefix, pattern } = request;
-      // The upper half belongs to the old server of an import.
+      // The upper half belongs to the source server of an import.
       inRange("cursor", cursor, 0, 2 * cursorEnd - 1);
       inRange("count", count, 0, limits.scanKeysMax);
       const namespace = namespaceName(request.namespace);

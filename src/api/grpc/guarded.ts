@@ -40,7 +40,7 @@ export function callerOf(call: object): Caller {
   return caller;
 }
 
-/** The node that a caller's certificate names; undefined = none was required. */
+/** The node that a caller's certificate names; undefined means none was required. */
 export function provenNode({ shown }: Caller): CertifiedNode | undefined {
   return shown?.kind === "certificate" && shown.of.kind === "node" ? shown.of : undefined;
 }
@@ -116,7 +116,7 @@ function admitBy(
   return caller;
 }
 
-/** @param view the namespaces that the caller may see; undefined = all */
+/** @param view the namespaces that the caller may see; undefined means all */
 function hiding(
   send: sendUnaryData<unknown> | undefined,
   hide: ((response: never, view: NamespaceView) => unknown) | undefined,

@@ -78,7 +78,7 @@ function encode(receipt: InvalidationReceipt, mapVersion: number): void {
   encoded.raw(cache.v1.InvalidateResponse.encode(rest).finish());
 }
 
-/** The most nodes and near caches that an error names. */
+/** The maximum number of nodes and near caches that an error names. */
 const namedMax = 8;
 
 /** Some shards were not reached. Their items may or may not be invalidated. */

@@ -14,7 +14,7 @@ import { type CallContext, unary } from "./unary.js";
 const { Mode, Scope, Wait } = cache.v1.InvalidateRequest;
 const { Outcome } = cache.v1.InvalidatedShard;
 
-/** The most shards that an error lists. More might not fit into a trailer. */
+/** The maximum number of shards that an error lists. More might not fit into a trailer. */
 const unreachedMax = 64;
 
 /** @throws {CacheError} when a field is out of range or not supported */

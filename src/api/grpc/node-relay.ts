@@ -29,7 +29,7 @@ export type RelayBackend = {
   readonly clusterId: () => string;
   /** The address of a cluster member; undefined if the node is not a member. */
   readonly addressOf: (node: NodeId) => string | undefined;
-  /** undefined = without TLS. */
+  /** Undefined means no TLS. */
   readonly material: TlsMaterial | undefined;
 };
 
@@ -99,7 +99,7 @@ export class NodeRelay {
     };
   }
 
-  /** undefined = this node serves the call. @throws {Error} when it cannot be relayed */
+  /** Returns undefined if this node serves the call. @throws {Error} when it cannot be relayed */
   #upstreamOf(call: StreamCall | UnaryCall): Upstream | undefined {
     const { self, clusterId, addressOf, material } = this.#backend;
     const [wanted] = call.metadata.get(relayHeader);

@@ -88,7 +88,7 @@ function sameForClients(a: Topology, b: Topology): boolean {
 type WatcherParts = {
   readonly updates: TopologyUpdates;
   readonly current: () => Topology;
-  /** The namespaces that the client may see now; undefined = all. */
+  /** The namespaces that the client may see now; undefined means all. */
   readonly seen: () => NamespaceView | undefined;
 };
 

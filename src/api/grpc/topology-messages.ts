@@ -71,7 +71,7 @@ function namespaceSummary(record: NamespaceRecord): cache.v1.NamespaceSummary.$P
   return { ...summary, readMode: readModes[mode], maxStalenessMs: config.maxStalenessMs };
 }
 
-/** Whether every item can be had again from its origin. */
+/** Whether every item can be reloaded from its origin. */
 function isDroppable({ eviction, writePolicy }: NamespaceConfig): boolean {
   return eviction !== "none" && writePolicy !== "write_behind";
 }

@@ -26,7 +26,7 @@ export class TopologyUpdates {
 
   /**
    * The update from one topology to another; undefined when the client would see no change.
-   * @param seen the namespaces that the client may see; undefined = all
+   * @param seen the namespaces that the client may see; undefined means all
    */
   between(sent: Topology | undefined, now: Topology, seen?: NamespaceView): Buffer | undefined {
     if (this.#latest !== now.state) this.#updates.clear();

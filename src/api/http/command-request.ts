@@ -17,7 +17,7 @@ export type Asked = {
 };
 
 export type Url = {
-  /** The parts of the path behind the database. */
+  /** The path segments after the database. */
   readonly path: readonly Uint8Array[];
   readonly database: string | undefined;
   readonly query: readonly Uint8Array[];
@@ -61,7 +61,7 @@ function unescaped(part: string): Uint8Array {
 
 /**
  * The commands of a request.
- * @param body undefined = the method has none
+ * @param body undefined means that the method has none
  * @throws {RequestError} when there is no command, or a command has an invalid argument
  */
 export async function readCommands(

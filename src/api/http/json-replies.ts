@@ -38,7 +38,7 @@ export class JsonReplies {
     this.#at = 0;
   }
 
-  /** undefined = more bytes are needed. */
+  /** Undefined means more bytes are needed. */
   next(): JsonToken | undefined {
     const missing = this.#missing;
     const depth = missing.length;

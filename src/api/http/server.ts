@@ -23,7 +23,7 @@ export type HttpSources = {
   readonly notReady: () => string | undefined;
   /** Why the next node must not be stopped yet; undefined (the default) if it may be. */
   readonly unhealthy?: (isLate: boolean) => string | undefined;
-  /** @param seen the namespaces that the reader may see; undefined = all */
+  /** @param seen the namespaces that the reader may see; undefined means all */
   readonly metrics: (seen: NamespaceView | undefined) => Promise<string | Uint8Array>;
   readonly metricsType: string;
   /** Whether the cluster is running without this node. Defaults to false. */
@@ -38,7 +38,7 @@ export type HttpSources = {
 
 type Page = {
   readonly permission: Permission;
-  /** @param seen the namespaces that the caller may see; undefined = all */
+  /** @param seen the namespaces that the caller may see; undefined means all */
   readonly answer: (
     response: ServerResponse,
     sources: HttpSources,

@@ -24,7 +24,7 @@ function changesReplies(command: Command, [, second]: Args): boolean {
   return command.name === "client" && upper(second) === "REPLY";
 }
 
-/** Why a request cannot run; undefined = it can. */
+/** Why a request cannot run; undefined if it can. */
 export function refusalOf(
   client: Pick<Client, "caller" | "version"> & {
     readonly isSubscriber: boolean;

@@ -5,7 +5,7 @@
 import type { Client } from "./client.js";
 import type { Viewer } from "./peers.js";
 
-/** undefined = the client may list every connection. */
+/** Returns undefined if the client may list every connection. */
 export function viewerOf(client: Client): Viewer | undefined {
   if (client.may("operate")) return undefined;
   const all = client.services.databases.namespaces();

@@ -70,7 +70,7 @@ export type Client = Subscriber & {
   /** The client's and the listener's addresses, as "host:port". */
   readonly address: string;
   readonly localAddress: string;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly since: number;
   readonly services: Services;
   /** Whether the client is an importer; see {@link Visitor.isImporter}. */

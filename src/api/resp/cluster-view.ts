@@ -52,7 +52,8 @@ export class ClusterView {
   }
 
   /**
-   * Increases when this node's slots change. Call it every tick, so that no change goes unnoticed.
+   * Increases when this node's slots change. Call this every tick, so that no change goes
+   * unnoticed.
    */
   generation(): number {
     const { self, peers } = this.#options;
@@ -67,7 +68,9 @@ export class ClusterView {
     return this.#generation;
   }
 
-  /** Records a page of a scan. False = the node's slots have changed, so it may miss keys. */
+  /**
+   * Records a page of a scan. Returns false if the node's slots have changed, so it may miss keys.
+   */
   continuesScan(
     client: { readonly slotsGeneration: number },
     cursor: number,

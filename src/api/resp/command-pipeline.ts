@@ -44,7 +44,7 @@ export type Replies = {
   /** Reserves a place for the reply to the current request. */
   readonly open: (bytes?: number) => Due;
   readonly openBefore: (due: Due, call: Call | undefined) => Due;
-  /** @param due undefined = it is the current request */
+  /** @param due undefined means that it is the current request */
   readonly complete: (due: Due | undefined, reply: Reply) => void;
   /** Whether a command may start whose reply may be large. */
   readonly hasRoomFor: (due: Due) => boolean;
@@ -161,7 +161,7 @@ export class CommandPipeline {
     return this.isBusy && !isStateless(command, args);
   }
 
-  /** Runs a data command. False = earlier ones have to end first. */
+  /** Runs a data command. Returns false if earlier ones have to end first. */
   run(command: ItemCommand, args: Args): boolean {
     const facts = this.#facts();
     const keys = keysOf(command, args);
@@ -188,7 +188,7 @@ export class CommandPipeline {
     return true;
   }
 
-  /** Starts everything that can start. Call it before any other kind of command. */
+  /** Starts everything that can start. Call this before any other kind of command. */
   flushAll(): void {
     this.#startJoined();
     this.flush();
@@ -290,7 +290,7 @@ export class CommandPipeline {
     });
   }
 
-  /** @param key undefined = the command may not share a step with other connections */
+  /** @param key undefined means that the command may not share a step with other connections */
   #mayJoin(command: ItemCommand, key: Uint8Array | undefined, slot: Slot, facts: Facts): boolean {
     const client = this.#client;
     if (!mayJoin(command, facts) || !this.#client.isOrdered) return false;

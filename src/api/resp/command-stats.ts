@@ -88,7 +88,7 @@ export class CommandStats {
     return counts;
   }
 
-  /** @param reply undefined = the command has none */
+  /** @param reply undefined means that the command has none */
   ended(call: Call, reply: Reply | undefined): void {
     const { command, args, client, namespace: own, startedAt } = call;
     if (!this.monitors.isEmpty) this.monitors.show(call);

@@ -83,7 +83,7 @@ export class Connection extends ClientState implements Client, Holder {
   namespace: string;
   caller: Caller | undefined;
   readonly #firstCaller: Caller | undefined;
-  /** The namespaces that the caller could read at the last check; undefined = all. */
+  /** The namespaces that the caller could read at the last check; undefined means all. */
   #readable: NamespaceView | undefined;
   readonly waits: Waits;
   slotsGeneration: number;
@@ -237,7 +237,8 @@ export class Connection extends ClientState implements Client, Holder {
 
   end(): void {
     this.#isEnding = true;
-    // The connection stays until the primary has let go: an element may be in flight.
+    // The connection stays open until the primary cancels the wait, since an element may be in
+    // flight.
     this.waits.end("silence");
     this.#wake();
   }
@@ -619,7 +620,7 @@ export class Connection extends ClientState implements Client, Holder {
     this.#call = undefined;
   }
 
-  /** @param due undefined = it is the current request */
+  /** @param due undefined means that it is the current request */
   #complete(due: Due | undefined, reply: Reply): void {
     this.#notifyOwnChanges(due);
     if (due === undefined) {

@@ -58,7 +58,7 @@ class Move {
     this.#args = args;
   }
 
-  /** undefined = one of the keys changed meanwhile. */
+  /** Returns undefined if one of the keys changed meanwhile. */
   async attempt(): Promise<Reply | undefined> {
     const name = this.#name;
     const [, from = emptyBytes, to = emptyBytes] = this.#args;
@@ -110,7 +110,7 @@ class Move {
     return watch(key, mark);
   }
 
-  /** undefined = a watched key has changed. */
+  /** Returns undefined if a watched key has changed. */
   async #step(
     key: Uint8Array,
     work: StepCall["work"],

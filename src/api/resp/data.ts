@@ -157,7 +157,7 @@ type SentStep = Pick<DataClient, "namespace" | "tracker"> & {
 
 const noWatches: readonly Watched[] = [];
 const versionNeeded = 2;
-/** The cluster version from which on collections may be so large that they are read in parts. */
+/** The cluster version from which collections may be so large that they are read in parts. */
 const partsSince = 3;
 /** Bytes of a step below cluster version 4, where it must fit into one message to another node. */
 const callBytesMax = limits.messageBytesMax - 128 * 1024;
@@ -170,7 +170,7 @@ export class Data {
   }
 
   /**
-   * The error that sends a client to another node; undefined = the request is welcome here.
+   * The error that sends a client to another node; undefined if the request is welcome here.
    * @param isForReplicas whether replicas may serve the request
    */
   redirection(
@@ -533,7 +533,7 @@ export function onlyReply(response: StepResponse): Reply {
   return "kind" in response ? response : (response.replies[0] ?? null);
 }
 
-/** The rejection of a step of this many bytes; undefined = it may be sent. */
+/** The rejection of a step of this many bytes; undefined if it may be sent. */
 export function tooLongForStep(bytes: number, clusterVersion: number): Rejection | undefined {
   const bytesMax = clusterVersion < longStepsSince ? callBytesMax : limits.longStepBytesMax;
   if (bytes <= bytesMax) return undefined;

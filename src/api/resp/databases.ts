@@ -28,7 +28,7 @@ export type DatabasesOptions = {
 /** A database's number, and its namespace. */
 export type Database = { readonly database: number; readonly namespace: string };
 
-/** The last database that needs no namespace before its first item. */
+/** The highest database whose namespace is created on its first write. */
 const lastFree = 15;
 /** The percentage of memory for such a database in versions without the pool. */
 const partPct = 25;
@@ -44,7 +44,7 @@ export class Databases {
   }
 
   /**
-   * The namespace of a database, which may have none yet; undefined = there is no such database.
+   * The namespace of a database, which may have none yet; undefined if there is no such database.
    */
   namespaceOf(database: number): string | undefined {
     if (database === 0) return defaultNamespaceName;

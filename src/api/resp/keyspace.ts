@@ -27,7 +27,7 @@ import type { DataClient } from "./data.js";
 import type { Databases } from "./databases.js";
 
 export type KeyFilter = {
-  /** Empty = every key. */
+  /** Empty means every key. */
   readonly pattern: Uint8Array;
   readonly prefix: Uint8Array;
   readonly kind: ValueKind | undefined;
@@ -227,7 +227,7 @@ export class Keyspace {
     return rows.reduce((sum, { counts }) => sum + counts.items, 0);
   }
 
-  /** @param namespace empty = all */
+  /** @param namespace empty means all */
   #sums(namespace: string, deadline = this.#deadline()): Promise<readonly StatsRow[] | CacheError> {
     const { statistics } = this.#options;
     return new Promise((resolve) => {

@@ -275,7 +275,7 @@ export class RedisListener {
       clock,
       map: () => node.map(),
       clusterVersion: () => node.state.clusterVersion,
-      // A port that could not be bound is no place to send anyone to.
+      // Do not redirect clients to a port that could not be bound.
       address: () => (this.#open.has("cluster") ? advertised : ""),
       isConnected: (id) => node.options.ports.transport.factsOf(id) !== undefined,
       receive: (request) => this.#receive(request),

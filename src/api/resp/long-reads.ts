@@ -66,7 +66,7 @@ function numberIn(bytes: Uint8Array): number {
   return value;
 }
 
-/** All parts from the first one on; undefined = the collection has changed. */
+/** All parts from the first one on; undefined if the collection has changed. */
 async function rest(
   first: Part,
   ask: (from: number) => MaybeAsync<Part | Reply>,

@@ -29,7 +29,7 @@ import { countsUpdate, type RemoteSubscribersOptions } from "./push/remote-subsc
 export type Published = {
   /**
    * The namespace of the database that the message comes from. Only its readers receive it.
-   * undefined = unknown: below cluster version 4, other nodes do not send it.
+   * Undefined means unknown: below cluster version 4, other nodes do not send it.
    */
   readonly namespace: string | undefined;
   readonly channel: Uint8Array;
@@ -49,7 +49,7 @@ const requestShape = union({
   address: struct({}),
   /** A message for the receiver's subscribers. */
   publish: struct({ channel: bytes, message: bytes, isSharded: flag }),
-  /** Keep this script, since clients may name it by its hash. */
+  /** A script to cache, since clients may call it by its hash. */
   script: struct({ source: bytes }),
   "forget-scripts": struct({}),
   /** Messages for the receiver's subscribers. Since cluster version 3. */
@@ -67,7 +67,7 @@ export type PeerRequest = ValueOf<typeof requestShape>;
 const peerRequest = message(requestShape);
 const peerResponse = message(
   struct({
-    /** "host:port" of the cluster port; empty = none. */
+    /** "host:port" of the cluster port; empty means none. */
     address: text(),
     /** Subscribers that got the message. */
     receivers: counter(),
@@ -77,9 +77,9 @@ const peerResponse = message(
 /** Lists a node's subscriptions, its clients, or (version 4) their rejections. */
 const rowsFields = struct({
   of: word(["channel", "pattern", "shard", "client", "rejection"]),
-  /** Empty = all. */
+  /** Empty means all. */
   names: list(bytes),
-  /** Only connections that this user may see count; absent = all. */
+  /** Only connections that this user may see count; absent means all. */
   viewer: since(4, optional(struct({ user: text(), namespaces: list(text()) })), undefined),
 });
 const rowsRequest = message(rowsFields);
@@ -94,7 +94,7 @@ export type PeersOptions = {
   readonly clock: Clock;
   readonly map: () => ShardMap;
   readonly clusterVersion: () => number;
-  /** This node's cluster port, "host:port"; empty = none. */
+  /** This node's cluster port, "host:port"; empty means none. */
   readonly address: () => string;
   /** Whether there is a connection to another node. */
   readonly isConnected: (node: NodeId) => boolean;
@@ -117,7 +117,7 @@ const missedMs = 3000;
 const pollMs = 500;
 const versionNeeded = 2;
 const rowsVersion = 3;
-/** The cluster version from which on messages name their namespace, and requests their viewer. */
+/** The cluster version from which messages name their namespace, and requests their viewer. */
 const accessVersion = 4;
 
 const confirmedSubscriptionsSince = 5;
@@ -156,7 +156,7 @@ export class Peers {
   }
 
   /**
-   * The cluster port of a node, "host:port"; undefined = it has none, has not announced it yet, or
+   * The cluster port of a node, "host:port"; undefined if it has none, has not announced it yet, or
    * was just lost. Its clients then stay here, and wait here for the next owner.
    */
   addressOf(node: NodeId): string | undefined {
@@ -185,7 +185,7 @@ export class Peers {
     return now < lostAt + missedMs;
   }
 
-  /** Queries nodes that have not announced their address. Call it every tick. */
+  /** Queries nodes that have not announced their address. Call this every tick. */
   tick(now: Instant): void {
     if (!isSameBeat(this.#lookedAt, now, pollMs)) {
       this.#lookedAt = now;

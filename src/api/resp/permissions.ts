@@ -68,7 +68,7 @@ export const commandPermissions: ReadonlyMap<string, CommandPermission> = new Ma
   declared.flatMap(([permission, names]) => names.split(/\s+/).map((name) => [name, permission])),
 );
 
-/** The permission that a well-formed request needs; undefined = none is declared. */
+/** The permission that a well-formed request needs; undefined means none is declared. */
 export function permissionOf(command: Command, args: Args): CommandPermission | undefined {
   if (!isClientCommand(command)) return command.writes === true ? write : read;
   if (command.parts !== undefined && isHelp(args)) return ownConnection;
@@ -76,7 +76,7 @@ export function permissionOf(command: Command, args: Args): CommandPermission | 
 }
 
 /**
- * Why a client may not run a well-formed request; undefined = it may.
+ * Why a client may not run a well-formed request; undefined if it may.
  * @param namespace of the database that is selected when the request runs
  */
 export function denialOf(

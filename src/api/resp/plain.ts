@@ -22,7 +22,10 @@ const always = { kind: "none" } as const;
 /** The cluster version that introduced steps. */
 const stepsSince = 2;
 
-/** Runs a command as a native request. undefined = it needs a step, and nothing has happened. */
+/**
+ * Runs a command as a native request. Returns undefined if it needs a step, and nothing has
+ * happened.
+ */
 export function runNative(
   client: Client,
   command: ItemCommand,
@@ -104,7 +107,7 @@ function increment(namespace: string, key: Uint8Array, by: bigint): DataRequest 
 }
 
 /**
- * The plain request of a command; undefined = it needs a step.
+ * The plain request of a command; undefined if it needs a step.
  * @throws {CommandError} when the arguments are malformed
  */
 function plainRequest(
@@ -146,7 +149,7 @@ function plainRequest(
   }
 }
 
-/** The reply to a plain request; undefined = it needs a step. */
+/** The reply to a plain request; undefined if it needs a step. */
 function plainReply(reply: DataReply | CacheError): Reply | undefined {
   if (reply instanceof CacheError) {
     // A large number, or no number at all.

@@ -34,7 +34,7 @@ type Replies = {
 /** The polling interval for a blocked client, since no command may block the importer. */
 const pollMs = 50;
 
-/** undefined = the cluster runs the step. */
+/** Returns undefined if the cluster runs the step. */
 export async function relayStep(
   gate: ImportGate,
   step: RelayedStep,

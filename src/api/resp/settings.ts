@@ -84,7 +84,7 @@ type LiveSetting = {
   readonly write: (value: string, client: Client) => void | Promise<void>;
 };
 
-/** A whole number of this node. */
+/** An integer of this node. */
 function numberSetting<Name extends string>(
   holder: Record<Name, number>,
   name: Name,

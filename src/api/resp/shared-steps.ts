@@ -12,7 +12,7 @@ import type { SlotCommand } from "./slot-queues.js";
 const writesMax = 128;
 const readsMax = 512;
 const stepBytesMax = 256 * 1024;
-/** The cluster version from which on a step may be a pipeline. */
+/** The cluster version from which a step may be a pipeline. */
 const pipelinesSince = 3;
 /** Older primaries end a step of reads after a few kilobytes. */
 const readPipelinesSince = 5;

@@ -20,7 +20,7 @@ export type SlotCommand = {
   readonly isTracked: boolean;
   /** Whether its reply is merged with others, and so must be encoded. */
   readonly isPart: boolean;
-  /** The place of its request's reply; undefined = that request is still being started. */
+  /** The place of its request's reply; undefined means that the request is still being started. */
   due: Due | undefined;
   /** Takes the reply of a part. */
   resolve: ((reply: Reply) => void) | undefined;
@@ -130,7 +130,7 @@ export class SlotQueues {
     return this.#inRuns !== undefined && ((this.#inRuns[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0;
   }
 
-  /** Call it when reading pauses, and when the client has read replies. */
+  /** Call this when reading pauses, and when the client has read replies. */
   flush(): void {
     const slots = this.#unstarted;
     if (slots.length === 0) return;

@@ -4,7 +4,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { allOf, type MaybeAsync } from "./maybe-async.js";
 
-/** The most slots of a round. */
+/** The maximum number of slots of a round. */
 const slotsAtOnce = 256;
 /** The size of values on other nodes is unknown until some have arrived. */
 const firstReadsMax = 64;

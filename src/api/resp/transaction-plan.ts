@@ -69,7 +69,7 @@ export function isBarrier(stage: Stage): boolean {
   return "single" in stage && !isIndependent(stage.single.command);
 }
 
-/** The cluster version from which on a script without keys runs in the slot of its step. */
+/** The cluster version from which a script without keys runs in the slot of its step. */
 const placedScriptsSince = 5;
 
 /** @param watched one of the watched keys */

@@ -46,7 +46,7 @@ const watchedApart =
 
 /** Scripts that share one step. More would hold their node for too long. */
 const scriptsTogetherMax = 256;
-/** The cluster version from which on a step may have several scripts. */
+/** The cluster version from which a step may have several scripts. */
 const mixedSince = 3;
 /** From this cluster version on, a script's own error is a reply, and the script is undone. */
 const undoneSince = 4;
@@ -159,7 +159,7 @@ function stepsOf(stages: readonly Stage[]): SlotStep[] {
   return steps;
 }
 
-/** Why the transaction cannot run with its keys in these slots; undefined = it can. */
+/** Why the transaction cannot run with its keys in these slots; undefined if it can. */
 function slotRejection(
   client: Client,
   queued: readonly Queued[],
@@ -363,7 +363,7 @@ class TransactionRun {
     return reply;
   }
 
-  /** @param slots empty = unknown */
+  /** @param slots empty means unknown */
   #reject(namespace: string, slots: readonly Slot[], error: ErrorReply): void {
     this.#rejected ??= new Map();
     const rejected = this.#rejected.get(namespace) ?? new Map();
@@ -371,7 +371,7 @@ class TransactionRun {
     for (const slot of slots.length === 0 ? [undefined] : slots) rejected.set(slot, error);
   }
 
-  /** The rejection that keeps commands on these slots from running. @param slots empty = any */
+  /** The rejection that keeps commands on these slots from running. @param slots empty means any */
   #rejectionOf(namespace: string, slots: readonly Slot[]): ErrorReply | undefined {
     const rejected = this.#rejected?.get(namespace);
     if (rejected === undefined) return undefined;

@@ -33,7 +33,7 @@ export function namesIn(watched: readonly WatchedKey[], namespace: string): Set<
   );
 }
 
-/** The reply of EXEC after a failed WATCH; undefined = none concerns the transaction. */
+/** The reply of EXEC after a failed WATCH; undefined means none concerns the transaction. */
 export function failedWatchError(
   client: Client,
   queued: readonly Queued[],
@@ -56,7 +56,7 @@ export function failedWatchError(
 /** Decides where a transaction checks its watched keys. */
 export class WatchGuard {
   readonly watched: readonly WatchedKey[];
-  /** The step that checks the keys atomically; undefined = they are checked beforehand. */
+  /** The step that checks the keys atomically; undefined means that they are checked beforehand. */
   readonly step: SlotStep | undefined;
   /** Whether that step may run before everything else. */
   readonly isFirst: boolean = false;

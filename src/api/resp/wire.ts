@@ -72,7 +72,7 @@ export function takeLeave(socket: Wire): void {
   socket.once("close", () => clearTimeout(cut));
 }
 
-/** The identity that the connection itself proves; undefined = it must authenticate. */
+/** The identity that the connection itself proves; undefined if it must authenticate. */
 export function callerOn(socket: Wire, guard: AccessGuard): Caller | undefined {
   try {
     const certificate = certificateOf(socket);

@@ -17,7 +17,7 @@ const pauseMs = 100;
 const epochsMax = 16;
 
 export class WrittenShards {
-  /** The sequence of the last write, by shard; `noSequence` = none. */
+  /** The sequence of the last write, by shard; `noSequence` means none. */
   #last: number[] = [];
   /** The last writes of earlier epochs: a later write does not prove that they have survived. */
   #earlier: Map<number, Sequence[]> | undefined;

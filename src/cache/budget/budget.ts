@@ -55,7 +55,7 @@ export function evictionsFor(
   );
 }
 
-/** Chooses expired items first, then the policy's victims. undefined = the write fits then. */
+/** Chooses expired items first, then the policy's victims. Undefined means the write fits then. */
 function keepLimits(writer: Holder, demand: Demand, choice: Choice): Shortage | undefined {
   const { state, namespace } = writer;
   const { growth, replaced, now } = demand;

@@ -89,7 +89,7 @@ function fitOn(
   return evicts && bytes > terms.largestWrite ? "node-full" : "node-later";
 }
 
-/** Up to `max` evictions that pay the debts to the nodes of a shard. */
+/** Returns up to `max` evictions that bring a shard back within its nodes' grants. */
 export function payDebts(state: ShardState, max: number): readonly Eviction[] {
   const choice: Choice = { evictions: [], items: [] };
   for (const account of state.accounts) {
@@ -116,7 +116,7 @@ function freedOn(account: RoomAccount, state: ShardState, { items }: Choice): nu
 type Need = {
   readonly account: RoomAccount;
   readonly bytes: number;
-  /** The most victims of the whole choice. */
+  /** The maximum number of victims of the whole choice. */
   readonly max: number;
   readonly replaced: readonly Handle[];
   readonly now: ShardTime;

@@ -10,7 +10,7 @@ import {
   type ShardUsage,
 } from "../../model/memory/room.js";
 
-/** A node is full when less than this part is free. */
+/** A node is full when less than this fraction is free. */
 const fullPart = 0.05;
 /**
  * Past this threshold, the node is full for writes that are large relative to a primary's share of
@@ -136,7 +136,7 @@ export function planRoom(whole: RoomBasis): RoomPlan {
     const moved = isFull && isEvicting && gap > 0 ? (gap * donor.slots) / 4 : 0;
     return Math.max(needs[at]!, Math.min(moved, capacity * movedPart));
   });
-  // Fixed namespaces keep their reservations while the pool can pay.
+  // Fixed-size namespaces keep their reservations while the pool has items to evict.
   const debtMax = evictsFixed || fixed === 0 ? used : Math.max(0, pool - floor / 2);
   const debts = assign(Math.min(debtMax, sum(demands, (bytes) => bytes) - free), donors);
   const rooms = divide(grantable, demands, basis);

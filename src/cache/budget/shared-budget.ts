@@ -8,7 +8,7 @@ import { largeItemBytes } from "../../model/statistics/item-sample.js";
 import type { CurveSampler } from "../curve/curve-sampler.js";
 import type { LargeSizes } from "../large-sizes.js";
 
-/** Writes may add to an overdraft as much again, up to this part of the budget. */
+/** Writes may double an overdraft, up to this fraction of the budget. */
 const headroomPart = 1 / 8;
 
 /** The fraction of a node's budget left to other items when one item nearly fills it. */
@@ -54,7 +54,7 @@ export class Budget {
   usedAt = 0;
   /** The time of its last hit; see `Heat.now`. */
   hitAt = Number.NEGATIVE_INFINITY;
-  /** No item of its members is larger. */
+  /** An upper bound on the size of its members' items. */
   largestBound = 0;
   /** Excess caused by shards arriving or leaving; see {@link CommonBudgets.reassign}. */
   overdraft = nothing;

@@ -15,7 +15,7 @@ export type Lifetime = {
   /** The number that marks the shard's items of this namespace. */
   readonly owner: number;
   readonly stamp: number;
-  /** 0 = never. */
+  /** 0 means never. */
   readonly expiresAt: ShardTime;
   readonly tags: readonly string[];
 };

@@ -17,7 +17,8 @@ export interface EvictionOrder {
   insert(item: Handle): void;
   /**
    * Adds an item copied from elsewhere. Items come hottest first, so each is evicted before the
-   * earlier ones. `frequency` is the result of {@link EvictionOrder.frequency} there; 0 = unknown.
+   * earlier ones. `frequency` is the result of {@link EvictionOrder.frequency} there; 0 means
+   * unknown.
    */
   seed(item: Handle, frequency: number): void;
   /**
@@ -27,7 +28,7 @@ export interface EvictionOrder {
   adopt(item: Handle, frequency: number): void;
   /** The item was read, or its value replaced. */
   hit(item: Handle): void;
-  /** The item is about to be removed. `evicted` = to make room. */
+  /** The item is about to be removed. `evicted` marks an eviction. */
   remove(item: Handle, evicted: boolean): void;
   /** An item, its links and its mark were copied to `to`, which replaces it. */
   moved(from: Handle, to: Handle): void;

@@ -19,7 +19,9 @@ type Layout = {
   readonly timeMask: number;
   /** Time is counted in steps. Each is one eviction in small tables, and more in others. */
   readonly stepsPerWindow: number;
-  /** The most steps that a list may reach back, well below the point where time wraps. */
+  /**
+   * The maximum number of steps that a list may reach back, well below the point where time wraps.
+   */
   readonly stepsMax: number;
 };
 

@@ -4,7 +4,7 @@
 import type { Handle } from "./item-access.js";
 import type { SegmentName } from "./segments.js";
 
-/** Called with items in the order of eviction; false = enough. */
+/** Called with items in eviction order. Return false to stop. */
 export type Visit = (item: Handle) => boolean;
 
 /** Arranges the items in the segments, starting from any arrangement that another rule left. */

@@ -7,7 +7,7 @@ import { type Handle, type ItemAccess, none } from "./item-access.js";
 import type { SegmentedOrder } from "./segmented-order.js";
 
 const entriesMin = 32;
-/** The most keys of a shadow by default, however small their items. */
+/** The maximum number of keys of a shadow by default, however small their items. */
 const defaultKeysMax = 8192;
 /** The size of an entry in the arrays below. */
 const entryBytes = 2 + 2 + 2 + 2 + 1 + 4 + 4;

@@ -18,7 +18,8 @@ export interface SharedItems extends ItemAccess {
 }
 
 /**
- * The most items of other shards that are passed to list a replica's items: about a millisecond.
+ * The maximum number of items of other shards that are passed to list a replica's items: about a
+ * millisecond.
  */
 const listingMax = 16_384;
 
@@ -98,7 +99,7 @@ export class ShardOrder {
     this.#isRetired = true;
   }
 
-  /** Adds a new item. @param isRequested false = it was only copied */
+  /** Adds a new item. @param isRequested false means that it was only copied */
   insert(item: Handle, isRequested: boolean): void {
     const order = this.#shares ? this.#enterNode(item) : this.#enterOwn();
     if (isRequested) order.insert(item);

@@ -46,7 +46,7 @@ export class TinyLfuRule implements Rule {
   readonly #sketch: FrequencySketch;
   readonly #window: WindowShare;
   readonly #lead: number;
-  /** Bytes to move into the window since its share changed; negative = out of it. */
+  /** Bytes to move into the window since its share changed; negative means out of it. */
   #toMove = 0;
   /** The number of evictions. Until the first one, the cache's size is unknown. */
   #evictions = 0;

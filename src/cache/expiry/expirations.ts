@@ -10,7 +10,10 @@ import type { Sequence, ShardTime } from "../../model/ids.js";
  */
 export const neverFresh = 1 as ShardTime;
 
-/** The most records remembered until they are acknowledged. Later ones replace the last. */
+/**
+ * The maximum number of records remembered until they are acknowledged. Later ones replace the
+ * last.
+ */
 const pendingMax = 64;
 
 /** Tracks the time up to which items have expired, and up to which they may be freed. */

@@ -27,7 +27,7 @@ export const softMarks = struct({
   whole: optional(softMark),
   /** The latest soft invalidation of a discarded tag. */
   forgotten: optional(softMark),
-  /** The last one of each tag, in their order. */
+  /** The latest soft invalidation of each tag, in order. */
   tags: list(pair(text(), softMark)),
   /** The end of the last outage after which the namespace was not trusted. */
   distrusted: since(2, optional(softMark), undefined),

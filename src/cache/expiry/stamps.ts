@@ -174,7 +174,7 @@ export class KeyStamps {
     this.#buckets = buckets;
   }
 
-  /** The last delete in this hash's bucket; 0 = none. */
+  /** The last delete in this hash's bucket; 0 means none. */
   at(hash: number): Sequence {
     return (this.#stamps?.[hash % this.#buckets] ?? 0) as Sequence;
   }

@@ -7,7 +7,7 @@ export const dueUnitMs = 1024;
 /** No item of the segment expires. */
 export const neverDue = Number.POSITIVE_INFINITY;
 
-/** The largest value: about 18 hours after the base, or later. 0 = never expires. */
+/** The largest value: about 18 hours after the base, or later. 0 means never expires. */
 export const columnMax = 0xffff;
 
 /** Returns the first time unit at which an item with this expiry is certain to have expired. */

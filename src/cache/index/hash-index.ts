@@ -21,7 +21,7 @@ const bitsMax = 28;
 const runMin = 128;
 /** The maximum depth to preallocate for expected items, enough for about 20 million. */
 const expectedBitsMax = 14;
-/** The most slots that one search for expired items examines. */
+/** The maximum number of slots that one search for expired items examines. */
 const dueSlots = 8192;
 
 /** The number of hashes in a segment of this depth. A power would take as long as a look-up. */
@@ -86,7 +86,7 @@ export class HashIndex {
     return this.#match(segment, tag, this.#slot + 1);
   }
 
-  /** Adds an item that is not in the index. `expiresAt` is shard time in ms, 0 = never. */
+  /** Adds an item that is not in the index. `expiresAt` is shard time in ms, 0 means never. */
   add(hash: number, item: Handle, expiresAt: number): void {
     if (this.#size === 0) this.#directory.fill(this.#segments.create(0));
     this.#recordOrder(hash);
@@ -109,13 +109,13 @@ export class HashIndex {
     else if (table.sizes[table.row(segment)]! < mergedSize / 2) this.#merge(segment, hash);
   }
 
-  /** The item has moved in memory. */
+  /** Updates the index after an item has moved in memory. */
   moved(hash: number, from: Handle, to: Handle): void {
     const segment = this.#segmentOf(hash);
     this.#segments.replace(segment, this.#table.tagOf(segment, hash), from, to);
   }
 
-  /** The item has a new expiry: shard time in ms, 0 = never. */
+  /** The item has a new expiry: shard time in ms, 0 means never. */
   expiresAt(hash: number, item: Handle, expiresAt: number): void {
     const table = this.#table;
     const segment = this.#segmentOf(hash);

@@ -113,7 +113,7 @@ export function firstTagIn(bytes: Uint8Array, at: number): number {
   return start;
 }
 
-/** The last invalidation that a tagged item was checked against and survived; 0 = none. */
+/** The last invalidation that a tagged item was checked against and survived; 0 means none. */
 export function survivedIn(bytes: Uint8Array, at: number): Sequence {
   for (let i = 0; i < 8; i++) floatBytes[i] = bytes[at + survivedOffset + i]!;
   return float[0]! as Sequence;
@@ -124,7 +124,7 @@ export function setSurvived(bytes: Uint8Array, at: number, sequence: Sequence): 
   for (let i = 0; i < 8; i++) bytes[at + survivedOffset + i] = floatBytes[i]!;
 }
 
-/** When an item with these contents may be removed: expiry and grace; 0 = never. */
+/** When an item with these contents may be removed: expiry and grace; 0 means never. */
 export function endOf({ expiresAt, graceMs }: ItemContent): number {
   return expiresAt === 0 ? 0 : expiresAt + graceMs;
 }

@@ -409,7 +409,7 @@ export class ItemLayout implements SharedItems {
     return (version - backIn(this.source, at)) as Sequence;
   }
 
-  /** Shard time; 0 = never. */
+  /** Shard time; 0 means never. */
   expiresAt(item: Handle): ShardTime {
     return ((this.#word(item, 4) & expiresMask) * half + this.#word(item, 3)) as ShardTime;
   }
@@ -422,7 +422,7 @@ export class ItemLayout implements SharedItems {
     words[at + 4] = (words[at + 4]! & ~expiresMask) | Math.floor(optionalFields / half);
   }
 
-  /** When its grace ends, so that it may be removed; 0 = never. */
+  /** When its grace ends, so that it may be removed; 0 means never. */
   endsAt(item: Handle): ShardTime {
     const expiresAt = this.expiresAt(item);
     if (expiresAt === 0 || !this.hasExtras(item)) return expiresAt;
@@ -455,7 +455,7 @@ export class ItemLayout implements SharedItems {
     return tagCountIn(this.source, at);
   }
 
-  /** The last invalidation that a tagged item was checked against and survived; 0 = none. */
+  /** The last invalidation that a tagged item was checked against and survived; 0 means none. */
   survived(item: Handle): Sequence {
     const at = this.#locateExtras(item);
     return survivedIn(this.source, at);

@@ -4,7 +4,7 @@
 
 import { type Handle, none } from "../eviction/item-access.js";
 
-/** `first` is the first piece, if the contents are too large for the slot. `none` = taken. */
+/** `first` is the first piece, if the contents are too large for the slot. `none` means taken. */
 export type Reservation = { readonly content: number; slot: Handle; first: Handle };
 type Part = "slot" | "first";
 

@@ -10,7 +10,7 @@ import { classFor, slotBytesMaxOf, slotBytesMin } from "./size-class.js";
 import { SlotPages } from "./slot-pages.js";
 
 export type ArenaOptions = {
-  /** The most bytes that it may hold. Default: no limit. */
+  /** The maximum number of bytes that it may hold. Default: no limit. */
   readonly bytesMax?: number;
   /**
    * Bytes of a page: a power of two from 1 KiB to 256 KiB, the default. Smaller pages suit small
@@ -74,7 +74,7 @@ export class Arena {
 
   /**
    * The smallest slot of at least `bytes`, from 0 to `slotBytesMax`, with arbitrary contents.
-   * `none` = the limit is reached, or the system has no memory.
+   * `none` means that the limit is reached, or the system has no memory.
    */
   allocate(bytes: number): Handle {
     assert(bytes <= this.slotBytesMax, "a slot is at most slotBytesMax");
@@ -100,8 +100,8 @@ export class Arena {
   /**
    * Moves at most `slotsMax` slots out of sparse pages and regions, so that `heldBytes` follows
    * `usedBytes`. Calls `moved` for each slot after it was copied and before `from` is reused.
-   * Returns the number of moves; 0 = nothing worth moving. About one move for each freed slot keeps
-   * up with any change of sizes.
+   * Returns the number of moves; 0 if there is nothing worth moving. About one move for each freed
+   * slot keeps up with any change of sizes.
    */
   compact(slotsMax: number, moved: Moved): number {
     return this.#compactor.run(slotsMax, moved);

@@ -15,7 +15,7 @@ export type Moved = (from: Handle, to: Handle) => void;
 export class Compactor {
   readonly #regions: Regions;
   readonly #pages: SlotPages;
-  /** The page that is being emptied, if no region is; 0 = none. */
+  /** The page that is being emptied, if no region is; 0 means none. */
   #page = 0;
 
   constructor(regions: Regions, pages: SlotPages) {

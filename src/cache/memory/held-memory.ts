@@ -1,7 +1,7 @@
 // Accounts for the buffers of the off-heap item allocator (arena.ts) and enforces its memory limit.
 // All of its buffers are allocated here.
 
-/** Allocates a buffer; undefined = there is no memory. */
+/** Allocates a buffer; undefined means that there is no memory. */
 export type AllocateBuffer = (bytes: number) => ArrayBuffer | undefined;
 
 /** A larger stock would delay the start: V8 stops for a collection after each GiB or two. */

@@ -25,20 +25,22 @@ export class PageLists {
   #before = new Uint32Array(2 * regionPagesMax);
   #after = new Uint32Array(2 * regionPagesMax);
 
-  /** A page of the highest list; 0 = all lists are empty. */
+  /** A page of the highest list; 0 means all lists are empty. */
   fullest(sizeClass: number): number {
     const filled = this.#filled[sizeClass]!;
     return filled === 0 ? 0 : this.#heads[sizeClass * listCount + 31 - Math.clz32(filled)]!;
   }
 
-  /** A page of the lowest list; 0 = all lists are empty. */
+  /** A page of the lowest list; 0 means all lists are empty. */
   emptiest(sizeClass: number): number {
     const filled = this.#filled[sizeClass]!;
     if (filled === 0) return 0;
     return this.#heads[sizeClass * listCount + 31 - Math.clz32(filled & -filled)]!;
   }
 
-  /** Moves the page into this list of its class, unless it is withheld. `listCount` = no list. */
+  /**
+   * Moves the page into this list of its class, unless it is withheld. `listCount` means no list.
+   */
   put(page: number, sizeClass: number, list: number): void {
     const old = this.#list[page]!;
     if (list === old || old === withheld) return;

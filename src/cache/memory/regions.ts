@@ -123,7 +123,7 @@ export class Regions {
     this.#leaving = 0;
   }
 
-  /** The first used page at or after `index` in the region being emptied; 0 = none. */
+  /** The first used page at or after `index` in the region being emptied; 0 means none. */
   leavingPage(index: number): number {
     const taken = this.#at(this.#leaving).taken.indexOf(1, index);
     return taken < 0 ? 0 : this.#leaving * regionPagesMax + taken;
@@ -158,7 +158,7 @@ export class Regions {
   }
 
   /**
-   * The region to take a page from; 0 = all are full. Prefers regions with free pages that were
+   * The region to take a page from; 0 means all are full. Prefers regions with free pages that were
    * used before, and of these the fullest, so that the others can become empty.
    */
   #fullest(): number {

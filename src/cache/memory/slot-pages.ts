@@ -98,7 +98,7 @@ export class SlotPages {
     return ((slot >>> 22) << 7) | ((slot & 0x3fffff) >>> this.#pageShift);
   }
 
-  /** Divides a free page into slots of the class; false = no memory. */
+  /** Divides a free page into slots of the class; false means no memory. */
   open(sizeClass: number): boolean {
     const page = this.#regions.take();
     if (page === 0) return false;
@@ -145,7 +145,7 @@ export class SlotPages {
 
   /**
    * A page to empty, of the class with the most free slots beyond what is worth keeping (one page
-   * in `pagesPerSpare`); 0 = none. The page's slots fit into others of its class.
+   * in `pagesPerSpare`); 0 means none. The page's slots fit into others of its class.
    */
   sparse(pagesPerSpare: number): number {
     let max = 1;

@@ -63,7 +63,7 @@ export class Decision {
     return { hash, present, live };
   }
 
-  /** @param jitterPct undefined = the namespace's */
+  /** @param jitterPct undefined means the namespace's default */
   expiry({ hash }: Target, ttl: TtlChoice, jitterPct?: number): ShardTime {
     const { now, last } = this;
     return expiresAt({ ttl, jitterPct, config: this.namespace.config, now, hash, last });
@@ -103,7 +103,7 @@ export class Decision {
 
   /**
    * The response to a write whose condition does not hold.
-   * @param lateBy the record that has made its value outdated; 0 = none
+   * @param lateBy the record that has made its value outdated; 0 means none
    */
   notMet(target: Target, insync: boolean, lateBy = 0): Evaluation {
     const { items } = this.state;

@@ -81,7 +81,7 @@ function decide(
   }
 }
 
-/** The response to a repeated request; undefined = it is new. */
+/** The response to a repeated request; undefined if it is new. */
 function replayResponse(
   state: ShardState,
   { kind, namespace }: MutationRequest,

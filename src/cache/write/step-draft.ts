@@ -24,7 +24,7 @@ export class Draft implements StepItem {
   wasDeleted = false;
   /** The pages of the current value, once they were requested. */
   pages: DraftPages | undefined = undefined;
-  /** The expiry by the shard's clock; 0 = never. */
+  /** The expiry by the shard's clock; 0 means never. */
   expiry: ShardTime;
   /** The last command whose lookup of the key was counted. */
   countedIn = 0;
@@ -34,7 +34,9 @@ export class Draft implements StepItem {
   readonly #isRead: boolean;
   #value: Uint8Array | undefined = undefined;
   #extras: Extras | undefined = undefined;
-  /** The tags of a new item; undefined = the stored item keeps its tags, stamp and other fields. */
+  /**
+   * The tags of a new item; undefined means the stored item keeps its tags, stamp and other fields.
+   */
   #newTags: readonly string[] | undefined = undefined;
 
   constructor(decision: Decision, key: Uint8Array, behindMs: number, isRead: boolean) {
@@ -94,7 +96,7 @@ export class Draft implements StepItem {
       : undefined;
   }
 
-  /** @param newTags undefined = the current item is modified, not replaced */
+  /** @param newTags undefined means that the current item is modified, not replaced */
   set(value: Uint8Array, newTags: readonly string[] | undefined): void {
     this.#value = value;
     this.#newTags = newTags ?? this.#newTags;

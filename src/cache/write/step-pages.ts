@@ -28,7 +28,7 @@ class Page {
   readonly number: number;
   /** The stored page, if this thread has it. Items do not move while a step runs. */
   handle: Handle = none;
-  /** The contents after the first `applied` edits; undefined = there is no such page. */
+  /** The contents after the first `applied` edits; undefined means that there is no such page. */
   bytes: Uint8Array | undefined = undefined;
   /** Whether `bytes` may be overwritten. */
   isOwn = false;
@@ -81,7 +81,7 @@ export class DraftPages implements StepPages {
   readonly #changed: Page[] = [];
   #lastUsed: Page | undefined = undefined;
 
-  /** @param read undefined = no page is stored yet */
+  /** @param read undefined means that no page is stored yet */
   constructor({ id, footprint }: PagesOf, read: ReadPage | undefined, allocate = pageBuffer) {
     this.#allocate = allocate;
     this.#id = id;
@@ -218,7 +218,7 @@ export class DraftPages implements StepPages {
   }
 }
 
-/** The index of a recent edit of exactly the same bytes, such as a row's count; −1 = none. */
+/** The index of a recent edit of exactly the same bytes, such as a row's count; −1 means none. */
 function overwrittenBy({ at, removed, added }: PageEdit, edits: readonly PageEdit[]): number {
   if (added.length !== removed) return -1;
   for (let i = edits.length - 1; i >= 0 && i >= edits.length - checkBackMax; i--) {

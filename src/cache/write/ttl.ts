@@ -9,7 +9,7 @@ import type { StoredConfig } from "../../model/namespace-config.js";
 /** The inputs of an expiry. */
 export type ExpiryBasis = {
   readonly ttl: TtlChoice;
-  /** Percent; undefined = the namespace's. */
+  /** Percent; undefined means the namespace's default. */
   readonly jitterPct: number | undefined;
   readonly config: StoredConfig;
   readonly now: ShardTime;
@@ -18,7 +18,7 @@ export type ExpiryBasis = {
   readonly last: Sequence;
 };
 
-/** The shard time when the item expires, in whole milliseconds; 0 = never. */
+/** The shard time when the item expires, in whole milliseconds; 0 means never. */
 export function expiresAt(basis: ExpiryBasis): ShardTime {
   const ttl = boundedTtl(basis.ttl, basis.config);
   if (ttl === 0) return 0 as ShardTime;
@@ -30,14 +30,14 @@ export function expiresAt(basis: ExpiryBasis): ShardTime {
   return Math.max(1, Math.ceil(basis.now + Math.max(1, shortened))) as ShardTime;
 }
 
-/** The TTL in milliseconds after default and limit; 0 = no expiry. */
+/** The TTL in milliseconds after default and limit; 0 means no expiry. */
 function boundedTtl(choice: TtlChoice, config: StoredConfig): number {
   const requested = choice === "none" ? 0 : choice === "default" ? config.ttlDefaultMs : choice;
   if (config.ttlMaxMs === 0) return requested;
   return requested === 0 ? config.ttlMaxMs : Math.min(requested, config.ttlMaxMs);
 }
 
-/** Whether a new expiry comes before the old one; 0 = never. */
+/** Whether a new expiry comes before the old one; 0 means never. */
 export function isSooner(expiry: number, old: number): boolean {
   return expiry !== 0 && (old === 0 || expiry < old);
 }

@@ -21,7 +21,7 @@ export class Heartbeats {
     this.#repliedAt = now;
   }
 
-  /** For how long the target has been unreachable. */
+  /** How long the target has been unreachable. */
   silenceMs(now: Instant): number {
     return this.#isFailing ? now - this.#repliedAt : 0;
   }

@@ -111,7 +111,7 @@ export class Lane {
     if (!this.#isSelf) this.#pending.add(batch);
   }
 
-  /** The tasks to start now. Call it after every input, and at {@link wakeAt}. */
+  /** The tasks to start now. Call this after every input, and at {@link wakeAt}. */
   ready(now: Instant): LaneTask[] {
     const tasks: LaneTask[] = [];
     if (now >= this.#sendAt && this.#canSend()) {
@@ -140,7 +140,7 @@ export class Lane {
     ) as Instant;
   }
 
-  /** @param isConfirmed false = it failed, or its outcome is unknown */
+  /** @param isConfirmed false means that it failed, or its outcome is unknown */
   sent(batch: Batch, isConfirmed: boolean, now: Instant): void {
     const bytes = bytesIn(batch);
     const tookMs = now - (this.#inFlight.get(batch) ?? now);
@@ -163,13 +163,13 @@ export class Lane {
     this.#sendAt = after(now, this.#backoffMs);
   }
 
-  /** @param position undefined = the read failed */
+  /** @param position undefined means the read failed */
   positioned(position: LogPosition | undefined, now: Instant): void {
     this.#gate?.positioned(position);
     if (position === undefined) this.#positionAt = after(now, backoffMsMax);
   }
 
-  /** @param position undefined = the read failed */
+  /** @param position undefined means the read failed */
   replayed(replica: number, position: LogPosition | undefined, now: Instant): void {
     const poll = this.#replicaPolls[replica];
     if (poll === undefined) return;

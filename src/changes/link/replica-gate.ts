@@ -33,13 +33,13 @@ export class ReplicaGate {
     return this.#closed === undefined && !this.#open.isEmpty;
   }
 
-  /** Call it before reading the primary's position. Later names need a later position. */
+  /** Call this before reading the primary's position. Later names need a later position. */
   close(): void {
     this.#closed = this.#open;
     this.#open = new NameSet(this.#bytesMax);
   }
 
-  /** The result of the read after {@link close}; undefined = it failed. */
+  /** The result of the read after {@link close}; undefined if it failed. */
   positioned(position: LogPosition | undefined): void {
     // ⚑ link-position-after-batch
     const batches = this.#closed?.batches() ?? [];

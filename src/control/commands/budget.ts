@@ -267,7 +267,9 @@ export function freeFirstNamespace(draft: Draft): void {
   draft.putNamespace({ ...first, version: draft.index, config });
 }
 
-/** The budget that namespace `default` can have, at most `wanted`; undefined = no room at all. */
+/**
+ * The budget that namespace `default` can have, at most `wanted`; undefined means no room at all.
+ */
 export function firstBudget(basis: BudgetBasis, wanted: number): number | undefined {
   const present = basis.namespaces.get(defaultNamespaceName)?.config.maxBytes ?? 0;
   const others = totalBytes(basis) - present;

@@ -104,7 +104,7 @@ const settingsChange = struct({
   copies: optional(counter()),
   autoUpgrade: optional(flag),
   autoVoters: omittable(optional(flag), undefined),
-  /** Empty = none. */
+  /** Empty means none. */
   home: omittable(optional(text()), undefined),
   survive: omittable(optional(word(["zone", "region"])), undefined),
   followers: omittable(optional(counter()), undefined),
@@ -166,9 +166,9 @@ const command = union({
   }),
   /** Sent by a primary to change its in-sync set; a joining member in it becomes a backup. */
   "change-in-sync": struct({ expect, by: member, inSync: list(member) }),
-  /** Begins planned hand-overs of shards to in-sync members. */
+  /** Begins planned handovers of shards to in-sync members. */
   "begin-hand-over": struct({ items: list(struct({ expect, to: member })), reason }),
-  /** Ends hand-overs after the primary's release: the target leads at a new, clean epoch. */
+  /** Ends handovers after the primary's release: the target leads at a new, clean epoch. */
   transfer: struct({
     /** `lastSequence` comes from the Release. */
     items: list(struct({ expect, to: member, lastSequence: counter() })),
@@ -209,7 +209,7 @@ const command = union({
   "begin-moves": struct({
     items: list(moveItem),
     together: flag,
-    /** The drain or merge that they belong to; 0 = none. */
+    /** The drain or merge that they belong to; 0 means none. */
     parent: counter(),
     reason,
   }),
@@ -257,7 +257,7 @@ const command = union({
       reason,
     }),
   ),
-  /** An operator changes settings of the whole cluster; undefined = unchanged. */
+  /** An operator changes settings of the whole cluster; undefined means unchanged. */
   "change-settings": kindSince(2, struct({ change: settingsChange })),
   /** The leader takes the next step of a change of the lease (see lease/length.ts). */
   "step-lease": kindSince(
@@ -282,7 +282,7 @@ const command = union({
       /** Ids of tokens. */
       tokens: list(text()),
       allTokens: flag,
-      /** Refuses certificates issued before this time, in seconds since 1970; 0 = none. */
+      /** Refuses certificates issued before this time, in seconds since 1970; 0 means none. */
       certificatesBefore: counter(),
     }),
   ),
@@ -309,7 +309,7 @@ const command = union({
   "leave-regions-out": kindSince(
     3,
     struct({
-      /** Separated by commas; empty = all are back. */
+      /** Separated by commas; empty means all are back. */
       regions: text(),
       reason,
     }),

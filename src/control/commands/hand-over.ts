@@ -33,7 +33,7 @@ import { withoutMovedReplica } from "./moved-replica.js";
 import { Batch, conflict, done, type Refusal, refused } from "./outcome.js";
 import { backupsAfter, hasEpochsLeft, installed } from "./shard-change.js";
 
-/** Begins the hand-overs that are possible; the result's value is the first operation's id. */
+/** Begins the handovers that are possible; the result's value is the first operation's id. */
 export function applyBeginHandOver(draft: Draft, command: BeginHandOver): CommandResult {
   const batch = new Batch(draft);
   let first = 0;
@@ -50,7 +50,7 @@ export function applyBeginHandOver(draft: Draft, command: BeginHandOver): Comman
 }
 
 /**
- * Begins the hand-over of one shard in its current state; the result's value is the operation's id.
+ * Begins the handover of one shard in its current state; the result's value is the operation's id.
  * Refused with NOT_FOUND for an unknown shard or node, NOT_ENOUGH_REPLICAS if no replica can take
  * over, CONFLICT if the wanted one cannot.
  */
@@ -144,7 +144,7 @@ function beginRefusal(draft: Draft, shard: Shard, to: Member): Refusal | undefin
   return isActive(draft.nodes, to) ? undefined : conflict(`${memberText(to)} is not active`);
 }
 
-/** A shard is split or merged by a hand-over to its own primary. */
+/** A shard is split or merged by a handover to its own primary. */
 function mayPause({ underWay, shards }: Draft, shard: Shard): boolean {
   const merge = mergeOf(underWay);
   if (merge !== undefined) return pausedBy(merge, shards).includes(shard);
@@ -211,7 +211,7 @@ export function applyAbortHandOver(draft: Draft, command: AbortHandOver): Comman
 
 /**
  * Aborts a shard's handover. The primary may have released, so it is installed again at a new
- * epoch. The new epoch keeps the `takeover` of the present one: a primary that still waits for its
+ * epoch. The new epoch keeps the `takeover` of the current one: a primary that still waits for its
  * predecessor's lease must continue waiting, and a clean epoch would let it serve at once (I7).
  */
 export function abortHandOver(draft: Draft, shard: Shard, reason: string): Refusal | undefined {

@@ -56,8 +56,8 @@ export function withLinks(
 }
 
 /**
- * The links after a policy that declares these; undefined = unchanged. A policy undoes neither a
- * worker's registration nor an operator's removal.
+ * The links after a policy that declares these; undefined means unchanged. A policy undoes neither
+ * a worker's registration nor an operator's removal.
  */
 export function linksAfterPolicy(settings: Settings, links = ""): string | undefined {
   const present = linksOf(settings);

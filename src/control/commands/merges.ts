@@ -62,7 +62,7 @@ function isLinked({ namespaces }: Pick<ControlState, "namespaces">): boolean {
   return [...namespaces.values()].some(({ config }) => config.link !== "none");
 }
 
-/** Why the shards of a merge cannot pause for it now; undefined = they can. */
+/** Why the shards of a merge cannot pause for it now; undefined if they can. */
 export function mergeBlocker(
   state: Pick<ControlState, "shards" | "nodes" | "underWay" | "namespaces">,
   merge: MergeOperation,

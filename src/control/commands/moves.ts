@@ -173,7 +173,7 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
 /**
  * Cancels a move, unless its target serves the shard already. This entry drops a replica that is
  * still joining. An in-sync replica stays until the leader asks the primary to drop a superfluous
- * replica. A pause for the move's hand-over ends.
+ * replica. A pause for the move's handover ends.
  */
 export function cancelMove(draft: Draft, move: MoveRecord, reason: string): Refusal | undefined {
   const { to, from } = move;

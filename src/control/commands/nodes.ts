@@ -101,7 +101,7 @@ function removeReplicas(draft: Draft, node: NodeId, sealed?: SealedReplicas): Sh
     const replica = retained.get(shard.id);
     const without = replica === undefined ? removed : inPlaceOf(node, shard, replica, draft.index);
     const wasPrimary = shard.primary?.node === node;
-    // Keep a hand-over that lost only its target: its primary may have released, and only an entry
+    // Keep a handover that lost only its target: its primary may have released, and only an entry
     // (AbortHandOver) ends that. If the primary is gone, a failover follows.
     if (wasPrimary) draft.endHandOver(shard, "superseded");
     draft.putShard(wasPrimary ? { ...without, pendingOp: undefined } : without);

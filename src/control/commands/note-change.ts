@@ -14,7 +14,7 @@ export type LeadershipNote = {
   readonly voters: readonly NodeId[];
 };
 
-/** The next row that the history lacks; undefined = up to date. */
+/** The next row that the history lacks; undefined means up to date. */
 export function missingNote(
   state: ControlState,
   leadership: LeadershipNote,

@@ -50,7 +50,7 @@ export function applyOffers(draft: Draft, { by, items }: MakeOffers): CommandRes
   return batch.result();
 }
 
-/** undefined = there is nothing to note, as in all older cluster versions. */
+/** Returns undefined if there is nothing to note, as in all older cluster versions. */
 function notesAfter(
   shard: Shard,
   { node }: Member,

@@ -102,7 +102,7 @@ function giveUpDrained(draft: Draft, { id, to }: MoveRecord): void {
   }
 }
 
-/** undefined = unchanged. */
+/** Undefined means unchanged. */
 function replicaOf(draft: Draft, move: MoveRecord, shard: Shard): Standing | undefined {
   const { from, to, phase } = move;
   const replicas = replicasOf(shard);

@@ -209,7 +209,7 @@ export class Coordinator {
     return this.#rounds.nextAt(this.#state.settings.heartbeatMs);
   }
 
-  /** The work to do now, returned once; undefined = none. */
+  /** The work to do now, returned once; undefined means none. */
   ready(): CoordinatorReady | undefined {
     // One plan for all events of a turn: each would find most of the others' work.
     if (this.#planDueAt !== undefined) this.#plan(this.#planDueAt);

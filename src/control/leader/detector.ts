@@ -13,7 +13,7 @@ export type DetectorLimits = {
   readonly roundMaxMs: Duration;
 };
 
-/** Counts every process's silence during one leadership. */
+/** Counts every process's silence during one leader term. */
 export class Detector {
   #limits: DetectorLimits;
   /** Time in which ticks were on time and rounds succeeded. */

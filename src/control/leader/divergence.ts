@@ -35,7 +35,7 @@ export class StateHashes {
     }
   }
 
-  /** The difference between the node's state and the leader's; undefined = none known. */
+  /** The difference between the node's state and the leader's; undefined means none known. */
   compare(heartbeat: Heartbeat): Divergence | undefined {
     const own = this.#states.get(heartbeat.appliedIndex);
     if (own === undefined) return undefined;

@@ -74,7 +74,7 @@ export class IndirectProbe {
     return true;
   }
 
-  /** The processes that this one reached in the last round; undefined = it has not reported. */
+  /** The processes that this one reached in the last round; undefined if it has not reported. */
   by(member: Member): ReadonlySet<string> | undefined {
     const response = this.#responses.get(memberText(member));
     return response?.round === this.#round ? response.heard : undefined;

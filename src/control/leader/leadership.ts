@@ -148,7 +148,7 @@ export class Leadership {
     return isNew;
   }
 
-  /** Records the changes of an applied batch. Call it before planning or granting. */
+  /** Records the changes of an applied batch. Call this before planning or granting. */
   applied(before: ControlState, state: ControlState, now: Instant): void {
     const leaseEnd = (member: Member) => this.#leaseEnd(member, state);
     this.#times.observe({ before, after: state, now, leaseEnd });
@@ -174,7 +174,7 @@ export class Leadership {
 
   /**
    * Checks everything once, if anything has changed since the last time; adds proposals to the book
-   * and returns the messages to send. undefined = nothing has changed.
+   * and returns the messages to send. Returns undefined if nothing has changed.
    */
   plan(
     state: ControlState,

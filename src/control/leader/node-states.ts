@@ -22,7 +22,7 @@ const announcingVersion = 3;
 /** The last heartbeat whose lease was relinquished, and the times of that within the window. */
 type GivenUp = { through: number; times: Instant[] };
 
-/** The states of nodes during one leadership. */
+/** The states of nodes during one leader term. */
 export class NodeStates {
   readonly #givenUp = new Map<string, GivenUp>();
   /** When this leader first saw a process drained for relinquishing its lease too often. */

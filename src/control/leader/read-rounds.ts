@@ -50,7 +50,7 @@ export class LeaseRounds {
     return token;
   }
 
-  /** Returns how long the round took; undefined = it belongs to an earlier leadership. */
+  /** Returns how long the round took; undefined if it belongs to an earlier leadership. */
   ended(token: number, now: Instant): Duration | undefined {
     const startedAt = this.#startedAt.get(token);
     this.#startedAt.delete(token);

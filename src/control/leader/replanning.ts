@@ -21,7 +21,7 @@ export type PlanBasis = {
 
 /** Tracks the last planning pass of one leader term. */
 export class Replanning {
-  /** undefined = the last plan must be followed by another. */
+  /** Undefined means the last plan must be followed by another. */
   #basis: PlanBasis | undefined;
   #next: Instant = longAgo;
 

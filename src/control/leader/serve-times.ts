@@ -11,18 +11,18 @@ import type { ControlState } from "../state/control-state.js";
 /** A shard's bound, and when this leader saw the current epoch begin. */
 type ServeTime = { notBefore: Instant; epochSeenAt: Instant };
 
-/** For how long a new primary is sent the takeover wait of its shard. */
+/** How long a new primary is sent the takeover wait of its shard. */
 const freshMs = ({ settings }: ControlState): Duration => 3 * fullLease(settings);
 
 export type ServeObservation = {
   readonly before: ControlState;
   readonly after: ControlState;
   readonly now: Instant;
-  /** When the process's lease is certain to have expired. Call it after renewals have stopped. */
+  /** When the process's lease is certain to have expired. Call this after renewals have stopped. */
   readonly leaseEnd: (member: Member) => Instant;
 };
 
-/** The serve times of all shards during one leadership. */
+/** The serve times of all shards during one leader term. */
 export class ServeTimes {
   readonly #times = new Map<ShardId, ServeTime>();
   /** Leases of earlier leaders may last until then. */

@@ -18,7 +18,7 @@ export type UpgradeBlocker = {
   readonly why: "down" | "old" | "held";
 };
 
-/** A node's knowledge of another; undefined = no connection. */
+/** A node's knowledge of another; undefined means no connection. */
 export type SeenNode =
   | { readonly versions: SpokenVersions; readonly holdsVersion: boolean }
   | undefined;
@@ -85,7 +85,7 @@ export function blockerText({ node, why }: UpgradeBlocker): string {
   }
 }
 
-/** Raises the version automatically during one leadership. */
+/** Raises the version automatically during one leader term. */
 export class Upgrades {
   readonly #newest: ClusterVersion;
   /** The node count of a new cluster; 0 if this leader did not bootstrap it. */
@@ -100,7 +100,7 @@ export class Upgrades {
     this.#awaited = awaited;
   }
 
-  /** The version at which to start a new cluster; undefined = not known yet. */
+  /** The version at which to start a new cluster; undefined means not known yet. */
   firstVersion(facts: UpgradeFacts, now: Instant): ClusterVersion | undefined {
     const blockers = blockersTo(this.#newest, facts);
     if (this.#newest < directVersionsSince || blockers.some(({ why }) => why !== "down")) return 1;

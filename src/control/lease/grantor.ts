@@ -118,7 +118,7 @@ export class LeaseGrantor {
   }
 
   /**
-   * Ends a freeze. Call it once the fencing entry was applied, or if none is or will be proposed.
+   * Ends a freeze. Call this once the fencing entry was applied, or if none is or will be proposed.
    * Returns false if there was no freeze.
    */
   thaw(member: Member): boolean {

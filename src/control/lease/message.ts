@@ -131,11 +131,11 @@ const leaseMessage = union(
       /** Counts this process's heartbeats from 1. */
       heartbeatSeq: counter(),
       /**
-       * The node gave up its lease and ignores confirmations of heartbeats up to this one. 0 = it
-       * did not, or a later heartbeat was confirmed since.
+       * The node gave up its lease and ignores confirmations of heartbeats up to this one. 0 means
+       * that it did not, or a later heartbeat was confirmed since.
        */
       gaveUpThrough: counter(),
-      /** The greatest of its heartbeats whose confirmation arrived, 0 = none yet. */
+      /** The greatest of its heartbeats whose confirmation arrived, 0 means none yet. */
       heardSeq: counter(),
       ...heartbeatContent.fields,
     }),

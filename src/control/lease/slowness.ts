@@ -10,7 +10,7 @@ const lagsMin = 8;
  * An extended lease covers this many lags: the next burst may be worse, and each change is slow.
  */
 const lagsAimed = 12;
-/** The most doublings of the usual lease. */
+/** The maximum number of doublings of the usual lease. */
 const doublingsMax = 3;
 /** A single pause is ignored; two within this period count. */
 const recentMs: Duration = 10_000;

@@ -14,7 +14,7 @@ const windowMs: Duration = 2000;
 /** With fewer failures, or if only these few keys fail, the origin itself counts as healthy. */
 const failuresMin = 8;
 const failedKeysMin = 4;
-/** Loads that try the origin after each rest, and how many of them must work. */
+/** The number of trial loads after each backoff, and how many must succeed. */
 const trials = 3;
 const workingMin = 2;
 
@@ -63,7 +63,7 @@ export class Breaker {
   }
 
   /**
-   * @param pct the percentage of failed loads that opens the breaker; 0 = never
+   * @param pct the percentage of failed loads that opens the breaker; 0 means never
    * @param restMs the approximate backoff
    */
   failed(

@@ -61,7 +61,7 @@ export class Origin {
     this.#changeRate(now);
   }
 
-  /** The permits here, and how many would be of use. */
+  /** The permits that this node holds, and the number that it could use. */
   get report(): { readonly held: number; readonly wanted: number } {
     const isLimited = this.#config.originConcurrency > 0;
     const held = isLimited ? Math.max(this.#granted, this.#loads.size) : this.#granted;

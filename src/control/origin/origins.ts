@@ -65,7 +65,7 @@ export class Origins {
     for (const id of gone) this.#states.delete(id);
   }
 
-  /** The part of a heartbeat. */
+  /** Returns the origin reports for a heartbeat. */
   report(now: Instant): readonly OriginReport[] {
     return [...this.#states].map(([namespace, entry]) => {
       const { lost, origin } = entry;

@@ -8,7 +8,7 @@ type Budget = Pick<NamespaceConfig, "originConcurrency" | "originRate">;
 /** Without a limit on concurrent loads, permits only divide the rate, in this many parts. */
 const rateParts = 1000;
 
-/** The permits of a namespace's origin; 0 = it has no budget. */
+/** The permits of a namespace's origin; 0 if it has no budget. */
 export function permitsOf({ originConcurrency, originRate }: Budget): number {
   if (originConcurrency > 0) return originConcurrency;
   return originRate > 0 ? rateParts : 0;

@@ -51,7 +51,7 @@ const node = joined(
     provesPredecessorDead: flag,
     /**
      * The leader's wall clock when the process announced a graceful shutdown, after which its node
-     * returns with its replicas; undefined = it did not.
+     * returns with its replicas; undefined means that it did not.
      */
     leftAt: omittable(since(3, optional(double()), undefined), undefined),
     /** Set from when it joins until it has its share of the shards, or an operator objects. */
@@ -73,7 +73,7 @@ export type NodeRecord = ValueOf<typeof node>;
 export const overridable = ["eviction", "keyspaceEvents"] as const;
 const override = struct({ setting: word(overridable), before: text() });
 
-/** `version` = log index of its last change of config or generation. */
+/** `version` is the log index of its last change of config or generation. */
 const namespace = struct({
   id: counter<NamespaceId>(),
   name: text(),
@@ -88,9 +88,9 @@ const namespace = struct({
    * no effect, since applications would suddenly read older values.
    */
   hasReadMode: omittable(since(2, optional(flag), undefined), undefined),
-  /** No lock with a longer TTL was granted; undefined = none was granted. */
+  /** No lock with a longer TTL was granted; undefined means none was granted. */
   lockTtlMs: omittable(since(4, optional(counter()), undefined), undefined),
-  /** The index of the entry that last linked it; undefined = unknown, or it never was. */
+  /** The index of the entry that last linked it; undefined means unknown, or it never was. */
   linkedAt: omittable(since(5, optional(counter()), undefined), undefined),
   /** The settings that CONFIG SET has changed, with the values that they had before. */
   overridden: omittable(since(5, optional(list(override)), undefined), undefined),
@@ -103,7 +103,8 @@ export function readModeOf({ config, hasReadMode }: NamespaceRecord): ReadMode {
 }
 
 /**
- * `closed` = a later record has the outcome; `lossy` = writes may be lost, and deleted items back.
+ * `closed` means that a later record has the outcome; `lossy` means writes may be lost, and deleted
+ * items back.
  */
 const durableOutcomes = ["closed", "exact", "lossy", "lost"] as const;
 
@@ -135,7 +136,7 @@ const historyRow = struct({
   index: counter(),
   /** Leader's wall clock in milliseconds, for display only. */
   time: double(),
-  /** `failover`, `hand-over`, `register`, `fence`, `unfence`, `namespace-create`, … */
+  /** `failover`, `handover`, `register`, `fence`, `unfence`, `namespace-create`, … */
   kind: text(),
   shards: list(counter<ShardId>()),
   from: text(),
@@ -190,7 +191,7 @@ export const storedState = struct({
     by(user, ({ name }) => name, SortedMap.of),
     noUsers,
   ),
-  /** The greatest namespace id that was ahead of the index of its entry; 0 = none. */
+  /** The greatest namespace id that was ahead of the index of its entry; 0 means none. */
   namespaceIdFloor: since(4, counter(), 0),
 });
 

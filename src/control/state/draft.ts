@@ -178,7 +178,7 @@ export class Draft {
     });
   }
 
-  /** Ends the shard's hand-over, if one is in flight; the caller clears the shard's pendingOp. */
+  /** Ends the shard's handover, if one is in flight; the caller clears the shard's pendingOp. */
   endHandOver(shard: Shard, phase: "done" | "aborted" | "superseded", outcome = ""): void {
     const operation = this.handOverOf(shard);
     if (operation === undefined) return;

@@ -255,7 +255,7 @@ function brokenBounds(state: ControlState): Broken {
   if (history.length > limits.historyRowsMax) return "too many history rows";
   if (losses.length > limits.lossRowsMax) return "too many loss records";
   if (requests.size > limits.adminRequestsMax) return "too many remembered requests";
-  // At most a hand-over, a move and a split per shard, a drain per node, a rebalance and a merge.
+  // At most a handover, a move and a split per shard, a drain per node, a rebalance and a merge.
   const openMax = 3 * shards.length + nodes.size + 2;
   if (operations.size > limits.operationRowsMax + openMax) return "too many operations";
   if (namespaces.size > limits.namespacesMax) return "too many namespaces";

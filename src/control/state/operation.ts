@@ -68,7 +68,7 @@ export const operation = joined(
       from: member,
       to: member,
       what: word(["copy", "role"]),
-      /** The drain, rebalance or merge that it is part of; 0 = none. */
+      /** The drain, rebalance or merge that it is part of; 0 means none. */
       parent: counter(),
       phase: word(["queued", "moving", "done", "aborted"]),
     }),
@@ -170,7 +170,7 @@ export function pausedBy(merge: MergeOperation, shards: readonly Shard[]): reado
   return [...ids].flatMap((id) => shards[id] ?? []);
 }
 
-/** The hand-over of a shard to its own primary, for a split or a merge. */
+/** The handover of a shard to its own primary, for a split or a merge. */
 export function pauseOf(underWay: Operations, shard: Shard): HandOverRecord | undefined {
   const handOver = handOverOf(underWay, shard);
   return sameMember(handOver?.to, shard.primary) ? handOver : undefined;
@@ -184,7 +184,7 @@ export function drainOf(underWay: Operations, node: NodeId): DrainRecord | undef
   return undefined;
 }
 
-/** The hand-over that a shard names as in progress. */
+/** The handover that a shard names as in progress. */
 export function handOverOf(
   operations: Operations,
   shard: { readonly pendingOp: number | undefined },

@@ -7,7 +7,7 @@ import { holdsItems } from "./registry.js";
 
 /** A part of every shard's replicas. */
 export type Site = {
-  /** undefined = any region. */
+  /** Undefined means any region. */
   readonly region: string | undefined;
   /** The number of replicas per shard that belong at this site. */
   readonly wanted: number;

@@ -41,7 +41,7 @@ export class KeySampler {
   #samples = 0;
   #cost = 0;
 
-  /** Whether to sample this request. Call it once for each. */
+  /** Whether to sample this request. Call this once for each. */
   isNext(): boolean {
     return --this.#skip <= 0;
   }

@@ -14,9 +14,9 @@ import { resultOf, type Task } from "./task.js";
 
 export type Segment = {
   readonly file: number;
-  /** undefined = it is unreadable, so it may have had any slots. */
+  /** Undefined means that it is unreadable, so it may have had any slots. */
   readonly header: SegmentHeader | undefined;
-  /** The replica's last sequence when the segment began; 0 = unknown. */
+  /** The replica's last sequence when the segment began; 0 means unknown. */
   readonly first: Sequence;
   /** Why the disk did not return its header. Unlike damage, this may pass. */
   readonly readError?: string;
@@ -47,7 +47,7 @@ export class Catalog {
   readonly #earlier: readonly number[];
   readonly #storeId: StoreId | undefined;
 
-  /** @param storeId undefined = the files are only read, whichever store wrote them */
+  /** @param storeId undefined means that the files are only read, whichever store wrote them */
   constructor(files: JournalFiles, storeId: StoreId | undefined) {
     this.#storeId = storeId;
     this.files = files;

@@ -45,7 +45,7 @@ export class DiskSpace {
     return this.#bases.size > 0;
   }
 
-  /** Call it after writes, and regularly while space is low. */
+  /** Call this after writes, and regularly while space is low. */
   review(): void {
     const { files, clock, onChange } = this.#parts;
     const now = clock.now();

@@ -51,7 +51,7 @@ export type JournalsOptions = Omit<RecoveriesParts, "catalog" | "onProgress"> & 
 };
 
 const defaultPace = { slackBytes: 8 * 1024 * 1024, chunkBytes: 256 * 1024, chunkPauseMs: 0 };
-/** Milliseconds between two passes while there is work. */
+/** Milliseconds between passes while there is work. */
 const maintenanceMs = 250;
 
 export class Journals {
@@ -228,7 +228,7 @@ export class Journals {
   }
 }
 
-/** Closes the journals of a merge's parts; undefined = the merged replica needs a base first. */
+/** Closes the journals of a merge's parts; undefined if the merged replica needs a base first. */
 export function mergedInheritance(
   { last, time }: Merge,
   parts: readonly (MergedPart & { readonly copy: JournaledShard })[],

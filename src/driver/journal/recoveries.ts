@@ -48,7 +48,7 @@ type Attempt = {
   readonly seenAt: Instant;
   /** How long the shard had waited for the same nodes before, for its unevictable items. */
   readonly waitedMs: number;
-  /** `failed` = the journal cannot be read, or does not fit into memory. */
+  /** `failed` means the journal cannot be read, or does not fit into memory. */
   phase: "new" | "surveying" | "surveyed" | "replaying" | "replayed" | "failed";
   failure?: string;
   survey?: Survey | undefined;
@@ -85,7 +85,9 @@ export class Recoveries {
     return this.#attempts.size > 0;
   }
 
-  /** The size of the replayed items that belong to no shard yet; undefined = there is no replay. */
+  /**
+   * The size of the replayed items that belong to no shard yet; undefined if there is no replay.
+   */
   replayedBytes(): number | undefined {
     let bytes: number | undefined;
     for (const { replay } of this.#attempts.values()) {
@@ -94,7 +96,7 @@ export class Recoveries {
     return bytes;
   }
 
-  /** Call it once the replicas follow a new shard map, so that closed shards write nothing. */
+  /** Call this once the replicas follow a new shard map, so that closed shards write nothing. */
   follow(state: ControlState, now: Instant): void {
     const { shards, nodes } = state;
     for (const [id, attempt] of this.#attempts) {

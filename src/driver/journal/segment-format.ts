@@ -102,7 +102,7 @@ export function endFrame(
 
 export type Frame = Position & { readonly kind: number; readonly body: Uint8Array };
 
-/** The length of the frame that starts with these bytes; undefined = its prefix is invalid. */
+/** The length of the frame that starts with these bytes; undefined means its prefix is invalid. */
 export function frameLength(
   bytes: Uint8Array,
   files: Pick<JournalFiles, "checksum">,
@@ -113,7 +113,7 @@ export function frameLength(
   return isValid && length > bodyAt ? length : undefined;
 }
 
-/** The frame in exactly these bytes; undefined = it is invalid. */
+/** The frame in exactly these bytes; undefined if it is invalid. */
 export function frameIn(
   bytes: Uint8Array,
   files: Pick<JournalFiles, "checksum">,

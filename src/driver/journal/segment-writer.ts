@@ -48,7 +48,7 @@ export class SegmentWriter {
     return !this.hasBase && this.baseBytes < 2 * (this.segment.bytes - this.baseBytes);
   }
 
-  /** @param store undefined = the segment only marks the end of journaling */
+  /** @param store undefined means the segment only marks the end of journaling */
   begin(store: ShardStore | undefined): void {
     this.#write(frameKinds.header, segmentHeader.encode(this.header));
     if (store !== undefined) this.#write(frameKinds.tables, store.exportTables("durable"));

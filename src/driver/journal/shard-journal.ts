@@ -21,7 +21,7 @@ import { SegmentWriter } from "./segment-writer.js";
 
 /** How a new segment inherits earlier items without waiting for its base. */
 export type Inheritance = Pick<SegmentHeader, "parents" | "merge"> & {
-  /** The mode that all parents were written in; undefined = none, or they were ended. */
+  /** The mode that all parents were written in; undefined means none, or they were ended. */
   readonly mode: JournalMode | undefined;
   /** The namespaces with items that the parents do not have. */
   readonly lacking: ReadonlySet<NamespaceId>;
@@ -113,7 +113,7 @@ export class ShardJournal implements ReplicaJournal {
     this.#attached = replica;
   }
 
-  /** Call it before the replica gets the shard's new record. */
+  /** Call this before the replica gets the shard's new record. */
   configure(shard: Shard, mode: JournalMode): void {
     const before = this.#shard;
     if (before !== undefined && before.coldEpoch !== shard.coldEpoch) {
@@ -273,7 +273,7 @@ export class ShardJournal implements ReplicaJournal {
     return this.#attached;
   }
 
-  /** undefined = the replica is incomplete, or from before the shard's last cold start. */
+  /** Returns undefined if the replica is incomplete, or from before the shard's last cold start. */
   #wantedMode(): JournalMode | undefined {
     const { complete, lineage, store } = this.#replica();
     // ⚑ journal-follows-valid-data

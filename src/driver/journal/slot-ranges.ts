@@ -4,7 +4,7 @@
 import type { Slot } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";
 
-/** The slots that two ranges share; undefined = none. */
+/** The slots that two ranges share; undefined means none. */
 export function overlapOf(a: SlotRange, b: SlotRange): SlotRange | undefined {
   const [lo, hi] = [Math.max(a.lo, b.lo) as Slot, Math.min(a.hi, b.hi) as Slot];
   return lo <= hi ? { lo, hi } : undefined;

@@ -11,7 +11,10 @@ import { readSegment } from "./segment-reader.js";
 import { overlapOf, withoutRange } from "./slot-ranges.js";
 import { resultOf, type Task } from "./task.js";
 
-/** The valid frames of a segment. Offsets are those of a frame's end; infinite = it is missing. */
+/**
+ * The valid frames of a segment. Offsets are those of a frame's end; infinite means that it is
+ * missing.
+ */
 export type Scan = {
   readonly header: SegmentHeader;
   bytes: number;
@@ -19,7 +22,7 @@ export type Scan = {
   baseEndAt: number;
   position: Position | undefined;
   isEnded: boolean;
-  /** `torn` = invalid bytes that a power cut explains, since they were never synced. */
+  /** `torn` means invalid bytes that a power cut explains, since they were never synced. */
   damage: "corrupt" | "truncated" | "torn" | undefined;
 };
 
@@ -151,7 +154,7 @@ export class Scanner {
     return "usable";
   }
 
-  /** undefined = the file or its header is missing. @throws {Error} when it cannot be read */
+  /** Undefined means the file or its header is missing. @throws {Error} when it cannot be read */
   *scan(file: number): Task<Scan | undefined> {
     const { files } = this.#catalog;
     const segment = this.#catalog.get(file);

@@ -25,7 +25,7 @@ import { ReadSharing } from "./read-sharing.js";
 import { RoomAccounts } from "./room-accounts.js";
 import { type NodeContents, RoomGrants } from "./room-grants.js";
 
-/** Milliseconds between two checks of the memory in use. */
+/** Milliseconds between checks of the memory in use. */
 const checkMs = 250;
 /** The part of the memory that is kept free ahead of a journal's replay. */
 const replayAheadPart = 1 / 8;
@@ -82,7 +82,7 @@ export class MemoryDriver {
   }
 
   /**
-   * Call it when the replicas here have followed a change of the control state, or were restored.
+   * Call this when the replicas here have followed a change of the control state, or were restored.
    */
   configure(state: ControlState, isRestored = false): void {
     const before = this.#state;

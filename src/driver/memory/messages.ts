@@ -34,7 +34,7 @@ const kinds = union({
     ...head,
     /** The grant in effect; 0 if none yet. */
     grant: counter(),
-    /** False = it only confirms that grant. */
+    /** False means that it only confirms that grant. */
     wantsAnswer: flag,
     grown: signed,
     pinned: signed,

@@ -7,7 +7,7 @@ import { replicasOf, type Shard } from "../../model/shard-map.js";
 import type { CacheEngine } from "../../model/shard-store.js";
 import type { MemoryMessage } from "./messages.js";
 
-/** Milliseconds between two samples. */
+/** Milliseconds between samples. */
 const sampleMs = 50;
 
 export type ReadSharingOptions = {

@@ -153,7 +153,7 @@ export class RoomAccounts {
     }
   }
 
-  /** Sends the reports that are due. Call it at the end of a turn. */
+  /** Sends the reports that are due. Call this at the end of a turn. */
   settle(now: Instant): void {
     for (const link of this.#links.values()) {
       const hasUpdates = link.unansweredSince === undefined && isWorthReporting(link);

@@ -27,12 +27,12 @@ export type BootstrapDriverOptions = {
   readonly raft: Raft;
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
-  /** The state on the node's disk; undefined = it already belongs to a group. */
+  /** The state on the node's disk; undefined means that it already belongs to a group. */
   readonly recovered: RecoveredLog["bootstrap"];
   readonly onFatal: (reason: string) => void;
 };
 
-/** Milliseconds between two requests to each node, and for each response. */
+/** Milliseconds between requests to each node, and for each response. */
 const pollMs: Duration = 100;
 const responseMsMax: Duration = 400;
 

@@ -49,7 +49,7 @@ export class ClusterUpgrade {
     this.#upgrades = leading ? new Upgrades(this.#newest(), awaited) : undefined;
   }
 
-  /** The version at which this leader starts a new cluster; undefined = not known yet. */
+  /** The version at which this leader starts a new cluster; undefined means not known yet. */
   firstVersion(now: Instant): ClusterVersion | undefined {
     return this.#upgrades?.firstVersion(this.#facts(), now);
   }

@@ -23,7 +23,7 @@ export type HomeVotesOptions = {
 
 const version = 3;
 const requestFormat = message(struct({ home: text() }), undefined, version);
-/** Empty = the votes suit that home. */
+/** Empty means the votes suit that home. */
 const responseFormat = message(struct({ missing: text() }), undefined, version);
 
 /** How long a placement request lasts unless it is renewed. */

@@ -5,7 +5,7 @@ import type { Logger } from "../../ports/logger.js";
 
 /** A sync that takes longer delays failovers and changes noticeably. */
 const slowMs: Duration = 500;
-/** Quick syncs after which the disk counts as well again. */
+/** The number of fast syncs after which the disk counts as healthy again. */
 const fastSyncsMin = 10;
 
 export class SlowDisk {

@@ -40,7 +40,9 @@ export type Submission = {
   readonly by?: string | undefined;
   readonly basisIndex: number;
   readonly deadline: Instant;
-  /** If no leader is known at this time, the command is refused; undefined = at the deadline. */
+  /**
+   * If no leader is known at this time, the command is refused; undefined means at the deadline.
+   */
   readonly leaderBy?: Instant;
 };
 

@@ -25,7 +25,7 @@ export type LatestUpdate = { readonly before: Namespaces; readonly update: Names
 /** Tracks which namespace configs a shard's primary has logged. */
 export class ConfigLog {
   readonly #store: ShardStore;
-  /** Configs committed up to this control index are logged at the current epoch; 0 = none. */
+  /** Configs committed up to this control index are logged at the current epoch; 0 means none. */
   loggedTo = 0;
   /** The namespaces at that index; undefined while some configs may be missing. */
   #namespaces: Namespaces | undefined;

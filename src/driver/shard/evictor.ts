@@ -32,7 +32,7 @@ export class Evictor {
   /** Whether waiting writes may be retried, because items were evicted or some time has passed. */
   #isRoomMade = false;
   #futileRetries = 0;
-  /** undefined = there is no overdraft. */
+  /** Undefined means that there is no overdraft. */
   #overdraftsEnd: Instant | undefined;
 
   constructor(
@@ -47,7 +47,7 @@ export class Evictor {
     this.#drivers = drivers;
   }
 
-  /** Whether items have left since the last tick, or a write waits. */
+  /** Whether items were evicted since the last tick, or a write waits. */
   get isBusy(): boolean {
     return this.trims.left < trimsPerTick || this.waits.length > 0 || this.#memory.accounts.hasDebt;
   }
@@ -75,7 +75,7 @@ export class Evictor {
     if (!this.#isRoomMade) this.#memory.accounts.forgetRequests();
   }
 
-  /** Call it at the end of a turn, when all shards have logged their configs. */
+  /** Call this at the end of a turn, when all shards have logged their configs. */
   settle(now: Instant): void {
     const memory = this.#memory;
     memory.settle(now);

@@ -35,7 +35,7 @@ export class ShardFastPath {
   readonly store: ShardStore;
   readonly replica: Replica;
   readonly #sampler: KeySampler;
-  /** False = no caller waits for a load, or for a key to change. */
+  /** False means no caller waits for a load, or for a key to change. */
   mayBeAwaited = false;
   readonly shard: ShardId;
   readonly uses: KeyUses;
@@ -52,7 +52,7 @@ export class ShardFastPath {
     this.uses = parts.uses;
   }
 
-  /** Whether it may serve as long as the node's lease lasts. @param epoch 0 = at any */
+  /** Whether it may serve as long as the node's lease lasts. @param epoch 0 means any */
   servesAt(epoch: number): boolean {
     if (this.#epoch === 0) {
       if (!this.#parts.mayServe()) return false;
@@ -75,7 +75,7 @@ export class ShardFastPath {
   }
 
   /**
-   * Reads as the primary that {@link servesAt}. False = it needs the general path.
+   * Reads as the primary that {@link servesAt}. Returns false if it needs the general path.
    * @param mayLoad whether the caller could load the value; if so, only hits that need no load are
    * served
    */
@@ -103,7 +103,8 @@ export class ShardFastPath {
   }
 
   /**
-   * Logs a set in the same way. False = it needs the general path, and nothing has changed.
+   * Logs a set in the same way. Returns false if it needs the general path, and nothing has
+   * changed.
    * @param mayWait whether the caller responds through {@link awaitReplicas} if the item is
    * `insync`
    */
@@ -118,9 +119,9 @@ export class ShardFastPath {
   }
 
   /**
-   * Logs the only change of an atomic operation, whose expiry is already decided. False = it needs
-   * a step, and nothing has changed.
-   * @param kind undefined = there is no change, but the item's client may retry
+   * Logs the only change of an atomic operation, whose expiry is already decided. Returns false if
+   * it needs a step, and nothing has changed.
+   * @param kind undefined means that there is no change, but the item's client may retry
    */
   change(
     kind: BatchChange | undefined,

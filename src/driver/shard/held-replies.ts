@@ -27,7 +27,7 @@ export type HeldReply = {
   /** The greatest sequence that it reveals. */
   readonly need: number;
   readonly deadline: Instant;
-  /** undefined = nothing was written. */
+  /** Undefined means that nothing was written. */
   readonly promise: WritePromise | undefined;
   readonly waiter: Waiter;
   readonly ticket: number;

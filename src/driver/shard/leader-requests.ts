@@ -31,7 +31,7 @@ export class LeaderRequests {
     this.act(now);
   }
 
-  /** Handles waiting requests. Call it after every change of the control state. */
+  /** Handles waiting requests. Call this after every change of the control state. */
   act(now: Instant): void {
     for (const item of this.#releases.values()) this.#release(item, now);
     for (const item of this.#drops.values()) this.#drop(item, now);

@@ -38,7 +38,7 @@ export class LockGuard {
     this.#options = options;
   }
 
-  /** The request to run in place of this one; undefined = it must wait for the control state. */
+  /** The request to run in place of this one; undefined if it must wait for the control state. */
   admit(request: StepRequest, shard: Shard, now: Instant): StepRequest | undefined {
     const state = this.#options.state();
     const namespace = state.namespaces.get(request.namespace);
@@ -62,7 +62,7 @@ export class LockGuard {
     return undefined;
   }
 
-  /** Call it after every change of the control state. */
+  /** Call this after every change of the control state. */
   follow(state: ControlState, before: ControlState, now: Instant): void {
     if (state.namespaces !== before.namespaces) this.#raisedAt = longAgo;
     if (state.shards === before.shards) return;

@@ -69,7 +69,7 @@ type Waiting<Request = MutationRequest> = {
 type Running = Waiting<StepRequest> & {
   /** One for each attempt, the latest last. All their keys are locked. */
   readonly attempts: ReadSet[];
-  /** undefined = it is committing, and the shard is responsible for its response. */
+  /** Undefined means that it is committing, and the shard is responsible for its response. */
   run: { cancel(): void } | undefined;
   /** Identifies the request that commits it. */
   program: StepProgram | undefined;
@@ -131,7 +131,7 @@ export class LongSteps {
     return true;
   }
 
-  /** Accepts a write if its records change a locked key. False = it may proceed. */
+  /** Accepts a write if its records change a locked key. Returns false if it may proceed. */
   blocks(
     primary: Primary,
     request: MutationRequest,

@@ -30,7 +30,9 @@ export function outageRecords({ namespaces }: ControlState, outage: Outage): Dis
   return records;
 }
 
-/** The loss record for unevictable items that those records made stale; undefined = none did. */
+/**
+ * The loss record for unevictable items that those records made stale; undefined means none did.
+ */
 export function staleReport(
   { namespaces, clusterVersion }: ControlState,
   outage: Outage,
@@ -50,7 +52,7 @@ export function staleReport(
   return { kind: "report-stale", shard: shard.id, epoch: shard.epoch, namespaces: names, items };
 }
 
-/** `loaded` = the items that have tags or were stored by a load. */
+/** `loaded` means that the items that have tags or were stored by a load. */
 type Scope = "none" | "loaded" | "all";
 
 function scopeOf(config: NamespaceConfig, { outageMs, beganStale }: Outage): Scope {

@@ -14,7 +14,7 @@ import { Ledger, PendingAck } from "../../replication/pair-stream.js";
 const frameBytes = 96 * 1024;
 /** Frames that keep their memory between turns. */
 const framesRetainedMax = 8;
-/** The cluster version from which on every node understands numbered frames. */
+/** The cluster version from which every node understands numbered frames. */
 const numberedSince = 3;
 
 /** Both streams between this process and another. */

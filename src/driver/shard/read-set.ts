@@ -24,7 +24,7 @@ type Read = { readonly key: Uint8Array; readonly version: number; readonly expir
 /** An outcome, arranged so that its commit visits each key once. */
 export type Commit = {
   readonly outcome: LongOutcome;
-  /** Each with the read of its key; undefined = it is a blind write. */
+  /** Each with the read of its key; undefined means that it is a blind write. */
   readonly writes: readonly { readonly write: LongWrite; readonly read: Read | undefined }[];
   /** The reads of keys that are not written. */
   readonly reads: readonly Read[];

@@ -8,7 +8,7 @@ import type { Timers } from "../../ports/timers.js";
 
 /** Ticks between two checks while there is nothing to free. */
 const ticksPerStep = 2;
-/** The most replicas checked in one step. */
+/** The maximum number of replicas checked in one step. */
 const lookedAtOnce = 5;
 /**
  * The longest time for a step. It is measured, because the first thousand items that a process
@@ -69,7 +69,7 @@ export class Reclaimer {
   }
 
   /**
-   * Checks regularly for items to free. Call it every 25 ms.
+   * Checks regularly for items to free. Call this every 25 ms.
    * @param ticks the number of ticks that this call covers, which exceeds one when idle
    */
   tick(ticks = 1): void {

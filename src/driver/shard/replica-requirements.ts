@@ -49,7 +49,7 @@ export class ReplicaRequirements {
     return kind === "behind" ? Math.max(wanted, dirtyReplicasMin) : wanted;
   }
 
-  /** Why a write cannot be applied now that needs this many replicas, and perhaps two regions. */
+  /** Why a write that needs this many replicas, and perhaps two regions, cannot be applied now. */
   blocker(minInSync: number, insync: boolean): CacheError | undefined {
     // ⚑ two-regions-before
     if (insync && !this.survivesRegion()) {

@@ -18,7 +18,7 @@ type Waiting = {
   readonly bytes: number;
   /** The response when there is no room in time. */
   readonly error: CacheError;
-  /** Runs it again. Returns false when its shard's replica here may not serve any more. */
+  /** Retries the write. Returns false if the local replica may no longer serve. */
   readonly again: (call: ShardCall) => boolean;
 };
 

@@ -467,7 +467,7 @@ export class ShardDriver {
     this.#options.dirty(this);
   }
 
-  /** Starts to hand the shard over. Writes wait until a log entry ends the hand-over. */
+  /** Starts to hand the shard over. Writes wait until a log entry ends the handover. */
   beginRelease(operation: number, now: Instant): void {
     if (!this.replica.isPrimary()) return;
     // ⚑ release-ends-plain-requests
@@ -478,7 +478,7 @@ export class ShardDriver {
     this.#options.dirty(this);
   }
 
-  /** Releases held replies that are acknowledged. Call it after replication has advanced. */
+  /** Releases held replies that are acknowledged. Call this after replication has advanced. */
   settleReplies(): void {
     this.#loads.settle();
     this.#waits.serve();

@@ -186,7 +186,9 @@ export class ShardLoads {
     }
   }
 
-  /** Lets woken callers try again. Call it after records were logged, or the lease was renewed. */
+  /**
+   * Lets woken callers try again. Call this after records were logged, or the lease was renewed.
+   */
   settle(): void {
     if (this.#woken.size === 0 || !this.#options.mayServe()) return;
     const woken = [...this.#woken];

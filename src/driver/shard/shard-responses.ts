@@ -65,7 +65,7 @@ export class ShardResponses {
 
   /**
    * Responds to a write, or to a read evaluated like one, once `need` is acknowledged.
-   * @param promise undefined = nothing was written
+   * @param promise undefined means that nothing was written
    */
   write(
     call: ShardCall,

@@ -429,7 +429,7 @@ export class ShardTable {
     });
   }
 
-  /** The lease was renewed, so held replies may leave. */
+  /** Releases held replies after a lease renewal. */
   leaseRenewed(): void {
     for (const driver of this.#drivers.values()) driver.settleReplies();
   }

@@ -120,7 +120,7 @@ export class ShardWaits {
     }
   }
 
-  /** Retries the waiters of changed keys. Call it before any other request runs. */
+  /** Retries the waiters of changed keys. Call this before any other request runs. */
   serve(): void {
     if (this.#woken.size > 0) this.#serveSlice(false);
   }

@@ -67,7 +67,7 @@ type ShardWritesParts = {
   readonly replyContext: (now: Instant, sequence: Sequence) => ReplyContext;
 };
 
-/** A request that can wait. `insync` = its caller waits for the backups anyway. */
+/** A request that can wait. `insync` means its caller waits for the backups anyway. */
 type Source = Cause & { readonly call: ShardCall; readonly insync: boolean };
 
 type Rejected = Extract<Evaluation, { kind: "refuse" }>;
@@ -124,7 +124,7 @@ export class ShardWrites {
 
   /**
    * The only place where a client's write enters the log. Returns its last sequence, or why it is
-   * rejected. undefined = it has to wait: with a `source` it is evaluated again later.
+   * rejected. Returns undefined if it has to wait: with a `source` it is evaluated again later.
    * @param minInSync the number of replicas that must acknowledge; 0 for an asynchronous write
    * @param source absent in a batch, whose requests cannot wait
    */

@@ -115,7 +115,7 @@ export class WriteThrottles {
     return ms;
   }
 
-  /** Call it after each tick of a replica. */
+  /** Call this after each tick of a replica. */
   watch(primary: Primary, now: Instant): void {
     const { backups } = primary.replica;
     // ⚑ slow-backup-slows-writers

@@ -48,7 +48,7 @@ export type LockRequest = {
 };
 
 export type LockResponse = {
-  /** The holder's fencing token; 0 = the caller does not have the lock. */
+  /** The holder's fencing token; 0 means that the caller does not have the lock. */
   readonly fence: number;
   /** The number of callers ahead in the queue, including the holder. */
   readonly ahead: number;
@@ -97,7 +97,7 @@ export function decide(
 export type QueuePosition = Pick<LockResponse, "ahead" | "heldMs"> & {
   /** The owner at the head of the queue. */
   readonly first: string;
-  /** Milliseconds until the caller must act even if nobody changes the lock; 0 = now. */
+  /** Milliseconds until the caller must act even if nobody changes the lock; 0 means now. */
   readonly idleMs: number;
 };
 

@@ -74,11 +74,11 @@ const write = struct({
   /** Whether the key was deleted, before any value was set. */
   isDeleted: flag,
   value: optional(bytes),
-  /** The tags of a new item; absent = the stored item is modified. */
+  /** The tags of a new item; absent means that the stored item is modified. */
   tags: optional(list(text())),
-  /** 0 = never; absent = unchanged. */
+  /** 0 means never; absent means unchanged. */
   expiresAt: optional(time),
-  /** `of` = the key that had these pages before the operation; absent = they are new. */
+  /** `of` is the key that had these pages before the operation; absent means that they are new. */
   pages: optional(struct({ of: optional(bytes), changes: list(pageChange) })),
 });
 export type LongWrite = ValueOf<typeof write>;

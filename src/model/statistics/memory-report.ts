@@ -15,7 +15,9 @@ export type ItemGroup = {
 /** The items whose key, or one of whose tags, has a pattern such as `user:*:cart`. */
 export type PatternGroup = ItemGroup & { readonly pattern: Uint8Array };
 
-/** The items that were written less than `belowMs` ago, and are in no earlier group; 0 = older. */
+/**
+ * The items that were written less than `belowMs` ago, and are in no earlier group; 0 means older.
+ */
 export type AgeGroup = ItemGroup & { readonly belowMs: number };
 
 export type LargeItem = {
@@ -112,12 +114,12 @@ export function unreadPartOf(group: ItemGroup): number | undefined {
   return observed > group.bytes / 2 ? Math.min(1, group.unreadBytes / observed) : undefined;
 }
 
-/** The part of the two namespaces' loads that a move saves. */
+/** The fraction of the two namespaces' loads that a move saves. */
 export function savedPartOf(advice: MemoryAdvice): number {
   return 1 - advice.missesPerSecondAfter / advice.missesPerSecond;
 }
 
-/** Without the namespaces that a user may not see. */
+/** Removes the namespaces that a user may not see. */
 export function seenBy<Report extends Pick<MemoryReport, "namespaces" | "advice">>(
   report: Report,
   sees: (namespace: string) => boolean,

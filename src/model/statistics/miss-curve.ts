@@ -2,7 +2,7 @@
 
 import { counter, double, list, struct, type ValueOf } from "../../base/shape.js";
 
-/** The sizes that are simulated, as multiples of the present one. */
+/** The sizes that are simulated, as multiples of the current one. */
 export const curveScales: readonly number[] = [0.5, 1, 1.5, 2, 4];
 
 /** The index of the current size in {@link curveScales}. */
@@ -35,7 +35,7 @@ export type MissCurve = {
   readonly missesPerSecond: readonly number[];
 };
 
-/** Adds up the counts of several nodes. undefined = there are none. */
+/** Adds up the counts of several nodes. Returns undefined if there are none. */
 export function missCurveOf(nodes: readonly CurveCounts[]): MissCurve | undefined {
   const counted = nodes.filter(({ observedMs }) => observedMs > 0);
   if (counted.length === 0) return undefined;

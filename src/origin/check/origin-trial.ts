@@ -68,7 +68,8 @@ export async function logFindings(parts: TrialParts): Promise<OriginFinding[]> {
 
 /**
  * Tries to read the tables, as loads and inspections do.
- * @param written namespaces whose items are also written; undefined = nothing may be written now
+ * @param written namespaces whose items are also written; undefined means that nothing may be
+ * written now
  */
 export async function rowFindings(
   parts: TrialParts,

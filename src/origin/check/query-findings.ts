@@ -16,7 +16,7 @@ type TableRow = {
   readonly root: string;
   readonly isPartitioned: boolean;
   readonly hasPrimaryKey: boolean;
-  /** The columns whose old values are in the WAL; null = all. */
+  /** The columns whose old values are in the WAL; null means all. */
   readonly identity: readonly string[] | null;
   /** The columns by which results are invalidated. */
   readonly tagged: readonly string[];

@@ -19,7 +19,7 @@ export type Top = {
   /** Whether the WAL has all old values for changes published under the table's own name. */
   readonly is_full: boolean | null;
   readonly published: boolean | null;
-  /** The columns that the publication has; null = all. */
+  /** The columns that the publication has; null means all. */
   readonly listed: readonly string[] | null;
   /** Whether the table or a descendant has generated columns that could appear in the WAL. */
   readonly has_generated: boolean;

@@ -138,7 +138,7 @@ export class RowBatch {
     }
   }
 
-  /** Writes rows that want each other's unique values. Returns whether there were any. */
+  /** Writes rows that need each other's unique values. Returns whether there were any. */
   async #exchange(client: PoolClient): Promise<boolean> {
     const clashes = this.#blamed.flatMap(({ wanted: { key, fields }, index }) => {
       return fields === undefined || index === undefined ? [] : { row: { key, fields }, index };

@@ -24,7 +24,7 @@ type Index = {
 /** A uniqueness conflict with another row that is also being written. */
 type BlockedRow = Clash & { readonly its: Index; readonly holder: string };
 
-/** The unique index that has refused a row; undefined = the error is about something else. */
+/** The unique index that has refused a row; undefined if the error is about something else. */
 export function indexIn(error: unknown): IndexName | undefined {
   if (serverCode(error) !== notUnique) return undefined;
   const { schema, constraint: name } = error as Readonly<Record<string, string | undefined>>;
@@ -108,7 +108,7 @@ function refusalOf({ its, index, holder }: BlockedRow): string {
   return `unique conflict on ${value} with ${holder}, which conflicts with another row; ${fix}`;
 }
 
-/** undefined = it has no plain columns. */
+/** Returns undefined if it has no plain columns. */
 async function indexOf(
   client: PoolClient,
   { schema, name }: IndexName,

@@ -11,7 +11,7 @@ export type SourceItem = {
 };
 
 export type Source = {
-  /** The current item; undefined = there is none. */
+  /** The current item; undefined means that there is none. */
   readonly load: (key: string, signal: AbortSignal) => Promise<SourceItem | undefined>;
   /**
    * Writes an item, or with `value` undefined deletes it. Returns what the origin then has. Nothing

@@ -31,7 +31,7 @@ export type RowsOptions = {
   readonly pg: Pg;
   readonly mapped: MappedTable;
   readonly key: Template;
-  /** The column that holds the item's value; undefined = the whole row as JSON. */
+  /** The column that holds the item's value; undefined means the whole row as JSON. */
   readonly value: string | undefined;
 };
 

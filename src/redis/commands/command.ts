@@ -51,7 +51,7 @@ export type Described = {
   readonly arity: number;
   readonly group: CommandGroup;
   readonly summary: string;
-  /** Absent = it names no keys. */
+  /** Absent means that it names no keys. */
   readonly keys?: KeyIndexes | undefined;
   /** Whether it may change items. */
   readonly writes?: boolean | undefined;
@@ -193,7 +193,7 @@ function fits(arity: number, args: number): boolean {
   return arity < 0 ? args >= -arity : args === arity;
 }
 
-/** Why a request is malformed, with Redis' error text; undefined = it is not. */
+/** Why a request is malformed, with Redis' error text; undefined if it is not. */
 export function malformed({ name, arity, parts }: Described, args: Args): string | undefined {
   if (!fits(arity, args.length)) return wrongArity(name);
   const second = args[1];

@@ -25,7 +25,7 @@ const none = emptyBytes;
 type Area = { readonly shape: Shape; readonly unit: number };
 
 type Search = {
-  /** Which argument named the centre, and the area; undefined = none yet. */
+  /** Which argument named the centre, and the area; undefined means none yet. */
   from?: "FROMMEMBER" | "FROMLONLAT";
   by?: "BYRADIUS" | "BYBOX";
   centre?: Point;
@@ -64,8 +64,8 @@ function centreAt(scores: Scores, member: Uint8Array | undefined): Point {
 }
 
 /**
- * Reads the option at an index into the search. Returns how many arguments it has; 0 = it is
- * unknown.
+ * Reads the option at an index into the search. Returns how many arguments it has; 0 means that it
+ * is unknown.
  */
 type OptionReader = (search: Search, args: Args, at: number, scores: Scores) => number;
 

@@ -19,7 +19,7 @@ import type { Items } from "../types/items.js";
 export type ScanOptions = {
   readonly cursor: number;
   readonly count: number;
-  /** Empty = every key. */
+  /** Empty means every key. */
   readonly pattern: Uint8Array;
   readonly kind: ValueKind | undefined;
   /** Upstash's WITHTYPE: each key is followed by its type. */

@@ -56,7 +56,7 @@ function checkAddOptions(options: AddOptions, pairs: number): void {
   }
 }
 
-/** The new score; undefined = the options forbid it. */
+/** The new score; undefined means the options forbid it. */
 function nextScore(
   present: number | undefined,
   given: number,

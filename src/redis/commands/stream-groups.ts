@@ -180,7 +180,7 @@ function unknownOption(arg: Uint8Array | undefined): CommandError {
 
 /** Pending entries that one call examines, for each that it may claim. */
 const visitsPerClaim = 10;
-/** The most entries to visit. The reply includes a cursor for the rest. */
+/** The maximum number of entries to visit. The reply includes a cursor for the rest. */
 const visitsMax = 1000;
 
 function claimOld(items: Items, args: Args): Reply {

@@ -24,7 +24,7 @@ function mapOf(fields: Readonly<Record<string, Reply>>): Reply {
   return { kind: "map", entries: Object.entries(fields) };
 }
 
-/** How many entries a group has not read; null = unknown. */
+/** How many entries a group has not read; null means unknown. */
 function lagOf(stream: Stream, { lastId, entriesRead }: Group): number | null {
   if (stream.entriesAdded === 0) return 0;
   // Regardless of what was deleted before the first entry, all remaining entries are unread.

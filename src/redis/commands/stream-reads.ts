@@ -35,7 +35,7 @@ type Wanted = {
   /** Where to begin in each stream: an id, `$` or `>`. */
   readonly from: Args;
   readonly count: number;
-  /** Milliseconds to wait; undefined = not at all. */
+  /** Milliseconds to wait; undefined means not at all. */
   readonly blockMs: number | undefined;
   readonly group: string | undefined;
   readonly consumer: string;

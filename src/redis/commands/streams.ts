@@ -26,7 +26,7 @@ import {
 import { itemCommands, removal } from "./command.js";
 
 const none = emptyBytes;
-/** Entries that one rough trim removes at most, unless it names another limit. */
+/** The default limit on entries removed by an approximate trim. */
 const roughTrimMax = 10_000;
 
 type TrimOptions = { readonly trim: Trim | undefined; readonly isOnlyForOld: boolean };

@@ -87,7 +87,7 @@ function holds(items: Items, key: Uint8Array, condition: SetOptions["condition"]
 
 /**
  * @param from the index of the first option
- * @throws {CommandError} when the options are malformed or exclude each other
+ * @throws {CommandError} when the options are malformed or conflict
  */
 export function setOptions(args: Args, wall: number, from = 3, name = "set"): SetOptions {
   let condition: SetOptions["condition"];

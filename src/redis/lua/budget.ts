@@ -71,9 +71,9 @@ export class ScriptBudget {
   }
 
   /**
-   * Call it before each script. A script that may start has the full instructions and bytes, which
-   * distinguishes one that exceeds them by itself from a step with too many scripts. The time is
-   * shared.
+   * Call this before each script. A script that may start has the full instructions and bytes,
+   * which distinguishes one that exceeds them by itself from a step with too many scripts. The time
+   * is shared.
    * @throws {ScriptLimitError} when earlier scripts have used up one script's budget
    */
   beginScript(): void {

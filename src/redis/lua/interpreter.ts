@@ -142,7 +142,7 @@ export function numberText(value: number, precision = 14): string {
 function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lualib: LuaLibraries } {
   const require = createRequire(import.meta.url);
   const before = process.env["FENGARICONF"];
-  // Otherwise a whole number with a fraction of zero would be written as 3.0.
+  // Otherwise an integer with a fraction of zero would be written as 3.0.
   process.env["FENGARICONF"] = JSON.stringify({ LUA_COMPAT_FLOATSTRING: true });
   // These two modules depend on each other, and load only in this order.
   require("fengari/src/defs.js");
@@ -158,7 +158,8 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
   strings.luaS_new = function copied(state, text) {
     return strings.luaS_bless(state, pooledCopy(text));
   };
-  // Its own drops the leading zero of each byte, so that "\1\35" and "\18\3" are the same key.
+  // The built-in function drops the leading zero of each byte, so that "\1\35" and "\18\3" are the
+  // same key.
   strings.luaS_hash = (bytes) => `|${textOf(bytes)}`;
   strings.luaS_hashlongstr = (text) => {
     text.hash ??= strings.luaS_hash(text.getstr());

@@ -61,7 +61,7 @@ function writeNumber(writer: Writer, value: number): void {
   big(writer, value, 2 ** power);
 }
 
-/** The length of a table whose keys are 1, 2, 3…; undefined = it has others. */
+/** The length of a table whose keys are 1, 2, 3…; undefined if it has others. */
 function listLength(state: LuaState, index: number): number | undefined {
   let [count, max] = [0, 0];
   let isList = true;
@@ -127,7 +127,7 @@ function writeTable(state: LuaState, index: number, writer: Writer, depth: numbe
   }
 }
 
-/** Reads values one after the other and pushes them. */
+/** Reads values one at a time and pushes them. */
 class Unpacker {
   readonly #view: DataView;
   readonly #bytes: Uint8Array;
@@ -219,7 +219,7 @@ class Unpacker {
   }
 }
 
-/** @param max values to read; 0 = all */
+/** @param max values to read; 0 means all */
 function unpack(state: LuaState, from: number, max: number): Unpacker {
   const unpacker = new Unpacker(lua.lua_tostring(state, 1) ?? emptyBytes);
   unpacker.at = from;

@@ -63,7 +63,7 @@ const instructionsPerError = 50;
 /** A compiled script: its index in the table at index 2, and the bytes of its source. */
 type Compiled = { readonly index: number; readonly bytes: number };
 
-/** One interpreter for all scripts of the process; they run one after the other. */
+/** One interpreter for all scripts of the process; they run one at a time. */
 class Interpreter {
   readonly state: LuaState = lauxlib.luaL_newstate();
   /** Compiled scripts by hash, oldest first. */
@@ -133,7 +133,7 @@ class Interpreter {
 /** Created at the first script, which takes some milliseconds. */
 let interpreter: Interpreter | undefined;
 
-/** Checks a script. @throws {CommandError} when it is no Lua */
+/** Checks a script. @throws {CommandError} when it is not valid Lua */
 export function checkScript(source: Uint8Array, sha: string): void {
   interpreter ??= new Interpreter();
   const { state } = interpreter;

@@ -135,7 +135,7 @@ export class Table {
     this.id = id;
   }
 
-  /** True only if it has no keys but whole numbers. */
+  /** True only if it has no keys but integers. */
   get isList(): boolean {
     return !this.strong.others?.size;
   }
@@ -144,7 +144,7 @@ export class Table {
 /** Slots above the stack's top keep their values for reuse, up to here. */
 let staleEnd = 0;
 
-/** Releases the values above the stack's top, which may be large. Call it after each script. */
+/** Releases the values above the stack's top, which may be large. Call this after each script. */
 export function clearStaleSlots(state: object): void {
   const { stack, top } = state as State;
   for (let at = Math.min(staleEnd, stack.length) - 1; at >= top; at--) stack[at] = undefined;
@@ -249,7 +249,7 @@ function tuneCalls(calls: Calls, { Value, nil, nativeFunction, pushFrame }: Modu
     return nresults !== allResults;
   };
 
-  /** False = the value at this slot is no native function. */
+  /** False means the value at this slot is no native function. */
   const callNative = (state: State, at: number, results: number): boolean => {
     const callee = state.stack[at] as Value;
     if (callee.type !== nativeFunction) return false;

@@ -172,7 +172,7 @@ function pushField(state: LuaState, index: number, name: Uint8Array): number {
   return lua.lua_rawget(state, index);
 }
 
-/** A table with a field that names its kind; undefined = it has none. */
+/** A table with a field that names its kind; undefined if it has none. */
 function taggedAt(
   state: LuaState,
   index: number,

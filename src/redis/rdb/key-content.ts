@@ -7,7 +7,7 @@ export type Arg = Uint8Array | string | number;
 export type Part = readonly [name: string, ...words: Arg[]];
 
 export type KeyContent = {
-  /** Milliseconds since 1970 on this machine's clock; undefined = it does not expire. */
+  /** Unix time in milliseconds on this machine's clock; undefined means that it does not expire. */
   readonly expiresAt: number | undefined;
   /** Only strings in an export of Holdfast have any. */
   readonly tags?: readonly string[] | undefined;

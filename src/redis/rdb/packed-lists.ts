@@ -84,7 +84,7 @@ export function zipmap(bytes: Buffer): Buffer[] {
   });
 }
 
-/** A small set of whole numbers. */
+/** A small set of integers. */
 export function intset(bytes: Buffer): Buffer[] {
   return checked("intset", () => {
     const [width, count] = [bytes.readUInt32LE(0), bytes.readUInt32LE(4)];

@@ -75,7 +75,7 @@ export class RdbInput {
     return Number(this.#lengthAfter(this.byte()));
   }
 
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   time(): number {
     return Number(this.bytes(8).readBigInt64LE());
   }

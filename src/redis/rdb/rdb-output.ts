@@ -39,7 +39,7 @@ export class RdbOutput {
     return this.length(bytes.length).raw(bytes);
   }
 
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   time(ms: number): this {
     this.#buffer.writeBigInt64LE(BigInt(Math.round(ms)), this.#reserve(8));
     return this;

@@ -163,7 +163,7 @@ const own: Readonly<Record<Vendor, typeof common>> = {
   Valkey: { 22: (input) => expiring(input, valkeyFields(input)) },
 };
 
-/** undefined = the type is unknown, and so is where its value ends. */
+/** Returns undefined if the type is unknown, and so is where its value ends. */
 export function valueReaderOf(type: number, vendor: Vendor): ValueReader | undefined {
   return common[type] ?? own[vendor][type];
 }
@@ -174,7 +174,7 @@ const firstValkeyVersion = 80;
 const fieldExpiryTypes = [22, 23, 24, 25];
 
 /**
- * Decodes the reply of DUMP. undefined = the key must be read with commands: its encoding is
+ * Decodes the reply of DUMP. Undefined means the key must be read with commands: its encoding is
  * unknown, or contains expiry times that are only valid on the server's clock.
  */
 export function dumpParts(

@@ -14,7 +14,7 @@ export type PendingEntry = {
 export type ConsumerGroup = {
   readonly name: Arg;
   readonly deliveredId: Arg;
-  /** How many entries the group has read; undefined = unknown. */
+  /** How many entries the group has read; undefined means unknown. */
   readonly read: number | undefined;
   readonly consumers: readonly Arg[];
   readonly pending: readonly PendingEntry[];

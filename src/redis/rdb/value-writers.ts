@@ -12,7 +12,7 @@ import { type StoredValue, writeStream } from "./stream-writer.js";
 
 export type ValueWriter = {
   readonly type: number;
-  /** Whether the type is one of the maker's own, which RDB 11 lacks. */
+  /** Whether the type is vendor-specific, and so absent from RDB 11. */
   readonly isDialect?: boolean;
   write(output: RdbOutput): void;
 };

@@ -117,7 +117,7 @@ export type GivenTime = {
   readonly isDate: boolean;
   /** For the error. */
   readonly command: string;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly wall: number;
 };
 

@@ -14,10 +14,10 @@ export type Field = readonly [name: Uint8Array, value: Uint8Array];
 
 export type End = "LEFT" | "RIGHT";
 
-/** This many elements from an index on. */
+/** A range given by its first index and length. */
 export type Range = { readonly index: number; readonly count: number };
 
-/** Elements in an order. Indexes are from 0 on. */
+/** An ordered sequence of elements with zero-based indexes. */
 export interface Elements<E> {
   readonly size: number;
   /** The number of indexes, if expired elements temporarily keep theirs. */
@@ -34,7 +34,7 @@ export function lengthOf({ size, length = size }: Elements<unknown>): number {
 export type ScanPart = {
   readonly index: number;
   readonly count: number;
-  /** 0 = nothing is left. */
+  /** 0 means that nothing is left. */
   readonly next: number;
 };
 
@@ -51,7 +51,7 @@ export interface Named<E> extends Elements<E> {
 
 export interface List extends Elements<Uint8Array> {
   at(index: number): Uint8Array | undefined;
-  /** Adds elements at an end, one after the other. */
+  /** Adds elements at an end, one at a time. */
   push(end: End, added: readonly Uint8Array[]): void;
   /** Removes up to `count` elements from an end and returns them, the outermost first. */
   take(end: End, count: number): Uint8Array[];

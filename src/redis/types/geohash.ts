@@ -87,7 +87,7 @@ export function distanceOf(from: Point, to: Point): number {
   return 2 * earthRadius * Math.asin(Math.min(1, Math.sqrt(haversine)));
 }
 
-/** The distance of a point from the centre; undefined = it is outside of the shape. */
+/** The distance of a point from the centre; undefined if it is outside of the shape. */
 export function distanceWithin(centre: Point, shape: Shape, point: Point): number | undefined {
   if ("radius" in shape) {
     const distance = distanceOf(centre, point);

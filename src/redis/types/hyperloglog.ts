@@ -103,7 +103,7 @@ export class Sketch {
     return value;
   }
 
-  /** Undefined = the registers do not fit that form. */
+  /** Undefined means the registers do not fit that form. */
   #sparse(): Uint8Array | undefined {
     const registers = this.#registers;
     const value = new Uint8Array(sparseBytesMax);
@@ -136,7 +136,7 @@ const editsMax = 16;
 
 /**
  * Adds elements to a stored sketch. Returns the same object if nothing changed.
- * @throws {CommandError} when the string is no sketch
+ * @throws {CommandError} when the string is not a sketch
  */
 export function withElements(stored: Uint8Array, elements: readonly Uint8Array[]): Uint8Array {
   checkHead(stored);
@@ -161,7 +161,10 @@ function raiseDense(value: Uint8Array, { index, rank }: Register): Uint8Array {
   return spliced(value, at, at + codes.length, codes);
 }
 
-/** undefined = the sketch has to be decoded: it is malformed, full, or runs have to be merged. */
+/**
+ * Returns undefined if the sketch has to be decoded: it is malformed, full, or runs have to be
+ * merged.
+ */
 function raiseSparse(value: Uint8Array, { index, rank }: Register): Uint8Array | undefined {
   let [first, at] = [0, headBytes];
   let [start, end, before, after, previous] = [0, 0, 0, 0, 0];

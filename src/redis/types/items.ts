@@ -84,7 +84,7 @@ type ItemsOptions = {
 };
 
 export class Items {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly wall: number;
   readonly #items: StepItems;
   /** Whether anything was changed. */
@@ -101,7 +101,7 @@ export class Items {
   #charged: Uint8Array | undefined;
   /** The trees that were stored last, which the next command of a pipeline need not decode. */
   #stored: { readonly value: Uint8Array; readonly trees: Trees } | undefined;
-  /** Keys by the last command that has read or changed them; undefined = not tracked. */
+  /** Keys by the last command that has read or changed them; undefined means not tracked. */
   readonly #read: Map<string, number> | undefined;
   readonly #changed: Map<string, number> | undefined;
 
@@ -147,7 +147,10 @@ export class Items {
     this.#changedByCommand?.get(textOf(key))?.events.push(event);
   }
 
-  /** For keys that only a command's options name. @throws {CacheError} when they are apart */
+  /**
+   * For keys that only a command's options name. @throws {CacheError} when they are in different
+   * slots
+   */
   requireSameSlot(key: Uint8Array, other: Uint8Array): void {
     if (!this.isTogether && slotOf(key) !== slotOf(other)) throw unsupported(crossSlot);
   }
@@ -361,7 +364,7 @@ export class Items {
   /**
    * If all fields expire, the item expires with the last of them, so that empty hashes need no
    * cleanup. Its value then remembers the time to live of the key.
-   * @param ownExpiry the key's new expiry, in shard time; 0 = never
+   * @param ownExpiry the key's new expiry, in shard time; 0 means never
    */
   #putExpiring(key: Uint8Array, hash: ExpiringHash, ownExpiry?: number): void {
     hash.removeDue();
@@ -488,13 +491,13 @@ export class Items {
     return this.#items.delete(key);
   }
 
-  /** Milliseconds until it expires; infinite = never, undefined = there is no item. */
+  /** Milliseconds until it expires; infinite means never, undefined means that there is no item. */
   ttlOf(key: Uint8Array): number | undefined {
     const item = this.#items.get(key);
     return item && this.#msUntil(keyExpiryOf(item));
   }
 
-  /** @param expiresAt shard time; 0 = never */
+  /** @param expiresAt shard time; 0 means never */
   #msUntil(expiresAt: number): number {
     return expiresAt === 0 ? Number.POSITIVE_INFINITY : Math.max(1, expiresAt - this.now);
   }
@@ -512,7 +515,7 @@ export class Items {
     return this.#items.expire(key, ms === "none" ? ms : boundedTtl(ms));
   }
 
-  /** Call it before a key is changed. */
+  /** Call this before a key is changed. */
   #record(key: Uint8Array): void {
     this.isChanged = true;
     this.#changed?.set(textOf(key), this.#turn);
@@ -546,7 +549,7 @@ function wholeOf<Whole>(collection: Elements<unknown>): Whole {
   return (collection instanceof Packed ? collection.whole() : collection) as Whole;
 }
 
-/** The shard time at which a key expires; 0 = never. */
+/** The shard time at which a key expires; 0 means never. */
 function keyExpiryOf({ value, expiresAt }: StepItem): number {
   return expiresWithElements(value) ? (decoded(decodePaged, value).keyExpiresAt ?? 0) : expiresAt;
 }

@@ -135,7 +135,7 @@ class PackedNames<Whole extends Named<unknown>> extends Packed<Whole> {
     return { index: 0, count: this.size, next: 0 };
   }
 
-  /** Visits the element with this name and returns its offset; −1 = there is none. */
+  /** Visits the element with this name and returns its offset; −1 means that there is none. */
   protected find(name: string): number {
     const { bytes } = this;
     for (let at = this.firstAt; at < bytes.length; at = this.end) {

@@ -26,7 +26,7 @@ export class Work {
 
   sliceLeft: number;
 
-  /** @param max the namespace's `max_step_elements`; 0 = none */
+  /** @param max the namespace's `max_step_elements`; 0 means none */
   constructor(max: number, slice = Number.POSITIVE_INFINITY) {
     this.max = max || Number.POSITIVE_INFINITY;
     this.sliceLeft = slice;
@@ -42,7 +42,7 @@ export class Work {
     this.charge(bytes / bytesPerElement);
   }
 
-  /** Call it when a command has run. */
+  /** Call this when a command has run. */
   ran(): void {
     if (this.#own > freeElements) this.#spent += this.#own;
     this.#own = 0;

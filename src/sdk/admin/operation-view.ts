@@ -18,7 +18,7 @@ export type ProgressView = {
 /** A long-running cluster operation. */
 export type OperationView = {
   readonly id: number;
-  /** `hand-over`, `move`, `split`, `merge`, `drain` or `rebalance`. */
+  /** `handover`, `move`, `split`, `merge`, `drain` or `rebalance`. */
   readonly kind: string;
   /** null for operations on more than one shard. */
   readonly shard: number | null;

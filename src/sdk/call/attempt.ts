@@ -83,7 +83,7 @@ export class Attempt {
     return this.route.address;
   }
 
-  /** The epoch that it was routed by. 0 = none. */
+  /** The epoch that it was routed by. 0 means none. */
   get epoch(): number {
     return this.route.epoch;
   }

@@ -35,7 +35,7 @@ export type FailureDetails = {
    * Whether the node rejected the request because it is partitioned from the cluster's majority.
    */
   readonly isCutOff?: boolean;
-  /** The node's suggested retry delay in milliseconds; 0 = none. */
+  /** The node's suggested retry delay in milliseconds; 0 means none. */
   readonly retryAfterMs?: number;
   /** Whether the node rejected the request because it had queued for too long. */
   readonly isShed?: boolean;

@@ -38,7 +38,7 @@ const channelOptions = {
 export type ChannelTerms = {
   /** Whether to use the proxy that the environment names. */
   readonly proxy: boolean;
-  /** undefined = without TLS. */
+  /** Undefined means no TLS. */
   readonly secure?: Pick<SecureChannels, "credentialsFor" | "certificate"> | undefined;
   /** Closes all connections, including pending ones. By default, closing the channel does this. */
   readonly signal?: AbortSignal;
@@ -107,7 +107,7 @@ export type ChannelPoolParts = {
    * @throws {Error} when the application's token cannot be had
    */
   readonly socket?: ((address: string) => Pick<DialOptions, "tls" | "authorization">) | undefined;
-  /** The trace of the call that runs now, for unary calls; undefined = none. */
+  /** The trace of the call that runs now, for unary calls; undefined means none. */
   readonly trace?: (() => TraceContext | undefined) | undefined;
 };
 
@@ -143,7 +143,7 @@ export class ChannelPool {
 
   constructor(parts: Partial<ChannelPoolParts> = {}) {
     this.#parts = { ...defaultParts(), ...parts };
-    // Each connection listens.
+    // Every connection adds a listener.
     setMaxListeners(0, this.#abort.signal);
   }
 

@@ -10,7 +10,7 @@ import { dialFailure } from "../../wire/dialing.js";
 import type { ChannelPool } from "./channel-pool.js";
 
 export type Identity = {
-  /** Empty = the node has not joined a cluster yet. */
+  /** Empty means that the node has not joined a cluster yet. */
   readonly clusterId: string;
   readonly node: string;
   /** Whether it relays calls to other nodes. */
@@ -29,7 +29,7 @@ export class Identities {
     this.#pool = pool;
   }
 
-  /** The identity behind the current connection; undefined = none, or not asked yet. */
+  /** The identity behind the current connection; undefined means none, or not asked yet. */
   of(address: string): Identity | undefined {
     const client = this.#pool.channel(address);
     return isReady(client) ? this.#connected.get(client) : undefined;

@@ -274,7 +274,7 @@ export class NodeStream {
     return this.#shedder.sheds(now - startedAt, timeoutMs, now);
   }
 
-  /** For how long the node has left requests unanswered. */
+  /** How long the node has left requests unanswered. */
   #silentMs(now: number): number {
     return now - Math.max(this.#answeredAt, this.#requestedAt);
   }

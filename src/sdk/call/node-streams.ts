@@ -5,7 +5,7 @@ import { cache } from "../../gen/messages.js";
 import type { Attempt } from "./attempt.js";
 import { NodeStream, type NodeStreamParts } from "./node-stream.js";
 
-/** Milliseconds between two checks for overdue attempts. */
+/** Milliseconds between checks for overdue attempts. */
 const sweepMs = 20;
 
 export class NodeStreams {

@@ -80,7 +80,7 @@ export class ClusterReachability {
     return this.#isDown;
   }
 
-  /** The node that serves the client while its region is partitioned; undefined = it is not. */
+  /** The node that serves the client while its region is partitioned; undefined if it is not. */
   get entry(): string | undefined {
     return this.#entry;
   }

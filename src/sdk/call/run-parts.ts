@@ -17,7 +17,7 @@ export type RunParts = RouteParts & {
   readonly identities: Pick<IdentitySource, "conclude">;
   readonly budget: RetryBudget;
   readonly events: Pick<Events, "emit">;
-  /** undefined = tracing is off. */
+  /** Undefined means tracing is off. */
   readonly telemetry?: Pick<Telemetry, "current"> | undefined;
   readonly backoff: BackoffOptions;
   readonly settings: {

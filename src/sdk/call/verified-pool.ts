@@ -46,7 +46,7 @@ type Search = {
 const directMs = 250;
 /** Milliseconds that a call waits for an advertised address that has never responded. */
 const holdMs = 500;
-/** Milliseconds between two checks of the addresses that could not be used. */
+/** Milliseconds between checks of the addresses that could not be used. */
 const recheckMs = 5000;
 /** Milliseconds for which another cluster's node is not asked again. */
 const foreignMs = 1000;

@@ -36,7 +36,7 @@ export function keyOf(key: Key): Key {
   throw invalid(`a key must be a non-empty string or Uint8Array, not ${JSON.stringify(key)}`);
 }
 
-/** Milliseconds. @throws {CacheError} INVALID_ARGUMENT when it is no duration */
+/** Milliseconds. @throws {CacheError} INVALID_ARGUMENT when it is not a valid duration */
 export function msOf(name: string, given: number | string, min = 0): number {
   const ms = typeof given === "string" ? parseDuration(given) : given;
   if (ms !== undefined && ms > durationMsMax) return durationMsMax;
@@ -77,7 +77,7 @@ export function tagsOf(tags: readonly string[], countMax = tagsPerItemMax): read
   return tags;
 }
 
-/** The number and value of the condition; undefined = there is none. */
+/** The number and value of the condition; undefined if there is none. */
 export function conditionOf(options: SetOptions): ProtoField | undefined {
   const { ifAbsent, ifPresent, ifVersion, sourceVersion } = options;
   const given: ProtoField[] = [

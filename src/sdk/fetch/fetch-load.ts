@@ -25,7 +25,7 @@ const failed: ProtoField[] = [[6, true]];
 const unused: ProtoField[] = [...failed, [17, true]];
 const defaultHardMs = 10_000;
 const hardMsMax = 60_000;
-/** Milliseconds between two checks of another caller's load. */
+/** Milliseconds between checks of another caller's load. */
 const pollMs = 10;
 /** Errors in the caller's arguments or credentials. Falling back to the origin would hide them. */
 const ownErrors =

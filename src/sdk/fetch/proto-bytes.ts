@@ -10,7 +10,7 @@ const fixed32Kind = 5;
 
 type Single = number | boolean | string | Uint8Array | undefined;
 
-/** A field with its number; undefined = not sent, a list = repeated. */
+/** A field with its number; undefined means not sent, and a list means repeated. */
 export type ProtoField = readonly [number: number, value: Single | readonly Single[]];
 
 export function encodeMessage(fields: readonly ProtoField[]): Uint8Array<ArrayBuffer> {

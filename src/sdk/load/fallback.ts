@@ -8,7 +8,7 @@ import { SharedByKey } from "./shared-by-key.js";
 const failuresMax = 5;
 /** One failure that took at least this many milliseconds opens the breaker at once. */
 const longMs = 1000;
-/** Milliseconds between two probes of an unavailable cache. */
+/** Milliseconds between probes of an unavailable cache. */
 const probeMs = 1000;
 /** Limits on concurrent loads without leases, and on those that queue; more do not queue. */
 const loadsMax = 32;

@@ -13,7 +13,7 @@ type Held<Value> = {
   readonly worked: number;
 };
 
-/** A value that may still be used; undefined = the origin has none. */
+/** A value that may still be used; undefined means that the origin has none. */
 type UsableValue<Value> = { readonly value: Value | undefined };
 
 export class HeldValues<Value> {

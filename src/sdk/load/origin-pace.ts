@@ -24,7 +24,7 @@ export class OriginPace {
     return sum;
   }
 
-  /** @param perSecond 0 = the node does not know, or the origin has no budget any more */
+  /** @param perSecond 0 means that the node does not know, or the origin has no budget any more */
   learn(node: string, perSecond: number, now: number): void {
     if (perSecond === 0) this.#rates.delete(node);
     else this.#rates.set(node, { perSecond, at: now });

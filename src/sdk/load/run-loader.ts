@@ -8,7 +8,7 @@ import type { Loader, LoadSettings } from "./load-options.js";
 
 /** The result of a loader. */
 export type LoaderResult<Value> = {
-  /** undefined = the origin has no such value. */
+  /** Undefined means that the origin has no such value. */
   readonly value: StoredForm<Value> | undefined;
   readonly tags: readonly string[];
   /** How long the cache remembers that there is no value. */

@@ -51,7 +51,7 @@ export type ClusterSettingsView = VersionView & {
   readonly returnWaitMs: number;
   /** How far a durable write is journaled before it is acknowledged. Older nodes: `off`. */
   readonly journal: "off" | "written" | "synced";
-  /** Milliseconds that durable namespaces wait for their last replicas; 0 = without limit. */
+  /** Milliseconds that durable namespaces wait for their last replicas; 0 means no limit. */
   readonly recoveryTimeoutMs: number;
   /** Absent = Redis Cluster ports announce the keys of all nodes. */
   readonly redisEvents?: "node";

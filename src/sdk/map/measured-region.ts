@@ -7,9 +7,9 @@ export type MeasuredRegionParts = {
   readonly pool: CallPool;
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** The region of the client's options; empty = none. */
+  /** The region of the client's options; empty means none. */
   readonly configured: string;
-  /** Called with every other region than before. */
+  /** Called whenever the measured region changes. */
   readonly onRegion: (region: string) => void;
 };
 

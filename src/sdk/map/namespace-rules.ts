@@ -4,7 +4,7 @@
 import type { cache } from "../../gen/messages.js";
 
 export type NamespaceRules = {
-  /** Whether every item can be had again from its origin. */
+  /** Whether every item can be reloaded from its origin. */
   readonly droppable: boolean;
   /** The TTL of negative entries; 0 disables them. */
   readonly negativeMs: number;

@@ -9,9 +9,9 @@ import { type ClusterMap, emptyMap, isNewer, mapWithShards, type ShardView } fro
 export type Route = {
   /** "host:port". */
   readonly address: string;
-  /** The epoch to send, which made this node the primary. 0 = not routed by the map. */
+  /** The epoch to send, which made this node the primary. 0 means not routed by the map. */
   readonly epoch: Epoch;
-  /** The latest known epoch of the shard; 0 = unknown. */
+  /** The latest known epoch of the shard; 0 means unknown. */
   readonly latestEpoch: Epoch;
   /**
    * Whether the node is expected to respond immediately and locally. Attempts that must be
@@ -67,7 +67,7 @@ export class Router {
     this.#addresses = endpoints;
   }
 
-  /** Where this client runs; empty = not known. */
+  /** Where this client runs; empty means unknown. */
   get region(): string {
     return this.#locality.region;
   }
@@ -168,7 +168,7 @@ export class Router {
     return this.#map.nodes.get(primary?.node ?? ("" as NodeId))?.region !== this.#locality.region;
   }
 
-  /** The known epoch of the slot's shard; 0 = unknown. */
+  /** The known epoch of the slot's shard; 0 means unknown. */
   epochOf(slot: Slot): Epoch {
     return this.shardOf(slot)?.epoch ?? noEpoch;
   }

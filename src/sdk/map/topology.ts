@@ -59,7 +59,7 @@ export class TopologyWatcher {
 
   /**
    * Fetches the whole topology. The client switches to another cluster only if that has replaced
-   * the present one at a configured endpoint, and no node of the present one responds.
+   * the current one at a configured endpoint, and no node of the current one responds.
    * @throws {CacheError} when no node responds within `timeoutMs`
    */
   async fetch(timeoutMs: number = requestTimeoutMs): Promise<void> {

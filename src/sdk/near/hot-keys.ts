@@ -45,7 +45,7 @@ export type HotKeysParts = {
   readonly random: () => number;
 };
 
-/** Milliseconds between two ticks while there are hot keys. */
+/** Milliseconds between ticks while there are hot keys. */
 export const hotTickMs = 400;
 /** Ticks between two reports. Nodes count by the second. */
 const ticksPerReport = 2;
@@ -84,7 +84,7 @@ export class HotKeys {
     for (const namespace of this.#namespaces.values()) namespace.tick(reports);
   }
 
-  /** Follows shards to their new primaries. Call it after every change of the map. */
+  /** Follows shards to their new primaries. Call this after every change of the map. */
   settle(): void {
     for (const { own } of this.#namespaces.values()) own?.settle();
   }

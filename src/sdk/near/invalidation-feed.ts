@@ -81,13 +81,13 @@ export class InvalidationFeed {
     return Math.min(...all.map(({ freshUntil }) => freshUntil)) - silenceMsMax;
   }
 
-  /** Call it at the start and after every change of the map. */
+  /** Call this at the start and after every change of the map. */
   settle(): void {
     this.positions.dropMerged();
     this.#follower.settle();
   }
 
-  /** Call it every `nearTickMs`. */
+  /** Call this every `nearTickMs`. */
   tick(): void {
     this.#follower.tick();
   }

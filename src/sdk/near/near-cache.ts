@@ -10,7 +10,7 @@ import type { ShardView } from "../map/shard-view.js";
 export type NearSettings = {
   readonly maxBytes: number;
   readonly maxStalenessMs: number;
-  /** The namespaces to keep; empty = all that allow it. */
+  /** The namespaces to keep; empty means all that allow it. */
   readonly namespaces: readonly string[];
 };
 
@@ -34,7 +34,7 @@ export type NearStats = {
   readonly misses: number;
 };
 
-/** Milliseconds between two checks of the streams. Each check asks for a proof of freshness. */
+/** Milliseconds between checks of the streams. Each check asks for a proof of freshness. */
 export const nearTickMs = 200;
 /** A cache that the application did not ask for reconnects slowly: the node may have too many. */
 const partialReconnectMs = 2000;

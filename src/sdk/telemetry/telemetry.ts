@@ -16,7 +16,7 @@ export type Call = {
 /** How a call ended. */
 export type CallEnd = {
   readonly durationMs: number;
-  /** How many of the keys it read had a value; undefined = it reads none. */
+  /** How many of the keys it read had a value; undefined means that it reads none. */
   readonly hits: number | undefined;
   readonly error: unknown;
 };

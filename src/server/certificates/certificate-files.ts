@@ -32,7 +32,7 @@ export async function initAuthority(folder: string, days: number): Promise<strin
 }
 
 /**
- * Replaces the folder's authority. `ca.pem` then has the new one first and the old ones behind it,
+ * Replaces the folder's authority. `ca.pem` then has the new one first and the old ones after it,
  * so that certificates of either are accepted.
  */
 export async function renewAuthority(folder: string, days: number): Promise<string> {

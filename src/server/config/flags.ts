@@ -17,7 +17,7 @@ export function exitCodeOfStart(error: unknown): 1 | 2 {
 }
 
 export type FlagSpec = {
-  /** The placeholder for its value; undefined = the flag takes no value. */
+  /** The placeholder for its value; undefined means the flag takes no value. */
   readonly value?: string | undefined;
   readonly help: string;
   /** Shown in the help. The caller applies it, because a file may give the value instead. */
@@ -90,7 +90,7 @@ export function helpText(usage: string, summary: string, specs: FlagSpecs): stri
     .helpInformation();
 }
 
-/** @throws {UsageError} when the text is not a whole number in the range */
+/** @throws {UsageError} when the text is not an integer in the range */
 export function wholeNumberFlag(name: string, text: string, low: number, high: number): number {
   const value = /^\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
   if (value >= low && value <= high) return value;

@@ -33,7 +33,7 @@ export type NodeConfig = {
   readonly listen: string;
   /** The advertised address. It differs from `listen` behind a proxy or on 0.0.0.0. */
   readonly advertise: string;
-  /** The HTTP address, "host:port"; empty = none. */
+  /** The HTTP address, "host:port"; empty means none. */
   readonly http: string;
   /** The "host:port" for Redis Cluster clients; empty if disabled. */
   readonly redis: string;
@@ -61,11 +61,11 @@ export type NodeConfig = {
   readonly shards: number;
   /** Nodes that the first placement of shards waits for. */
   readonly nodes: number;
-  /** Absolute path; undefined = standard output. */
+  /** Absolute path; undefined means standard output. */
   readonly log: string | undefined;
   /** Lines of lower levels are not written. */
   readonly logLevel: LogLevel;
-  /** Split shards with more than this many times the mean load; undefined = never. */
+  /** Split shards with more than this many times the mean load; undefined means never. */
   readonly splitAbove: number | undefined;
   /** Whether this node allows the cluster version to rise automatically. */
   readonly autoUpgrade: boolean;
@@ -81,7 +81,7 @@ export type NodeConfig = {
   readonly processes: string;
   /** Whether it may serve other machines without TLS, which leaves access unrestricted. */
   readonly insecureListen: boolean;
-  /** Absent = no TLS. Its files are absolute paths. */
+  /** Absent means no TLS. Its files are absolute paths. */
   readonly tls?: TlsPaths & {
     /** Whether callers without TLS and credentials are accepted, too. */
     readonly optional: boolean;

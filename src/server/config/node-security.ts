@@ -11,7 +11,7 @@ import type { Metrics } from "../../ports/metrics.js";
 import { UsageError } from "./flags.js";
 import type { NodeConfig } from "./node-config.js";
 
-/** A node's TLS. Absent = it has none. */
+/** A node's TLS. Absent means that it has none. */
 export type NodeTls = {
   readonly material: TlsMaterial;
   readonly tlsListener: TlsListener;
@@ -80,7 +80,8 @@ export function guardOf(
 }
 
 /**
- * The warning of missing security, for the log and the console at every start; undefined = none.
+ * The warning of missing security, for the log and the console at every start; undefined means
+ * none.
  */
 export function insecurityOf({ tls, insecureListen }: NodeConfig): string | undefined {
   if (tls?.optional === true) {

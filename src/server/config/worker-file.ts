@@ -8,7 +8,7 @@ import { readYaml } from "./yaml-file.js";
 
 export type WorkerFile<Options> = {
   readonly options: Options;
-  /** The address for health checks and metrics, "host:port"; undefined = none. */
+  /** The address for health checks and metrics, "host:port"; undefined means none. */
   readonly http: string | undefined;
 };
 

@@ -16,14 +16,14 @@ import { tlsPathsOf } from "./credential-paths.js";
 /** The starter's flags. */
 export type ClusterSpec = {
   readonly nodes: number;
-  /** The regions of n1, n2, …, the home region first; undefined = unchanged, or one region. */
+  /** The regions of n1, n2, …, the home region first; undefined means unchanged, or one region. */
   readonly regions?: readonly string[] | undefined;
-  /** undefined = unchanged, or the default. Cannot be changed in an existing cluster. */
+  /** Undefined means unchanged, or the default. Cannot be changed in an existing cluster. */
   readonly shards: number | undefined;
   /** Absolute path. */
   readonly data: string;
   readonly basePort: number;
-  /** undefined = unchanged, or the default. */
+  /** Undefined means unchanged, or the default. */
   readonly memory: string | undefined;
   /** Like `shards`. */
   readonly leaseMs: number | undefined;
@@ -46,7 +46,7 @@ type ConfigFile = Readonly<Record<string, unknown>>;
 
 /** HTTP ports are this much higher than gRPC ports. */
 const httpPortOffset = 100;
-/** Ports for clients of Redis are this much higher; later nodes would meet the HTTP ports. */
+/** Ports for Redis clients are this much higher; later nodes would meet the HTTP ports. */
 const redisPortOffset = 150;
 const redisProxyPortOffset = 50;
 const redisNodesMax = 50;

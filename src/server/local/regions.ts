@@ -24,7 +24,7 @@ const pauseMs = 250;
 
 /**
  * Makes the first region home, unless the cluster has one. A home with a single node keeps the
- * other replica in the next region. Returns why that was not possible; undefined = it is done.
+ * other replica in the next region. Returns why that was not possible; undefined if it is done.
  */
 export async function settleAtHome(options: {
   readonly address: string;

@@ -78,7 +78,10 @@ export class ClusterGauges {
     }
   }
 
-  /** The most records by which each other node's replicas are behind the primaries here. */
+  /**
+   * The maximum number of records by which each other node's replicas are behind the primaries
+   * here.
+   */
   #lags(): { readonly labels: { readonly to: string }; readonly value: number }[] {
     const lags = new Map<string, number>();
     const { shards } = this.#node.state;

@@ -27,7 +27,7 @@ const evictionCauses = {
 /** The metric's label for each result of reads. */
 const readResults = { hits: "hit", misses: "miss", stale: "stale", negative: "negative" } as const;
 
-/** Totals of a namespace. `per` = how many of the counter's units make one of the metric's. */
+/** Totals of a namespace. `per` is how many of the counter's units make one of the metric's. */
 const totals = [
   { name: "holdfast_expirations_total", count: "expirations", per: 1 },
   { name: "holdfast_invalidations_total", count: "invalidations", per: 1 },

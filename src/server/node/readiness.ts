@@ -5,7 +5,7 @@ import { type HealthFacts, healthOf } from "../../model/cluster-health.js";
 import { healthFacts } from "../../service/admin/health-facts.js";
 import type { StartUp } from "./start-up.js";
 
-/** Why clients should not use this node now; undefined = they may. */
+/** Why clients should not use this node now; undefined if they may. */
 export function notReady(node: NodeDriver, startUp: StartUp): string | undefined {
   if (node.leaving) return "leaving";
   if (node.waitsFor !== undefined) return `no cluster yet: waiting for ${node.waitsFor}`;
@@ -18,7 +18,7 @@ export function notReady(node: NodeDriver, startUp: StartUp): string | undefined
 
 /**
  * Why the next node must not be stopped now: the problems of the cluster as the log has them;
- * undefined = it may. A node that restarts is still a member, so its replicas are missing until
+ * undefined if it may. A node that restarts is still a member, so its replicas are missing until
  * they have caught up.
  * @param isLate whether the caller has waited long enough for nodes that are down
  */

@@ -7,7 +7,7 @@ import { isEligible, memberOf } from "../../control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { type Shard, sameMember } from "../../model/shard-map.js";
 
-/** `stuck` = an operator has to deal with a journal. */
+/** `stuck` means that an operator has to deal with a journal. */
 type Phase = "joining" | "restoring" | "stuck" | "done";
 
 /** A node that has not joined after this many milliseconds and two leases waits for others. */

@@ -11,7 +11,8 @@ export class StartupServer implements AsyncDisposable {
   #server: HttpServer | undefined;
 
   /**
-   * @param address "host:port"; empty = none. If it is in use, the node itself reports that later
+   * @param address "host:port"; empty means none. If it is in use, the node itself reports that
+   * later
    * @param tls wraps connections in TLS; by default they are plaintext
    */
   static async open(address: string, tls?: Pick<TlsListener, "secured">): Promise<StartupServer> {

@@ -39,7 +39,7 @@ export type Changed =
 export type ChangeTerms = {
   /** If empty, this node generates an id. */
   readonly requestId: string;
-  /** 0 = the last index that this node has applied. */
+  /** 0 means the last index that this node has applied. */
   readonly basisIndex: number;
   readonly deadline: Instant;
   /** The requesting user, recorded in the history; undefined if anonymous. */
@@ -52,11 +52,14 @@ export type ChangeTerms = {
 type SetRequest = {
   readonly name: string;
   readonly config: Readonly<Record<string, string>>;
-  /** 0 = any. */
+  /** 0 means any. */
   readonly expectVersion: number;
 };
 
-/** `known` = the result under any leader; `refused` = the result, if the state is the newest. */
+/**
+ * `known` means the result under any leader; `refused` means the result, if the state is the
+ * newest.
+ */
 type PlannedSet =
   | { readonly kind: "change"; readonly command: SetNamespace }
   | { readonly kind: "answered"; readonly changed: Changed }
@@ -333,7 +336,7 @@ export class AdminService {
       readonly shard: number;
       readonly to: string;
       readonly reason: string;
-      /** See `hand-over-shard`. */
+      /** See `handover-shard`. */
       readonly relieves?: boolean;
     },
     options: ChangeTerms,

@@ -20,7 +20,7 @@ export type NodeWork = {
   readonly hotShards: ReadonlySet<ShardId>;
 };
 
-/** A planned hand-over. */
+/** A planned handover. */
 export type Offload = { readonly shard: ShardId; readonly from: NodeId; readonly to: NodeId };
 
 export type HotNodeOffloadOptions = {
@@ -49,7 +49,7 @@ export function needsOffload({ busy, hot }: NodeWork): boolean {
 }
 
 /**
- * The best hand-over that relieves a node, if any.
+ * The best handover that relieves a node, if any.
  * @param requests how many requests each shard has had
  */
 export function offloadOf(

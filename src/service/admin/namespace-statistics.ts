@@ -27,7 +27,7 @@ import { refusalAsOf, type StateAge } from "./control-reader.js";
 import { queryNodes } from "./query-nodes.js";
 
 const requestShape = struct({
-  /** Empty = all namespaces. */
+  /** Empty means all namespaces. */
   namespace: text(),
   /** Whether to report each shard's counters, besides the sums. */
   byShard: flag,
@@ -37,7 +37,7 @@ export const statsRequest = message(requestShape);
 
 const row = struct({
   namespace: text(),
-  /** undefined = the sum of the whole cluster. */
+  /** Undefined means the sum of the whole cluster. */
   shard: optional(counter<ShardId>()),
   counts: namespaceCounts,
 });

@@ -17,7 +17,7 @@ import { nodeNameOrNone, type ShardId } from "../../model/ids.js";
 import { linkHealth } from "../../model/links.js";
 import type { Role } from "../../raft/ready.js";
 
-/** The cluster version from which on a request with a payload gets the newer fields. */
+/** The cluster version from which a request with a payload gets the newer fields. */
 export const fullReportsSince = 5;
 
 const delays = struct({

@@ -32,7 +32,7 @@ export type PolicyRequest = {
   readonly prunesUsers: boolean;
   /** Prunes unevictable namespaces even if they hold items, and resets all omitted settings. */
   readonly force: boolean;
-  /** undefined = the cluster does not authenticate its clients. */
+  /** Undefined means that the cluster does not authenticate its clients. */
   readonly caller: string | undefined;
 };
 

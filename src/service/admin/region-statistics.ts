@@ -8,7 +8,7 @@ import { queryNodes } from "./query-nodes.js";
 
 const nodeCounts = struct({
   copyReads: counter(),
-  /** undefined = some replica cannot prove its age, or there is none. */
+  /** Undefined means that some replica cannot prove its age, or there is none. */
   stalenessMs: optional(counter()),
   /** Replicas here whose primary is elsewhere. */
   copies: counter(),

@@ -87,7 +87,7 @@ export class Resharding {
     });
   }
 
-  /** Splits a shard; `at` = the first slot of the new one, undefined = in the middle. */
+  /** Splits a shard; `at` is the first slot of the new one, undefined means in the middle. */
   splitShard(
     request: {
       readonly shard: number;

@@ -132,7 +132,7 @@ export class ShardExports {
     return session;
   }
 
-  /** undefined = the namespace has no items in the shard. */
+  /** Returns undefined if the namespace has no items in the shard. */
   #idIn({ slots, recovery }: Shard, name: string): NamespaceId | undefined {
     const namespace = this.#node.state.namespaces.get(name);
     if (namespace === undefined) {

@@ -108,11 +108,11 @@ export class ImportedCache implements ClientCache {
   }
 }
 
-/** Invalidations of keys and of whole namespaces reach the old server, too. */
+/** Invalidations of keys and of whole namespaces reach the source server, too. */
 export function importedInvalidations(service: Invalidations, gate: ImportGate): Invalidations {
   const invalidate: Invalidations["invalidate"] = (invalidation, respond) => {
     const { namespace, keys, tags, deadline } = invalidation;
-    // A link's gap must not flush the old server, which has unevictable items too.
+    // A link's gap must not flush the source server, which has unevictable items too.
     const isOwn = gate.phaseOf(namespace) === undefined || invalidation.local === "gap";
     if (isOwn) return service.invalidate(invalidation, respond);
     const isRelayed = gate.relays(namespace);
@@ -123,7 +123,7 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
       if (!isRelayed && result.ok && invalidation.wholeNamespace) {
         return gate.note("flush", "", invalidation, () => respond(result));
       }
-      // No item of the old server has tags.
+      // No item of the source server has tags.
       if (!isRelayed || !result.ok || tags.length > 0) return respond(result);
       const terms = { namespace, deadline, isRead: false };
       gate.relay({ kind: "delete", keys }, terms, (response) => {

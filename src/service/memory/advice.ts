@@ -8,7 +8,7 @@ export type Contender = {
   readonly name: string;
   readonly maxBytes: number;
   readonly bytes: number;
-  /** undefined = not known well enough. */
+  /** Undefined means not known well enough. */
   readonly curve: MissCurve | undefined;
   /** The minimum size. At `maxBytes` or above, the namespace donates nothing. */
   readonly keptBytes: number;
@@ -18,7 +18,9 @@ export type Contender = {
 const savedPartMin = 0.01;
 /** The gain must rest on this many simulated reads, or it may be chance. */
 const gainedReadsMin = 30;
-/** The gain must be this many times the loss, so that the move back is far from paying. */
+/**
+ * The gain must be this multiple of the loss, so that reversing the move is clearly unprofitable.
+ */
 const gainFactorMin = 1.5;
 /** A smaller move is preferred if it achieves this fraction of the best move's benefit. */
 const nearlyAll = 0.95;

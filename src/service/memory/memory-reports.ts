@@ -40,7 +40,7 @@ import {
 import { PacedWork } from "./paced-work.js";
 
 export type MemoryRequest = {
-  /** Empty = all. */
+  /** Empty means all. */
   readonly namespace: string;
   /** Restricts the contents to keys with this prefix. Requires a namespace. */
   readonly prefix: Uint8Array;
@@ -60,7 +60,7 @@ type Measured = {
 
 type Contents = ReadonlyMap<NamespaceId, MemoryContents>;
 
-/** The items that all nodes sample together: a share of the memory is then right within a point. */
+/** The total sample size across all nodes, which makes shares accurate to one percentage point. */
 const sampleSize = 10_000;
 /** The response timeout for other nodes. */
 const responseMs = 10_000;

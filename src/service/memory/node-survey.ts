@@ -23,7 +23,7 @@ import { OneSlots } from "../one-slots.js";
 import { PacedWork } from "./paced-work.js";
 
 const requestShape = struct({
-  /** About how many items to sample; 0 = none. */
+  /** Roughly how many items to sample; 0 means none. */
   sampleSize: counter(),
   /** The namespace to sample; empty for the largest namespaces. */
   namespace: text(),
@@ -47,7 +47,7 @@ const survey = struct({
       curve: optional(curveCounts),
     }),
   ),
-  /** Parts of the sample. undefined = the node was asked too often. */
+  /** Parts of the sample. Undefined means that the node was asked too often. */
   sample: optional(list(bytes)),
 });
 export type Survey = ValueOf<typeof survey>;
@@ -55,7 +55,7 @@ export const surveyResponse = message(survey);
 
 type Totals = { items: number; bytes: number };
 
-/** Milliseconds between two steps of the curves. */
+/** Milliseconds between steps of the curves. */
 const passMs = 1000;
 const itemsPerPart = 128;
 /** The size limit of a sample, however long its keys and tags are. */

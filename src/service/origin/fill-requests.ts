@@ -63,7 +63,7 @@ export function fillRequest(
   };
 }
 
-/** The lease in a reply; undefined = there is none. */
+/** The lease in a reply; undefined if there is none. */
 export function leaseIn(reply: DataReply): number | undefined {
   return reply.kind === "get" ? reply.lease?.stamp : undefined;
 }

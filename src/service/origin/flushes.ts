@@ -25,12 +25,14 @@ export type FlushesParts = {
   readonly workers: Pick<OriginWorkers, "ask">;
   readonly clock: Clock;
   readonly copies: () => Iterable<Replica>;
-  /** The present ones; the same object as long as nothing changes. */
+  /** The current ones; the same object as long as nothing changes. */
   readonly areReplicasIdle: () => boolean;
   readonly namespaces: () => Namespaces;
   /** Calls the listener regularly. */
   readonly onTick: (listener: (now: Instant) => void) => void;
-  /** Called with the reason why a namespace's writes are stalled; undefined = they resumed. */
+  /**
+   * Called with the reason why a namespace's writes are stalled; undefined means that they resumed.
+   */
   readonly onProblem?: (namespace: string, problem: string | undefined) => void;
 };
 
@@ -39,7 +41,7 @@ type Lane = {
   waiting: ReadyFlush[];
   isBusy: boolean;
   nextAt: Instant;
-  /** Why the last transaction failed; undefined = it did not. */
+  /** Why the last transaction failed; undefined means that it did not. */
   problem: string | undefined;
 };
 

@@ -14,7 +14,7 @@ export type OriginTask =
   | { readonly kind: "write"; readonly key: Uint8Array; readonly value: Uint8Array | undefined }
   | { readonly kind: "inspect"; readonly sample: number }
   | { readonly kind: "flush"; readonly parts: readonly FlushPart[] }
-  /** For the old Redis of an import; see model/relay. */
+  /** For the source Redis of an import; see model/relay. */
   | { readonly kind: "relay"; readonly question: Uint8Array; readonly isRead: boolean };
 
 /** An item as stored in the origin. */

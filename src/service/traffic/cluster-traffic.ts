@@ -5,7 +5,7 @@ import type { NodeId } from "../../model/ids.js";
 import type { TrafficResponse, TrafficRow, TrafficSlot } from "./traffic-history.js";
 
 /**
- * The traffic of a namespace, or of several, in a slot. Latencies in milliseconds; null = no
+ * The traffic of a namespace, or of several, in a slot. Latencies in milliseconds; null means no
  * requests.
  */
 export type TrafficPoint = {

@@ -15,7 +15,7 @@ const redirections: ReadonlySet<ErrorCode> = new Set([
 export class MeteredRequests {
   readonly door: string;
   readonly operation: string;
-  /** Empty = namespaces that do not exist, or too many to count each. */
+  /** Empty means namespaces that do not exist, or too many to count each. */
   readonly namespace: string;
   readonly latencies = new Latencies();
   /** The number of failed requests. */
@@ -29,7 +29,7 @@ export class MeteredRequests {
     this.namespace = namespace;
   }
 
-  /** @param code of the error, if it ended with one */
+  /** @param code the error code, if the request failed */
   add(milliseconds: number, code: ErrorCode | undefined): void {
     if (code !== undefined && !redirections.has(code)) {
       this.failures++;

@@ -30,7 +30,7 @@ const row = struct({
   /** At the end of the slot, in the shards that this node leads. */
   items: counter(),
   bytes: counter(),
-  /** The code of one of the failures; empty = none, or not known. */
+  /** The code of one of the failures; empty means none, or not known. */
   failureCode: since(3, text(), ""),
 });
 export type TrafficRow = ValueOf<typeof row>;

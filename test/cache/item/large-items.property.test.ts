@@ -28,7 +28,7 @@ class World {
     this.layout.seedOwner(1, seed);
   }
 
-  /** False = there is no memory. */
+  /** Returns false if there is no memory. */
   add(keyBytes: number, valueBytes: number, tags: readonly string[]): boolean {
     const version = ++this.#written;
     const [key, value] = [this.#bytes(keyBytes), this.#bytes(valueBytes)];

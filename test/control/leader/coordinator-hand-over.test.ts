@@ -8,7 +8,7 @@ function ledBy(world: World, name: string): number[] {
   return world.state.shards.filter((one) => one.primary?.node === name).map(({ id }) => id);
 }
 
-/** Begins one hand-over of shard 0 to its backup, as the admin service does. */
+/** Begins one handover of shard 0 to its backup, as the admin service does. */
 function begin(world: World) {
   const shard = world.shard(0);
   const to = shard.backups[0];

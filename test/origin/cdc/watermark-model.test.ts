@@ -6,7 +6,7 @@ const initial = {
   ...{ committed: 0, invalidated: 0, workerStep: 0, sending: 0 },
   /** The replay positions of two standbys. */
   ...{ own: 0, other: 0 },
-  /** Items of the cache; -1 = absent. */
+  /** Items of the cache; -1 means absent. */
   ...{ watermark: 0, cached: -1 },
   ...{ readerStep: 0, hasLease: false, required: 0, replayed: 0, result: 0 },
 };

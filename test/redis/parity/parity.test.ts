@@ -48,7 +48,7 @@ function seeded(seed: number): () => number {
   return () => (mix32(count++) >>> 0) / 2 ** 32;
 }
 
-/** The minor version of the installed Redis 7; undefined = there is none. */
+/** The minor version of the installed Redis 7; undefined means that there is none. */
 const minor = /^7\.(\d+)/.exec(redisVersion() ?? "")?.[1];
 const redis8 = redisPrograms().find(({ name }) => name.startsWith("Redis 8"));
 

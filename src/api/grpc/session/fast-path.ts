@@ -68,7 +68,8 @@ export class SessionFastPath {
   }
 
   /**
-   * Carries out the current set. False = it needs the general path, which also finds its faults.
+   * Carries out the current set. Returns false if it needs the general path, which also finds its
+   * faults.
    * @param mayWait whether another operation may stay unanswered
    */
   set(tag: number, namespace: string, mayWait: boolean): boolean {

@@ -18,7 +18,10 @@ export type StreamHandler = (stream: FrameStream, caller: Caller) => void;
 
 export type FrameListenerOptions = {
   readonly guard: AccessGuard;
-  /** Lets callers verify where their socket leads. Empty = this node has not joined a cluster. */
+  /**
+   * Lets callers verify where their socket leads. Empty means that this node has not joined a
+   * cluster.
+   */
   readonly clusterId: () => string;
   /** Handlers by method path. */
   readonly handlers: ReadonlyMap<string, StreamHandler>;

@@ -421,7 +421,7 @@ export class RequestStream {
     return respondBy(deadlineMs || limits.defaultDeadlineMs, this.#context.clock.now());
   }
 
-  /** undefined = the operation needs the generated code. */
+  /** Returns undefined if the operation needs the generated code. */
   #deleteOrFill(): DataRequest | undefined {
     const { field } = this.#operation;
     if (field !== operationField.delete && field !== operationField.fill) return undefined;
@@ -499,7 +499,10 @@ export class RequestStream {
     this.#leave(tag);
   }
 
-  /** Writes a common result at the epoch of its request. False = it needs the generated code. */
+  /**
+   * Writes a common result at the epoch of its request. Returns false if it needs the generated
+   * code.
+   */
   #writeShort(tag: number, reply: DataReply, loads: string | undefined): boolean {
     const { results } = this.#out;
     if (reply.kind === "set") {

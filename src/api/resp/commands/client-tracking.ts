@@ -22,7 +22,7 @@ const forgetChannel = "__redis__:invalidate";
 
 type TrackingOptions = Pick<Tracker, "mode" | "prefixes" | "redirect" | "isNoLoop">;
 
-/** @throws {CommandError} when the options are malformed or exclude each other */
+/** @throws {CommandError} when the options are malformed or conflict */
 function optionsOf(client: Client, args: Args): TrackingOptions {
   const chosen = new Set<string>();
   const prefixes: string[] = [];

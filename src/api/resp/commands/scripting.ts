@@ -42,7 +42,7 @@ function sourceIn(arg: Uint8Array = none): Uint8Array {
 }
 
 /**
- * Reads EVAL or one of its variants; undefined = this node does not know the script.
+ * Reads EVAL or one of its variants; undefined if this node does not know the script.
  * @throws {CommandError} when the number of keys is wrong
  */
 export function scriptCallOf(client: Client, argv: Args): ScriptCall | undefined {

@@ -25,7 +25,9 @@ export class OwnChanges {
     return this.#records.size + this.#writes.size === 0;
   }
 
-  /** Call it before a write is sent, and the result with its record, if it has changed anything. */
+  /**
+   * Call this before a write is sent, and the result with its record, if it has changed anything.
+   */
   begin(): (record: ShardRecord | undefined) => void {
     const write = ++this.#last;
     this.#writes.add(write);

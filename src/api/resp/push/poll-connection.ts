@@ -29,7 +29,7 @@ export class PollConnection implements NearConnection {
   /** The shards that the node served in its last response. */
   #served = new Set<ShardId>();
   #following = 0;
-  /** The latest probe that no poll has carried yet; 0 = none. */
+  /** The latest probe that no poll has carried yet; 0 means none. */
   #probe = 0;
   /** Only the response to this poll counts. */
   #current: { readonly isLong: boolean } | undefined;

@@ -15,11 +15,11 @@ export type TrackingMode = "default" | "optin" | "optout" | "bcast";
 /** A client that uses client-side caching. */
 export type Tracker = {
   mode: TrackingMode;
-  /** Only with `bcast`: key prefixes; empty = all. Names as in {@link textOf}. */
+  /** Only with `bcast`: key prefixes; empty means all. Names as in {@link textOf}. */
   prefixes: readonly string[];
   /** Whether it is notified of changes in a namespace. */
   follows(namespace: string): boolean;
-  /** The ID of the client that is notified instead; 0 = this one. */
+  /** The ID of the client that is notified instead; 0 means this one. */
   redirect: number;
   /** Whether notifications of its own changes are suppressed. */
   isNoLoop: boolean;
@@ -30,17 +30,17 @@ export type Tracker = {
   caching: boolean | undefined;
   /** Whether the client caches what its current command reads. */
   cachesReads: boolean;
-  /** Sends it an invalidation of keys; null = all keys. */
+  /** Sends it an invalidation of keys; null means all keys. */
   forget(keys: readonly Uint8Array[] | null): void;
 };
 
 /** The client's knowledge of a key. */
 type Reading = {
-  /** The item's version; undefined = the response is in flight. */
+  /** The item's version; undefined means that the response is in flight. */
   version: Sequence | undefined;
   /** The last change received meanwhile. */
   changedAt: number;
-  /** The step of time in which the item expires; undefined = it does not. */
+  /** The step of time in which the item expires; undefined means that it does not. */
   due: number | undefined;
 };
 
@@ -103,7 +103,7 @@ export class Tracking {
     return this.#keysMax;
   }
 
-  /** 0 = as many as possible. */
+  /** 0 means as many as possible. */
   set keysMax(max: number) {
     this.#keysMax = max > 0 ? Math.min(max, keysMax) : keysMax;
     this.#enforceLimit();
@@ -138,9 +138,9 @@ export class Tracking {
   }
 
   /**
-   * Call it before a client's step is sent, and the result when the reply has its place in the
+   * Call this before a client's step is sent, and the result when the reply has its place in the
    * client's queue; without a response if it failed.
-   * @param read the keys that the step names; undefined = the client caches nothing of it
+   * @param read the keys that the step names; undefined means the client caches nothing of it
    */
   sends(
     tracker: Tracker,
@@ -203,7 +203,7 @@ export class Tracking {
     }
   }
 
-  /** The client has read a key. @param record undefined = it must not cache the value */
+  /** Records a client's read. @param record undefined means that it must not cache the value */
   #keep(tracker: Tracker, name: string, seen: SeenKey, record: ShardRecord | undefined): void {
     const reading = this.#readers.get(name)?.get(tracker);
     const version = (seen.isNew ? (record?.sequence ?? 0) : seen.version) as Sequence;
@@ -273,7 +273,7 @@ export class Tracking {
 
   /**
    * Invalidates a key for the readers that cached it before a change.
-   * @param change the record of the change; absent = the key must be forgotten in any case
+   * @param change the record of the change; absent means the key must be forgotten in any case
    */
   #forget(name: string, change?: ShardRecord): void {
     for (const tracker of [...(this.#readers.get(name)?.keys() ?? [])]) {

@@ -31,7 +31,7 @@ import { Failback } from "../regions/failback.js";
 import type { LeaderView, RosterEntry } from "../roster.js";
 import { groupOf } from "./departures.js";
 
-/** A hand-over without a release after this time is aborted. */
+/** A handover without a release after this time is aborted. */
 const handOverTimeoutMs: Duration = 3000;
 /** The backoff after a shard's handover is aborted. */
 const handOverPauseMs: Duration = 1000;
@@ -126,7 +126,7 @@ export class HandOvers {
     }));
   }
 
-  /** Returns whether the hand-over ends now, so that the next may begin in the same batch. */
+  /** Returns whether the handover ends now, so that the next may begin in the same batch. */
   #drive(
     shard: Shard,
     { operation, primary }: { operation: HandOverRecord; primary: RosterEntry },
@@ -198,7 +198,7 @@ export class HandOvers {
       this.#add(shard, target, reason, findings);
     } else if (!isEmptied && mayBeSplit(shard, split, move)) {
       releasing.set(from, underWay + 1);
-      // A hand-over to the primary itself: the released shard is then split.
+      // A handover to the primary itself: the released shard is then split.
       this.#add(shard, primary.member, `operation ${split?.id} splits it`, findings);
     }
   }

@@ -131,7 +131,7 @@ function inTurn(moves: readonly MoveRecord[], { state, slow }: LeaderView): read
 
 /**
  * How many replicas each node sends or receives in full, or still has to hand over for a move: for
- * a small shard, a hand-over takes as long as the transfer.
+ * a small shard, a handover takes as long as the transfer.
  */
 class Transfers {
   readonly #all = new Map<NodeId, number>();

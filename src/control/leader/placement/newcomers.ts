@@ -22,7 +22,7 @@ const cooldownMs: Duration = 5000;
 
 const topic = "newcomers";
 
-/** The newcomers during one leadership. */
+/** The newcomers during one leader term. */
 export class Newcomers {
   #liveSince: ReadonlyMap<Incarnation, Instant> = new Map();
 

@@ -32,7 +32,7 @@ export class PrimaryBalance {
   readonly #quietUntil: Instant;
   /** The inputs of the last pass that found nothing to do. */
   #level: readonly unknown[] = [];
-  /** Whether hand-overs have begun, which then continue until all nodes have their exact share. */
+  /** Whether handovers have begun, which then continue until all nodes have their exact share. */
   #isAtWork = false;
 
   constructor(electedAt: Instant) {

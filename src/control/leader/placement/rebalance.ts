@@ -65,7 +65,7 @@ export type RolesGoal = {
 };
 
 /**
- * The hand-overs that give every ACTIVE node its share of primaries without moving any replica. A
+ * The handovers that give every ACTIVE node its share of primaries without moving any replica. A
  * shard that an operator placed elsewhere stays there, and counts for the node that it was taken
  * from.
  */
@@ -279,7 +279,7 @@ class Board {
     return undefined;
   }
 
-  /** The rank of a shard's replica on that node: lower is better, undefined = impossible. */
+  /** The rank of a shard's replica on that node: lower is better, undefined means impossible. */
   #rank(shard: Shard, from: NodeRecord, to: NodeRecord): number | undefined {
     const placement = this.#placements[shard.id];
     if (placement === undefined || placement.holders.includes(to.id)) return undefined;

@@ -8,7 +8,7 @@ import type { PositionQuery, PositionResponse } from "../../lease/message.js";
 import type { PlanTime } from "../plan-time.js";
 import { type CandidatePosition, type PositionRequest, PositionRounds } from "../positions.js";
 
-/** Apart from the numbers of failovers' and promotions' rounds. */
+/** Keeps round numbers distinct from those of failovers and promotions. */
 const numbersAfter = 2 ** 33;
 /** The pause between two rounds. */
 const pauseMs: Duration = 250;

@@ -10,7 +10,7 @@ import { type CandidatePosition, PositionRounds } from "../positions.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 
-/** Apart from the numbers of a failover's rounds. */
+/** Keeps round numbers distinct from those of failovers. */
 const numbersAfter = 2 ** 32;
 
 /** Manages read replica promotions for one leader term. */

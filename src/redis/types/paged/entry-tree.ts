@@ -35,7 +35,7 @@ export interface EntryTree<S extends Spot = Spot> {
   readonly size: number;
   /** The entry with this key, or the index where it belongs. */
   seek(key: Uint8Array): S;
-  /** The entry at an index from 0 on. */
+  /** Finds the entry at a zero-based index. */
   seekIndex(index: number): S;
   /** The index behind the last entry. */
   end(): S;

@@ -45,7 +45,7 @@ export class ExpiringHash extends PagedHash {
     return this.tree.size;
   }
 
-  /** When the next field expires; undefined = none does. */
+  /** When the next field expires; undefined means none does. */
   get nextDeadline(): number | undefined {
     return this.#deadlineAt(this.#dueCount());
   }

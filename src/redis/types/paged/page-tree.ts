@@ -24,7 +24,10 @@ import {
   varintAt,
 } from "./page-text.js";
 
-/** The most bytes of a page, unless a single entry has more. With its key it fits into 4 KiB. */
+/**
+ * The maximum number of bytes of a page, unless a single entry has more. With its key it fits into
+ * 4 KiB.
+ */
 const pageMax = 4000;
 /** A page below this size is merged with a neighbour if their total is within the next limit. */
 const smallPage = pageMax / 4;
@@ -49,7 +52,9 @@ export type TreeHost = {
   onRead(bytes: number): void;
 };
 
-/** An offset in a page, and the row that points to that page; undefined = it is the root. */
+/**
+ * An offset in a page, and the row that points to that page; undefined means that it is the root.
+ */
 type Position = {
   readonly page: number;
   readonly at: number;
@@ -292,7 +297,7 @@ export class PageTree implements EntryTree<PathSpot> {
     return { page, rest: entriesIn(this.#bytes(page).subarray(at)) };
   }
 
-  /** The index of a page's first entry; undefined = no such page has entries of this tree. */
+  /** The index of a page's first entry; undefined if no such page has entries of this tree. */
   indexOf(page: number): number | undefined {
     const bytes = this.#pages.get(page);
     if (bytes === undefined || bytes.length === 0 || this.size === 0) return undefined;

@@ -11,7 +11,7 @@ export type PagedState = {
   readonly trees: TreeState[];
   /**
    * Only if the item expires with its last element: the shard time at which its key would expire
-   * otherwise; 0 = never.
+   * otherwise; 0 means never.
    */
   readonly keyExpiresAt?: number | undefined;
 };

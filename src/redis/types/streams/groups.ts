@@ -11,7 +11,7 @@ import { idBytes, idIn, lowestId, type StreamId } from "./stream-id.js";
 export type Group = {
   readonly name: string;
   lastId: StreamId;
-  /** Entries up to `lastId` since the stream began; undefined = unknown. */
+  /** Entries up to `lastId` since the stream began; undefined means unknown. */
   entriesRead: number | undefined;
 };
 
@@ -29,7 +29,7 @@ export type Consumer = {
 export type Pending = {
   readonly id: StreamId;
   consumer: string;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   givenAt: number;
   /** The delivery count. */
   times: number;

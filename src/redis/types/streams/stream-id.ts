@@ -28,7 +28,7 @@ export function idText(id: StreamId): string {
 const scratch = new Uint8Array(16);
 const view = new DataView(scratch.buffer);
 
-/** Sixteen bytes that are in the order of the ids. */
+/** Encodes an id as 16 bytes that sort in id order. */
 export function idBytes(id: StreamId): Uint8Array {
   const bytes = pooledBytes(16);
   putId(bytes, 0, id);
@@ -46,7 +46,7 @@ export function idIn(bytes: Uint8Array, at = 0): StreamId {
   return idOf(view.getBigUint64(0), view.getBigUint64(8));
 }
 
-/** A part of an id; undefined = it is not a 64-bit number. */
+/** A part of an id; undefined if it is not a 64-bit number. */
 function partIn(text: string): bigint | undefined {
   if (!/^\d{1,20}$/.test(text)) return undefined;
   const value = BigInt(text);

@@ -35,7 +35,7 @@ export type Trim = {
   readonly keeps: { readonly length: number } | { readonly from: StreamId };
   /** Whether trimming is approximate, so that entries are removed in blocks. */
   readonly isRough: boolean;
-  /** The most to remove; 0 = no limit. */
+  /** The most to remove; 0 means no limit. */
   readonly limit: number;
 };
 
@@ -68,7 +68,7 @@ export class Stream {
     this.entriesAdded = new Reader(value, 32).varint();
   }
 
-  /** Writes the facts into their tree. Call it after changes, before the trees are stored. */
+  /** Writes the facts into their tree. Call this after changes, before the trees are stored. */
   finish(): void {
     const { lastId, maxDeletedId, entriesAdded } = this;
     if (!Number.isSafeInteger(entriesAdded)) {
