@@ -13,7 +13,7 @@ export class DecodeError extends Error {
 
 /** Buffers of this size are reused. Larger ones belong to a single writer. */
 const scratchBytes = 4096;
-/** The maximum nesting depth of writers. */
+/** One scratch buffer per level of nested writers. */
 const scratchMax = 8;
 const scratches: Uint8Array[] = [];
 

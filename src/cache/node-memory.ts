@@ -74,7 +74,7 @@ export class NodeMemory {
   readonly segments = new SegmentTable();
   /** The configs of the shards' namespaces. */
   readonly views = new SharedViews();
-  /** Σ footprint of the items in all open stores. */
+  /** The total footprint of the items in all open stores. */
   bytes = 0;
   /** The number of shards with a replica here. */
   copies = 0;

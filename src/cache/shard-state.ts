@@ -232,7 +232,8 @@ export class ShardState {
 
   /**
    * The greatest sequence that a miss reveals: a delete in the key's bucket, or the record that
-   * killed the current item. Keys in the same bucket may wait unnecessarily, but never too little.
+   * invalidated the current item. Keys in the same bucket may wait unnecessarily, but never too
+   * little.
    */
   revealedByMiss(namespace: Namespace, hash: number, present: Handle): Sequence {
     const deleted = this.deletedAt(hash);

@@ -98,8 +98,9 @@ export class DuplicateNodeIds {
   }
 
   /**
-   * Why the leader does not log a registration now: the node's present process may live ⚑. It does
-   * not if it wrote down its end, or if the new one answers where this node had reached it.
+   * Why the leader must delay a registration: the node's current process may be alive ⚑. That is
+   * ruled out if it recorded its shutdown, or if the new process responds where this node had
+   * reached the old one.
    */
   refusal(command: Command): CommandResult | undefined {
     if (command.kind !== "register" || command.node === this.#options.node.self.id)

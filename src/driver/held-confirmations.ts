@@ -55,7 +55,7 @@ export class HeldConfirmations {
     this.#holders.forEach(this.#release);
   }
 
-  /** Call this when the node stops being leader. */
+  /** Releases and forgets all held confirmations when the node stops being leader. */
   end(): void {
     this.release();
     this.#holders.clear();

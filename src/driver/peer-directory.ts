@@ -57,10 +57,10 @@ export class PeerDirectory {
   }
 
   /**
-   * A process reports its address. The registry may learn it only after the node was answered ⚑:
-   * without the node's vote there may be no leader, and the other voters must answer it to learn
-   * more. But the report may also come from a replaced process. So its address is used only while
-   * nothing responds at the registered one.
+   * Records the address that a process reports. The registry may learn it only after the node has
+   * had a response ⚑: without the node's vote there may be no leader, and the other voters must
+   * respond to it to learn more. But the report may also come from a replaced process. So its
+   * address is used only while nothing responds at the registered one.
    */
   learnAddress(node: NodeId, address: string): void {
     // ⚑ peer-says-where-it-is

@@ -146,7 +146,7 @@ const recovery = struct({
 
 /** More about a recovery, whose own type is part of the client library's released interface. */
 const recoveryNotes = struct({
-  /** Identifies the recovery. The offers are invalid in any other. */
+  /** Identifies the recovery. These notes do not apply to any other. */
   since: counter<Epoch>(),
   /** Why a node's offer has failed, or else where its journal is damaged. */
   problems: list(struct({ node: text<NodeId>(), problem: text() })),

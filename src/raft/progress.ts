@@ -60,7 +60,7 @@ export class PeerProgress {
     return this.#inflightBytes + (this.#sender?.inflightBytes ?? 0);
   }
 
-  /** Whether the answering store is the member's, as far as is known. */
+  /** Whether the responding store is the member's, as far as is known. */
   get storeMatches(): boolean {
     return this.#storeId === undefined || this.#storeId === this.member.storeId;
   }

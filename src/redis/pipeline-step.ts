@@ -23,8 +23,8 @@ const shortWrites = new Set([
 ]);
 
 /**
- * Bytes of replies after which no further command runs. With one more short reply the result is
- * still remembered, so a step that is repeated after a failover answers all its commands.
+ * The reply size after which no further command runs. One more short reply still fits in the stored
+ * result, so a step retried after a failover returns all its replies.
  */
 const replyBytesMax = limits.stepResultBytesMax - 512;
 /** Bytes that the result takes for a reply's length. */

@@ -66,8 +66,8 @@ function rowOf(
 }
 
 /**
- * The shards that this answer no longer confirms. The requester must be notified: otherwise it
- * would count later answers as proofs of a position that another primary has left behind ⚑.
+ * The shards that this response no longer confirms. The requester must be notified: otherwise it
+ * would count later responses as proofs of a position that another primary has left behind ⚑.
  */
 function endedIn(sent: Map<ShardId, SentPosition>, number: number, heard: number): ShardPosition[] {
   const ended: ShardPosition[] = [];
@@ -84,7 +84,7 @@ function endedIn(sent: Map<ShardId, SentPosition>, number: number, heard: number
   return ended;
 }
 
-/** The position of a shard that the answering process does not serve. */
+/** The position of a shard that the responding process does not serve. */
 export function unserved(shard: ShardId): ShardPosition {
   return { shard, epoch: 0 as Epoch, last: 0 as Sequence, time: 0 as ShardTime };
 }

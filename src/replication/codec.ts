@@ -52,7 +52,7 @@ type FrameHead = Omit<ReplicationFrame, "messages">;
 
 const appendCode = 0;
 const ackCode = 1;
-/** A frame without number and answer has the format of the earlier releases. */
+/** A frame without a number or an acknowledgement uses the format of earlier releases. */
 const format = { plain: 3, numbered: 4 };
 /** The allowance is sent in these units, rounded down. */
 const allowanceParts = 1000;

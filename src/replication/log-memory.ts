@@ -13,7 +13,7 @@ const sparePart = 1 / 16;
 export const pieceMax = 32 * 1024;
 /** Pieces that are kept for reuse. New ones cause collections of the whole heap. */
 const sparePiecesMax = 16;
-/** Larger pieces that are kept for reuse may take this part of the limit for spare records. */
+/** Larger pieces that are kept for reuse may take this fraction of the limit for spare records. */
 const largePart = 1 / 8;
 
 /** Counts the bytes of the logs that share it. */

@@ -37,7 +37,7 @@ const safeCalls = new Set(
 const changingCalls = anyOf(String.raw`now age timeofday (?:clock|statement|transaction)_timestamp
   random\w* gen_random_\w+ gen_salt uuid_generate_v[14]\w* uuidv[47] array_sample array_shuffle
   nextval currval lastval setval set_config txid_\w+ inet_\w+_(?:addr|port) pg_\w+`);
-/** SQL keywords whose value changes between executions. */
+/** SQL keywords that make a statement nondeterministic, or that lock rows. */
 const changingWords = anyOf(String.raw`current_(?:date|time|timestamp) localtime(?:stamp)?
   tablesample for\s+(?:(?:no\s+)?key\s+)?(?:update|share)`);
 

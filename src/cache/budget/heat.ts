@@ -16,7 +16,7 @@ export class Heat {
   readonly #entries = new Map<number, Entry>();
   /** The minimum bytes that each sampled item represents. */
   #quantum = Number.POSITIVE_INFINITY;
-  /** 2³¹ divided by the value above. */
+  /** 2³¹ divided by `#quantum`. */
   #scale = 0;
   #now = 0;
 

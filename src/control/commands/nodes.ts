@@ -111,9 +111,8 @@ function removeReplicas(draft: Draft, node: NodeId, sealed?: SealedReplicas): Sh
 }
 
 /**
- * The replicas that the new process brings, if its node's last process sealed them ⚑. Those of an
- * earlier one are older than what was acknowledged since: a backup of its files was put back, or
- * they are used twice.
+ * The replicas that the new process brings, if its node's last process sealed them ⚑. An earlier
+ * process's checkpoint, whether restored from a backup or used twice, may lack acknowledged writes.
  */
 function sealedBy(
   before: NodeRecord | undefined,

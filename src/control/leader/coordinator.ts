@@ -62,7 +62,7 @@ const shardsPerTick = 4096;
  *   counts every log entry (no-ops too), before `readIndexDone` and `proposalDone` of the batch;
  * - calls `becomeLeader` for every term this node leads, even directly after another one, and
  *   `stepDown` when it no longer leads; tokens of earlier leaderships are ignored;
- * - passes on every lease message for the leader (heartbeats and position answers; others are
+ * - passes on every lease message for the leader (heartbeats and position responses; others are
  *   ignored), the node's own included;
  * - calls `tick` about every 25 ms, and `ready` after each of these calls.
  */

@@ -72,7 +72,7 @@ export class PositionRounds {
     return [...requested].map(([to, { shards }]) => ({ to, message: this.#query(shards) }));
   }
 
-  /** Returns false if the current round does not await this answer ⚑. */
+  /** Returns false if the current round does not await this response ⚑. */
   answered(from: NodeId, response: PositionResponse): boolean {
     const round = this.#round;
     if (round === undefined || response.term !== this.#term || response.round !== round.number) {

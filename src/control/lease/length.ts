@@ -15,7 +15,7 @@ export function askedForLease(settings: Settings, goal: Duration): Settings {
 }
 
 /**
- * Returns the settings with replica timeouts extended as much as the lease.
+ * Like {@link askedForLease}, but also extends the replica timeouts as much as the lease.
  * @param baseMs the usual lease while it is extended for a slow machine; otherwise undefined
  */
 export function withAdaptiveLease(

@@ -53,7 +53,7 @@ export class TakeoverWaits {
   }
 
   /**
-   * Whether the takeover wait at this epoch is over, so that the shard may answer and be released.
+   * Whether the takeover wait at this epoch is over, so that the shard may serve and be released.
    * An earlier release would be unsafe: the successor takes over clean and does not wait ⚑.
    */
   isOver(at: ShardAtEpoch, now: Instant): boolean {

@@ -11,7 +11,7 @@ export type Site = {
   readonly region: string | undefined;
   /** The number of replicas per shard that belong at this site. */
   readonly wanted: number;
-  /** The replication factor, capped at the number of nodes. */
+  /** `wanted`, capped at the number of nodes. */
   readonly copies: number;
 };
 

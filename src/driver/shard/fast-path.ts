@@ -40,7 +40,7 @@ export class ShardFastPath {
   readonly shard: ShardId;
   readonly uses: KeyUses;
   readonly #parts: ShardFastPathParts;
-  /** That of the last `insync` set. */
+  /** The acknowledgement requirements of the last `insync` set. */
   #promise: WritePromise = { insync: true, minInSync: 1 };
 
   constructor(parts: ShardFastPathParts) {

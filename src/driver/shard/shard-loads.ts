@@ -102,7 +102,7 @@ const responseMs = 50;
  * A single lease may end without a value for many reasons. This many in a row indicate a problem.
  */
 const unfilledMin = 2;
-/** The count to assume in that case, at which sixteen callers load concurrently. */
+/** The count assumed for a value that can never be stored: sixteen callers then load at once. */
 const unfilledCertain = unfilledMin + 2;
 
 export class ShardLoads {

@@ -23,7 +23,7 @@ const windowBytesMin = 16 * 1024;
 const lagMsMax: Duration = 400;
 /** A throttle ends when it has not been needed for this long. */
 const calmMs: Duration = 1000;
-/** A write is held for this part of its timeout at most. Its response may use the slow link. */
+/** A write is held for at most this fraction of its timeout. Its response may use the slow link. */
 const heldPart = 1 / 2;
 /** In-sync writes need the rest of their time for the change of the in-sync set. */
 const outrunMs: Duration = limits.defaultDeadlineMs / 2;

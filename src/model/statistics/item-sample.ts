@@ -39,7 +39,7 @@ export type SampledItem = ValueOf<typeof sampledItem>;
 
 /** How many items of a namespace to take from one shard. */
 export type SampleQuota = {
-  /** The values for items below {@link largeItemBytes} and for larger items. */
+  /** The quotas for items below {@link largeItemBytes} and for larger items. */
   readonly small: number;
   readonly large: number;
   /** The number of largest items, which are always listed. */

@@ -23,7 +23,7 @@ export const namespaceCounts = struct({
   evictedByShrinking: count,
   /** Evicted items that had already expired or been invalidated. */
   evictedDead: count,
-  /** Σ milliseconds from the last write of each evicted live item to its eviction. */
+  /** Total milliseconds from the last write of each evicted live item to its eviction. */
   evictedAgeMs: count,
   expirations: count,
   /** Invalidations of tags and of the whole namespace, not the items that they removed. */

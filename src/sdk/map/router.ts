@@ -50,7 +50,7 @@ export class Router {
   #elsewhere: readonly string[] = [];
   /** The serving nodes that are nearest by region. */
   #helpers: readonly string[] = [];
-  /** The number of leading entries that are in this client's region. */
+  /** The number of known nodes in this client's region. Their addresses sort first. */
   #nearby = 0;
   /** Addresses of fenced nodes, which are tried last. */
   #away: ReadonlySet<string> = new Set();

@@ -83,7 +83,7 @@ export class Flushes {
 
   #tick(now: Instant): void {
     const behind = this.#namespacesBehind();
-    // A replica with dirty items does not rest.
+    // A replica with dirty items is never idle.
     if (behind.size > 0 || !this.#parts.areReplicasIdle()) {
       for (const replica of this.#parts.copies()) {
         for (const flush of replica.takeFlushes(behind, now))

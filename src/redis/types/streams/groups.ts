@@ -44,7 +44,7 @@ function keyOf(kind: string, ...names: readonly string[]): Uint8Array {
   return writer.finishPooled();
 }
 
-/** Returns the key with its last bit raised, which sorts after all keys with this prefix. */
+/** Increments the key, so that the result sorts after all keys with this prefix. */
 function behind(key: Uint8Array): Uint8Array {
   const next = key.slice();
   for (let at = next.length - 1; at >= 0; at--) {
