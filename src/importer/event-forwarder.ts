@@ -16,7 +16,7 @@ export class EventForwarder {
   #session: { readonly route: string; readonly connections: Connection[] } | undefined;
   #inFlight = 0;
 
-  /** @param database its number on the source server */
+  /** @param database the database number on the source server */
   constructor(sides: Sides, database: number) {
     this.#sides = sides;
     this.#database = database;

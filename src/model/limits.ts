@@ -21,7 +21,7 @@ export const limits = {
   processesMax: 64,
   /** Characters of a client's identity. */
   clientIdMax: 64,
-  /** Keys that a node treats as hot: each has a tenth of its work, or had it shortly before. */
+  /** Keys that a node treats as hot. Each causes, or recently caused, a tenth of its load. */
   hotKeysMax: 32,
   /** Limits on the count and size of remote primaries' responses that a node caches briefly. */
   rememberedReadsMax: 256,
@@ -140,7 +140,7 @@ export const limits = {
   /** Callers that may wait for the load of one key, and for all loads of a node. */
   loadWaitersPerKeyMax: 32_768,
   loadWaitersPerNodeMax: 65_536,
-  /** Dirty items that one shard writes to their origin together, and about how many bytes. */
+  /** The items, and the approximate bytes, in one shard's write-behind batch. */
   flushItemsMax: 1000,
   flushBytesMax: mib,
   /** Dirty items of one namespace in one shard. Their rows are part of the shard's tables. */
@@ -149,7 +149,7 @@ export const limits = {
   originTasksMax: 4096,
   /** Items that one inspection of an origin compares. */
   inspectedItemsMax: 10_000,
-  /** Callers, and users, whose requests a node counts if there is a bound on them. */
+  /** The callers and users that a node tracks for rate limiting. */
   boundedCallersMax: 10_000,
   /** Keys of one origin on a node whose failed loads are remembered. */
   restingKeysMax: 10_000,
@@ -218,18 +218,18 @@ export const limits = {
   peerCallsMax: 16_384,
   /** Kinds of requests that a node counts separately: by listener, operation and namespace. */
   meteredRequestsMax: 2048,
-  /** Namespaces whose last hour a node remembers: the busiest at each moment. */
+  /** Namespaces whose last hour of traffic a node keeps. The busiest are chosen. */
   trafficNamespacesMax: 64,
   /** Namespaces whose hit ratios at other sizes a node simulates. */
   curvesMax: 64,
-  /** The keys that their largest miniature caches aim at together. */
+  /** The target total of keys in those namespaces' largest miniature caches. */
   curveKeysMax: 64_000,
-  /** Requests that a node simulates in a second. One of the policy `adaptive` counts as six. */
+  /** Requests that a node simulates per second. Under the `adaptive` policy, each counts as six. */
   curveWorkPerSecond: 1800,
-  /** Bytes of a key in a sample of items, and of the key of a large item, which people look up. */
+  /** The key bytes kept for a sampled item, and for a large item, which users may look up. */
   sampledKeyBytesMax: 256,
   namedKeyBytesMax: 2 * kib,
-  /** Namespaces in one sample of a node's items, and the largest items that are named of each. */
+  /** Namespaces in one sample of a node's items, and the largest items listed for each. */
   sampledNamespacesMax: 64,
   largestItemsMax: 10,
   /** The most events that a rate limit lets pass within its period. */

@@ -19,7 +19,7 @@ const idleMs = 60_000;
 const sliceMs = 5;
 const lingerMs = 0.5;
 
-/** Buffers from this size on change threads without being copied. */
+/** Buffers of at least this size are transferred between threads without copying. */
 const transferBytesMin = 256 * 1024;
 
 /** Handles a thread's request about the process, as opposed to a read from its shard. */
@@ -40,7 +40,7 @@ class Link {
     this.#parts = parts;
   }
 
-  /** Large bytes must have a buffer of their own, and cannot be used afterwards. */
+  /** A large payload must own its buffer, and cannot be used after the call. */
   send(bytes: Uint8Array, kind: Message["kind"] = "data"): void {
     const { port, sent } = this.#parts;
     const moved = bytes.length < transferBytesMin ? [] : [bytes.buffer as ArrayBuffer];
@@ -65,7 +65,7 @@ type Thread = { readonly worker: Worker; readonly port: MessagePort; readonly li
 export type StepThreadsOptions = {
   /** A module that calls {@link serveSteps}. */
   readonly program: URL;
-  /** The node's memory for items, with which each thread's heap limit grows. */
+  /** The node's item memory, which scales each thread's heap limit. */
   readonly memoryBytes: number;
   readonly query: Query;
 };
@@ -113,7 +113,7 @@ class StepThread {
       this.#thread ??= this.#spawn();
       this.#thread.link.send(run.job);
     } catch (error) {
-      // For example at the container's limit on threads.
+      // Starting a thread can fail, for example at the container's thread limit.
       setImmediate(() => this.#run === run && this.#fail(error as Error));
     }
     return { cancel: () => this.#terminate() };

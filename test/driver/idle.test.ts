@@ -93,7 +93,7 @@ describe("an idle cluster", () => {
       }
     }
     cluster.runFor(seconds * 1000);
-    // Each check is a call of both.
+    // Each check calls both methods.
     expect(visits / seconds / replicas.length).toBeCloseTo(4, 0);
   });
 

@@ -99,11 +99,11 @@ describe("R6 snapshots", () => {
     cluster.elect("n2");
     cluster.pass(500);
     expect(cluster.node("n3").words).toEqual(["alpha", "beta", "gamma", "delta"]);
-    // Only the first chunk is sent by both: it asks how far the follower is.
+    // Only the first chunk is sent by both leaders, since it probes the follower's offset.
     expect(offsets.filter((offset) => offset === 4)).toHaveLength(1);
   });
 
-  it("R6 lost chunks and lost answers delay a transfer, never end it", () => {
+  it("R6 lost chunks and responses delay a transfer but never abort it", () => {
     const cluster = new Cluster({ config: { snapshotChunkBytes: 5, maxInflightChunks: 4 } });
     cluster.elect("n1");
     cluster.cut("n3");

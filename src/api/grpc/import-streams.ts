@@ -79,8 +79,8 @@ export class ImportStreams {
     }
     if (!this.#calls.has(call)) return;
     const isImporter = opening.term > 0;
-    // An importer sends nothing for a key before the last reply, and transactions in a row would
-    // each cost it a round trip to the replicas.
+    // An importer waits for each key's reply before sending more for that key, and ordering its
+    // transactions would cost a round trip to the replicas for each.
     const terms = { rateLimiter: undefined, isBrief: false, isUnordered: true };
     const visitor = { caller, namespace, isImporter, ...terms };
     call.write({});
@@ -92,7 +92,9 @@ export class ImportStreams {
     }
   }
 
-  /** Ends the streams of earlier importers. @throws {CacheError} CONFLICT if it is one itself */
+  /**
+   * Closes the streams of earlier importers. @throws {CacheError} CONFLICT if this one is outdated
+   */
   #fence({ namespace, term }: Opening): void {
     const text = `another importer has taken over namespace ${namespace}`;
     for (const [call, other] of this.#calls) {

@@ -40,7 +40,7 @@ import { recordFailedWatch } from "./transaction-watch.js";
 import { Waits } from "./waiting.js";
 import { callerOn, hasRoomForMore, takeLeave, type Visitor, type Wire } from "./wire.js";
 
-/** The parts of one client. */
+/** The dependencies of one client connection. */
 export type ConnectionOptions = {
   readonly id: number;
   readonly kind: "cluster" | "proxy";
@@ -313,7 +313,7 @@ export class Connection extends ClientState implements Client, Holder {
     if (this.#isEnding) return;
     this.arrivals++;
     this.#options.traffic.bytesIn += chunk.length;
-    // The parser must be done with its requests before it gets more. Most stops are so short that
+    // The parser must finish its requests before it gets more input. Most pauses are so short that
     // nothing else arrives.
     if (this.#isStopped) {
       this.#late.push(chunk);
@@ -356,7 +356,7 @@ export class Connection extends ClientState implements Client, Holder {
     if (!this.#isStopped || this.waits.isWaiting) this.end();
   }
 
-  /** Returns false when there may be more that has to wait. */
+  /** Returns false if further requests may be waiting to run. */
   #runAll(): boolean {
     const { writer, share } = this.#options;
     while (this.#mayContinue()) {

@@ -27,7 +27,7 @@ export type BootstrapDriverOptions = {
   readonly raft: Raft;
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
-  /** The state on the node's disk; undefined means that it already belongs to a group. */
+  /** The state on the node's disk; undefined if the node already belongs to a group. */
   readonly recovered: RecoveredLog["bootstrap"];
   readonly onFatal: (reason: string) => void;
 };
@@ -66,7 +66,9 @@ export class BootstrapDriver {
     return this.#isOpen;
   }
 
-  /** The reason why it waits, as text for operators; undefined once it belongs to a group. */
+  /**
+   * Why bootstrap is waiting, as text for operators; undefined once the node belongs to a group.
+   */
   get waitsFor(): string | undefined {
     return this.#isOpen ? this.#bootstrap?.waitsFor() : undefined;
   }
@@ -94,7 +96,7 @@ export class BootstrapDriver {
   /**
    * Whether a Raft message comes too early for this node. A message from a member of the agreed
    * group proves that all have agreed, and starts this node's Raft core.
-   * @throws {DecodeError} when it is malformed
+   * @throws {DecodeError} when the message is malformed
    */
   holdsBack(payload: Uint8Array): boolean {
     if (!this.#isOpen) return false;
@@ -111,7 +113,7 @@ export class BootstrapDriver {
     const { clusterId: id = "", nodes } = state();
     const { voters } = raft.membership();
     if (id === "") {
-      // With a log it belongs to a cluster, even if it does not know the commit index yet.
+      // A node with a log belongs to a cluster, even if it does not know the commit index yet.
       const hasLog = this.#bootstrap === undefined && raft.status().lastIndex > 0;
       if (!hasLog || isOfEarlierRelease) {
         const hasBegun = !this.#isOpen && voters.some((one) => one.id === node.self.id);

@@ -42,9 +42,7 @@ export class LoadEnds {
     this.#options = options;
   }
 
-  /**
-   * Records which node loses slots, for as long as a load may run that has its permit from there.
-   */
+  /** Remembers each slot's former primaries for as long as a load may run with their permits. */
   follow(next: readonly Shard[], before: readonly Shard[], now: Instant): void {
     this.#formers.follow(next, before, after(now, 2 * limits.loadLeaseMsMax));
   }
