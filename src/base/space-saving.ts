@@ -42,7 +42,7 @@ export class SpaceSaving {
     return at;
   }
 
-  /** Adds weight to the item at a place. */
+  /** Adds weight to the item at an index. */
   add(at: number, weight: number): void {
     this.#weights[at] = (this.#weights[at] ?? 0) + weight;
   }

@@ -119,7 +119,7 @@ function expiryOf(state: ShardState, namespace: Namespace, item: Handle): ShardT
   return (expiresAt === 0 ? staleAt : Math.min(expiresAt, staleAt)) as ShardTime;
 }
 
-/** An expiry by the merged shard's clock. That the origin has no value may end sooner. */
+/** Converts an expiry to the merged shard's clock. A negative entry may expire sooner. */
 function later(expiresAt: ShardTime, behindMs: number): ShardTime {
   return expiresAt <= neverFresh ? expiresAt : ((expiresAt + behindMs) as ShardTime);
 }

@@ -51,7 +51,7 @@ const usableScattered = 0.75;
 /** The part of the limit that returns with every call. */
 const recoveredPart = 0.001;
 
-/** The part of memory that the stamps of tags may use. */
+/** The fraction of memory that tag stamps may use. */
 const tagsPart = 1 / 16;
 /** The approximate bytes of a tag, and of its logged and skipped stamps per replica. */
 const tagBytes = 64;

@@ -84,7 +84,7 @@ function evenlyOf(state: ShardState, namespace: Namespace, count: number): numbe
   });
   const stride = Math.max(1, small.length / count);
   const hashes: number[] = [];
-  // Every shard begins elsewhere, or a single item of each would always be of the same age.
+  // Each shard starts at a different offset, or one-item samples would always have the same age.
   for (let at = (stride * (state.last % 97)) / 97; at < small.length; at += stride) {
     hashes.push(state.items.computeHash(small[Math.floor(at)]!));
   }

@@ -43,7 +43,7 @@ const batchMax = 4096;
 /** A transaction with fewer targets in a namespace invalidates each by its name. */
 const coveredMin = 4096;
 const namedMax = 4096;
-/** Above this many targets that are not sent, the log waits. */
+/** Reading the WAL pauses above this many unsent targets. */
 const unsentMax = 20_000;
 /** A transaction that needs a second invalidation of more targets names whole namespaces. */
 const retainedMax = 10_000;

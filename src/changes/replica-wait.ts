@@ -18,7 +18,7 @@ type Waiting = {
 
 /** Later changes join the last entry when there are this many. */
 const entriesMax = 256;
-/** An entry with more targets names whole namespaces. */
+/** An entry with more targets falls back to whole namespaces. */
 const targetsMax = 10_000;
 
 export class ReplicaWait {

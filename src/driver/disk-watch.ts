@@ -45,7 +45,7 @@ export class DiskWatch {
   /** For each open file, the appends not yet covered by a started sync. */
   readonly #unsynced = new Map<number, Unsynced>();
   #unsyncedBytes = 0;
-  /** The sync because of which the node has given up its shards. */
+  /** The hung sync that made the node give up its shards. */
   #hanging: Sync | undefined;
 
   constructor(ports: DiskPorts) {

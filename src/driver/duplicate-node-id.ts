@@ -32,7 +32,7 @@ export type DuplicateNodeIdsOptions = {
 /** A process's response to an identity probe. */
 const responseFormat = message(struct({ process: text(), address: text(), holdsLease: flag }));
 
-/** A guest of whose name another process is connected. */
+/** A connecting process whose node id is already in use by another connected process. */
 type Conflict = {
   /** When the new process last connected. */
   cameAt: Instant;

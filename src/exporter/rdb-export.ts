@@ -34,7 +34,7 @@ export type NamedConfig = { readonly name: string; readonly config: NamespaceCon
 export type ExportOptions = {
   /** Undefined means all. */
   readonly namespaces: readonly string[] | undefined;
-  /** Whose encoding hashes with expiring fields get. */
+  /** Selects the encoding of hashes with expiring fields. */
   readonly dialect: Vendor;
   readonly signal: AbortSignal;
   /** @param slots how many of all slots are done */

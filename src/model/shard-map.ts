@@ -305,7 +305,7 @@ export function departedOf({ recoverySet, recovery, inSync }: Shard): readonly M
   return recoverySet.filter((one) => !hasMember(inSync, one));
 }
 
-/** Members that only follow the shard; see {@link Shard}. */
+/** The shard's read replicas; see {@link Shard}. */
 export function followersOf(shard: Shard): readonly Member[] {
   return shard.followers ?? [];
 }

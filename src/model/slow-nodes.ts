@@ -15,7 +15,10 @@ export type NodeDelays = {
 
 type Finding = { readonly text: string; readonly isGrave: boolean };
 
-/** A node is slow from this event loop delay on, if that is this many times its peers' median. */
+/**
+ * A node is slow if its event loop delay reaches both this value and this multiple of its peers'
+ * median.
+ */
 const slow = { fromMs: 25, times: 5, graveFromMs: 200 };
 const queuedFromMs = 1000;
 

@@ -108,7 +108,7 @@ const tokenPattern = /^hf_([0-9a-f]{12})_[A-Za-z0-9_-]{43}$/;
 const tokenIdPattern = /^[0-9a-f]{12}$/;
 const hashPattern = /^[0-9a-f]{64}$/;
 
-/** The public part of a token's text, or undefined when the text is no token. */
+/** The public part of a token's text, or undefined when the text is not a token. */
 export function tokenIdOf(token: string): string | undefined {
   return tokenPattern.exec(token)?.[1];
 }

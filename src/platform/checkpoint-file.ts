@@ -92,7 +92,7 @@ async function readParts(
       block.catch(() => undefined);
       return block;
     };
-    // The disk reads the next block while the parts of this one are taken.
+    // Read the next block while this one's parts are processed.
     for (let at = 0, coming = blockAt(0, 0); coming !== undefined; ) {
       const block: Buffer = await coming;
       const { parts, bytes, nextBytes } = partsIn(block, at);

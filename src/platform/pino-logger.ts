@@ -30,7 +30,7 @@ export type PinoLoggerOptions = {
   readonly onLost?: (lines: number) => void;
 };
 
-/** Opens a log. @throws {Error} of the file system when the file cannot be opened */
+/** Opens a log. @throws {Error} when the file cannot be opened */
 export function openPinoLogger(options: PinoLoggerOptions = {}): PinoLogger {
   const sink = new LogSink({
     ...(options.file === undefined ? { fd: 1 } : { fd: openLog(options.file), file: options.file }),

@@ -268,7 +268,7 @@ export class Database implements AsyncDisposable {
         throw error;
       }
       try {
-        // A limit would end the wait for a synchronous standby as if that had the change.
+        // A timeout would end the wait for a synchronous standby as if the standby had the change.
         await client.query("SET LOCAL statement_timeout = 0; COMMIT");
         return result;
       } catch (error) {

@@ -6,7 +6,7 @@ import { open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { PurgeError, type PurgeTarget } from "./purge-target.js";
 
-/** The headers of a page stand within the first bytes of its file. */
+/** The headers of a page are within the first bytes of its file. */
 const headBytes = 32 * 1024;
 /** Files that are read or removed at the same time. */
 const filesAtOnce = 64;

@@ -26,7 +26,7 @@ export type TargetOptions = {
   /** The id of a service at Fastly, and whether pages become stale instead of being removed. */
   readonly fastly?: string | undefined;
   readonly soft?: boolean | undefined;
-  /** The id of a zone at Cloudflare, and how many requests a second its plan takes; default 5. */
+  /** A Cloudflare zone id, and the requests per second that its plan allows (default 5). */
   readonly cloudflare?: string | undefined;
   readonly per_second?: number | undefined;
   /** For Fastly and Cloudflare. */

@@ -37,7 +37,7 @@ import { retainable, roomFor } from "./stream-record.js";
  */
 const backoffMs = { first: 500, most: 60_000 };
 
-/** Items that are named in one message, and the ranges that are named ahead of the walk. */
+/** The items listed per message, and the ranges listed ahead of the scan. */
 const namesMax = 4096;
 const rangesAhead = 2;
 
@@ -439,7 +439,7 @@ export class Backup {
     this.#served();
   }
 
-  /** Names items from before the catch-up, a few ranges ahead of the walk. */
+  /** Lists items from before the catch-up, a few ranges ahead of the walk. */
   #listRetained(): void {
     const named = this.#namedTo;
     while (named.length > 1 && (named[1] ?? walkEnd) <= this.#data.cursor) named.shift();

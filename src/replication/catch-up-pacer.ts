@@ -7,7 +7,7 @@ import type { NodeId, ShardId } from "../model/ids.js";
 export type CatchUpPace = {
   /** The initial allowance, which is small because many shards may start at once. */
   readonly first: number;
-  /** While no other work is slowed down. */
+  /** The maximum, used while no other work is slowed down. */
   readonly most: number;
   /** The minimum under overload, so that a move eventually finishes. */
   readonly least: number;

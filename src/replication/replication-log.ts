@@ -95,7 +95,7 @@ const [sequenceIn, offsetIn, lengthIn] = [0, 1, 2];
 /** The memory overhead per entry. */
 const entryOverheadBytes = placeLength * Float64Array.BYTES_PER_ELEMENT;
 const capacityMin = 16;
-/** The least size of a piece of memory for records. One beyond `pieceMax` gets its own. */
+/** The minimum size of a chunk of records. A record larger than `pieceMax` gets its own. */
 const pieceMin = 1024;
 /** A log's share of the memory has at least this many pieces, which it drops one by one. */
 const piecesPerShare = 4;

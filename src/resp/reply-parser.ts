@@ -72,7 +72,7 @@ export class ReplyParser {
     this.#length += chunk.length;
   }
 
-  /** The next whole reply. @throws {ProtocolError} when the bytes are no replies */
+  /** The next whole reply. @throws {ProtocolError} when the bytes are not valid replies */
   next(): Uint8Array | undefined {
     const bytes = this.#buffer.subarray(0, this.#length);
     while (this.#lacking > 0) {

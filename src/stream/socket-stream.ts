@@ -135,7 +135,7 @@ export class SocketStream implements FrameStream {
     this.#send(packetType.end, encodeCloseStatus(closeStatus));
     this.#closeStatus = closeStatus;
     this.#silentTicks = 0;
-    // Closing with unread bytes would reset the connection, and the ending might be lost.
+    // Closing with unread bytes would reset the connection, and the closing status might be lost.
     this.#socket.resume();
     this.#socket.end();
   }

@@ -7,7 +7,7 @@ import type { CloseStatus } from "./frame-stream.js";
 /** Marks such a status: grpc-js passes on only its code and text. */
 export const unsentPrefix = "not sent: ";
 
-/** The ending of a call or stream that was never sent to its node. */
+/** The closing status of a call or stream that was never sent to its node. */
 export function unsentCloseStatus(reason: string, code: status = status.UNAVAILABLE): CloseStatus {
   return { code, details: `${unsentPrefix}${reason}`, isUnsent: true };
 }

@@ -6,7 +6,9 @@ import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../base/larg
 const two28 = 2 ** 28;
 /** The longest varint in bytes, for 53 bits. */
 const varintBytesMax = 8;
-/** Up to this length of a text, a loop is faster than the platform, and the length is one byte. */
+/**
+ * Up to this string length, a loop is faster than a native call, and the length fits in one byte.
+ */
 const shortMax = 127;
 /** The longest byte array that is copied with a loop. */
 const loopedMax = 24;

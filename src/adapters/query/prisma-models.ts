@@ -44,7 +44,7 @@ const keywords = new Set(
   ),
 );
 
-/** Begins the name under which {@link PrismaTables.withNeeds} lists the needs of a field. */
+/** The prefix of the name under which {@link PrismaTables.withNeeds} lists the needs of a field. */
 const neededBy = "needed by ";
 
 export function isRead(operation: string): boolean {

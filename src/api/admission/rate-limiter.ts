@@ -16,7 +16,7 @@ export type ClientRates = {
 /** The `details` of the refusal. */
 export type RetryAfter = { readonly retryAfterMs: number };
 
-/** The bounds of one client. */
+/** The rate limits of one client. */
 export class RateLimiter {
   readonly #clock: Clock;
   readonly #buckets: readonly RateBucket[];

@@ -38,7 +38,7 @@ export class LivePage {
   }
 
   #update(): void {
-    // A slow page gets the next state instead of all.
+    // A slow page skips intermediate states.
     if (this.#response.writableNeedDrain || this.#response.writableEnded) return;
     let viewer: Viewer;
     try {

@@ -23,7 +23,7 @@ export type TopologyBackend = {
 
 type WatchCall = ServerWritableStream<cache.v1.WatchTopologyRequest, Buffer>;
 
-/** The most watchers of one node. Each costs one message for every change. */
+/** The maximum watchers per node. Each costs one message for every change. */
 const watchersMax = 4096;
 
 export function topologyHandlers(

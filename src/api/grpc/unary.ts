@@ -64,7 +64,7 @@ export type UnaryWork<Request, Response> = (
 /** The calls that count as requests of a client. */
 const dataPath = "/cache.v1.CacheService/";
 
-/** A batch counts as all that it contains. */
+/** A batch counts as the number of requests that it contains. */
 function requestsIn(request: unknown): number {
   const { items } = request as { readonly items?: readonly unknown[] };
   return Math.max(1, items?.length ?? 1);

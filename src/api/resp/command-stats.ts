@@ -10,7 +10,7 @@ import type { Rejected, Rejections } from "./rejections.js";
 
 export type CommandCounts = { calls: number; us: number; rejected: number; failed: number };
 
-/** A command that runs. */
+/** A running command. */
 export type Call = {
   readonly command: Described;
   readonly args: Args;

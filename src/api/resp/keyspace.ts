@@ -116,7 +116,7 @@ export class Keyspace {
     return { ...page, kinds: entries.map(({ head }) => kind ?? kindOf(head)) };
   }
 
-  /** All keys that fit. */
+  /** Returns all keys that match the filter. */
   async all(client: DataClient, filter: KeyFilter): Promise<Uint8Array[] | CacheError> {
     const keys: Uint8Array[] = [];
     let cursor = 0;

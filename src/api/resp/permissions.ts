@@ -77,7 +77,7 @@ export function permissionOf(command: Command, args: Args): CommandPermission | 
 
 /**
  * Why a client may not run a well-formed request; undefined if it may.
- * @param namespace of the database that is selected when the request runs
+ * @param namespace the namespace that is selected when the request runs
  */
 export function denialOf(
   client: Client,

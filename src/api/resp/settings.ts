@@ -183,7 +183,7 @@ export class Settings {
 
   /**
    * Why a client may not make all of these changes while a namespace is selected.
-   * @param args of CONFIG SET: names and values in turn
+   * @param args the alternating names and values of CONFIG SET
    */
   denial(args: readonly string[], client: Client, namespace: string): ErrorReply | undefined {
     for (const [given, value] of pairsOf(args)) {
@@ -199,7 +199,7 @@ export class Settings {
 
   /**
    * Changes settings, unless one is invalid.
-   * @param args of CONFIG SET: names and values in turn
+   * @param args the alternating names and values of CONFIG SET
    * @throws {CommandError} when a setting cannot take its new value
    */
   async change(args: readonly string[], client: Client): Promise<void> {

@@ -103,7 +103,7 @@ export class Waits {
     }
   }
 
-  /** Each turn has its effect once, also if its response was lost with a primary. */
+  /** Each attempt takes effect once, even if its response is lost in a failover. */
   #turn(): Pick<StepTurn, "identity"> {
     const requestSeq = ++this.#lastSeq;
     return { identity: { clientId: this.#id, requestSeq, ackedUpTo: requestSeq - 1 } };

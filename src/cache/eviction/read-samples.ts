@@ -47,7 +47,7 @@ export class ReadSamples {
     if (this.#count === sampledReadsMax) this.#thin();
     this.#shards[this.#count] = shard;
     this.#hashes[this.#count++] = hash;
-    // Random gaps, so that no client's rhythm hides a key.
+    // Use random gaps, so that a periodic access pattern cannot hide a key.
     this.#skips = Math.floor(this.#random() * (2 * this.#stride - 1));
   }
 

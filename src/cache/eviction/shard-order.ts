@@ -216,7 +216,7 @@ export class ShardOrder {
     return this.shared === 0 || this.node.order.size <= listingMax;
   }
 
-  /** Visits all of its items, about in the order of eviction. */
+  /** Visits all of its items, in approximate eviction order. */
   visitAll(visit: (item: Handle) => void): void {
     const each = (item: Handle): boolean => {
       visit(item);

@@ -33,7 +33,8 @@ export function staleness(
 }
 
 /**
- * Nothing is loaded again before this many times the usual time of a load remain until it expires.
+ * An item is not refreshed early while its remaining TTL exceeds this multiple of the usual load
+ * time.
  */
 export const refreshLoadsMax = 32 * Math.LN2;
 

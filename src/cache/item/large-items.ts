@@ -49,7 +49,7 @@ export class LargeItems {
     this.#pieces.free(this.#pieces.word(item, firstPieceWord));
   }
 
-  /** The item's slot was copied here. */
+  /** Call this after the item's slot was copied to `to`. */
   moved(to: Handle): void {
     this.#pieces.attach(this.#pieces.word(to, firstPieceWord), to);
   }

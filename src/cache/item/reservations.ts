@@ -66,7 +66,7 @@ export class Reservations {
     return taken;
   }
 
-  /** Follows memory that has moved. Returns whether it is a reserved slot. */
+  /** Tracks relocated memory. Returns whether it is a reserved slot. */
   follow(from: Handle, to: Handle): boolean {
     const one =
       this.#index === undefined

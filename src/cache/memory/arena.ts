@@ -83,7 +83,7 @@ export class Arena {
     return slot !== none ? slot : this.#allocateInNewPage(sizeClass);
   }
 
-  /** This part of the limit is used elsewhere at present. */
+  /** Sets how much of the limit is currently used elsewhere. */
   setAside(bytes: number): void {
     this.#memory.setAside(bytes);
   }

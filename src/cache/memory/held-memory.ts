@@ -35,7 +35,7 @@ export class HeldMemory {
     return this.#bytes <= this.#bytesMax;
   }
 
-  /** This part of the limit is used elsewhere at present. */
+  /** Sets how much of the limit is currently used elsewhere. */
   setAside(bytes: number): void {
     this.#aside = bytes;
   }

@@ -99,7 +99,7 @@ export function replaceConfig(
   draft.note({ kind: "namespace-set", to: namespace.name });
 }
 
-/** A loss of data before a namespace was linked is no gap for its links. */
+/** Data lost before a namespace was linked does not cause a gap in its links. */
 function linking(draft: Draft, { link }: NamespaceConfig): Pick<NamespaceRecord, "linkedAt"> {
   return link === "none" || draft.clusterVersion < linkStateSince ? {} : { linkedAt: draft.index };
 }

@@ -4,7 +4,7 @@
 
 import type { Duration } from "../../base/time.js";
 
-/** Loads whose average counts as usual. */
+/** The number of loads averaged for the baseline latency. */
 const baselineLoads = 300;
 /** Loads may last this many times as long as usual before the limit falls. */
 const tolerance = 1.5;
@@ -30,7 +30,7 @@ export class AdaptiveLimit {
    * Records a successful load.
    * @param running the number of concurrent loads when this one ended, including itself
    * @param bounds.granted the most that could run
-   * @param bounds.ceiling the most that the limit may become
+   * @param bounds.ceiling the upper bound of the limit
    */
   worked(tookMs: Duration, running: number, { granted, ceiling }: Bounds): void {
     const present = Math.max(1, Math.min(this.#limit, granted));

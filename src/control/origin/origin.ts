@@ -22,7 +22,7 @@ export type LoadEnd = "worked" | "failed" | "unused";
 
 /** The burst size, as a fraction of one second's loads. */
 const burstPart = 0.1;
-/** Loads whose average length counts. */
+/** The number of loads in the average duration. */
 const averagedLoads = 50;
 
 export class Origin {

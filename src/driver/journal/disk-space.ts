@@ -7,7 +7,7 @@ import type { Clock } from "../../ports/clock.js";
 import type { JournalFiles } from "../../ports/journal-files.js";
 
 type SpaceUser = {
-  /** About the size of a base. */
+  /** The approximate size of a base. */
   liveBytes(): number;
 };
 

@@ -27,7 +27,7 @@ import { type NodeContents, RoomGrants } from "./room-grants.js";
 
 /** Milliseconds between checks of the memory in use. */
 const checkMs = 250;
-/** The part of the memory that is kept free ahead of a journal's replay. */
+/** The fraction of the memory that is kept free ahead of a journal's replay. */
 const replayAheadPart = 1 / 8;
 
 export type MemoryDriverOptions = {

@@ -36,7 +36,7 @@ type Claim = {
   /** The send time of the oldest grant still awaiting a response. */
   requestedAt: Instant | undefined;
   asked: number;
-  /** The grants that the primary may obey, oldest first. */
+  /** The grants that may be in effect at the primary, oldest first. */
   inForce: { readonly number: number; readonly limit: number }[];
 };
 

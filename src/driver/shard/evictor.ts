@@ -52,7 +52,7 @@ export class Evictor {
     return this.trims.left < trimsPerTick || this.waits.length > 0 || this.#memory.accounts.hasDebt;
   }
 
-  /** Runs a change by which replicas may begin or cease to lead. */
+  /** Applies a change in which replicas may gain or lose the primary role. */
   reassign(change: () => void, now: Instant, areReplicasAwaited: boolean): void {
     const isSet = this.#engine.reassign(change, areReplicasAwaited);
     if (isSet) this.#overdraftsEnd = after(now, overdraftMs);

@@ -83,7 +83,7 @@ export type ShardTableOptions = ReplicaReportsOptions & {
 /** If a tick comes this many milliseconds late, the event loop counts as overloaded. */
 const lateTickMs = 25;
 
-/** Idle replicas get a tick in this many milliseconds: expired items and heartbeats can wait. */
+/** The tick interval of idle replicas, whose expired items and heartbeats can wait. */
 const pauseMs = contactMs / 2;
 
 /** A sealed replica: the summary that the next process registers, and its contents in parts. */

@@ -5,7 +5,7 @@
 import { counter, list, struct, type ValueOf } from "../../base/shape.js";
 import { CacheError } from "../cache-error.js";
 
-/** Marks above which neighbours are joined. */
+/** Above this many marks, adjacent ones are merged. */
 const marksMax = 32;
 
 export const passedMarks = list(

@@ -131,7 +131,7 @@ export function seenBy<Report extends Pick<MemoryReport, "namespaces" | "advice"
   };
 }
 
-/** Without keys and tags of the namespaces whose items a user may not read. */
+/** Removes the keys and tags of the namespaces whose items a user may not read. */
 export function readBy<Report extends Pick<MemoryReport, "namespaces">>(
   report: Report,
   reads: (namespace: string) => boolean,

@@ -61,7 +61,9 @@ function missesAt({ reads, misses, simulatedMisses }: CurveCounts, scale: number
   return Math.min(reads, misses + other - present);
 }
 
-/** The misses a second at any scale from a half on, between the simulated ones on a line. */
+/**
+ * The misses per second at any scale from 0.5 up, interpolated linearly between simulated sizes.
+ */
 export function missesPerSecondAt({ missesPerSecond }: MissCurve, scale: number): number {
   const upper = curveScales.findIndex((one) => one >= scale);
   if (upper <= 0) return missesPerSecond.at(upper) ?? 0;

@@ -215,7 +215,7 @@ async function tried(
     const rows = new TableRows(database, { pg, mapped: table, key, value });
     await rows.prepare();
     const writing = await refused(database, (client) => rows.dryRun(client));
-    // A missing index is named already.
+    // A missing index has already been reported.
     if (writing === undefined || serverCode(writing) === "42P10") continue;
     return [findingFor(`write items of ${namespace} to ${name}`, writing)];
   }

@@ -17,7 +17,7 @@ export type ServiceSettings = {
 type Fields = Readonly<Record<string, string>>;
 type CachedResponse = { readonly headers: Fields; readonly value: Uint8Array };
 
-/** Memory for responses, all services of a worker together being few. */
+/** Memory for cached responses. A worker has only a few services. */
 const cachedBytesMax = 32 * 1024 * 1024;
 /** Directives that set a response's lifetime. Without them, the namespace's TTL applies. */
 const lifetime = /\b(?:s-maxage|max-age|no-cache|no-store|private)\b/;
@@ -124,7 +124,7 @@ function problemOf(error: unknown, what: string, signal: AbortSignal): Error {
   return new Error(`${what}: ${reason}`, { cause: error });
 }
 
-/** Reads no further than an item may be long. */
+/** Reads at most the maximum item size. */
 async function bodyOf({ body }: Response, signal: AbortSignal): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let size = 0;

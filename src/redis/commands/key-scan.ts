@@ -26,7 +26,7 @@ export type ScanOptions = {
   readonly hasTypes: boolean;
 };
 
-/** The shard's other namespaces and its pages count as looks, too. */
+/** Pages and items of the shard's other namespaces also count as visits. */
 const visitsMin = 64;
 
 /** @throws {CommandError} when the arguments of a SCAN are malformed */

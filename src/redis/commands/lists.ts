@@ -146,7 +146,7 @@ function remove(items: Items, [, key = none, wanted, value = none]: Args): Reply
   return gone.length;
 }
 
-/** An index from 0 on; negative ones count from the end. */
+/** Converts an index to zero-based form. Negative indexes count from the end. */
 function indexIn({ size }: List, index: number): number {
   return index < 0 ? size + index : index;
 }

@@ -57,7 +57,7 @@ function optionsOf(args: Args, mayStore: boolean): SortOptions {
 
 type Reference = { readonly key: Uint8Array; readonly field: string | undefined };
 
-/** The key that a pattern names for an element, and the field behind "->". */
+/** The key that a pattern names for an element, and the field after "->". */
 function referenceOf(pattern: string, element: string): Reference | undefined {
   const star = pattern.indexOf("*");
   if (star < 0) return undefined;

@@ -233,7 +233,7 @@ export class PatternSearch {
     return matchEnd;
   }
 
-  /** Balanced brackets (%b), borders (%f) and repeated captures (%1). */
+  /** Balanced brackets (%b), frontiers (%f) and back references (%1). */
   #special(offset: number, at: number, kind: number): number | undefined {
     if (kind === code("b")) return this.#balanced(offset, at + 2);
     if (kind === code("f")) return this.#isBorder(offset, at + 2) ? offset : undefined;

@@ -94,7 +94,7 @@ class Interpreter {
     lua.lua_newtable(state);
   }
 
-  /** Pushes the script as a function. @throws {CommandError} when it is no Lua */
+  /** Pushes the script as a function. @throws {CommandError} when it is not valid Lua */
   compile({ source, sha }: Pick<Script, "source" | "sha">): void {
     const { state } = this;
     const cached = this.#compiled.get(sha);

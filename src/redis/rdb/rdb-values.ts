@@ -34,7 +34,7 @@ function* grouped(args: readonly Buffer[], size: number): Iterable<Buffer[]> {
 function packed(name: string, unpack: (bytes: Buffer) => Buffer[], size: number): ValueReader {
   return function* (input) {
     const elements = [...grouped(unpack(input.string()), size)];
-    // The file has each score behind its member.
+    // The file has each score after its member.
     yield* inParts(name, name === "ZADD" ? elements.map((pair) => pair.reverse()) : elements);
   };
 }

@@ -8,7 +8,7 @@ export type Decimal = bigint | "infinite";
 /** Decimal places: the digits displayed, and guard digits for rounding. */
 const shown = 17;
 const scale = 40;
-/** Redis' numbers end at this power of ten. */
+/** The largest power of ten that Redis's numbers can represent. */
 const powerMax = 4932;
 const lengthMax = 255;
 

@@ -34,7 +34,7 @@ export type Subject =
 
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const dayMs = 24 * 3_600_000;
-/** Certificates begin this much earlier, since clocks differ. */
+/** Certificates are backdated by this much to allow for clock skew. */
 const earlierMs = 3_600_000;
 
 /** Creates a certificate authority. */

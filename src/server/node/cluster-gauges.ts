@@ -8,7 +8,7 @@ import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
 import type { DelayMeter } from "../../service/admin/delay-meter.js";
 import { factsIn } from "./readiness.js";
 
-/** Events that are worth an alert or a line on a board. */
+/** Events that are worth an alert or a line on a dashboard. */
 const countedEvents = ["failover", "cold-start", "promotion", "loss", "hand-over", "move", "fence"];
 
 export class ClusterGauges {

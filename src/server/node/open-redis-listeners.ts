@@ -9,7 +9,7 @@ import type { NodeConfig } from "../config/node-config.js";
 const retryMs = 2000;
 const triesPerWarning = 1800;
 
-/** Resolves after the first try, with a function that ends the tries. */
+/** Resolves after the first attempt, with a function that stops the retries. */
 export async function openRedisListeners(
   listeners: Pick<RedisListener, "listen">,
   { redis, redisProxy }: Pick<NodeConfig, "redis" | "redisProxy">,

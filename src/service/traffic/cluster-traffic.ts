@@ -35,7 +35,7 @@ export class ClusterTraffic {
     return this.#revision;
   }
 
-  /** The first slot that a node has not reported as over. */
+  /** The first slot that a node has not reported as complete. */
   wantedOf(node: NodeId): number {
     return this.#present.get(node)?.at ?? 0;
   }

@@ -13,7 +13,7 @@ import { certificateOf, shownBy } from "../../admission/presented-credentials.js
 import { asCacheError, errorCloseStatus } from "../error-status.js";
 import { admit } from "../guarded.js";
 
-/** Serves a stream whose caller the guard has let through. */
+/** Serves a stream whose caller has been authorized. */
 export type StreamHandler = (stream: FrameStream, caller: Caller) => void;
 
 export type FrameListenerOptions = {

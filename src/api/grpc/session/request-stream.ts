@@ -409,7 +409,7 @@ export class RequestStream {
     open.at = this.#open.push(open) - 1;
   }
 
-  /** The deadline of the current operation. @throws {CacheError} when too much is unanswered */
+  /** The deadline of the current operation. @throws {CacheError} when too many are pending */
   #admit(): Instant {
     if (this.#unanswered() >= limits.sessionOperationsMax) {
       const text =

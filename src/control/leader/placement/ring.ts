@@ -9,7 +9,7 @@ import type { NodeId } from "../../../model/ids.js";
 /** The weight is a positive integer, such as bytes of memory. */
 export type WeightedNode = { readonly id: NodeId; readonly weight: number };
 
-/** Points of the heaviest node: between half of this and this. */
+/** The heaviest node gets between half this many and this many points. */
 const pointsMax = 256;
 
 type Point = { readonly at: number; readonly node: NodeId };

@@ -16,7 +16,7 @@ export type Row = { readonly page: number; readonly entries: number; readonly ke
 /** Bytes of a row before its key's length. */
 const rowHead = 8;
 
-/** The offset behind the number that {@link varintAt} read last. */
+/** The offset after the number that {@link varintAt} read last. */
 export const read = { next: 0 };
 
 /** Reads a length or count of up to 28 bits. */

@@ -51,7 +51,7 @@ export class Trees implements TreeHost {
     return this.#trees.length;
   }
 
-  /** The tree with this number, from 0 on. */
+  /** Returns the tree at this zero-based index. */
   at(number: number): PageTree {
     while (this.#trees.length <= number) {
       const empty = { root: 0, height: 0, size: 0 };

@@ -92,7 +92,7 @@ export class Groups {
     put(this.#facts, keyOf("g", name), writer.finishPooled());
   }
 
-  /** Removes a group with all it knows. */
+  /** Removes a group and all its state. */
   remove(name: string): boolean {
     if (removeAll(this.#facts, keyOf("g", name)) === 0) return false;
     removeAll(this.#facts, keyOf("c", name));
@@ -170,7 +170,7 @@ export class Groups {
     put(this.#pending, pendingKey(group, id), writer.finishPooled());
   }
 
-  /** An entry is done, or gone. Returns false when it was not pending. */
+  /** Removes an acknowledged or deleted entry. Returns false if it was not pending. */
   settle(group: string, id: StreamId): boolean {
     const pending = this.pending(group, id);
     if (pending === undefined) return false;

@@ -80,7 +80,7 @@ export class WholeTrees implements StreamTrees {
     this.#trees = trees;
   }
 
-  /** The tree with this number, from 0 on. */
+  /** Returns the tree at this zero-based index. */
   at(number: number): WholeTree {
     while (this.#trees.length <= number) this.#trees.push(new WholeTree());
     return this.#trees[number] as WholeTree;
