@@ -18,8 +18,7 @@ export const plainMutants: readonly Mutant[] = [
     rule: "§4 only the primary that the log names serves",
     at: "new-record-is-judged-anew",
     change: dropped,
-    scenarios: ["service-plain-set-deposed", "hand-over-reads", "swarm"],
-    seedsMax: 20,
+    test: "test/service/fast-path.test.ts",
   },
   {
     name: "plain-requests-during-a-release",
