@@ -19,8 +19,9 @@ import type { Decoders } from "./decoding.js";
 import { bareName, recordAccess, wasAccessed } from "./direct-access.js";
 import { busyReason } from "./explain-statement.js";
 import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
+import { PlanCache } from "./plan-cache.js";
 import { behindReason, type Load, type Loaded, loadQuery } from "./query-load.js";
-import { allTagsOf, type Circumstances, type Plan, planOf } from "./query-plan.js";
+import { allTagsOf, type Circumstances, type Plan } from "./query-plan.js";
 import type {
   Explained,
   QueryCacheOptions,
@@ -96,7 +97,7 @@ function writeWaitMsOf({ writeWait }: QueryOptions = {}): number | undefined {
 export class QueryCache {
   readonly #options: QueryCacheOptions;
   readonly #writeWaitMs: number;
-  readonly #kind: string;
+  readonly #plans: PlanCache;
   readonly #ask: Ask;
   readonly #source: ItemSource<Uint8Array>;
   readonly #session: DatabaseSession;
@@ -113,7 +114,7 @@ export class QueryCache {
   constructor(cache: CacheSource, options: QueryCacheOptions, parts: QueryCacheParts) {
     this.#options = options;
     this.#writeWaitMs = writeWaitMsOf(options) ?? defaultWriteWaitMs;
-    this.#kind = parts.kind;
+    this.#plans = new PlanCache(parts.kind);
     this.#ask = parts.ask;
     this.#source = new ItemSource(cache, { ...queriesSource, codec: asIs });
     this.#worker = new WorkerStatus(cache);
@@ -267,7 +268,7 @@ export class QueryCache {
     const isScopeFixed = scope !== undefined && scope === this.#options.scope;
     const encode = (parts: unknown) => this.#codec.keyOf(parts);
     const given = { facts, board, analysis, options, scope, isScopeFixed, encode };
-    const plan = planOf(this.#kind, query, given);
+    const plan = this.#plans.get(query, given);
     if (typeof plan === "string") return this.warn(plan);
     for (const table of plan.tables)
       this.#worker.hint(readersKey(facts.database, table), startedAt);

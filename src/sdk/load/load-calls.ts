@@ -1,7 +1,6 @@
 // The requests behind `getOrLoad`: claim a key's load lease, then store the value or release the
 // lease, so that other callers do not wait for it to expire.
 
-import { setTimeout as delay } from "node:timers/promises";
 import { cache } from "../../gen/messages.js";
 import type { Problem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -223,10 +222,13 @@ export class LoadCalls<Value> {
     settings: LoadSettings<Value>,
   ): Promise<boolean> {
     if (failing.size > 0) failing.delete(nameOfLoad(this.#home.parts.router, this.#home.name, key));
-    const enough = new AbortController();
-    const late = delay(fillMs, false, { signal: enough.signal }).catch(() => false);
+    // Aborting a promised timer would build two errors for every fill.
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<boolean>((resolve) => {
+      timer = setTimeout(resolve, fillMs, false);
+    });
     const stored = await Promise.race([this.#store(key, claim, loaded, settings), late]);
-    enough.abort();
+    clearTimeout(timer);
     return stored;
   }
 

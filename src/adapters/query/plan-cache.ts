@@ -1,0 +1,50 @@
+// Reuses the plans of recent SQL queries: computing the key and tags would take a third of a near
+// cache hit. A plan is a pure function of the query and its circumstances.
+
+import { type Circumstances, type Plan, planOf } from "./query-plan.js";
+import type { ReadQuery } from "./query-types.js";
+
+const plansMax = 1000;
+const charactersMax = 4000;
+
+type Entry = { readonly plan: Plan | string; readonly given: Circumstances };
+
+export class PlanCache {
+  readonly #kind: string;
+  readonly #entries = new Map<string, Entry>();
+  #board: Circumstances["board"] | undefined;
+
+  constructor(kind: string) {
+    this.#kind = kind;
+  }
+
+  /** The same as {@link planOf}. */
+  get(query: ReadQuery, given: Circumstances): Plan | string {
+    const text = textOf(query, given);
+    if (text === undefined || text.length > charactersMax) return planOf(this.#kind, query, given);
+    if (given.board !== this.#board || this.#entries.size >= plansMax) this.#entries.clear();
+    this.#board = given.board;
+    const entry = this.#entries.get(text);
+    if (entry !== undefined && isSame(entry.given, given)) return entry.plan;
+    const plan = planOf(this.#kind, query, given);
+    this.#entries.set(text, { plan, given });
+    return plan;
+  }
+}
+
+function isSame(one: Circumstances, other: Circumstances): boolean {
+  return (
+    one.facts === other.facts && one.analysis === other.analysis && one.options === other.options
+  );
+}
+
+function textOf(query: ReadQuery, given: Circumstances): string | undefined {
+  // Such a plan may refer to the caller's arguments, which can change later.
+  if (query.reads !== undefined) return undefined;
+  try {
+    return given.encode([query.parts, query.isUndecoded, given.scope, given.isScopeFixed]);
+  } catch {
+    // The plan reports it.
+    return undefined;
+  }
+}

@@ -1,0 +1,57 @@
+// A plan is reused only while everything that it was computed from is unchanged.
+import { expect, it } from "vitest";
+import { PlanCache } from "../../../src/adapters/query/plan-cache.js";
+import { type Circumstances, planOf } from "../../../src/adapters/query/query-plan.js";
+import type { ReadQuery } from "../../../src/adapters/query/query-types.js";
+import { ResultCodec } from "../../../src/adapters/query/result-codec.js";
+
+const codec = new ResultCodec([]);
+const users = { version: "1", key: [], columns: [], changes: [] };
+const given: Circumstances = {
+  facts: {
+    database: "1.1",
+    schemas: ["public"],
+    isReplica: false,
+    role: "app",
+    bypassesRowSecurity: false,
+    text: "UTC",
+    decoding: "",
+  },
+  board: {
+    id: "1",
+    schemaVersion: "1",
+    hasReplicas: false,
+    tables: { "public.users": users },
+    uncached: {},
+    views: {},
+    writers: [],
+  },
+  analysis: { scans: [], views: [], calls: [], gap: undefined, bypass: undefined },
+  options: { tables: ["users"] },
+  scope: undefined,
+  isScopeFixed: false,
+  encode: (parts) => codec.keyOf(parts),
+};
+
+function queryOf(...values: unknown[]): ReadQuery {
+  const name = "SELECT * FROM users WHERE id = $1";
+  return { name, parts: [name, values], values };
+}
+
+it.each<[string, Partial<Circumstances>, unknown]>([
+  ["value", {}, "1"],
+  ["unserializable value", {}, new Map()],
+  ["scope", { scope: "tenant" }, 1],
+  ["session", { facts: { ...given.facts, text: "CET" } }, 1],
+  ["board", { board: { ...given.board, tables: {} } }, 1],
+  ["analysis", { analysis: { ...given.analysis, bypass: "it locks rows" } }, 1],
+  ["option", { options: { ...given.options, ttl: "1s" } }, 1],
+])("computes a new plan for another %s", (_name, change, value) => {
+  const plans = new PlanCache("test");
+  const first = plans.get(queryOf(1), given);
+  expect(first).toMatchObject({ tables: ["public.users"] });
+  expect(plans.get(queryOf(1), { ...given })).toBe(first);
+  const next = plans.get(queryOf(value), { ...given, ...change });
+  expect(next).not.toEqual(first);
+  expect(next).toEqual(planOf("test", queryOf(value), { ...given, ...change }));
+});
