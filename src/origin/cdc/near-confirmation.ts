@@ -2,6 +2,7 @@
 // invalidations of cached queries. Writers wait for that position, but later invalidations must
 // not: one frozen client would delay them all. So only one request at a time waits for near caches.
 // Each shard notifies them in order, so its response confirms all earlier invalidations as well.
+// Tags that arrive meanwhile share the next such request (group commit), unless this one is slow.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { LogPosition } from "../../changes/log-position.js";
@@ -19,6 +20,8 @@ export type NearConfirmationParts = {
 const barrierTag = "barrier";
 /** After this long, the tags are sent again without waiting for near caches. */
 const hedgeMs = 200;
+/** How long after the start of a request other tags may wait for its end. */
+const queueMs = 25;
 /** The values of an unresponsive near cache expire within this timeout. */
 const timeoutMs = 3000;
 /** A request may wait for a fenced node until it times out, so that has to be soon. */
@@ -26,6 +29,11 @@ const fencedTimeoutMs = 200;
 const retryMs = 100;
 /** Larger batches need the backpressure of the ordinary path. */
 const tagsMax = 256;
+
+type Queue = {
+  readonly tags: string[];
+  readonly callers: ((isConfirmed: boolean | Promise<boolean>) => void)[];
+};
 
 export class NearConfirmation {
   readonly #parts: NearConfirmationParts;
@@ -35,6 +43,8 @@ export class NearConfirmation {
   /** Counts invalidations that did not wait for near caches; the first is the previous worker's. */
   #unconfirmed = 1;
   #isWaiting = false;
+  /** Open only at the start of a request. */
+  #queue: Queue | undefined;
 
   constructor(parts: NearConfirmationParts) {
     this.#parts = parts;
@@ -45,16 +55,9 @@ export class NearConfirmation {
    * @param sendInSync the ordinary path, which retries and does not wait for near caches
    */
   async send(tags: readonly string[], sendInSync: () => Promise<void>): Promise<void> {
-    const isHealthy = this.#unconfirmed === 0 && this.#parts.fencedNodes().length === 0;
-    let isConfirmed = false;
-    if (isHealthy && !this.#isWaiting && tags.length <= tagsMax) {
-      const confirming = this.#confirm(tags).then((result) => {
-        isConfirmed = result;
-      });
-      await Promise.race([confirming, delay(hedgeMs, undefined, { ref: false })]);
-    }
-    if (!isConfirmed) await sendInSync();
-    if (!isConfirmed) this.#unconfirmed++;
+    if (await this.#sendToAll(tags)) return;
+    await sendInSync();
+    this.#unconfirmed++;
   }
 
   /** Every {@link send} for changes up to the position has resolved. */
@@ -64,15 +67,49 @@ export class NearConfirmation {
     else if (!this.#isWaiting && !this.#parts.signal.aborted) void this.#confirm([barrierTag]);
   }
 
+  /** Whether near caches, too, have applied the invalidation. If not, it may not have been sent. */
+  #sendToAll(tags: readonly string[]): boolean | Promise<boolean> {
+    const queue = this.#queue;
+    const count = tags.length + (queue?.tags.length ?? 0);
+    if (count > tagsMax || this.#parts.fencedNodes().length > 0) return false;
+    if (queue === undefined) {
+      return !this.#isWaiting && this.#unconfirmed === 0 && this.#confirmSoon(tags);
+    }
+    queue.tags.push(...tags);
+    return new Promise((resolve) => queue.callers.push(resolve));
+  }
+
+  #closeQueue(maySend: boolean): void {
+    const queue = this.#queue;
+    this.#queue = undefined;
+    if (queue === undefined || queue.callers.length === 0) return;
+    const result = maySend && this.#confirmSoon([...new Set(queue.tags)]);
+    for (const resolve of queue.callers) resolve(result);
+  }
+
+  #confirmSoon(tags: readonly string[]): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, hedgeMs, false).unref();
+      void this.#confirm(tags).then((isConfirmed) => {
+        clearTimeout(timer);
+        resolve(isConfirmed);
+      });
+    });
+  }
+
   async #confirm(tags: readonly string[]): Promise<boolean> {
     this.#isWaiting = true;
     const [position, count] = [this.#invalidated, this.#unconfirmed];
+    this.#queue = { tags: [], callers: [] };
+    const timer = setTimeout(() => this.#closeQueue(false), queueMs).unref();
     const isConfirmed = await this.#request(tags);
     if (isConfirmed) {
       this.#unconfirmed -= count;
       this.#advance(position);
     } else await delay(retryMs, undefined, { ref: false });
+    clearTimeout(timer);
     this.#isWaiting = false;
+    this.#closeQueue(isConfirmed);
     this.invalidated(this.#invalidated);
     return isConfirmed;
   }

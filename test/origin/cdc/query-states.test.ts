@@ -114,6 +114,42 @@ it("continues invalidating while a near cache is frozen, but confirms nothing to
   await eventually(() => expect(confirmed).toEqual([1n, 3n]));
 });
 
+it("combines invalidations, and confirms only what near caches have applied", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const random = new Random(1);
+  const [logged, applied, sent] = [new Set<string>(), new Set<string>(), new Set<number>()];
+  const seen = { requests: 0, confirmed: 0, early: 0, invalidated: 0 };
+  const near = new NearConfirmation({
+    async invalidate(tags) {
+      const covered = [...logged, ...tags];
+      const ms = ++seen.requests % 60 === 0 ? 250 : 20 * random.float();
+      await new Promise((resolve) => setTimeout(resolve, ms));
+      for (const tag of covered) applied.add(tag);
+    },
+    fencedNodes: () => [],
+    onConfirmed(position) {
+      while (seen.confirmed < position) if (!applied.has(`${++seen.confirmed}`)) seen.early++;
+    },
+    signal: new AbortController().signal,
+  });
+  const changes = 1000;
+  for (let at = 1; at <= changes; at++) {
+    const sendInSync = async () => void logged.add(`${at}`);
+    void near.send([`${at}`], sendInSync).then(() => {
+      sent.add(at);
+      while (sent.has(seen.invalidated + 1)) seen.invalidated++;
+      near.invalidated(BigInt(seen.invalidated));
+    });
+    await vi.advanceTimersByTimeAsync(2);
+  }
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(seen).toMatchObject({ confirmed: changes, early: 0 });
+  // Only those behind the slow requests take the ordinary path.
+  expect(logged.size).toBeGreaterThan(100);
+  expect(seen.requests + logged.size).toBeLessThan(changes / 2);
+});
+
 it("waits for near caches, but not for fenced nodes", async () => {
   const { near, request, confirmed } = nearCaches(["far"]);
   near.invalidated(1n);
