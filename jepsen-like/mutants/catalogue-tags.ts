@@ -151,10 +151,18 @@ export const tagMutants: readonly Mutant[] = [
   },
   {
     name: "barrier-skips",
-    rule: "C3 an invalidation that waits for all is logged in every shard",
-    at: "barrier-logs-everywhere",
-    change: alwaysTrue,
-    scenarios: ["skips-cost"],
+    rule: "C3 a barrier is logged while a replica lacks an earlier change",
+    at: "barrier-awaits-replicas",
+    change: alwaysFalse,
+    scenarios: ["skips-barrier"],
+    seedsMax: 3,
+  },
+  {
+    name: "barrier-skips-links",
+    rule: "C3 a barrier that waits for a link is logged in every shard",
+    at: "barrier-logs-for-links",
+    change: alwaysFalse,
+    scenarios: ["skips-barrier-linked"],
     seedsMax: 3,
   },
   {

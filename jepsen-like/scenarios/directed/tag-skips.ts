@@ -292,6 +292,52 @@ const linked: Directed = {
   },
 };
 
+const barrier: Directed = {
+  name: "skips-barrier",
+  rule: "C3 wait: all covers the earlier changes of a shard that lacks its tag",
+  script(stage) {
+    const tags = new SkipStage(stage);
+    const { shard, primary } = tags;
+    const isConfirmed = (): boolean => tags.invalidate("absent", { wait: "ALL" }) !== undefined;
+    tags.buildFilter();
+    stage.runFor(1500);
+    tags.skip("absent", { wait: "ALL" });
+    const lag = stage.drop({ from: primary, replication: aboutShard(shard) }, "strip");
+    tags.store("old", { writeConcern: "async" });
+    stage.demand(!isConfirmed(), "I23", "a barrier passes a change that no backup has");
+    lag.discard();
+    stage.runFor(1500);
+
+    const near = nearClient(stage, [primary]);
+    const item = [namespace, keyOf("old"), "old"] as const;
+    keep(stage, near, item);
+    tags.skip("absent", { wait: "ALL" });
+    stage.cluster.door.setCut(primary.id, true);
+    const [other = primary] = stage.others(primary);
+    tags.invalidate("", { tags: [], keys: [utf8(keyOf("old"))] }, other);
+    if (isConfirmed()) neverNear(stage, near, item);
+    near.stop();
+  },
+};
+
+const linkedBarrier: Directed = {
+  name: "skips-barrier-linked",
+  rule: "C3 wait: all is logged in every shard if a link must confirm it",
+  script(stage) {
+    const links = new LinkStage(stage, [{}, {}]);
+    const invalidate = (): boolean =>
+      links.changed(links.region(0), "absent", { by: "tag", wait: "ALL" });
+    for (let round = 0; round < 3; round++) {
+      stage.runFor(1500);
+      const before = sequencesOf(stage);
+      stage.demand(invalidate(), "I22", "the link does not confirm");
+      const isLogged = sequencesOf(stage).every((last, at) => last !== before[at]);
+      stage.demand(isLogged, "I49", "a shard skips a barrier that waits for a link");
+    }
+    links.finish({ allowsGaps: false });
+  },
+};
+
 const cost: Directed = {
   name: "skips-cost",
   rule: "C3 a round costs a call per node, and records only at home and where its tags are",
@@ -323,16 +369,20 @@ const cost: Directed = {
       for (const name of names) tags.demandGone(name);
     }
     stage.runFor(1500);
-    stage.demand(!tags.skips("barrier", { wait: "ALL" }), "I49", "wait: all skips a shard");
+    const before = sequenceSum(stage);
+    tags.skip("barrier", { wait: "ALL" });
+    const records = sequenceSum(stage) - before;
+    stage.demand(records === 1, "I22", `wait: all took ${records} records`);
   },
 };
 
+function sequencesOf(stage: Stage): number[] {
+  const { shards } = stage.cluster.control.newest;
+  return shards.map(({ id }) => stage.running(stage.primary(id)).driver.lastOf(id));
+}
+
 function sequenceSum(stage: Stage): number {
-  let sum = 0;
-  for (const { id } of stage.cluster.control.newest.shards) {
-    sum += stage.running(stage.primary(id)).driver.lastOf(id);
-  }
-  return sum;
+  return sequencesOf(stage).reduce((sum, last) => sum + last, 0);
 }
 
 export const tagSkipScenarios: readonly Directed[] = [
@@ -347,5 +397,7 @@ export const tagSkipScenarios: readonly Directed[] = [
   evicted,
   moved,
   linked,
+  barrier,
+  linkedBarrier,
   cost,
 ];

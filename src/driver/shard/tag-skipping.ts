@@ -11,6 +11,8 @@ export type TagProbe = {
   readonly id: NamespaceId;
   readonly home: Slot;
   readonly tags: readonly HashedTag[];
+  /** Whether the invalidation also confirms all earlier changes. */
+  readonly isBarrier: boolean;
   readonly now: Instant;
 };
 
@@ -22,7 +24,7 @@ const noTags: readonly string[] = [];
 export function skipTags(
   { record, fastPath, store, replica }: ShardDriver,
   epoch: number,
-  { id, home, tags, now }: TagProbe,
+  { id, home, tags, isBarrier, now }: TagProbe,
 ): readonly string[] | undefined {
   if (record === undefined || !fastPath.servesAt(epoch)) return undefined;
   const { lo, hi } = record.slots;
@@ -31,7 +33,11 @@ export function skipTags(
   const { skips } = store;
   const last = replica.last();
   const base = skips.build(last, Math.max(scannedMin, hi - lo));
+  // Before the end of the scan, a replica or a journal may have items that the scan did not see.
   if (base > 0 && isEverywhere(replica, base)) skips.adopt();
+  // Near caches need no record: their marks cover the whole log.
+  // ⚑ barrier-awaits-replicas
+  if (isBarrier && !isEverywhere(replica, last)) return undefined;
   let held: string[] | undefined;
   for (const tag of tags) {
     if (skips.skip(id, tag, last, now)) continue;
@@ -41,7 +47,7 @@ export function skipTags(
   return held ?? noTags;
 }
 
-/** Before the end of the scan, a replica or a journal may have items that the scan did not see. */
+/** Whether all replicas and the journal have the log up to `base`. */
 function isEverywhere(replica: Replica, base: Sequence): boolean {
   // ⚑ filter-awaits-replicas
   return replica.acked() >= base && replica.status().copies.every(({ acked }) => acked >= base);

@@ -30,6 +30,8 @@ export type FanOutRequest = {
   readonly request: SharedRequest;
   /** Whether a shard may confirm tags that it cannot hold without a record. */
   readonly maySkip: boolean;
+  /** Whether such a confirmation must cover all earlier changes of the shard. */
+  readonly isBarrier: boolean;
   /** The shards as in the sender's map. */
   readonly parts: readonly Pick<Shard, "epoch" | "slots">[];
 };
@@ -37,7 +39,7 @@ export type FanOutRequest = {
 const sentRequest = struct({
   namespace: text(),
   tags: list(text()),
-  /** Bit 0 = soft. From cluster version 4, bit 1 = local. From 5, bit 2 = gap, 3 = may skip. */
+  /** Bit 0 = soft. From cluster version 4, 1 = local. From 5, 2 = gap, 3 = skip, 4 = barrier. */
   flags: bits8,
   wait: word(["PRIMARY", "IN_SYNC"]),
   parts: list(struct({ epoch: counter<Epoch>(), slots: slotRange })),
@@ -45,16 +47,16 @@ const sentRequest = struct({
 
 export const invalidateRequest = message(
   sentAs<FanOutRequest, ValueOf<typeof sentRequest>>(sentRequest, {
-    to({ request: { namespace, tags, soft, wait, local }, maySkip, parts }) {
-      const flags =
-        (soft ? 1 : 0) | (local ? 2 : 0) | (local === "gap" ? 4 : 0) | (maySkip ? 8 : 0);
+    to({ request: { namespace, tags, soft, wait, local }, maySkip, isBarrier, parts }) {
+      const skips = maySkip ? 8 | (isBarrier ? 16 : 0) : 0;
+      const flags = (soft ? 1 : 0) | (local ? 2 : 0) | (local === "gap" ? 4 : 0) | skips;
       return { namespace, tags, flags, wait, parts };
     },
     from({ parts, flags, namespace, tags, wait }) {
       const plain = { kind: "invalidate", namespace, tags, wait, soft: (flags & 1) !== 0 } as const;
       const local = flags & 4 ? "gap" : true;
       const request: SharedRequest = flags & 2 ? { local, ...plain } : plain;
-      return { request, maySkip: (flags & 8) !== 0, parts };
+      return { request, maySkip: (flags & 8) !== 0, isBarrier: (flags & 16) !== 0, parts };
     },
   }),
 );

@@ -21,7 +21,7 @@ import {
   responseFormats,
   type SharedRequest,
 } from "./fan-out-message.js";
-import type { ReachObserver } from "./reach.js";
+import { awaitedLinks, type ReachObserver } from "./reach.js";
 import { confirmedPart, partOf, type ReceiptPart } from "./receipt-part.js";
 
 /** Called with the result for the slots at an index of the question. */
@@ -67,11 +67,11 @@ export class FanOut {
   /** Calls `done` once, with parts that cover all slots. The map must have shards. */
   execute(
     request: SharedRequest,
-    terms: { readonly deadline: Instant; readonly maySkip: boolean },
+    terms: { readonly deadline: Instant; readonly isBarrier: boolean },
     done: (parts: readonly ReceiptPart[]) => void,
   ): void {
-    const { deadline } = terms;
-    const maySkip = terms.maySkip && this.#node.state.clusterVersion >= tagSkipsSince;
+    const { deadline, isBarrier } = terms;
+    const maySkip = this.#node.state.clusterVersion >= tagSkipsSince;
     const { shards } = this.#node.map();
     const options = { deadline, mayForward: true, epoch: anyEpoch };
     const results: ReceiptPart[] = [];
@@ -95,9 +95,9 @@ export class FanOut {
     for (const [to, parts] of byNode) {
       // An unreachable region is not awaited: the cache refuses these parts at once.
       if (to === this.#node.self || this.#node.isCutOffFrom(to)) here = here.concat(parts);
-      else this.#ask(to, { request, maySkip, parts }, deadline, onResponse);
+      else this.#ask(to, { request, maySkip, isBarrier, parts }, deadline, onResponse);
     }
-    this.#run({ request, maySkip, parts: here }, options, onResponse);
+    this.#run({ request, maySkip, isBarrier, parts: here }, options, onResponse);
   }
 
   #ask(
@@ -149,7 +149,7 @@ export class FanOut {
 
   /** Starts parts on local primaries. Only those that fail there need the cache's routing state. */
   #run(
-    { request, maySkip, parts }: FanOutRequest,
+    { request, maySkip, isBarrier, parts }: FanOutRequest,
     { deadline, mayForward }: Pick<ExecuteOptions, "deadline" | "mayForward">,
     heard: OnResponse,
   ): void {
@@ -181,7 +181,7 @@ export class FanOut {
         );
       });
     };
-    const probe = mayStart && maySkip ? this.#probeOf(request, now) : undefined;
+    const probe = mayStart && maySkip ? this.#probeOf(request, isBarrier, now) : undefined;
     parts.forEach(({ epoch, slots }, at) => {
       const driver = node.shard(map.slotTable[slots.lo] as ShardId);
       const held = probe && driver && skipTags(driver, epoch, probe);
@@ -204,13 +204,18 @@ export class FanOut {
   }
 
   /** undefined = every shard must log the invalidation. */
-  #probeOf({ namespace, tags }: SharedRequest, now: Instant): TagProbe | undefined {
+  #probeOf(request: SharedRequest, isBarrier: boolean, now: Instant): TagProbe | undefined {
+    const { namespace, tags, local } = request;
     const id = this.#node.state.namespaces.get(namespace)?.id;
     if (tags.length === 0 || id === undefined) return undefined;
     // A skip is a read: without a lease, a successor may have stored the tag.
     // ⚑ skip-needs-lease
     if (this.#node.leased(now, 0) === undefined) return undefined;
-    return { id, home: tagHomeOf(namespace), tags: tags.map(hashedTag), now };
+    const scope = { namespace, isLocal: Boolean(local), region: undefined };
+    // Only a record makes a link confirm the shard's earlier invalidations.
+    // ⚑ barrier-logs-for-links
+    if (isBarrier && awaitedLinks(this.#node, scope).length > 0) return undefined;
+    return { id, home: tagHomeOf(namespace), tags: tags.map(hashedTag), isBarrier, now };
   }
 }
 

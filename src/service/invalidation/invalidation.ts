@@ -151,10 +151,7 @@ export class InvalidationService {
       const wait = invalidation.wait === "PRIMARY" ? "PRIMARY" : "IN_SYNC";
       const scope = this.#scope(invalidation);
       const request = { kind: "invalidate", namespace, tags, wait, soft, ...scope } as const;
-      // Such a wait also covers all earlier changes, so it needs the end of each shard's log.
-      // ⚑ barrier-logs-everywhere
-      const maySkip = !waits;
-      this.#fanOut.execute(request, { deadline, maySkip }, finish);
+      this.#fanOut.execute(request, { deadline, isBarrier: waits }, finish);
     }
   }
 

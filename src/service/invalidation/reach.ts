@@ -226,7 +226,7 @@ function mayReadOld({ state }: DataNode, namespace = ""): boolean {
 }
 
 /** The links that must confirm, whether or not their workers are running. */
-function awaitedLinks(
+export function awaitedLinks(
   { state }: DataNode,
   request: Pick<ReachRequest, "namespace" | "isLocal" | "region">,
 ): string[] {

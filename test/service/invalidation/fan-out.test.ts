@@ -89,7 +89,8 @@ function stand(refused: number, clusterVersion: number) {
     const clock = { now: () => now };
     const isCutOffFrom = (): boolean => false;
     const node = { self, clock, calls: all.get(self), map: () => map, isCutOffFrom };
-    const idle = { state: { clusterVersion }, shard: () => undefined, onStop: () => undefined };
+    const state = { clusterVersion, namespaces: new Map() };
+    const idle = { state, shard: () => undefined, onStop: () => undefined };
     return new FanOut(
       { ...node, ...idle } as unknown as DataNode,
       { execute: (request, _options, respond) => respond(execute(request)) },
@@ -120,7 +121,7 @@ it.each([3, 4, 5])(
   async (version) => {
     const { fanOut, sent, alone, pass } = stand(4, version);
     const received: number[] = [];
-    fanOut.execute(shared, { deadline: instant(5000), maySkip: false }, (parts) => {
+    fanOut.execute(shared, { deadline: instant(5000), isBarrier: true }, (parts) => {
       for (const { shard, ...part } of parts) {
         const { slots } = shards[shard] ?? {};
         expect(part).toMatchObject({
