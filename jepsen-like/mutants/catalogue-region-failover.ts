@@ -40,12 +40,6 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
       dropped,
       "an overflow bypasses the namespace",
     ],
-    [
-      "client-returns-to-dropped",
-      "failback-flushes-dropped",
-      dropped,
-      "an overflow that no link covers flushes the own cluster's namespace",
-    ],
   ],
   "client-fails-back": [
     [

@@ -216,9 +216,11 @@ export class CacheClient implements AsyncDisposable {
       }),
       keys: new KeyScanner({ ...shared, backoff: slowBackoff }),
     };
-    this.admin = new AdminClient({ ...shared, backoff: slowBackoff });
+    this.admin = new AdminClient({ ...shared, backoff: slowBackoff, onFlushed: this.#flushed });
     this.#parts = { failover: this.#failoverOf(parts, telemetry), ...parts };
   }
+
+  readonly #flushed = (namespace: string): void => this.#parts.failover?.flushed(namespace);
 
   #channels(telemetry: Telemetry | undefined): ChannelPool {
     return new ChannelPool({

@@ -11,6 +11,7 @@ export type LinkedPair = AsyncDisposable & {
   readonly us: CacheClient;
   /** Resolves once each cluster has the other's invalidations. */
   delivered(): Promise<unknown>;
+  stopLinks(): Promise<unknown>;
 };
 
 type Namespaces = Readonly<Record<string, Readonly<Record<string, string>>>>;
@@ -45,6 +46,7 @@ export async function startLinkedPair(namespaces: Namespaces): Promise<LinkedPai
     eu,
     us,
     delivered,
+    stopLinks: () => Promise.all(workers.splice(0).map((worker) => worker.close())),
     async [Symbol.asyncDispose]() {
       await Promise.all([...workers, eu, us].map((each) => each.close()));
       await Promise.all([one, two].map((node) => node[Symbol.asyncDispose]()));

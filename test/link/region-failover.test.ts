@@ -42,9 +42,11 @@ it("moves linked namespaces and calls in flight, and returns without an old valu
   await pages.get("warm");
   const { version } = await itemsOf(session).set("replaced", "new");
   const { token } = session;
-  // These keys exceed the client's record.
+  const overflowRecord = async (): Promise<void> => {
+    for (let at = 0; at < 270; at++) await crowded.set(`${at}`.padEnd(64_000), "");
+  };
   await crowded.set("first", "new");
-  for (let at = 0; at < 270; at++) await crowded.set(`${at}`.padEnd(64_000), "");
+  await overflowRecord();
 
   proxy.setShape({ kind: "blackhole" });
   let loads = 0;
@@ -64,11 +66,14 @@ it("moves linked namespaces and calls in flight, and returns without an old valu
   const written = await pages.set("warm", "new");
   expect((await pages.set("warm", "newer", { ifVersion: written.version })).stored).toBe(true);
   await expect(itemsOf(cache, "default").get("k", { timeoutMs: 50 })).rejects.toThrow();
+  await crowded.set("first", "newer");
+  await overflowRecord();
 
   proxy.setShape({ kind: "open" });
   await new Promise((resolve) => cache.on("failover", resolve));
   expect(await pages.getMany(["warm", "replaced"])).toEqual([undefined, "new"]);
-  expect(await crowded.get("first")).toBe("new");
+  expect(await crowded.getOrLoad("first", () => "loaded")).toBe("loaded");
+  expect(await itemsOf(pair.eu, "crowded").get("first")).toBe("new");
   expect([loads, ...reasons]).toEqual([1, "1 unavailable", "0 recovered"]);
 });
 
@@ -92,6 +97,35 @@ it("starts in the fallback, and shares Next.js entries with that region's instan
   });
   await native.updateTags(["path"]);
   for (const one of [guest, native]) expect(await one.get("key", ["path"])).toBeUndefined();
+});
+
+it("repeats a flush, an update of an absent key and a replaced Next.js entry", async () => {
+  await pair.stopLinks();
+  const { cache, proxy } = await application("open");
+  const own = createUseCacheHandler(cache, { namespace: "pages" });
+  const native = createUseCacheHandler(pair.us, { namespace: "pages" });
+  for (const name of ["pages", "crowded"]) await itemsOf(pair.us, name).set("remote", "old");
+  for (const handler of [native, own]) {
+    await eventually(async () => {
+      await handler.refreshTags();
+      const times = { timestamp: Date.now(), stale: 1, revalidate: 900, expire: 900 };
+      const entry = { value: new Blob([]).stream(), tags: [], ...times };
+      await handler.set("page", Promise.resolve(entry));
+      // Another handler reads, so that this one's write follows no read.
+      const reader = createUseCacheHandler(handler === own ? cache : pair.us, {
+        namespace: "pages",
+      });
+      expect(await reader.get("page", [])).toBeDefined();
+    });
+  }
+  await itemsOf(cache).set("remote", "new", { ifPresent: true });
+  await cache.admin.flushNamespace("crowded");
+  proxy.setShape({ kind: "cut" });
+  await new Promise((resolve) => cache.on("failover", resolve));
+  const values = await Promise.all(
+    ["pages", "crowded"].map((n) => itemsOf(cache, n).get("remote")),
+  );
+  expect([...values, await own.get("page", [])]).toEqual([undefined, undefined, undefined]);
 });
 
 it.each([

@@ -135,16 +135,19 @@ const scripts: readonly Directed[] = [
   },
   {
     name: "client-record-overflows",
-    rule: "§20 a client whose record overflows bypasses a fallback, and flushes at home",
+    rule: "§20 a client whose record overflows bypasses the namespace, and flushes nothing",
     script(stage) {
       const scene = setUp(stage, { bytesMax: tinyRecord });
       for (const key of keys) scene.change(key, "set");
       scene.failOver();
       for (const key of keys) scene.read(key);
       for (const key of keys) scene.change(key, "set");
+      const home = scene.links.region(0);
+      scene.links.setOther(home, "warm");
       scene.client.unreachable.clear();
       scene.movesTo(0, 15_000);
-      for (const key of keys) stage.demand(scene.read(key) === "miss", "I55", `${key} is no miss`);
+      for (const key of keys) scene.read(key);
+      stage.demand(scene.links.statusOf(home, "warm") === "HIT", "I55", "the client has flushed");
       scene.finish();
     },
   },
@@ -208,7 +211,7 @@ const scripts: readonly Directed[] = [
       staysFor(10_000, "because of one node");
       process.resume();
       for (const node of stage.others(leader)) stage.kill(node);
-      movesTo(1, 13_000);
+      movesTo(1, 5000);
       finish();
     },
   },

@@ -2,7 +2,7 @@
 // reject: on failure, Next.js renders instead. Entries of earlier releases have different keys and
 // no record of when their render began, and are never read.
 
-import { unmarked } from "../../sdk/failover/cluster-marks.js";
+import { replacesValue, unmarked } from "../../sdk/failover/cluster-marks.js";
 import { anyValue } from "../any-value.js";
 import { type CacheSource, ItemSource, isAway } from "../item-source.js";
 import { RecentStamps } from "./recent-stamps.js";
@@ -211,7 +211,9 @@ export class NextItems {
       const guards = guardedTags([tags, start?.readerTags ?? []]).map((list) =>
         writeGuards(items, baseline, list),
       );
-      const stamped = { tags: itemTags(tags), loadStamp: stamp, ignoreDeletes: true };
+      // On-demand revalidation replaces an entry without reading or invalidating it.
+      const replacing = start === undefined && { [replacesValue]: true };
+      const stamped = { tags: itemTags(tags), loadStamp: stamp, ignoreDeletes: true, ...replacing };
       // Without `orDelete`, the old page would be served while each request renders a new one.
       const entry = items.set(key, stored, { ttl: ttlMs, orDelete: true, ...stamped, ...deadline });
       await Promise.all([...guards, entry]);

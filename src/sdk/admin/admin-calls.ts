@@ -32,6 +32,8 @@ export type AdminParts = {
   readonly settings: { readonly timeoutMs: number; readonly attemptsMax: number };
   readonly now: () => number;
   readonly sleep: (ms: number, signal?: AbortSignal) => Promise<void>;
+  /** Called once a flush has taken effect. */
+  readonly onFlushed?: (namespace: string) => void;
 };
 
 /** The longest delay that a Node.js timer supports. */

@@ -361,6 +361,7 @@ export class AdminClient {
     try {
       const timeoutMs = Math.max(1, deadline - now());
       await this.waitEffective(name, change.index, { ...options, timeoutMs });
+      this.#parts.onFlushed?.(name);
     } catch (error) {
       if (!(error instanceof CacheError) || error.code !== "DEADLINE_EXCEEDED") throw error;
       const text = `timed out waiting for shards to flush namespace ${name}; the flush continues`;

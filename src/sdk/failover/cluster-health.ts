@@ -5,9 +5,8 @@ export type ProbeResult = "serving" | "unready" | "silent";
 
 /** Two probes in a row can time out within the five seconds that a failover may take. */
 export const probeTimeoutMs = 1250;
-const silentMsMax = 2000;
-/** Longer than the election that follows the loss of one node. */
-const unreadyMsMax = 8000;
+/** Longer than the election that follows the loss of one node, and shorter than two timeouts. */
+const outageMs = 2200;
 const stableMs = 5000;
 
 const longAgo = Number.NEGATIVE_INFINITY;
@@ -22,7 +21,6 @@ export class ClusterHealth {
   #servingAt = longAgo;
   #servingSince = never;
   #failingSince = never;
-  #silentSince = never;
   /** Failed probes in a row. */
   #failures = 0;
   #isDown = false;
@@ -60,17 +58,14 @@ export class ClusterHealth {
       (result === "silent" && this.lastContactAt > at + probeTimeoutMs / 2)
     ) {
       this.#failingSince = never;
-      this.#silentSince = never;
       this.#failures = 0;
       this.#isDown = false;
       return;
     }
     this.#servingSince = never;
     this.#failingSince = Math.min(this.#failingSince, at);
-    this.#silentSince = result === "silent" ? Math.min(this.#silentSince, at) : never;
     this.#failures++;
-    const silentMs = now - Math.max(this.#silentSince, this.lastContactAt);
-    const isLong = silentMs >= silentMsMax || now - this.#failingSince >= unreadyMsMax;
+    const isLong = now - this.#failingSince >= outageMs;
     // One probe may have failed only because this process was paused.
     // ⚑ failover-needs-outage
     this.#isDown = isLong && this.#failures > 1;

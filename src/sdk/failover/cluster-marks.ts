@@ -13,6 +13,9 @@ export const fallbacksMax = 6;
 /** A load stamp that every cluster accepts. It makes a write a fill, which links do not forward. */
 export const unconditionalStamp = Number.MAX_SAFE_INTEGER;
 
+/** The key of an internal option of `set`: despite its load stamp, it replaces a valid value. */
+export const replacesValue: unique symbol = Symbol.for("holdfast.replacesValue");
+
 /** 0 means "none" in every cluster. */
 export function marked(sequence: number, cluster: number): number {
   return sequence === 0 ? 0 : sequence + cluster * span;

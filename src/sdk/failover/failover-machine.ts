@@ -96,7 +96,7 @@ export class FailoverMachine {
     }
   }
 
-  /** Notes when a cluster last responded to the application, which saves probes. */
+  /** Notes when a cluster last responded to the application. */
   heard(cluster: number, at: number): void {
     this.#at(cluster).health.lastContactAt = at;
   }
@@ -124,10 +124,10 @@ export class FailoverMachine {
 
   /** The work that is due. Call it after every report, and after `access` has returned `wait`. */
   ready(now: number): FailoverTask[] {
-    const tasks = this.#switch(now);
+    const tasks = this.#switch();
     for (const one of this.#clusters) {
       const { health, number: cluster } = one;
-      if (!health.isProbing && now >= health.probedAt + this.#probeMs(one, now)) {
+      if (!health.isProbing && now >= health.probedAt + this.#probeMs(cluster)) {
         health.isProbing = true;
         health.probedAt = now;
         tasks.push({ kind: "probe", cluster });
@@ -145,17 +145,13 @@ export class FailoverMachine {
     return tasks;
   }
 
-  #switch(now: number): FailoverTask[] {
+  #switch(): FailoverTask[] {
     const { health, number: from } = this.#active;
     const next = this.#clusters.find((one) => {
       return health.isDown ? one.health.outlives(health) : this.#mayReturnTo(one);
     });
     if (next === undefined) return [];
     this.#active = next;
-    const ttlMaxMs = (name: string): number => this.#ttlMaxMs(next.number, name);
-    next.missing.expireFlushes(now, ttlMaxMs);
-    // Otherwise the client would bypass its own healthy cluster until `ttl_max` has passed.
-    if (next.number === 0) next.missing.widen(now, ttlMaxMs);
     const reason = health.isDown ? "unavailable" : "recovered";
     return [{ kind: "switched", from, to: next.number, reason }];
   }
@@ -167,11 +163,11 @@ export class FailoverMachine {
     return (caughtUpTo[this.active] ?? Number.NEGATIVE_INFINITY) >= barrier;
   }
 
-  #probeMs({ number, health }: Cluster, now: number): number {
+  #probeMs(number: number): number {
     const { isDown, isSuspect } = this.#active.health;
     if (isSuspect) return isDown ? intervals.normal : intervals.urgent;
-    const isHeard = number === this.active && now < health.lastContactAt + intervals.urgent;
-    return isHeard || number > this.active ? intervals.relaxed : intervals.normal;
+    // Responses do not replace probes: nodes without a quorum respond too.
+    return number > this.active ? intervals.relaxed : intervals.normal;
   }
 
   #needsMeasuring({ number, health, missing }: Cluster, sinceMs: number): boolean {

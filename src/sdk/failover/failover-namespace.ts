@@ -44,6 +44,8 @@ import {
   type Frozen,
   frozenCodec,
   frozenEntry,
+  isChange,
+  isForwardedSet,
   markedResult,
   notStored,
   optionsIn,
@@ -194,12 +196,12 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
         throw error;
       }
     };
-    const change = (result?: SetResult | CacheError): Change => {
-      const isChanged =
-        result instanceof CacheError || (!options.loadStamp && result?.stored !== false);
-      return this.#ofKeys(isChanged ? [key] : []);
+    const write: Call<SetResult | CacheError>["write"] = {
+      change: (result) =>
+        this.#ofKeys(result instanceof CacheError || isChange(options, result) ? [key] : []),
+      isForwarded: (link, result) => link === "writes" && isForwardedSet(options, result),
     };
-    const call = { keys: [key], send, write: { change, isForwarded: forwardsWrites } };
+    const call = { keys: [key], send, write };
     return this.#watched("set", { keys: call.keys }, async () => {
       const result = await this.#send(options, call);
       if (result instanceof CacheError) throw result;
@@ -223,13 +225,14 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
       const results = await this.#setters.of(at.cluster).setMany(pairs, own);
       return results.map((it) => (it instanceof CacheError ? it : markedResult(it, at.cluster)));
     };
-    const keysOf = (results: readonly (SetResult | CacheError)[] = []): Key[] =>
-      all.flatMap(({ key }, at) => (key !== undefined && mayBeStored(results[at]) ? [key] : []));
+    const keysOf = (some: typeof all): Key[] => some.flatMap(({ key }) => key ?? []);
     const write: Call<(SetResult | CacheError)[]>["write"] = {
-      change: (results) => this.#ofKeys(options.loadStamp ? [] : keysOf(results)),
-      isForwarded: (link, results) => results.every((result) => forwardsWrites(link, result)),
+      change: (results) =>
+        this.#ofKeys(keysOf(all.filter((_, at) => isChange(options, results?.[at])))),
+      isForwarded: (link, results) =>
+        link === "writes" && results.every((result) => isForwardedSet(options, result)),
     };
-    const running = this.#run("setMany", options, { keys: keysOf(), isList: true, send, write });
+    const running = this.#run("setMany", options, { keys: keysOf(all), isList: true, send, write });
     return running.catch((error: CacheError) => pairs.map(() => error));
   }
 
@@ -263,7 +266,8 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
       if (at.isBypassed) throw bypassError(this.name);
       return markedResult(await this.#in(at).increment(key, delta, timed(options, at)), at.cluster);
     };
-    const write = { change: () => this.#ofKeys([key]), isForwarded: forwardsWrites };
+    const isForwarded = (link?: string): boolean => link === "writes";
+    const write = { change: () => this.#ofKeys([key]), isForwarded };
     return this.#run<IncrementResult>("increment", options, { keys: [key], send, write });
   }
 
@@ -405,14 +409,6 @@ function timed<Options extends CallOptions>(options: Options, { timeoutMs }: Pla
 /** Makes sure that a call runs its loader in only one cluster. */
 function pin(at: Placement): void {
   if (!at.pin()) throw new DeclinedLoad("the call has moved to another cluster");
-}
-
-function forwardsWrites(link: string | undefined, result: unknown): boolean {
-  return link === "writes" && !(result instanceof CacheError);
-}
-
-function mayBeStored(result: SetResult | CacheError | undefined): boolean {
-  return result instanceof CacheError ? result.outcome !== "refused" : result?.stored !== false;
 }
 
 function bypassError(namespace: string): CacheError {

@@ -1,11 +1,12 @@
-// Prepares the arguments of a `set` for whichever cluster it is sent to, and marks its result.
+// Prepares a `set` for whichever cluster it is sent to, and interprets its result.
 
+import { CacheError } from "../../model/cache-error.js";
 import type { SetResult } from "../call/operation.js";
 import type { Codec } from "../codec.js";
 import { checkedKey, type Key, ownKey } from "../item-fields.js";
 import type { SetOptions } from "../set-fields.js";
 import { StoredForm } from "../stored-form.js";
-import { clusterOf, marked, unconditionalStamp, unmarked } from "./cluster-marks.js";
+import { clusterOf, marked, replacesValue, unconditionalStamp, unmarked } from "./cluster-marks.js";
 
 /** Sends a value as it was encoded at the time of the call. Only writes use it. */
 export const frozenCodec: Codec<Frozen> = {
@@ -42,6 +43,20 @@ export function optionsIn(cluster: number, options: SetOptions): SetOptions | un
     if (cluster > 0) own = { ...own, [name]: unmarked(number) };
   }
   return own;
+}
+
+/** Whether a set may have made the key's value in other clusters outdated. A fill does not. */
+export function isChange(options: SetOptions, result?: SetResult | CacheError): boolean {
+  if (options.loadStamp) return replacesValue in options;
+  if (result instanceof CacheError) return result.retryable || result.outcome !== "refused";
+  // Another cluster may have the value that `ifPresent` did not find here.
+  return result?.stored !== false || Boolean(options.ifPresent);
+}
+
+/** Whether `link=writes` leaves nothing for the client to repeat. */
+export function isForwardedSet(options: SetOptions, result: SetResult | CacheError): boolean {
+  if (result instanceof CacheError || options.loadStamp) return false;
+  return result.stored || !isChange(options, result);
 }
 
 export function markedResult<Result extends { readonly version: number }>(

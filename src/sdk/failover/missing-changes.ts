@@ -96,26 +96,6 @@ export class MissingChanges {
     return at;
   }
 
-  /** Forgets flushes whose items have expired, since repeating one would empty a warm cluster. */
-  expireFlushes(now: number, ttlMaxMs: (namespace: string) => number): void {
-    for (const group of this.#all()) {
-      const at = group.kind === "whole" ? group.names.get("") : undefined;
-      if (at !== undefined && at + ttlMaxMs(group.namespace) <= now) this.#remove(group, "");
-    }
-  }
-
-  /** Replaces recently dropped changes that no link will deliver by their whole namespaces. */
-  widen(now: number, ttlMaxMs: (namespace: string) => number): void {
-    for (const group of this.#all()) {
-      const { namespace, source, droppedAt } = group;
-      if (source !== undefined || droppedAt + ttlMaxMs(namespace) <= now) continue;
-      group.droppedAt = longAgo;
-      for (const name of group.names.keys()) this.#remove(group, name);
-      // ⚑ failback-flushes-dropped
-      this.add({ namespace, kind: "whole", names: [], soft: false }, undefined, now);
-    }
-  }
-
   /** Whether a call on these keys must wait for repetitions, which then go first. */
   blocks(namespace: string, keys: () => readonly string[]): boolean {
     let isBlocked = false;

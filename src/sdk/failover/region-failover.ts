@@ -147,8 +147,9 @@ export class RegionFailover {
         if (result === moved) continue;
         if (write === undefined) return result;
         const { link } = this.cluster(cluster).map.rules.get(namespace) ?? {};
-        // The abandoned attempt may take effect after the link's invalidation.
-        this.#record(cluster, write.change(result), !hasMoved && write.isForwarded(link, result));
+        this.#record(cluster, write.change(result), write.isForwarded(link, result));
+        // Whatever the result, the abandoned attempt may take effect, even after a delivery.
+        if (hasMoved) this.#record(cluster, write.change(), false);
         return result;
       }
     } catch (error) {
@@ -159,6 +160,13 @@ export class RegionFailover {
       const text = `the write may have taken effect before the failover: ${error.message}`;
       throw new CacheError("INDETERMINATE", text, { cause: error });
     }
+  }
+
+  /** Records a flush through the admin API, which always uses the client's own cluster. */
+  flushed(namespace: string): void {
+    if (!this.isLinked(namespace)) return;
+    this.#used.add(namespace);
+    this.#record(0, { namespace, kind: "whole", names: [], soft: false }, true);
   }
 
   /** The cluster whose settings count. A client that starts in an outage lacks those of its own. */

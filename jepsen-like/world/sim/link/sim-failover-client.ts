@@ -200,7 +200,8 @@ function probe({ cluster }: LinkedRegion, reply: (result: ProbeResult) => void):
   let result: ProbeResult = "silent";
   let open = cluster.nodes.size;
   const ask: Ask = ({ driver }, _deadline, respond) => {
-    if (result !== "serving") result = driver.holdsLease() ? "serving" : "unready";
+    const isReady = driver.leader !== undefined && driver.holdsLease();
+    if (result !== "serving") result = isReady ? "serving" : "unready";
     respond({ kind: "lost" });
   };
   for (const id of cluster.nodes.keys()) {
