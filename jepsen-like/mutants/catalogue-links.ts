@@ -44,6 +44,12 @@ const rows: Readonly<Record<string, Row>> = {
     "link-rejected",
     "a position does not confirm a rejected namespace",
   ],
+  "link-confirms-spared": [
+    "link-spared-is-missing",
+    dropped,
+    "link-gap-during-wait",
+    "a sparing gap completes no receipt",
+  ],
   "link-confirms-early": [
     "link-confirms-after-receipt",
     dropped,

@@ -4,7 +4,7 @@
 import { assert } from "../base/assert.js";
 import { hashIn } from "../base/hash.js";
 import type { ValueOf } from "../base/shape.js";
-import { isLockInUse } from "../model/coordination/coordinate.js";
+import { isLockInUse, isRegionalLimit } from "../model/coordination/coordinate.js";
 import type { namespaceSettings } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import type { RoomAccount } from "../model/memory/room.js";
@@ -40,6 +40,8 @@ const sampledPolicies: ReadonlySet<EvictionPolicy> = new Set(["adaptive", "none"
 
 /** Above the size of any lock, even with a full queue. Larger values are not inspected. */
 const lockBytesMax = 512 * 1024;
+/** Fits any rate limit counter with a key of up to 4 KiB. Checking a large item would copy it. */
+const limitBytesMax = 8 * 1024;
 
 /** The part of a CONFIG record that a namespace keeps. */
 export type NamespaceSettings = ValueOf<typeof namespaceSettings>;
@@ -253,10 +255,18 @@ export class Namespace {
     return kill !== 0 && this.#survivesFlush(item) ? (0 as Sequence) : kill;
   }
 
-  /** A lock is not cached data: removing it would admit a second holder while the first works. */
+  /**
+   * Locks and regional rate limits are not cached data. Removing a lock would admit a second
+   * holder, and a flush from another region must not reset this region's counters.
+   */
   #survivesFlush(item: Handle): boolean {
     const items = this.#items;
-    if (this.evicts || items.expiresAt(item) === 0 || items.isTagged(item)) return false;
+    if (items.expiresAt(item) === 0 || items.isTagged(item)) return false;
+    if (items.bytes(item) <= limitBytesMax) {
+      items.locate(item);
+      if (isRegionalLimit(items.source, items.start, items.length)) return true;
+    }
+    if (this.evicts) return false;
     // ⚑ locks-survive-flushes
     return items.bytes(item) <= lockBytesMax && isLockInUse(items.fields(item).value);
   }

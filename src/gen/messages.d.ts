@@ -15645,6 +15645,12 @@ export namespace cache {
             rejected: string[];
 
             /**
+             * How many of this worker's gaps may have spared items. After each, `delivered` completes no
+             * receipt for an earlier invalidation.
+             */
+            sparingGaps: number;
+
+            /**
              * Creates a new LinkReport instance using the specified properties.
              * @param [properties] Properties to set
              * @returns LinkReport instance
@@ -15690,6 +15696,12 @@ export namespace cache {
 
                 /** Namespaces with invalidations that the target has rejected, and not confirmed since. */
                 rejected?: (string[]|null)|undefined;
+
+                /**
+                 * How many of this worker's gaps may have spared items. After each, `delivered` completes no
+                 * receipt for an earlier invalidation.
+                 */
+                sparingGaps?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -22938,6 +22938,7 @@ export const cache = $root.cache = (() => {
             LinkReport.prototype.pending = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             LinkReport.prototype.error = "";
             LinkReport.prototype.rejected = $util.emptyArray;
+            LinkReport.prototype.sparingGaps = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
             LinkReport.create = function(properties) {
                 return new LinkReport(properties);
@@ -22962,6 +22963,8 @@ export const cache = $root.cache = (() => {
                 if (message.rejected != null && message.rejected.length)
                     for (let i = 0; i < message.rejected.length; ++i)
                         writer.uint32(42).string(message.rejected[i]);
+                if (message.sparingGaps != null && $Object.hasOwnProperty.call(message, "sparingGaps") && (typeof message.sparingGaps === "object" ? message.sparingGaps.low || message.sparingGaps.high : message.sparingGaps !== 0))
+                    writer.uint32(48).uint64(message.sparingGaps);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -23036,6 +23039,15 @@ export const cache = $root.cache = (() => {
                             if (!(message.rejected && message.rejected.length))
                                 message.rejected = [];
                             message.rejected.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.sparingGaps = value;
+                            else
+                                delete message.sparingGaps;
                             continue;
                         }
                     }

@@ -168,9 +168,9 @@ export class LinkWorker implements AsyncDisposable {
       ...this.#sourcePorts(name, counts),
       invalidate: (names, done) => {
         target.invalidate(names).then(
-          () => {
+          (delivery) => {
             counts.delivered += Math.max(1, names.names.length);
-            done(undefined);
+            done(delivery);
           },
           (error: unknown) => done(asError(error)),
         );

@@ -17,11 +17,14 @@ import type { NearUpdate } from "../near/near-table.js";
 import { type SavedPositions, ShardPositions } from "../near/shard-positions.js";
 import { type FeedSource, InvalidationFeed } from "../sdk/near/invalidation-feed.js";
 
+/** `sparing`: the names were sent as a gap, to a namespace that may have unevictable items. */
+export type Delivery = "complete" | "sparing";
+
 /** Each operation calls `done` once, later, and has its own deadline. */
 export type LinkPorts = {
   readonly source: FeedSource;
   /** Invalidates in the target with `local`, and waits at least for its in-sync replicas. */
-  readonly invalidate: (names: Names, done: (error: Error | undefined) => void) => void;
+  readonly invalidate: (names: Names, done: (result: Delivery | Error) => void) => void;
   readonly heartbeat: (beat: Heartbeat, done: (reply: HeartbeatReply | Error) => void) => void;
   /** Reads the primary database's position. */
   readonly position: (done: (position: LogPosition | Error) => void) => void;
@@ -86,6 +89,7 @@ export class Link {
   /** undefined if the target is the source. */
   #heartbeats: Heartbeats | undefined;
   #timer: { readonly at: Instant; readonly cancel: () => void } | undefined;
+  #sparingGaps = 0;
   #isClosed = false;
 
   constructor(options: LinkOptions, ports: LinkPorts) {
@@ -247,8 +251,15 @@ export class Link {
     this.#wake(this.#rejected.wakeAt);
   }
 
+  #send(batch: Batch, done: (error: Error | undefined) => void): void {
+    this.#ports.invalidate(batch, (result) => {
+      if (result === "sparing") this.#sparingGaps++;
+      done(result instanceof Error ? result : undefined);
+    });
+  }
+
   #retry(batch: Batch): void {
-    this.#ports.invalidate(batch, (error) => {
+    this.#send(batch, (error) => {
       this.#rejected.sent(batch, error === undefined, this.#now());
       if (error !== undefined) this.#errors.set("rejected", error.message);
       else if (this.#rejected.size === 0) this.#errors.delete("rejected");
@@ -270,7 +281,7 @@ export class Link {
     };
     if (task.kind === "send") {
       const done = finish<true>((isConfirmed, now) => lane.sent(task.batch, !!isConfirmed, now));
-      this.#ports.invalidate(task.batch, (error) => {
+      this.#send(task.batch, (error) => {
         if (error instanceof CacheError && rejectionCodes.includes(error.code)) {
           // ⚑ link-keeps-rejected
           this.#rejected.add(task.batch, task.batch.oldest.at);
@@ -305,7 +316,8 @@ export class Link {
   /** Tells each primary about those of the shards that it serves. */
   #report(shards: readonly NearShard[]): void {
     const [error = ""] = this.#errors.values();
-    const state = { error, rejected: this.#rejected.namespaces, ...this.#backlog() };
+    const rejected = this.#rejected.namespaces;
+    const state = { error, rejected, sparingGaps: this.#sparingGaps, ...this.#backlog() };
     this.#feed.send((follows) => {
       const delivered = shards
         .filter(({ id }) => follows(id))

@@ -9,6 +9,7 @@ import { linkStateSince } from "../model/links.js";
 import { selfLink } from "../model/settings.js";
 import { CacheClient } from "../sdk/cache-client.js";
 import { type LinkInvalidateOptions, linkFields } from "../sdk/invalidator.js";
+import type { Delivery } from "./link.js";
 import type { TargetSettings } from "./link-options.js";
 
 /** Long enough for a failover in the target. */
@@ -39,17 +40,17 @@ export class TargetCluster {
   }
 
   /** @throws {CacheError} unless the target has confirmed, or has no such namespace */
-  async invalidate(names: Names): Promise<void> {
+  async invalidate(names: Names): Promise<Delivery> {
     await this.connect();
     this.#check(names.namespace);
     try {
-      await this.#send(names);
+      return await this.#send(names);
     } catch (error) {
       const code = error instanceof CacheError ? error.code : undefined;
-      if (code === "UNKNOWN_NAMESPACE") return;
+      if (code === "UNKNOWN_NAMESPACE") return "complete";
       // A name that the target rejects would otherwise block all confirmations.
       if (code !== "INVALID_ARGUMENT" || names.names.length === 0) throw error;
-      await this.#send({ ...names, kind: "gap" });
+      return this.#send({ ...names, kind: "gap" });
     }
   }
 
@@ -77,11 +78,11 @@ export class TargetCluster {
   }
 
   /** Earlier cluster versions would flush the items that a volatile policy cannot evict. */
-  async #checkGap(namespace: string): Promise<void> {
+  async #checkGap(namespace: string): Promise<Delivery> {
     const { admin } = this.#client;
-    if ((await admin.cluster()).version >= linkStateSince) return;
     const { eviction } = (await admin.namespace(namespace)).config;
-    if (!String(eviction).startsWith("volatile")) return;
+    if (!String(eviction).startsWith("volatile")) return "complete";
+    if ((await admin.cluster()).version >= linkStateSince) return "sparing";
     const text = `invalidations of ${namespace} were missed, but it has eviction=${eviction}`;
     throw new CacheError("CONFLICT", `${text} in the target; upgrade that cluster`);
   }
@@ -96,7 +97,7 @@ export class TargetCluster {
     );
   }
 
-  async #send({ namespace, kind, names, soft }: Names): Promise<unknown> {
+  async #send({ namespace, kind, names, soft }: Names): Promise<Delivery> {
     const items = this.#client.namespace(namespace);
     const gap = kind === "gap";
     const options: LinkInvalidateOptions = {
@@ -106,10 +107,13 @@ export class TargetCluster {
       timeoutMs,
       [linkFields]: { fromLink: true, gap },
     };
-    if (gap) await this.#checkGap(namespace);
-    if (gap || kind === "whole") return items.invalidateAll(options);
-    if (kind === "tags") return items.invalidateTags(names, options);
-    const keys = names.map((name) => Buffer.from(name, "latin1"));
-    return items.invalidateKeys(keys, options);
+    const delivery = gap ? await this.#checkGap(namespace) : "complete";
+    if (gap || kind === "whole") await items.invalidateAll(options);
+    else if (kind === "tags") await items.invalidateTags(names, options);
+    else {
+      const keys = names.map((name) => Buffer.from(name, "latin1"));
+      await items.invalidateKeys(keys, options);
+    }
+    return delivery;
   }
 }

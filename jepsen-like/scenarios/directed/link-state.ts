@@ -160,6 +160,24 @@ export const linkStateScenarios: readonly Directed[] = [
     },
   },
   {
+    name: "link-gap-during-wait",
+    rule: "§20 a gap that may have spared an item completes no receipt for it",
+    script(stage) {
+      const plan = { bytesMax: 200, more: { eviction: "volatile-lru" } };
+      const { links, source, target, key } = pair(stage, {}, plan);
+      // This key alone overflows the worker's backlog.
+      const cart = `{${key}}`.padEnd(200, "x");
+      links.configure(target, { link: "none", ttl_max: "0" });
+      links.setOther(target, cart);
+      const isComplete = links.changed(source, cart, everywhere);
+      requireKept(links, target, cart);
+      stage.demand(!isComplete, "I49", "a receipt covers an item that a gap has spared");
+      links.settle();
+      stage.demand(links.changed(source, key, everywhere), "I52", "a later wait fails too");
+      links.finish({ allowsGaps: true });
+    },
+  },
+  {
     name: "link-rebuilt-source",
     rule: "§20 a new cluster that may replace a lost one is a gap",
     script(stage) {

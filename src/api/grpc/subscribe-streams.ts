@@ -170,12 +170,19 @@ function take(subscribed: Subscribed, request: cache.v1.SubscribeRequest): void 
   if (positions.length > 0) subscribed.follow(positions.map(positionOf), following);
   if (reached !== 0) subscribed.reached(reached);
   if (report) {
-    const { delivered, rejected, lagMs, pending, error } = new cache.v1.LinkReport(report);
+    const message = new cache.v1.LinkReport(report);
+    const { delivered, rejected, sparingGaps, lagMs, pending, error } = message;
     const positions = delivered.map((one) => positionOf(new cache.v1.ShardPosition(one)));
     // A truncated list would confirm too much, so an oversized one confirms nothing.
     const fits = rejected.join().length <= rejectedTextMax;
     const progress = fits ? { delivered: positions, rejected } : { delivered: [], rejected: [] };
-    subscribed.report({ lagMs, pending, error: error.slice(0, errorMax), ...progress });
+    subscribed.report({
+      sparingGaps,
+      lagMs,
+      pending,
+      error: error.slice(0, errorMax),
+      ...progress,
+    });
   }
   if (probe !== 0) subscribed.probe(probe);
 }

@@ -18,6 +18,8 @@ export type LinkReport = {
   readonly delivered: readonly (LinkPosition & { readonly shard: ShardId })[];
   /** The namespaces for which `delivered` does not hold. */
   readonly rejected: readonly string[];
+  /** How many of the worker's gaps may have spared unevictable items in the target. */
+  readonly sparingGaps: number;
   /** The age of the oldest invalidation that the target has not confirmed. */
   readonly lagMs: number;
   readonly pending: number;
@@ -45,7 +47,12 @@ type Worker = Heard & {
   readonly delivered: Map<ShardId, LinkPosition & Pick<LinkReport, "rejected">>;
 };
 
-type Link = { readonly workers: Map<LinkReader, Worker>; last: Heard };
+type Link = {
+  readonly workers: Map<LinkReader, Worker>;
+  /** Invalidations up to here may have been replaced by a gap that spared their items. */
+  readonly sparedThrough: Map<ShardId, number>;
+  last: Heard;
+};
 
 /** Workers report five times a second. After this long, one counts as absent. */
 const silenceMsMax = 2000;
@@ -75,7 +82,13 @@ export class LinkProgress {
     const link = this.#links.get(reader.name);
     if (link === undefined) return;
     const lastContactAt = this.#node.clock.now();
-    const delivered: Worker["delivered"] = link.workers.get(reader)?.delivered ?? new Map();
+    const before = link.workers.get(reader);
+    if (report.sparingGaps > (before?.report?.sparingGaps ?? 0)) {
+      for (const { id } of this.#node.map().shards) {
+        link.sparedThrough.set(id, this.#node.shard(id)?.replica.last() ?? 0);
+      }
+    }
+    const delivered: Worker["delivered"] = before?.delivered ?? new Map();
     const { rejected } = report;
     for (const position of report.delivered)
       delivered.set(position.shard, { rejected, ...position });
@@ -93,7 +106,10 @@ export class LinkProgress {
 
   /** Whether the link's target has confirmed a namespace's invalidations up to a sequence. */
   hasDelivered(name: string, namespace: string, driver: ShardDriver, sequence: Sequence): boolean {
-    for (const { delivered } of this.#links.get(name)?.workers.values() ?? []) {
+    const link = this.#links.get(name);
+    // ⚑ link-spared-is-missing
+    if (sequence <= (link?.sparedThrough.get(driver.shard) ?? -1)) return false;
+    for (const { delivered } of link?.workers.values() ?? []) {
       const position = delivered.get(driver.shard);
       if (position === undefined) continue;
       // ⚑ link-rejected-is-missing
@@ -173,6 +189,7 @@ export class LinkProgress {
       if (this.#links.has(name)) continue;
       this.#links.set(name, {
         workers: new Map(),
+        sparedThrough: new Map(),
         last: { report: undefined, lastContactAt: clock.now() },
       });
     }

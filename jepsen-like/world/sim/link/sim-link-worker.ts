@@ -2,7 +2,7 @@
 // simulated I/O, with a state file that survives restarts.
 
 import type { Names } from "../../../../src/changes/link/name-set.js";
-import { Link, type LinkPorts, type SavedLink } from "../../../../src/link/link.js";
+import { type Delivery, Link, type LinkPorts, type SavedLink } from "../../../../src/link/link.js";
 import { CacheError } from "../../../../src/model/cache-error.js";
 import type { Heartbeat, HeartbeatReply } from "../../../../src/model/links.js";
 import { selfLink } from "../../../../src/model/settings.js";
@@ -146,7 +146,7 @@ export class SimLinkWorker {
       },
       invalidate: (names, done) => {
         this.requests++;
-        call<Error | undefined>(target, (reply) => this.#deliver(target, names, reply), done);
+        call<Delivery | Error>(target, (reply) => this.#deliver(target, names, reply), done);
       },
       heartbeat: (beat, done) => {
         call<HeartbeatReply | Error>(target, (reply) => this.#beat(target, beat, reply), done);
@@ -175,7 +175,7 @@ export class SimLinkWorker {
     this.#world.ask(target, { kind: "admin", ask }, requestMs, () => reply(result));
   }
 
-  #deliver(target: LinkedRegion, sent: Names, reply: (error: Error | undefined) => void): void {
+  #deliver(target: LinkedRegion, sent: Names, reply: (end: Delivery | Error) => void): void {
     const { namespace, kind, names, soft } = sent;
     if (this.isStalled) return;
     if (this.isRejected) {
@@ -193,8 +193,10 @@ export class SimLinkWorker {
       soft,
       local,
     } as const;
+    const { eviction } = target.cluster.control.newest.namespaces.get(namespace)?.config ?? {};
+    const delivery = kind === "gap" && eviction?.startsWith("volatile") ? "sparing" : "complete";
     this.#world.invalidate(target, { ...what, wait: "IN_SYNC" }, (isComplete) => {
-      reply(isComplete ? undefined : new Error("the target did not confirm"));
+      reply(isComplete ? delivery : new Error("the target did not confirm"));
     });
   }
 }
