@@ -22,11 +22,12 @@ type Rule = (file: HouseFile) => Finding[];
 export const floors = {
   ground: ["base", "wire", "gen", "stream", "tls"],
   cores: ["model", "compat", "raft", "control", "replication", "cache", "changes", "resp", "ports"],
-  drivers: ["near", "driver", "service"],
+  drivers: ["driver", "service"],
   /** As deterministic as the cores, but it needs Node's Buffer and the Lua interpreter. */
   engines: ["redis"],
   world: [
     "platform",
+    "near",
     "api",
     "server",
     "sdk",
