@@ -123,8 +123,8 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
     case "link-positions":
       state.links.store(record.positions);
       return;
-    case "invalidate-expiring":
-      running(state, record.namespace, record.kind).stamps.invalidateExpiring(sequence);
+    case "link-gap":
+      applyGap(state, record, sequence);
       return;
     case "group":
     case "paged-group":
@@ -168,6 +168,16 @@ function applyDistrust(
     // The namespace may have been deleted in the meantime.
     state.namespace(id)?.soft.distrust({ sequence, time });
   }
+}
+
+function applyGap(
+  state: ShardState,
+  record: Extract<DataRecord, { kind: "link-gap" }>,
+  sequence: Sequence,
+): void {
+  const { stamps, counts } = running(state, record.namespace, record.kind);
+  stamps.applyGap(sequence, record.isVolatile);
+  if (state.counts) counts.invalidations++;
 }
 
 function applyInvalidateAll(

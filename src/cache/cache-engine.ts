@@ -79,7 +79,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       rules.clusterVersion = version;
       for (const store of stores.values()) store.followRules();
     },
-    followLinks: (links) => void Object.assign(rules, { links }),
+    boundRenewals: (linkLagMs) => void Object.assign(rules, { linkLagMs }),
     listen: (listener) => void Object.assign(rules, { listener }),
     get isCrowded() {
       return memory.budgets.crowded.size > 0;

@@ -2,14 +2,14 @@
 
 import type { ClusterVersion } from "../model/cluster-version.js";
 import { limits } from "../model/limits.js";
-import type { LinkFacts, RemovalListener } from "../model/shard-store.js";
+import type { LinkLag, RemovalListener } from "../model/shard-store.js";
 import type { DedupeLimits } from "./dedupe.js";
 
 /** The rules for all stores of a node. They change when the cluster is upgraded. */
 export type CacheRules = {
   clusterVersion: ClusterVersion;
   listener?: RemovalListener;
-  links?: LinkFacts;
+  linkLagMs?: LinkLag;
 };
 
 /** The limits of one shard's tables, equal on every node of a cluster. */

@@ -4,7 +4,7 @@
 import { assert } from "../base/assert.js";
 import { hashIn } from "../base/hash.js";
 import type { ValueOf } from "../base/shape.js";
-import { isLockInUse, isRegionalLimit } from "../model/coordination/coordinate.js";
+import { isLockInUse, isRateLimit } from "../model/coordination/coordinate.js";
 import type { namespaceSettings } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import type { RoomAccount } from "../model/memory/room.js";
@@ -242,7 +242,7 @@ export class Namespace {
   get isUnused(): boolean {
     const { stamps, soft, counts } = this;
     const isEmpty = this.items === 0 && this.waiting === undefined && this.droppedAt === 0;
-    if (this.pageOwner !== 0) return false;
+    if (this.pageOwner !== 0 || stamps.beforeGaps !== 0) return false;
     const isUnmarked = stamps.newest === stamps.all && soft.newest === 0;
     if (!isEmpty || !isUnmarked || stamps.floor !== 0 || this.loadMs !== 0) return false;
     return countNames.every((name) => name === "invalidations" || counts[name] === 0);
@@ -252,21 +252,23 @@ export class Namespace {
   killOf(item: Handle): Sequence {
     if (this.droppedAt !== 0) return this.droppedAt;
     const kill = this.stamps.killOf(this.#items, item);
-    return kill !== 0 && this.#survivesFlush(item) ? (0 as Sequence) : kill;
+    const survives = kill !== 0 && (this.#survivesFlush(item) || this.#survivesGap(item));
+    return survives ? (0 as Sequence) : kill;
   }
 
-  /**
-   * Locks and regional rate limits are not cached data. Removing a lock would admit a second
-   * holder, and a flush from another region must not reset this region's counters.
-   */
+  /** A link's gap replaces lost invalidations of cached data, which a rate limit is not. */
+  #survivesGap(item: Handle): boolean {
+    const items = this.#items;
+    if (items.stamp(item) < this.stamps.lastFlush || items.isTagged(item)) return false;
+    if (items.expiresAt(item) === 0 || items.bytes(item) > limitBytesMax) return false;
+    items.locate(item);
+    return isRateLimit(items.source, items.start, items.length);
+  }
+
+  /** A lock is not cached data: removing it would admit a second holder while the first works. */
   #survivesFlush(item: Handle): boolean {
     const items = this.#items;
-    if (items.expiresAt(item) === 0 || items.isTagged(item)) return false;
-    if (items.bytes(item) <= limitBytesMax) {
-      items.locate(item);
-      if (isRegionalLimit(items.source, items.start, items.length)) return true;
-    }
-    if (this.evicts) return false;
+    if (this.evicts || items.expiresAt(item) === 0 || items.isTagged(item)) return false;
     // ⚑ locks-survive-flushes
     return items.bytes(item) <= lockBytesMax && isLockInUse(items.fields(item).value);
   }

@@ -297,7 +297,7 @@ export class CacheShardStore implements ShardStore {
       case "drop":
       case "invalidate-tag":
       case "invalidate-namespace":
-      case "invalidate-expiring":
+      case "link-gap":
       case "tag-floor":
       case "fence":
         this.#sweeper.note(sequence);

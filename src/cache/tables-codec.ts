@@ -41,6 +41,7 @@ const commonStamps = {
   floorRaisedAt: stamp,
   newest: stamp,
   expiring: since(5, stamp, 0 as Sequence),
+  beforeGaps: since(5, stamp, 0 as Sequence),
 };
 
 const sharedNamespace = struct({ ...common, stamps: struct(commonStamps), soft: softMarks });

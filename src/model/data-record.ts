@@ -330,8 +330,11 @@ export const dataRecord = union({
   durable: struct({ namespaces: list(counter<NamespaceId>()) }),
   /** Replaces the positions of all links (PROTOCOL §20). Used since cluster version 5. */
   "link-positions": struct({ positions: list(storedPosition) }),
-  /** Like `invalidate-namespace`, but only for items with a TTL. Used since cluster version 5. */
-  "invalidate-expiring": struct({ namespace }),
+  /**
+   * Like `invalidate-namespace`, but spares rate limit counters and, if `isVolatile`, items without
+   * a TTL. Used since cluster version 5.
+   */
+  "link-gap": struct({ namespace, isVolatile: flag }),
 });
 
 export type DataRecord = ValueOf<typeof dataRecord>;
@@ -377,7 +380,7 @@ export function recordsIn(record: DataRecord): readonly DataRecord[] {
       return items.map(({ key }) => ({ kind, namespace: id, key }));
     }
     case "fence":
-    case "invalidate-expiring":
+    case "link-gap":
       return [{ kind: "invalidate-namespace", namespace: record.namespace }];
     default:
       return [record];

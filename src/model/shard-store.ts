@@ -245,13 +245,8 @@ export type ResolvedNamespace = {
   readonly shareItems: number;
 };
 
-/** What a primary's stores need to know about links. */
-export type LinkFacts = {
-  /** Always false below cluster version 5. */
-  isLinked(namespace: string): boolean;
-  /** The time since all incoming links of a namespace were last caught up; 0 = it has none. */
-  lagMs(namespace: string): number;
-};
+/** The time since all incoming links of a namespace were last caught up; 0 = it has none. */
+export type LinkLag = (namespace: string) => number;
 
 /** A shard's latest invalidations for linked clusters (PROTOCOL §20). */
 export type LinkLogView = {
@@ -531,7 +526,8 @@ export type CacheEngine = {
   readNothing(request: StepRequest): Evaluation;
   /** Notifies the listener of the items that leave the shards that this node leads. */
   listen(listener: RemovalListener): void;
-  followLinks(links: LinkFacts): void;
+  /** Sets the source of the lag that limits TTL renewals. */
+  boundRenewals(linkLagMs: LinkLag): void;
   /** The counters of replicas that were dropped or emptied. */
   retiredCounters(): readonly {
     readonly shard: ShardId;

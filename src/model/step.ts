@@ -100,8 +100,6 @@ export type PlainItems = {
   readonly now: ShardTime;
   /** The shard's last sequence: whatever the step writes comes after it, in every later epoch. */
   readonly last: Sequence;
-  /** Whether the namespace is linked; false below cluster version 5. */
-  isLinked?(): boolean;
   get(key: Uint8Array): StepItem | undefined;
   set(key: Uint8Array, value: Uint8Array, how: StepWrite): void;
   /** Returns whether there was an item. */

@@ -15,7 +15,7 @@ export function lostChanges(data: ReplicaData, common: Sequence): readonly DataR
   const byKey = new Map<string, DataRecord>();
   const isWhole = data.log.indexAfter(common) !== undefined;
   for (const entry of isWhole ? data.log.after(common) : []) {
-    const isPartial = entry.record.kind === "invalidate-expiring";
+    const isPartial = entry.record.kind === "link-gap";
     for (const record of isPartial ? [entry.record] : recordsIn(entry.record)) {
       const lost = invalidationOf(record);
       if (lost !== undefined) byKey.set(identityOf(lost), lost);
@@ -37,7 +37,7 @@ function invalidationOf(record: DataRecord): DataRecord | undefined {
     case "soften":
     case "invalidate-tag":
     case "invalidate-namespace":
-    case "invalidate-expiring":
+    case "link-gap":
       return record;
     default:
       return undefined;

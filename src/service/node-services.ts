@@ -80,7 +80,7 @@ export function createNodeServices<Worker extends WorkerView>(
   const shardInvalidations = new InvalidationService(dataNode, shards);
   const outgoingLinks = shardInvalidations.subscriptions.links;
   const incomingLinks = new IncomingLinks(dataNode, admin);
-  node.options.engine.followLinks(incomingLinks);
+  node.options.engine.boundRenewals((namespace) => incomingLinks.lagMs(namespace));
   const ordered = new OrderedRequests(dataNode, shards, timers);
   const origins = createOriginServices<Worker>(node, new OneSlotCache(ordered, slots));
   const withOrigins = new OriginCache({ ...origins, clock }, namespaces);

@@ -15,6 +15,8 @@ export type NamespaceStamps = {
   readonly all: Sequence;
   /** A later invalidation that spared items without a TTL; 0 if none. */
   readonly expiring: Sequence;
+  /** If `all` is a link's gap, its last value that was not; otherwise 0. */
+  readonly beforeGaps: Sequence;
   /** Tagged items with a lower stamp are dead, since cluster version 1 forgot which tags died. */
   readonly floor: Sequence;
   /** The record that raised the floor. */
@@ -32,6 +34,7 @@ export type NamespaceStamps = {
 export class InvalidationStamps implements NamespaceStamps {
   all = 0 as Sequence;
   expiring = 0 as Sequence;
+  beforeGaps = 0 as Sequence;
   floor = 0 as Sequence;
   floorRaisedAt = 0 as Sequence;
   newest = 0 as Sequence;
@@ -61,12 +64,24 @@ export class InvalidationStamps implements NamespaceStamps {
     this.#allBefore = this.all;
     this.all = sequence;
     this.expiring = alive;
+    this.beforeGaps = alive;
     this.#kills(sequence);
   }
 
-  invalidateExpiring(sequence: Sequence): void {
-    this.expiring = sequence;
-    this.#kills(sequence);
+  applyGap(sequence: Sequence, isVolatile: boolean): void {
+    if (isVolatile) {
+      this.expiring = sequence;
+      this.#kills(sequence);
+      return;
+    }
+    const { lastFlush } = this;
+    this.invalidateAll(sequence);
+    this.beforeGaps = lastFlush;
+  }
+
+  /** The last invalidation of the whole namespace that was not a link's gap. */
+  get lastFlush(): Sequence {
+    return this.beforeGaps || this.all;
   }
 
   /** The last invalidation that affects every load. */
@@ -97,6 +112,7 @@ export class InvalidationStamps implements NamespaceStamps {
   load(from: NamespaceStamps): void {
     this.all = from.all;
     this.expiring = from.expiring;
+    this.beforeGaps = from.beforeGaps;
     this.#allBefore = #allBefore in from ? from.#allBefore : alive;
     this.floor = from.floor;
     this.floorRaisedAt = from.floorRaisedAt;

@@ -7,6 +7,8 @@ import { none } from "../eviction/item-access.js";
 import { type Decision, done, type Target } from "./decision.js";
 import { checkTags, refuse } from "./request-check.js";
 
+const gapRecordsSince = 5;
+
 /** Logs a record even for an absent key: fills whose load began earlier must be refused. */
 export function decideDelete(
   { namespace }: Decision,
@@ -56,8 +58,9 @@ function recordsOf(
   tags: readonly string[],
 ): DataRecord[] {
   const { id: namespace, isVolatile } = decision.namespace;
+  const isGap = local === "gap" && decision.state.rules.clusterVersion >= gapRecordsSince;
   // ⚑ gap-spares-unevictable
-  if (local === "gap" && isVolatile) return [{ kind: "invalidate-expiring", namespace }];
+  if (isGap && (isVolatile || !soft)) return [{ kind: "link-gap", namespace, isVolatile }];
   return soft ? softRecords(decision, tags) : hardRecords(decision, tags);
 }
 

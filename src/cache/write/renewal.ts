@@ -12,7 +12,7 @@ export function renewedExpiry(
   item: Handle,
   wanted: ShardTime,
 ): ShardTime {
-  const lagMs = state.rules.links?.lagMs(namespace.settings.name) ?? 0;
+  const lagMs = state.rules.linkLagMs?.(namespace.settings.name) ?? 0;
   const present = state.items.expiresAt(item);
   // ⚑ link-bounds-renewals
   if (lagMs === 0 || present === 0) return wanted;
@@ -41,6 +41,6 @@ export function mayRenewTo(state: ShardState, id: NamespaceId, ttlMs: number): b
   const namespace = state.used(id);
   if (namespace === undefined) return false;
   if (namespace.stamps.expiring !== 0 && namespace.lastingBytes > 0) return false;
-  const lagMs = state.rules.links?.lagMs(namespace.settings.name) ?? 0;
+  const lagMs = state.rules.linkLagMs?.(namespace.settings.name) ?? 0;
   return lagMs === 0 || ttlMs + lagMs <= namespace.config.ttlMaxMs;
 }

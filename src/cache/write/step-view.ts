@@ -96,10 +96,6 @@ export class StepView implements StepItems {
     this.now = (now - this.#behindMs) as ShardTime;
   }
 
-  isLinked(): boolean {
-    return this.#decision.state.rules.links?.isLinked(this.namespace.name) ?? false;
-  }
-
   get(key: Uint8Array): StepItem | undefined {
     const draft = this.#draftOf(key);
     if (this.#isCounting && draft.countedIn !== this.#command) {

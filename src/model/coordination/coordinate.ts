@@ -53,16 +53,12 @@ const responseShape = union({
 });
 export type CoordinationResponse = ValueOf<typeof responseShape>;
 
-const limitState = struct({ windows: list(struct({ periodMs: counter(), marks: passedMarks })) });
-
 /** What the item has. */
 const stored = union({
-  limit: limitState,
+  limit: struct({ windows: list(struct({ periodMs: counter(), marks: passedMarks })) }),
   lock: struct({ state: lockState }),
-  /** In a linked namespace, from cluster version 5. */
-  "regional limit": limitState,
 });
-type Windows = ValueOf<typeof limitState>["windows"];
+type Windows = Extract<ValueOf<typeof stored>, { kind: "limit" }>["windows"];
 
 /** Periods that are counted under one key. */
 const windowsMax = 8;
@@ -148,11 +144,11 @@ export function isLockInUse(bytes: Uint8Array): boolean {
   return value.state.holder !== undefined || value.state.waiting.length > 0;
 }
 
-/** Whether the value at `start` is the rate limit counter of a linked namespace. */
-export function isRegionalLimit(source: Uint8Array, start: number, length: number): boolean {
+/** Whether the value at `start` is a rate limit counter. */
+export function isRateLimit(source: Uint8Array, start: number, length: number): boolean {
   if (source[start] !== format) return false;
   const value = decoded(source.subarray(start, start + length));
-  return value?.kind === "regional limit" && value.windows.length > 0;
+  return value?.kind === "limit" && value.windows.length > 0;
 }
 
 /** The lock that a call may take or renew; undefined = it is no such call, or will be rejected. */
@@ -186,14 +182,13 @@ export function coordinate(call: Uint8Array, items: CoordinationItems): Uint8Arr
   const present = items.get(items.key);
   const value = present === undefined ? undefined : decoded(present.value);
   if (present !== undefined && value === undefined) throw taken("limit or lock");
+  if (value !== undefined && value.kind !== requested.kind) throw taken(requested.kind);
   if (requested.kind === "limit") {
-    if (value?.kind === "lock") throw taken("limit");
-    return limit(value?.windows ?? [], requested, items);
+    return limit(value?.kind === "limit" ? value.windows : [], requested, items);
   }
-  if (value !== undefined && value.kind !== "lock") throw taken("lock");
   const blocker = requested.want === "take" ? lockBlocker(items.namespace) : undefined;
   if (blocker !== undefined) throw blocker;
-  return lock(value?.state ?? free, requested, items);
+  return lock(value?.kind === "lock" ? value.state : free, requested, items);
 }
 
 function lock(before: LockState, requested: LockRequest, items: CoordinationItems): Uint8Array {
@@ -241,8 +236,7 @@ function limit(before: Windows, request: Limit, items: PlainItems): Uint8Array {
       );
     }
     const windows = [...others, { periodMs, marks }];
-    const kind = items.isLinked?.() ? "regional limit" : "limit";
-    keep(items, { kind, windows }, Math.max(...windows.map(endOf)));
+    keep(items, { kind: "limit", windows }, Math.max(...windows.map(endOf)));
   }
   return responses.encode({ kind: "limit", ...result });
 }

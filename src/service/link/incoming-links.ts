@@ -15,7 +15,6 @@ import {
   type LinkHealth,
   linkStateSince,
 } from "../../model/links.js";
-import type { LinkFacts } from "../../model/shard-store.js";
 import type { AdminService } from "../admin/admin-service.js";
 import { queryNodes } from "../admin/query-nodes.js";
 import type { DataNode } from "../data-node.js";
@@ -59,7 +58,7 @@ const silenceMsMax = 5000;
 /** How long a heartbeat waits for the other nodes. */
 const noticeMs = 500;
 
-export class IncomingLinks implements LinkFacts {
+export class IncomingLinks {
   readonly #node: DataNode;
   readonly #admin: Pick<AdminService, "change">;
   /** By the source's cluster id. */
@@ -108,17 +107,12 @@ export class IncomingLinks implements LinkFacts {
     }
   }
 
-  isLinked(namespace: string): boolean {
-    const { namespaces, clusterVersion } = this.#node.state;
-    const link = namespaces.get(namespace)?.config.link ?? "none";
-    return link !== "none" && clusterVersion >= linkStateSince;
-  }
-
-  /** Infinite while this process has no proof. */
+  /** See {@link LinkLag}. Infinite while this process has no proof. */
   lagMs(namespace: string): number {
     const links = this.#links();
-    if (links.length === 0 || !this.isLinked(namespace)) return 0;
-    const { clock } = this.#node;
+    if (links.length === 0) return 0;
+    const { state, clock } = this.#node;
+    if ((state.namespaces.get(namespace)?.config.link ?? "none") === "none") return 0;
     let lagMs = 0;
     for (const link of links) {
       if (!covers(link, namespace)) continue;
