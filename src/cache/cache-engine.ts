@@ -20,7 +20,7 @@ import type { WaitingItems } from "./waiting-items.js";
 export type CacheEngineOptions = {
   /**
    * Limits of every store's tables. They decide which records a primary logs and what a replica
-   * remembers, so they must be equal on all nodes. Default: those of model/limits.
+   * remembers, so they must be equal on all nodes. The defaults are in model/limits.
    */
   readonly limits?: Partial<CacheLimits>;
   /** The source and the limit of the items' memory. */
@@ -32,7 +32,7 @@ export type CacheEngineOptions = {
 /** Items of a split or merged store that one maintenance step moves to their shard. */
 const movedPerStep = 256;
 
-/** Where the empty store stands: its only record is its config. */
+/** The position of an empty store, whose only record is its config. */
 const afterConfig = { now: 1 as ShardTime, last: 1 as Sequence };
 
 /** An engine without any store. */
@@ -159,8 +159,8 @@ function storeOf(stores: Stores, shard: ShardId): CacheShardStore {
 
 /**
  * The most that writes may add to an overdraft. Unevictable data cannot be reclaimed, so it must
- * fit into the memory of the node's replicas, wherever their primaries are. Those that are still on
- * the disk may bring all the rest of the namespace.
+ * fit into the memory of the node's replicas, wherever their primaries are. Replicas not yet loaded
+ * from disk may hold all the rest of the namespace.
  */
 function spareOf(stores: Stores, id: NamespaceId, areReplicasAwaited: boolean): Amount {
   const [share, held] = [{ ...nothing }, { ...nothing }];

@@ -14,7 +14,7 @@ export type CacheRules = {
 
 /** The limits of one shard's tables, equal on every node of a cluster. */
 export type CacheLimits = {
-  /** The most tags with their own stamp, over all namespaces, in cluster version 1. */
+  /** The maximum number of tags with their own stamp, over all namespaces, in cluster version 1. */
   readonly tagStampsMax: number;
   /** The same limit in later versions, which may differ between replicas. */
   readonly tagsRememberedMax: number;

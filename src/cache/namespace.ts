@@ -58,16 +58,16 @@ export type Host = {
 
 export class Namespace {
   readonly id: NamespaceId;
-  /** The start value for the hashes of its keys. */
+  /** The hash seed for the namespace's keys. */
   readonly seed: number;
   readonly stamps: InvalidationStamps;
   readonly soft = new SoftStamps();
   readonly order: ShardOrder;
   /** The number that marks its items in the node's memory; 0 until it has some. */
   owner = 0;
-  /** The same for the pages of its items. */
+  /** The owner id of its items' pages. */
   pageOwner = 0;
-  /** Whether its shard has to check if it exceeds its share. */
+  /** Whether the shard must check this namespace for exceeding its share. */
   isSuspect = false;
   /** The replica that it belongs to. */
   readonly host: Host;
@@ -79,7 +79,7 @@ export class Namespace {
   #chance = 0;
   #leads = false;
   #mayEvict = true;
-  /** Its estimated part of the items that wait, as its budget counts it. */
+  /** The estimated share of items awaiting transfer, as charged to the budget. */
   readonly #awaited = { bytes: 0, items: 0 };
   /** After a split or merge: the namespaces that wait for its items. */
   readonly #successors: Namespace[] = [];
@@ -90,20 +90,22 @@ export class Namespace {
   droppedAt = 0 as Sequence;
   /** The part of its share that the nodes' memory allows; see compat/allowances.ts. */
   allowance = 1;
-  /** Its share, as far as that goes. */
+  /** The namespace's share, reduced by the allowance. */
   share: Amount;
-  /** Where its items count: its own budget, or the common one of the shards that the node leads. */
+  /**
+   * The budget that its items are charged to: its own, or the one shared by the node's primaries.
+   */
   budget: Budget;
   items = 0;
-  /** Σ footprint. */
+  /** The total footprint. */
   bytes = 0;
-  /** The same for the items without a TTL, and an estimate for those that were read recently. */
+  /** The size of items without a TTL, and the estimated size of recently read items. */
   lastingBytes = 0;
   hotBytes = 0;
   readonly large = new LargeSizes();
   /** Counters since the replica was opened. Present contents are counted separately. */
   readonly counts: { -readonly [name in keyof NamespaceCounts]: number } = { ...noCounts };
-  /** The recent duration of loads in ms, as far as this replica was the primary; 0 = unknown. */
+  /** The recent load duration in ms, measured while this replica was primary; 0 if unknown. */
   loadMs = 0;
   /** After a split or merge: where its items wait, and this shard's estimated part of them. */
   waiting: { readonly among: readonly Namespace[]; readonly part: number } | undefined = undefined;
@@ -144,7 +146,7 @@ export class Namespace {
     return isVolatile(this.config.eviction);
   }
 
-  /** Whether it can be full of items that may not be evicted. */
+  /** Whether the namespace can fill up with unevictable items. */
   get mayRefuse(): boolean {
     return !this.evicts || this.isVolatile;
   }
@@ -170,7 +172,7 @@ export class Namespace {
     this.allow(this.allowance);
   }
 
-  /** Limits it to this part of its share. A namespace that never evicts keeps all of it. */
+  /** Limits usage to this fraction of its share. A namespace that never evicts keeps all of it. */
   allow(part: number): void {
     const { budget } = this;
     budget.count(this.share, -1);
@@ -179,7 +181,7 @@ export class Namespace {
     budget.count(this.share, 1);
   }
 
-  /** Counts its share and its items in another budget from now on. */
+  /** Moves the namespace's share and usage to another budget. */
   moveTo(budget: Budget): void {
     this.#countHeld(-this.heldItems(), -this.heldBytes());
     this.budget.count(this.share, -1);
@@ -209,7 +211,7 @@ export class Namespace {
     order.setRole(shares, this.budget.isCommon && this.#mayEvict);
   }
 
-  /** Counts items that have come, or left. */
+  /** Accounts for added or removed items. */
   grow(items: number, bytes: number): void {
     this.items += items;
     this.bytes += bytes;
@@ -217,7 +219,7 @@ export class Namespace {
     for (let i = 0; i < this.#successors.length; i++) this.#successors[i]!.#countAwaited();
   }
 
-  /** Sets where its items wait after a split or merge; undefined = all have arrived. */
+  /** Sets where its items wait after a split or merge; undefined means all have arrived. */
   await(waiting: Namespace["waiting"]): void {
     this.waiting = waiting;
     for (const source of waiting?.among ?? []) source.#successors.push(this);
@@ -248,7 +250,7 @@ export class Namespace {
     return countNames.every((name) => name === "invalidations" || counts[name] === 0);
   }
 
-  /** The record that killed the item, or 0 while it is alive. Expiry does not count. */
+  /** The record that invalidated the item, or 0 while it is alive. Expiry does not count. */
   killOf(item: Handle): Sequence {
     if (this.droppedAt !== 0) return this.droppedAt;
     const kill = this.stamps.killOf(this.#items, item);
@@ -276,7 +278,7 @@ export class Namespace {
   /** The soft invalidation that made the item stale, or undefined. */
   softenedBy(item: Handle): SoftMark | undefined {
     const { soft } = this;
-    // Usually there is none, or the item is newer.
+    // Usually there is no soft invalidation, or the item is newer.
     if (soft.newest === 0) return undefined;
     const stamp = this.#items.stamp(item);
     if (stamp >= soft.newest) return undefined;
@@ -293,7 +295,7 @@ export class Namespace {
     return isKilled || this.soft.of(stamp, tags) !== undefined;
   }
 
-  /** Finds out what another size would bring, as long as this replica leads the shard. */
+  /** Estimates the effect of a different size, while this replica is the primary. */
   get sampler(): CurveSampler | undefined {
     const { budget } = this;
     if (budget.sampler !== undefined || !budget.isCommon || !this.evicts) return budget.sampler;
@@ -311,7 +313,7 @@ export class Namespace {
     const isMany = this.#maySample && this.items >= sampledItemsMin;
     const isUnderused = isMany && held.bytes < underusedPart * share.bytes;
     if (isUnderused && (share.items === 0 || held.items < underusedPart * share.items)) {
-      // By chance, so that no client's rhythm hides a key.
+      // Sample randomly, so that a periodic access pattern cannot hide a key.
       this.#chance = (Math.imul(this.#chance, 0x2c9277b5) + 0x2c564b05) | 0;
       if (this.#chance >>> 27 !== 0) return;
     }
@@ -372,12 +374,12 @@ export class Namespace {
     return weight === 100 || held.bytes + bytes <= share.bytes;
   }
 
-  /** Σ footprint, including the estimated part of the items that wait. */
+  /** The total footprint, including the estimated share of items awaiting transfer. */
   heldBytes(): number {
     return this.bytes + this.#awaited.bytes;
   }
 
-  /** The number of items, including the estimated part of those that wait. */
+  /** The item count, including the estimated share of items awaiting transfer. */
   heldItems(): number {
     return this.items + this.#awaited.items;
   }
@@ -387,13 +389,13 @@ export class Namespace {
     return Math.floor(part * among.reduce((sum, one) => sum + one[measure], 0));
   }
 
-  /** Whether it leaves nothing of its share to the others. */
+  /** Whether the namespace uses its entire share. */
   get fillsShare(): boolean {
     const { share, config } = this;
     return this.bytes >= share.bytes || (config.maxItems > 0 && this.items >= share.items);
   }
 
-  /** Whether it exceeds its share and all that others leave of the budget. */
+  /** Whether the namespace exceeds both its share and the budget that others leave unused. */
   overBudget(): boolean {
     const { budget, items, bytes, config, settings } = this;
     if (budget.isCommon && budget.held.bytes <= budget.share.bytes) return false;
@@ -401,7 +403,7 @@ export class Namespace {
     return isOver || (config.maxItems > 0 && items > settings.shareItems);
   }
 
-  /** Whether items must leave, so that a budget is kept or a waiting write fits. */
+  /** Whether eviction is needed to meet a budget or fit a waiting write. */
   isCrowded(): boolean {
     const { bytes, items } = this.budget.surplus(this.config.maxItems > 0);
     return this.evicts && (bytes > 0 || items > 0);
@@ -423,7 +425,7 @@ export class Namespace {
     return { ...this.counts, namespace: this.id, name, items, bytes, shareBytes };
   }
 
-  /** Counts the eviction of an item that was so old. Call it before the item is removed. */
+  /** Counts the eviction of an item of this age. Call this before the item is removed. */
   countEviction(ageMs: number, isLive: boolean): void {
     const { counts } = this;
     if (!isLive) {

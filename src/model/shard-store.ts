@@ -50,7 +50,7 @@ export class ReadResult {
   view: DataView = emptyView;
   /** The sequence of the record that wrote the item. */
   version = 0 as Sequence;
-  /** Shard time; 0 = never. */
+  /** Shard time; 0 means never. */
   expiresAt = 0 as ShardTime;
   /** Shard time at which it was written. */
   writtenAt = 0 as ShardTime;
@@ -76,7 +76,7 @@ export type MutationRequest =
   | StepRequest
   | BehindRequest;
 
-/** An item that leaves, and the shard that has to log it: any that the node leads. */
+/** An evicted item and the shard that must log it, which may be any local primary. */
 export type Eviction = EvictRecord & { readonly shard: ShardId };
 
 /** The effect that a mutation would have in the current state. Evaluating changes nothing. */
@@ -117,16 +117,16 @@ export type Evaluation =
       readonly status: "CONDITION_NOT_MET" | "MISS" | "REPEATED" | "UNCHANGED" | "UNREAD";
       readonly outcome: MutationOutcome;
       /**
-       * The current item's version, or that of the repeated mutation; 0 = no item. Of a step: the
-       * greatest sequence that it has read, acknowledged or not.
+       * The version of the current item or of the retried mutation; 0 if there is no item. For a
+       * step, the highest sequence that it read, acknowledged or not.
        */
       readonly version: Sequence;
-      /** As in {@link ReadResult}. The reply of an in-sync mutation waits for it. */
+      /** See {@link ReadResult}. The reply of an in-sync mutation waits for it. */
       readonly reveals: Sequence;
       readonly insync: boolean;
       /** The result of a step. */
       readonly result?: Uint8Array | undefined;
-      /** It would rather wait for this, if its caller does. */
+      /** The condition to block on, if the caller is willing to wait. */
       readonly awaits?: StepWait | undefined;
       readonly acceptsFewReplicas?: boolean;
       /** For hot key detection. */
@@ -170,9 +170,9 @@ export type HeldRange = { readonly to: number; readonly isHeld: IsHeld };
 /** Which keys a scan returns. */
 export type KeyQuery = {
   readonly prefix: Uint8Array;
-  /** See model/glob; empty = every key. */
+  /** See model/glob; empty means every key. */
   readonly pattern: Uint8Array;
-  /** About how many items to examine. */
+  /** Roughly how many items to examine. */
   readonly looks: number;
   /** How many bytes of each value to return. */
   readonly headBytes: number;
@@ -186,15 +186,17 @@ export type KeyPage = {
   readonly reveals: Sequence;
 };
 
-/** Which items a sample of a shard has. */
+/** Selects the items in a shard's sample. */
 export type SampleOptions = {
   readonly quotas: ReadonlyMap<NamespaceId, SampleQuota>;
-  /** The most items to examine. A namespace with few of them gets less than its quota. */
+  /**
+   * The maximum number of items to examine. A namespace with few of them gets less than its quota.
+   */
   readonly looksMax: number;
   readonly now: ShardTime;
 };
 
-/** An item that its origin does not have yet. */
+/** An item that has not been flushed to its origin. */
 export type DirtyItem = {
   readonly key: Uint8Array;
   /** The record that wrote it. */
@@ -245,14 +247,16 @@ export type ResolvedNamespace = {
   readonly shareItems: number;
 };
 
-/** The time since all incoming links of a namespace were last caught up; 0 = it has none. */
+/**
+ * The time since all incoming links of a namespace were last caught up; 0 means that it has none.
+ */
 export type LinkLag = (namespace: string) => number;
 
 /** A shard's latest invalidations for linked clusters (PROTOCOL §20). */
 export type LinkLogView = {
-  /** The last entry that was dropped; 0 = none. */
+  /** The last entry that was dropped; 0 means none. */
   readonly floor: Sequence;
-  /** The same for the entries that may have concerned a namespace. */
+  /** The floor for the entries that may have affected a namespace. */
   floorOf(namespace: string): Sequence;
   /** undefined until the first record of positions. */
   readonly positions: readonly StoredPosition[] | undefined;
@@ -281,8 +285,8 @@ export type ShardStore = {
   read(namespace: NamespaceId, key: Uint8Array, now: ShardTime, out: ReadResult): boolean;
 
   /**
-   * The same for a key in a frame, at the item's `time`, except that it leaves out `writtenAt`.
-   * False = it needs {@link read}, and nothing has happened.
+   * Like {@link read} for a key in a frame, at the item's `time`, but omits `writtenAt`. Returns
+   * false, without effect, if the general path is needed.
    */
   readPlain(item: PlainItem, out: ReadResult): boolean;
   /** The pages of the item that was read, if it has any. They are valid until the next write. */
@@ -291,13 +295,13 @@ export type ShardStore = {
   isNew(identity: RequestIdentity): boolean;
   /** How far the clock of a slot's atomic operations is behind the shard's, after a merge. */
   behindMs(slot: Slot): number;
-  /** When the item that was read has been written. */
+  /** Returns the write time of the item that was read. */
   writtenAt(item: PlainItem, version: Sequence): ShardTime;
 
-  /** Tells the eviction policy that another replica has answered reads of these hashes. */
+  /** Reports reads of these key hashes on another replica to the eviction policy. */
   recordReads(hashes: readonly number[]): void;
 
-  /** Call it after a {@link read} that is to be repeated: it does not count then. */
+  /** Removes a {@link read} from the statistics because it will be retried. */
   uncount(namespace: NamespaceId, isHit: boolean): void;
   /** Counts another lookup of a key that an atomic operation has already used. */
   countAgain(id: NamespaceId, isHit: boolean): void;
@@ -305,8 +309,8 @@ export type ShardStore = {
   /** The tags of the current item; empty without one. */
   tagsOf(name: KeyName): readonly string[];
   /**
-   * Call it after a {@link read} that missed. Returns whether there is an expired value within its
-   * grace, or the knowledge that the origin has no value. Fills `out` if so.
+   * Call this after a {@link read} that missed. Returns whether there is an expired value within
+   * its grace, or the knowledge that the origin has no value. Fills `out` if so.
    */
   readStale(
     namespace: NamespaceId,
@@ -323,8 +327,9 @@ export type ShardStore = {
   /** Whether a caller may load a key during the next `leaseMs`. Changes nothing. */
   loadRight(name: KeyName, now: ShardTime, leaseMs: number): LoadRight;
   /**
-   * Call it after a {@link read} that hit. Returns whether to refresh the value early. The response
-   * is random: the sooner the expiry and the longer the loads, the likelier it is (XFetch).
+   * Call this after a {@link read} that hit. Returns whether to refresh the value early. The
+   * response is random: the sooner the expiry and the longer the loads, the likelier it is
+   * (XFetch).
    */
   refreshDue(name: KeyName, now: ShardTime, expiresAt: ShardTime): boolean;
   /** Whether {@link refreshDue} could hold at this time, for any key. */
@@ -334,8 +339,8 @@ export type ShardStore = {
   evaluate(request: MutationRequest, context: EvaluationContext): Evaluation;
 
   /**
-   * The same for a plain set, at the item's `time` and `stamp`: the item becomes its record, which
-   * follows the returned evictions. undefined = it needs {@link evaluate}.
+   * Evaluates a plain set, at the item's `time` and `stamp`: the item becomes its record, which
+   * follows the returned evictions. Returns undefined if it needs {@link evaluate}.
    */
   decidePlain(item: PlainItem): readonly Eviction[] | undefined;
 
@@ -355,7 +360,7 @@ export type ShardStore = {
    */
   overflow(max: number): readonly Eviction[];
   /**
-   * Frees items killed by invalidations and TIME records at or below `acked`. Examines about `max`
+   * Frees items removed by invalidations and TIME records at or below `acked`. Examines about `max`
    * items, and returns how many it freed.
    */
   sweep(acked: Sequence, max: number): number;
@@ -367,7 +372,7 @@ export type ShardStore = {
   /** The dirty items of a namespace, in the order in which they became dirty. */
   dirty(namespace: NamespaceId): Iterable<DirtyItem>;
   dirtyItem(name: KeyName): DirtyItem | undefined;
-  /** Whether the namespace's origin refuses what an earlier life of this shard may send it. */
+  /** Whether the namespace's origin rejects batches from before this shard's last data loss. */
   isFenced(namespace: NamespaceId): boolean;
 
   /** The hash of a key in the walk order: a pure function of namespace and key. */
@@ -382,10 +387,10 @@ export type ShardStore = {
   /**
    * The items from hash `from` on, whole hashes, until about `maxBytes` are reached. Items that
    * another replica has are only named.
-   * @param room memory for the items, as long as it suffices; default: their own
+   * @param room a buffer for the items, used while it suffices; by default they are allocated
    */
   walk(from: number, maxBytes: number, other?: HeldRange, room?: Uint8Array): WalkChunk;
-  /** As {@link walk}, with dead items that are not freed yet: a rewind may revive them. */
+  /** Like {@link walk}, but includes dead items not yet freed, since a rewind may revive them. */
   walkAll(from: number, maxBytes: number, room?: Uint8Array, only?: ItemClass): WalkChunk;
   /** Removes the evictable items with pages, after a restore that may have missed some pages. */
   dropEvictableCollections(): void;
@@ -395,7 +400,7 @@ export type ShardStore = {
   setDiskFull(isFull: boolean): void;
   /** The namespaces that may have items here, dead or alive. */
   populated(): readonly NamespaceId[];
-  /** After a split or merge: moves up to `max` items here. True = none waits any more. */
+  /** After a split or merge: moves up to `max` items here. Returns true once none remain. */
   receiveWaiting(max: number): boolean;
   /** How many items of these namespaces are stale by a soft invalidation; none = no entry. */
   countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number>;
@@ -413,7 +418,7 @@ export type ShardStore = {
    * later ones are evicted first. @throws {Error} when memory runs out
    */
   seed(items: ItemRun): void;
-  /** The same for an item that was fetched by its name, because it changed recently. */
+  /** Installs an item that was fetched by key because it changed recently. */
   install(item: ItemCopy): void;
   /** Removes an item without a record. Only for items that are missing in another replica. */
   remove(name: KeyName): void;
@@ -434,8 +439,8 @@ export type ShardStore = {
 
   clear(): void;
   /**
-   * Begins empty, but keeps the current items aside for {@link takeBack}. False = the cluster has
-   * nodes that do not compare items; then nothing has changed.
+   * Empties the store, but sets the current items aside for {@link takeBack}. Returns false,
+   * without effect, if some nodes do not support comparing items.
    */
   setAside(): boolean;
   /** Up to `max` items that are aside, from a hash on, and the hash after them. */
@@ -443,9 +448,9 @@ export type ShardStore = {
     from: number,
     max: number,
   ): { readonly items: readonly RetainedItem[]; readonly to: number };
-  /** Takes an item back as it is. False = it is not aside. */
+  /** Restores an item unchanged. Returns false if it was not set aside. */
   takeBack(hash: number): boolean;
-  /** All items of its last record are here now. Frees those that are still aside. */
+  /** Call this once all items have arrived. Frees those that are still set aside. */
   complete(last: Sequence): void;
   /** Whether all nodes compare items in a full catch-up. */
   readonly comparesItems: boolean;
@@ -462,10 +467,13 @@ export type ShardStore = {
    * invalidations, for all replicas. Every replica counts the reads that it answers. The shards
    * that a node leads have their budgets together; before the first call, a shard has only its
    * shares.
-   * @param isReleased whether a hand-over has begun, so that no other shard may evict its items
+   * @param isReleased whether a handover has begun, so that no other shard may evict its items
    */
   countFor(leads: boolean, isReleased?: boolean): void;
-  /** As primary: its room on each node with a replica, this node last. Otherwise none. */
+  /**
+   * Sets a primary's memory accounts: one per node with a replica, the local node last. Other
+   * replicas have none.
+   */
   chargeTo(accounts: readonly RoomAccount[]): void;
   usage(): ShardUsage;
   /**
@@ -480,16 +488,16 @@ export type ShardStore = {
 /** A new shard and the slots that it takes over. */
 export type StorePart = { readonly shard: ShardId; readonly slots: SlotRange };
 
-/** Finds out what the namespaces of the shards that a node leads would miss at other sizes. */
+/** Estimates the misses that the node's primaries would have at other namespace sizes. */
 export type CurveObserver = {
-  /** This many milliseconds have passed. Call it once a second; the first call starts it. */
+  /** Advances time by `ms`. Call this once a second; the first call starts the observer. */
   pass(ms: number): void;
   counts(): ReadonlyMap<NamespaceId, CurveCounts>;
-  /** About how much memory that takes. */
+  /** The approximate memory usage. */
   readonly tableBytes: number;
 };
 
-/** What a merged store must know of one of its parts, beside its contents. */
+/** The metadata that a merged store needs from each source shard. */
 export type StoreHistory = Pick<MergedPart, "slots" | "behindMs"> & {
   /** Failovers may have lost the sequences between each two of these. */
   readonly lost: readonly { readonly after: Sequence; readonly before: Sequence }[];
@@ -509,7 +517,7 @@ export type CacheEngine = {
   fork(shard: ShardId, retained: SlotRange, parts: readonly StorePart[]): readonly ShardStore[];
   /**
    * Opens a store with the live items of others, which are dropped. Versions, expiries and outcomes
-   * of requests stay; loads that began before come too late. Items move as after a fork.
+   * of requests are preserved; earlier loads are rejected. Items move as after a fork.
    * @param parts in the order of their slots
    */
   merge(
@@ -533,7 +541,7 @@ export type CacheEngine = {
     readonly shard: ShardId;
     readonly stats: readonly NamespaceStats[];
   }[];
-  /** Σ memory of all items here, in bytes. */
+  /** The total memory of all local items, in bytes. */
   bytesUsed(): number;
   /** Bytes that the process holds for items, free room included. */
   bytesHeld(): number;
@@ -558,14 +566,14 @@ export type CacheEngine = {
   /** Sets the namespaces that share the nodes' free memory, with their `max_bytes_pct`. */
   setPool(weights: ReadonlyMap<NamespaceId, number>): void;
   /**
-   * The bytes that items may be charged here at present. Call it a few times a second.
+   * The bytes that items may be charged here at present. Call this a few times a second.
    * @param passedMs since the last call
    * @param memoryBytes the memory that the node has announced
    */
   capacity(passedMs: number, memoryBytes: number): number;
   /**
    * Before cluster version 4: the part of their shares that the shards here may fill so that all
-   * fit into memory: 1 unless memory is short. Call it a few times a second.
+   * fit into memory: 1 unless memory is short. Call this a few times a second.
    * @param isRoomAwaited whether a replica did not fit and will be tried again
    */
   allowance(isRoomAwaited: boolean): number;
@@ -576,20 +584,17 @@ export type CacheEngine = {
   tidy(): boolean;
   /** Whether items of a large record have yet to be stored. This is invisible to readers. */
   hasDeferred(): boolean;
-  /** Stores a slice of them. */
+  /** Stores a slice of the deferred items. */
   writeDeferred(): void;
 };
 
-/** `deleted` = by a request that is no step: the program of a step knows better what it did. */
+/** `deleted` covers only requests other than steps, whose programs report their own changes. */
 export type RemovalCause = "deleted" | "expired" | "evicted";
 
-/**
- * Called for each item that is removed individually. Those that invalidations kill by the many are
- * left out.
- */
+/** Called for each item that is removed individually. Bulk invalidations are not reported. */
 export type RemovalListener = {
-  /** Asked for each of them, so it must be cheap. */
+  /** Called for every removal, so it must be cheap. */
   wants(namespace: string): boolean;
-  /** It must neither keep the key nor use the engine. */
+  /** The listener must neither retain the key nor use the engine. */
   removed(namespace: string, key: Uint8Array, cause: RemovalCause): void;
 };

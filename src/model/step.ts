@@ -25,12 +25,12 @@ export const codedResult = message(counter(), { what: "a result", format: codedR
 export type StepItem = {
   /** Valid until the step ends. Do not modify it. */
   readonly value: Uint8Array;
-  /** The sequence of the record that wrote it; 0 = this step did. */
+  /** The sequence of the record that wrote it; 0 means this step did. */
   readonly version: Sequence;
-  /** Shard time; 0 = never. */
+  /** Shard time; 0 means never. */
   readonly expiresAt: ShardTime;
   readonly tags: readonly string[];
-  /** Memory that it is charged for; 0 = this step wrote it. */
+  /** Memory that it is charged for; 0 means this step wrote it. */
   readonly bytes: number;
   /** How often it was recently requested, 0 to 15. */
   readonly frequency: number;
@@ -41,21 +41,21 @@ type TtlChoice = number | "none" | "default";
 
 /** How to write an item in a step. */
 export type StepWrite = {
-  /** `keep` = the value belongs to the current item, which keeps its expiry and tags. */
+  /** `keep` means the value belongs to the current item, which keeps its expiry and tags. */
   readonly ttl: TtlChoice | "keep";
   /** Ignored with `keep`. */
   readonly tags: readonly string[];
-  /** The pages that belong to the value. Those that the current item has besides are removed. */
+  /** The value's pages. Any other pages of the current item are removed. */
   readonly pages?: StepPages | undefined;
 };
 
-/** What a step waits for that has found nothing to do. */
+/** The condition that a blocked step waits for. */
 export type StepWait = {
-  /** It may find something once one of them has changed. */
+  /** The step is retried when one of these keys changes. */
   readonly keys: readonly Uint8Array[];
   /**
-   * Those in one line take from each other: if the first of them finds nothing, neither do those
-   * behind it. Empty = it only reads.
+   * Steps in the same queue compete: if the first finds nothing, neither will the rest. Empty for a
+   * read-only step.
    */
   readonly line: string;
   /** The only line that can proceed at present, if the step knows it. Others are not woken. */
@@ -70,11 +70,11 @@ export type StepWait = {
  * changes them also writes the item, with `pages`.
  */
 export type StepPages = {
-  /** To be neither changed nor kept; undefined = there is none. */
+  /** Returns a page that must not be modified or retained, or undefined if absent. */
   get(page: number): Uint8Array | undefined;
   /** The length of a page that exists. Unlike `get`, it never copies an edited one. */
   length(page: number): number;
-  /** Writes a whole page, which may be new. Its bytes are not to be changed any more. */
+  /** Writes a whole page, which may be new. The caller must not modify the bytes afterwards. */
   write(page: number, bytes: Uint8Array): void;
   /** Replaces a byte range of a page. Replicas are sent only these. */
   edit(page: number, at: number, removed: number, added: Uint8Array): void;
@@ -108,10 +108,10 @@ export type PlainItems = {
   expire(key: Uint8Array, ttl: TtlChoice): boolean;
 };
 
-/** Some keys of a scan, and the cursor of the next page; 0 = there is none. */
+/** Some keys of a scan, and the cursor of the next page; 0 means that there is none. */
 export type StepKeys = { readonly keys: readonly Uint8Array[]; readonly cursor: number };
 
-/** The same with the pages of large values, for steps that may wait. */
+/** Adds access to the pages of large values, for steps that may block. */
 export type StepItems = PlainItems & {
   readonly namespace: { readonly config: StoredConfig };
   /** Whether the program may throw `exceedsSlice` to be run in the background. */
@@ -120,7 +120,7 @@ export type StepItems = PlainItems & {
   readonly hasLargeRecords: boolean;
   /** Whether all nodes know pages. */
   readonly hasPages: boolean;
-  /** The pages of the current item; undefined = it has none. */
+  /** The pages of the current item; undefined if it has none. */
   pages(key: Uint8Array): StepPages | undefined;
   /** Pages for an item that has none yet. They are kept if it is written with them. */
   newPages(): StepPages;
@@ -135,7 +135,9 @@ export type StepItems = PlainItems & {
    * @param pattern see glob.ts; not empty
    */
   keys(cursor: number, visits: number, pattern: Uint8Array): StepKeys;
-  /** A hint that these keys may be read soon, in this order. Absent = reads are cheap anyway. */
+  /**
+   * A hint that these keys may be read soon, in this order. Absent means reads are cheap anyway.
+   */
   readonly expect?: ((keys: readonly Uint8Array[]) => void) | undefined;
   /** Undoes everything that the step has done, so that it can begin again. */
   discard(): void;
@@ -152,7 +154,7 @@ export type StepItems = PlainItems & {
   countLookups(isOn: boolean): void;
   /** Takes back the counts since it was last turned on, for a read that will run again. */
   uncountCommand?(): void;
-  /** Whether it runs again after a wait. */
+  /** Whether the step is being retried after blocking. */
   readonly hasWaited: boolean;
 };
 
@@ -162,5 +164,5 @@ export type StepItems = PlainItems & {
  */
 export type StepProgram = (call: StepPayload, items: StepItems) => Uint8Array;
 
-/** What a Redis command counts as in request metrics, however it runs. */
+/** A Redis command's label in request metrics, independent of its execution path. */
 export type OperationLabel = "get" | "set" | "increment" | "delete" | "step";

@@ -145,7 +145,7 @@ export class CacheClient implements AsyncDisposable {
   #nearTicks: NodeJS.Timeout | undefined;
   /** Addresses of all nodes in the latest map. */
   #present: ReadonlySet<string> = new Set();
-  /** Addresses with a connection, or with one that is about to be made. */
+  /** Addresses with an open or pending connection. */
   readonly #prepared = new Set<string>();
   /** The admin API: cluster status, nodes, shards, namespaces, users and history. */
   readonly admin: AdminClient;

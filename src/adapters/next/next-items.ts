@@ -57,9 +57,9 @@ export type ServableItem<Content> = Pick<Stored<Content>, "content" | "tags" | "
   readonly isStale: boolean;
 };
 
-/** What a read leaves for the write of the render that follows it. */
+/** State that a read passes to the write of the following render. */
 export type RenderStart = {
-  /** undefined = the read failed, so nothing can show that the result is still valid. */
+  /** Undefined means the read failed, so nothing can show that the result is still valid. */
   readonly stamp: number | undefined;
   readonly readerTags: readonly string[];
   /** When the read ended, by {@link clock}. */
@@ -90,13 +90,13 @@ export type Candidate = {
   readonly predatesBaseline?: boolean;
 };
 
-/** Begins the tags that Next.js derives from paths. */
+/** The prefix of the tags that Next.js derives from paths. */
 const pathTag = "_N_T_";
 /** It is never invalidated, so its guard is refused only for the whole namespace. */
 const namespaceTag = "next:namespace";
 /** {@link NextItems.refreshStamp} does nothing while the newest stamp is younger. */
 const refreshMs = 1000;
-/** The cluster remembers invalidations no longer, and may have been replaced since. */
+/** The cluster retains invalidations only this long, and may have been replaced since. */
 const stampMsMax = 10 * 60_000;
 
 export class NextItems {
@@ -148,7 +148,7 @@ export class NextItems {
 
   /**
    * @param readerTags tags that count for this reader, besides the entry's own
-   * @param otherwise looks elsewhere when the cluster has no entry
+   * @param otherwise a fallback lookup for when the cluster has no entry
    */
   async read<Content>(
     name: string,
@@ -220,7 +220,7 @@ export class NextItems {
     });
   }
 
-  /** The baseline of a render that followed no read; undefined = its result may be outdated. */
+  /** The baseline of a render that followed no read; undefined means its result may be outdated. */
   async #borrowBaseline(
     items: Items,
     name: string,
@@ -322,7 +322,7 @@ function itemTags(tags: readonly string[]): string[] {
   return [...ownFirst].slice(0, tagsPerItemMax).map(expiryTag);
 }
 
-/** Milliseconds since 1970 on the clock that Next.js compares with. */
+/** Unix time in milliseconds on the clock that Next.js compares with. */
 export function clock(): number {
   return performance.timeOrigin + performance.now();
 }

@@ -75,7 +75,7 @@ type Read<Result = unknown> = {
 
 const chosen = new AsyncLocalStorage<QueryOptions>();
 
-/** Runs queries with options of their own, besides those that were chosen around them. */
+/** Runs queries with additional options, merged with those of the enclosing scope. */
 export function withOptions<Result>(options: QueryOptions, run: () => Result): Result {
   writeWaitMsOf(options);
   return chosen.run({ ...options, ...chosen.getStore() }, run);
@@ -126,7 +126,7 @@ export class QueryCache {
     this.#writes = new OwnWrites({ ask: parts.ask, worker: this.#worker, invalidate });
   }
 
-  /** The result of a query: from the cache, or of `load`, which asks the database. */
+  /** Returns a query's result from the cache, or from the database through `load`. */
   async read<Result>(query: ReadQuery, load: Load<Result>): Promise<Result> {
     const own = chosen.getStore();
     const options = own === undefined ? this.#options : { ...this.#options, ...own };
@@ -164,7 +164,7 @@ export class QueryCache {
     void this.#writes.committed(writes, 0);
   }
 
-  /** Call it for each query that reaches the database without {@link read}. */
+  /** Call this for each query that reaches the database without {@link read}. */
   readDirectly({ name, reads }: Pick<ReadQuery, "name" | "reads">): void {
     const names = reads?.map(({ table }) => truncated(table)) ?? classify(name).names;
     recordAccess(this.#writes.database, names);
@@ -181,7 +181,9 @@ export class QueryCache {
     );
   }
 
-  /** Call it, too, for each statement whose connection returns to the pool right after it. */
+  /**
+   * Also call this for each statement whose connection returns to the pool immediately afterwards.
+   */
   noticePooled(statement: string): void {
     if (!beginsTransaction(statement) || endsWithCommit(statement)) return;
     this.#session.spoil("BEGIN was sent to the pool; use the ORM's transactions instead");

@@ -47,7 +47,7 @@ export class SubscribeStreams {
    * The streams of callers with limited roles. Streams of one user share it, as parts read for one.
    */
   readonly #limited = new WeakMap<NamespaceView, Map<string, NamespaceView>>();
-  /** How to end each stream's subscription. */
+  /** The function that ends each stream's subscription. */
   readonly #calls = new Map<Call, () => void>();
 
   constructor(context: CallContext, subscriptions: Pick<Subscriptions, "open">) {
@@ -74,8 +74,8 @@ export class SubscribeStreams {
       call.emit("error", errorStatus(reported(this.#context, path, error)));
     };
     /**
-     * A subscriber receives only what it may currently read. With other roles, the client
-     * subscribes again.
+     * A subscriber receives only what it may currently read. If its roles change, it must
+     * resubscribe.
      */
     const send = (notification: Notification): boolean => {
       try {
@@ -127,7 +127,7 @@ export class SubscribeStreams {
     return filter;
   }
 
-  /** Ends all streams. Their clients continue at other nodes. */
+  /** Closes all streams. Their clients resume on other nodes. */
   finish(): void {
     for (const [call, gone] of this.#calls) {
       gone();

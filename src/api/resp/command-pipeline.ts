@@ -51,9 +51,9 @@ export type Replies = {
   /** Whether commands that have not started should be dropped. */
   readonly isAborted: () => boolean;
   readonly destroy: () => void;
-  /** Lets the connection continue. */
+  /** Resumes the connection. */
   readonly wake: () => void;
-  /** Whether further requests have arrived behind the current one. */
+  /** Whether further requests have arrived after the current one. */
   readonly hasMore: () => boolean;
 };
 
@@ -80,7 +80,7 @@ export class CommandPipeline {
   readonly #queues: SlotQueues;
   /** Consecutive writes to one local slot that become one step. */
   #joined: Member | undefined;
-  /** The slot of the last command, and how many commands before it had the same one. */
+  /** The last command's slot, and the number of consecutive earlier commands on that slot. */
   #lastSlot: Slot | undefined;
   #repeats = 0;
   /** The slots that a command on many slots will reach in its later rounds. */
@@ -117,7 +117,7 @@ export class CommandPipeline {
     return this.#queues.isBusy(slot) || this.#mustWait(slot);
   }
 
-  /** Gives a run its place among the replies, and sends its remote commands. */
+  /** Reserves a run's position in the reply order, and sends its remote commands. */
   forward(run: PendingRun): void {
     const due = this.#replies.open(run.bytes);
     if (run.commands.length === 0) {

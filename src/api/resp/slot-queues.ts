@@ -22,9 +22,11 @@ export type SlotCommand = {
   readonly isPart: boolean;
   /** The place of its request's reply; undefined means that the request is still being started. */
   due: Due | undefined;
-  /** Takes the reply of a part. */
+  /** Receives the reply of a part. */
   resolve: ((reply: Reply) => void) | undefined;
-  /** The most commands of a step that starts with it, after one was rejected or ended early. */
+  /**
+   * The maximum length of a step starting with this command, after one was rejected or cut short.
+   */
   sharedMax: number | undefined;
   /** Set once a run has failed to serve it: its number if it may have taken effect, or else 0. */
   repeats: number | undefined;

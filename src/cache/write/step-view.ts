@@ -48,7 +48,7 @@ export class StepView implements StepItems {
   reveals = 0 as Sequence;
   /** The greatest sequence that it has read, acknowledged or not. */
   newest = 0 as Sequence;
-  /** Whether a key that it read was not there. */
+  /** Whether the step read an absent key. */
   hasMissed = false;
   awaits: StepWait | undefined;
   /** See {@link StepItems.awaitReplicas}. */
@@ -57,8 +57,8 @@ export class StepView implements StepItems {
   readonly keysRead: Uint8Array[] = [];
   readonly hasWaited: boolean;
   /**
-   * Whether it repeats the writes of a long operation. That has counted its reads and its keys, and
-   * does not return to a key that it has written, so drafts need no index.
+   * Whether the step replays a long operation's writes. That operation has counted its reads and
+   * its keys, and does not return to a key that it has written, so drafts need no index.
    */
   readonly isReplay: boolean;
   readonly #decision: Decision;
@@ -224,7 +224,7 @@ export class StepView implements StepItems {
     this.#reveal(this.last);
   }
 
-  /** Whether the step is answered only when all in-sync replicas have it. */
+  /** Whether the step's response must wait for all in-sync replicas. */
   needsReplicas(): boolean {
     return this.#drafts.some(({ change, target, hasDeleted }) => {
       if (change === undefined) return false;
@@ -277,13 +277,13 @@ export class StepView implements StepItems {
         this.#count(sizeOf(one));
       }
     }
-    // No replica could read a record with more.
+    // No replica could decode a record with more pages.
     const pagesMax = this.mayDefer ? limits.longStepPagesMax : limits.stepPagesMax;
     if (written.length > pagesMax) throw tooManyPages(pagesMax);
     return written;
   }
 
-  /** Those of the changed pages that need new memory. */
+  /** Returns the changed pages that need a new allocation. */
   pagesToAllocate(): NewItem[] {
     const items: NewItem[] = [];
     for (const { change, pages } of this.#drafts) {
@@ -386,7 +386,7 @@ export class StepView implements StepItems {
 
   #expiryOf({ target }: Draft, ttl: TtlChoice): ShardTime {
     assertValid(checkTtl(ttl));
-    // A caller that names a time means it.
+    // An explicit time is applied exactly.
     return this.#decision.expiry(target, ttl, ttl === "default" ? undefined : 0);
   }
 }

@@ -20,7 +20,7 @@ export type TagProbe = {
 const scannedMin = 64;
 const noTags: readonly string[] = [];
 
-/** Returns the tags that must be logged; undefined = all. The caller has checked the lease. */
+/** Returns the tags that must be logged; undefined means all. The caller has checked the lease. */
 export function skipTags(
   { record, fastPath, store, replica }: ShardDriver,
   epoch: number,

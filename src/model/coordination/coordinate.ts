@@ -28,7 +28,7 @@ import {
 } from "./lock-queue.js";
 import { type Limit, passedMarks, take } from "./sliding-window.js";
 
-/** The first byte of each message here: the steps of the Redis listener begin with lower ones. */
+/** The first byte of these messages. Redis steps start with lower values. */
 const format = 0xc0;
 
 const requestShape = union({
@@ -53,7 +53,7 @@ const responseShape = union({
 });
 export type CoordinationResponse = ValueOf<typeof responseShape>;
 
-/** What the item has. */
+/** The state stored in the item. */
 const stored = union({
   limit: struct({ windows: list(struct({ periodMs: counter(), marks: passedMarks })) }),
   lock: struct({ state: lockState }),
@@ -96,7 +96,7 @@ export function limitQuery({ max, periodMs, cost }: LimitFields): CoordinationRe
 
 type LockFields = {
   readonly owner: string;
-  /** As in LockRequest: take, renew, leave. */
+  /** The action, as in LockRequest: take, renew or leave. */
   readonly want: number;
   readonly ttlMs: number;
   readonly placeMs: number;
@@ -151,7 +151,9 @@ export function isRateLimit(source: Uint8Array, start: number, length: number): 
   return value?.kind === "limit" && value.windows.length > 0;
 }
 
-/** The lock that a call may take or renew; undefined = it is no such call, or will be rejected. */
+/**
+ * The lock that a call may take or renew; undefined if it is not such a call, or will be rejected.
+ */
 export function lockToGrant(
   call: StepPayload,
   namespace: PlainItems["namespace"],
@@ -242,8 +244,8 @@ function limit(before: Windows, request: Limit, items: PlainItems): Uint8Array {
 }
 
 /**
- * Writes the item so that it lasts until then, whatever the namespace's jitter takes away.
- * @throws {CacheError} INVALID_ARGUMENT when the namespace lets nothing live so long
+ * Writes the item so that it lasts until the given time, despite the namespace's TTL jitter.
+ * @throws {CacheError} INVALID_ARGUMENT when the namespace does not allow such a long TTL
  */
 function keep(items: PlainItems, value: ValueOf<typeof stored>, until: number): void {
   const { name, config } = items.namespace;
@@ -273,7 +275,7 @@ function taken(what: string): CacheError {
   return new CacheError("INVALID_ARGUMENT", `the key's value is not a ${what}; use another key`);
 }
 
-/** Why a namespace is not for locks, and what to set; undefined = it is. */
+/** Explains why a namespace cannot hold locks and how to fix that; undefined if it can. */
 function lockBlocker({ name, config }: PlainItems["namespace"]): CacheError | undefined {
   const { eviction, writeConcern, minInSync } = config;
   // ⚑ locks-are-never-evicted

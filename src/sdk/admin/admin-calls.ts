@@ -40,7 +40,7 @@ export type AdminParts = {
 const timeoutMsMax = 2 ** 31 - 1;
 /** Milliseconds without a response after which a query is also sent to another node. */
 const hedgeMs = 300;
-/** Milliseconds that one node gets to make a change. */
+/** The timeout for a change at one node. */
 const changeTryMs = 2000;
 /** Milliseconds that an attempt needs. A shorter one could leave the outcome unknown. */
 const tryMsMin = 250;

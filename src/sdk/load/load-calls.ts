@@ -83,7 +83,7 @@ export type LoadHome<Value> = {
   /** The near cache's value for a key. */
   readonly cached: (key: Key) => { readonly value: unknown } | undefined;
   /**
-   * Reads from a nearby replica, if the namespace allows that; undefined = use the primary.
+   * Reads from a nearby replica, if the namespace allows that; undefined means use the primary.
    * @param loader the number of GetRequest.Loader
    */
   readonly nearby: (
@@ -167,7 +167,7 @@ export class LoadCalls<Value> {
 
   /**
    * An overloaded node still grants the origin's whole limit to the requests that it serves, so
-   * those that were shed must not load beside them.
+   * those that were shed must not load as well.
    */
   #withinOriginLimit(error: unknown): unknown {
     const { parts, name } = this.#home;

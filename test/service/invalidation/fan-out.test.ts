@@ -57,7 +57,7 @@ function invalidated(request: DataRequest): Executed {
   };
 }
 
-/** Three nodes; n3 hears nothing, and `refused` is what n2 will not do when asked for all. */
+/** Three nodes. n3 is unreachable, and n2 rejects shard `refused` in a combined request. */
 function stand(refused: number, clusterVersion: number) {
   let now: Instant = instant(0);
   const sent: string[] = [];
@@ -136,7 +136,7 @@ it.each([3, 4, 5])(
     });
     expect(sent).toEqual(["n2", "n3"]);
     await pass(10);
-    // n2 has answered for three of its four; what it refused was tried again.
+    // n2 completed three of its four shards, and the rejected one was retried.
     expect(alone).toEqual([4]);
     await pass(version < 5 ? 1000 : 5000);
     expect(alone).toEqual([4, 1, 3, 5, 7]);
