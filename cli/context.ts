@@ -171,7 +171,7 @@ export class Context implements AsyncDisposable {
 
   /**
    * Asks an interactive user for confirmation. Scripts continue without a prompt.
-   * @throws {UsageError} when the response is no
+   * @throws {UsageError} when the user declines
    */
   async confirmed(prompt: string): Promise<void> {
     const { ask } = this.terminal;

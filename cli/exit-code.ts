@@ -7,7 +7,7 @@ import { OutputError, type TerminationSignal } from "./terminal.js";
 
 /**
  * 0 ok · 1 refused or failed · 2 usage · 3 not found · 4 indeterminate · 130 ended by Ctrl-C, 143
- * by SIGTERM, as shells count.
+ * by SIGTERM, following shell conventions.
  */
 export const exitCodes = {
   ok: 0,

@@ -172,7 +172,7 @@ function pathOf(command: Command): string {
   return `${parent}${command.name()}`;
 }
 
-/** Reports a failure, to people on stderr and to programs on stdout. */
+/** Reports a failure: human-readable on stderr, machine-readable on stdout. */
 function report(error: unknown, args: readonly string[], terminal: Terminal): ExitCode {
   if (error instanceof CommanderError && error.exitCode === 0) return exitCodes.ok;
   // The verb is missing, and commander has already printed the help to stderr.

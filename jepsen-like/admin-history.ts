@@ -16,7 +16,7 @@ export type AdminAction =
     }
   | { readonly f: "flush"; readonly name: string }
   | { readonly f: "drop"; readonly name: string }
-  /** Without a leader the answer may be old. */
+  /** Without a leader, the response may be stale. */
   | { readonly f: "read"; readonly name: string }
   | { readonly f: "hand-over"; readonly shard: number };
 
@@ -63,7 +63,7 @@ export class AdminHistory {
     return this.#versions;
   }
 
-  /** Begins an operation; until it ends it counts as unknown. */
+  /** Starts an operation. Its outcome is indeterminate until it completes. */
   begin(
     started: Pick<AdminOperation, "operator" | "action" | "requestId" | "invokedAt">,
   ): AdminOperation {

@@ -77,7 +77,8 @@ class Processes {
     const { id, client, invokedAt, ending } = operation;
     const seat = this.#ofClient.get(client) ?? { process: client, freeAt: 0, rank: 0 };
     if (seat.freeAt > invokedAt) seat.process = this.#unused++;
-    // At equal times begins come first, since the operations overlap, except for one process's own.
+    // At equal times invocations come first, since the operations overlap, except for one process's
+    // own.
     const begin = seat.freeAt === invokedAt ? seat.rank + 1 : 0;
     const endsAt =
       ending === "info" ? (this.#nextBegin.get(id) ?? this.#lastAt) : operation.endedAt;
@@ -170,7 +171,7 @@ function reportedValue(action: Action, value: string | undefined): unknown {
  * number, as other tools write them for their faults.
  *
  * @param name the file's name, for messages
- * @throws {HistoryFileError} when a line makes no sense
+ * @throws {HistoryFileError} when a line is invalid
  */
 export function readHistory(text: string, name: string): History {
   const reader = new Reader();

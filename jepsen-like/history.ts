@@ -1,7 +1,7 @@
 // The history of a test run: the clients' operations and results, with start and end times.
 // Checkers use nothing else, so they can be tested on hand-made histories.
 
-/** It happened, it surely did not, or nobody knows. */
+/** The outcome: applied, definitely not applied, or indeterminate. */
 export type Ending = "ok" | "fail" | "info";
 
 /** The request of an operation, in the terms of its checker. */
@@ -23,14 +23,14 @@ export type Action =
     }
   | { readonly f: "delete" }
   | { readonly f: "increment"; readonly delta: number }
-  /** Kills all items of the namespace that have the tag; `key` is empty. */
+  /** Invalidates all items of the namespace that have the tag; `key` is empty. */
   | {
       readonly f: "invalidate";
       readonly tag: string;
       /** Whether it waits for every copy and every near cache. */
       readonly everywhere?: boolean;
     }
-  /** Kills all items of the namespace by a command of the control plane; `key` is empty. */
+  /** Invalidates all items of the namespace by a command of the control plane; `key` is empty. */
   | { readonly f: "flush" };
 
 /** The result of an operation that ended ok. */
@@ -83,7 +83,7 @@ export class History {
     return this.#operations;
   }
 
-  /** Begins an operation; until it ends it counts as unknown. */
+  /** Starts an operation. Its outcome is indeterminate until it completes. */
   begin(
     started: Pick<
       Operation,

@@ -5,11 +5,11 @@
 export const loadedNamespace = {
   name: "loaded",
   config: { write_concern: "async", max_bytes: "16mb", ttl_grace: "1s", ttl_negative: "300ms" },
-  /** The budget of its origin, in clusters that know one. */
+  /** The budget of its origin, in clusters that support budgets. */
   budget: { origin_concurrency: "2", origin_timeout: "1s" },
 };
 
-/** A question for a key, and its answer. */
+/** A read of a key, and its response. */
 export type LoadRead = {
   readonly client: number;
   readonly key: string;

@@ -27,7 +27,7 @@ const shrinkLimits: ShrinkLimits = { runsMax: 400, millisecondsMax: 60_000 };
 
 /**
  * Shrinks a plan that failed.
- * @param by the checker that found it: a plan that fails by another one is no smaller plan
+ * @param by the checker that found it: a plan that fails another checker is not a valid reduction
  */
 export function shrinkPlan(plan: Plan, by: string, limits: ShrinkLimits = shrinkLimits): Shrunk {
   return new Shrinker(plan, by, limits).shrink();

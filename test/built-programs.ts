@@ -5,23 +5,23 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { home } from "./house/scratch.js";
 
-/** The programs, as `node` takes them. */
+/** The programs, as arguments to `node`. */
 export const programs = {
   starter: join(home, "dist/src/server/local-cluster.js"),
   node: join(home, "dist/src/server/main.js"),
   cachectl: join(home, "dist/cli/cachectl.js"),
 } as const;
 
-/** How long a process may take to end when it is asked to. */
+/** The timeout for a graceful shutdown. */
 const endMsMax = 300_000;
 
-/** A process and what it said. */
+/** A process and its output. */
 export type Said = {
   readonly child: ChildProcess;
   output(): string;
-  /** The text on stderr, but for the line that reports a machine too busy to be ready soon. */
+  /** The text on stderr, except the line that reports a machine too busy to be ready soon. */
   errors(): string;
-  /** Whether it has ended and all that it said is here. */
+  /** Whether it has exited and all its output has been read. */
   isOver(): boolean;
 };
 
@@ -62,7 +62,7 @@ export function launch(program: string, args: readonly string[], folder = home):
   };
 }
 
-/** The exit code of a process, or the signal that ended it, once its last words are read. */
+/** The exit code of a process, or the signal that ended it, once all its output has been read. */
 export async function endOf({ child, isOver }: Said): Promise<number | string | null> {
   if (!isOver()) await once(child, "close", { signal: AbortSignal.timeout(endMsMax) });
   return child.exitCode ?? child.signalCode;

@@ -5,14 +5,14 @@ import { vi } from "vitest";
 const limitMs = 300_000;
 
 /**
- * Asks again until `check` throws no more, and returns its value; rejects with its last error.
- * @param interval milliseconds between two checks; longer where each of them is work for others
+ * Retries `check` until it stops throwing, and returns its value. Rejects with its last error.
+ * @param interval milliseconds between two checks; use more if a check is expensive
  */
 export function eventually<T>(check: () => T | Promise<T>, interval = 10): Promise<T> {
   return vi.waitFor(check, { timeout: limitMs, interval });
 }
 
-/** Resolves once `holds` is true, also while a test has the clock. @throws {Error} naming `what` */
+/** Resolves once `holds` is true, even with fake timers. @throws {Error} naming `what` */
 export async function until(what: string, holds: () => boolean): Promise<void> {
   const deadline = performance.now() + limitMs;
   while (!holds()) {

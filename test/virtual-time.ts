@@ -38,7 +38,7 @@ function replaceDelay(by: typeof delayOfNode): void {
   syncBuiltinESMExports();
 }
 
-/** Every test of this file, or of the `describe` around it, has such a clock. */
+/** Enables virtual time for every test in the file or the enclosing `describe`. */
 export function onVirtualTime(): void {
   let isOver = true;
   beforeEach(() => {

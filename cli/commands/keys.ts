@@ -42,7 +42,7 @@ export function addKeys(program: Command, register: RegisterVerb): void {
         return { key: value, encoding };
       });
       context.emit({ keys: rows, complete: !isCut }, () =>
-        // Control characters could command the terminal.
+        // Control characters could manipulate the terminal.
         rows
           .map(({ key, encoding }) => {
             return encoding === "utf8" ? JSON.stringify(key).slice(1, -1) : `base64:${key}`;

@@ -54,7 +54,7 @@ async function moveMemory(context: Context, options: MoveOptions): Promise<ExitC
   });
 }
 
-/** The report for programs, with keys and patterns as text or base64. */
+/** The machine-readable report, with keys and patterns as text or base64. */
 function recordOf(report: MemoryReport) {
   const namespaces = report.namespaces.map(({ contents, ...one }) => {
     return { ...one, contents: contents === undefined ? null : contentsRecord(contents) };

@@ -66,7 +66,7 @@ export function nodeTable(context: Context, nodes: readonly NodeView[]): string 
   );
 }
 
-/** Whether the node is silent, so that its last known state is old. */
+/** Whether the node is unresponsive, so that its last known state is stale. */
 function isSilent({ pid, state }: NodeView): boolean {
   return pid === null && state !== "GONE";
 }

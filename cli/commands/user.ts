@@ -120,7 +120,7 @@ function nameOf(call: Call<unknown>): string {
   return name;
 }
 
-/** The role and namespaces behind the user's name. */
+/** The role and namespaces that follow the user's name. */
 function grantsOf(call: Call<unknown>): GrantView[] {
   const [, role = "", ...namespaces] = call.args;
   if (!isRole(role))

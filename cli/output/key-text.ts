@@ -10,7 +10,7 @@ export function keyText(key: Uint8Array): string {
   return text.length > keyCharactersMax ? `${text.slice(0, keyCharactersMax)}…` : text;
 }
 
-/** Bytes on one line. Control characters are escaped, since they could command the terminal. */
+/** Bytes on one line. Control characters are escaped, since they could manipulate the terminal. */
 export function escapedText(bytes: Uint8Array): string {
   const { value, encoding } = jsonBytes(bytes);
   const text = encoding === "utf8" ? JSON.stringify(value).slice(1, -1) : `base64:${value}`;

@@ -43,7 +43,7 @@ export async function liveCommand(options: Options, scenario: string): Promise<n
   return report.failures.length === 0 ? 0 : 1;
 }
 
-/** The suite itself failed: this is no verdict on the cluster, but no clean run either. */
+/** The harness failed. That says nothing about the cluster, but the run does not pass. */
 function harnessObject(scenario: string, seed: number, { message }: Error): object {
   const replay = `npm run chaos -- --world live --scenario ${scenario} --seed ${seed}`;
   const failures = [{ seed, checker: "harness", message, replay }];

@@ -88,7 +88,7 @@ const config = {
   help: { type: "boolean", default: false },
 } as const satisfies ParseArgsConfig["options"];
 
-/** @throws {UsageError} when an option makes no sense */
+/** @throws {UsageError} when an option is invalid */
 export function readOptions(args: readonly string[]): Options {
   const values = parse(args);
   const { history, report, trace, json, scenario } = values;

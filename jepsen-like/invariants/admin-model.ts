@@ -55,7 +55,7 @@ function step(state: NamespaceState, operation: AdminOperation): NamespaceState 
   }
 }
 
-/** A version that no answer contained may be any. */
+/** A version that no response revealed may have any value. */
 function mayBe(version: NamespaceState["version"], expected: number): boolean {
   return expected === 0 || typeof version === "string" || version === expected;
 }

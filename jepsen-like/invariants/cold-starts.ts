@@ -96,7 +96,7 @@ function checkShard(cluster: SimCluster, shard: Shard, before: ControlState): vo
     const text = `shard ${shard.id} begins empty although ${awaited.node} is about to come back`;
     throw new Violation("I31", text);
   }
-  // Messages and answers need their time, and so does the entry.
+  // Allow time for the messages, their responses and the log entry.
   const surelyMs = 3 * settings.leaseWaitMs + 1500;
   const nodes = [...cluster.nodes.values()];
   const reached = nodes.filter(
@@ -119,7 +119,7 @@ function isProcess({ running }: SimNode, { incarnation }: Member): boolean {
   return running?.driver.member?.incarnation === incarnation && !running.driver.leaving;
 }
 
-/** Whether messages have passed both ways for so long, and both processes were awake. */
+/** Whether messages have passed both ways for the given time, and both processes were awake. */
 function reaches(cluster: SimCluster, one: SimNode, other: SimNode, surelyMs: number): boolean {
   const since = Math.max(
     cluster.network.openSince(one.id, other.id),

@@ -7,21 +7,21 @@
 // - An operation of unknown end is taken only if the next one depends on it, that is, would be
 //   illegal without it or lead to another state. Otherwise the order is legal without it.
 //   Without this shortcut, each such operation would double the search.
-// - Of equal operations of unknown end, the one that began first is taken first.
+// - Among identical indeterminate operations, the earliest is linearized first.
 
 import { workedMs } from "../worked-time.js";
 
 export type Model<State, Op> = {
   readonly initial: State;
-  /** The state after the operation; undefined = it could not have ended like this. */
+  /** The state after the operation; undefined = its result is impossible in this state. */
   step(state: State, operation: Op): State | undefined;
-  /** Equal texts, equal states. */
+  /** A canonical encoding of the state, for comparison. */
   text(state: State): string;
   /** Whether the operation never changes a known state. */
   isRead(operation: Op): boolean;
-  /** Whether it leads from every state to the same one. */
+  /** Whether the resulting state is independent of the previous one. */
   isBlind(operation: Op): boolean;
-  /** Operations of unknown end with equal names do the same. */
+  /** Indeterminate operations with equal names have the same effect. */
   name(operation: Op): string;
 };
 
@@ -32,7 +32,7 @@ export type Timed<Op> = {
   readonly endedAt: number;
 };
 
-/** `unknown` when the search was given up: not a pass. */
+/** `unknown` when the search was abandoned, which is not a pass. */
 export type Verdict<Op> =
   | { readonly kind: "linearizable" }
   | { readonly kind: "unknown" }
@@ -43,9 +43,9 @@ export type Verdict<Op> =
       readonly stuckAt: readonly Op[];
     };
 
-/** The begin or end of an operation that ended, in the order of time. */
+/** The invocation or completion of a completed operation, in time order. */
 type Entry<Op> = {
-  /** Its position among the begins. */
+  /** Its position in invocation order. */
   readonly index: number;
   readonly at: number;
   readonly timed: Timed<Op>;
@@ -55,13 +55,13 @@ type Entry<Op> = {
   next: Entry<Op> | undefined;
 };
 
-/** Equal operations of unknown end, by when they began. */
+/** Identical indeterminate operations, in invocation order. */
 type Kind<Op> = { readonly id: number; readonly members: readonly Timed<Op>[]; taken: number };
 
 /** A possible next step in the order. */
 type Move<State, Op> = { readonly take: Entry<Op> | Kind<Op>; readonly after: State };
 
-/** How to undo a move that leads nowhere, and the alternatives to it. */
+/** A backtracking frame: how to undo a move, and its remaining alternatives. */
 type Frame<State, Op> = {
   readonly take: Entry<Op> | Kind<Op>;
   readonly search: SearchState<State>;
@@ -160,7 +160,7 @@ class Search<State, Op> {
     return this.#model.text(state) === this.#model.text(this.#search.state);
   }
 
-  /** Operations of unknown end that began by then and on which something would depend. */
+  /** Indeterminate operations that began by then and on which something would depend. */
   #unknownMoves(firstEnd: number, attentive: readonly Op[]): Move<State, Op>[] {
     const open: { readonly kind: Kind<Op>; readonly operation: Op }[] = [];
     for (const kind of this.#kinds) {
@@ -200,7 +200,7 @@ class Search<State, Op> {
     return notices ? after : undefined;
   }
 
-  /** Goes to the place that a move leads to, unless the search has been there. */
+  /** Applies a move, unless the search has already visited the resulting state. */
   #take({ take, after }: Move<State, Op>, others: readonly Move<State, Op>[]): boolean {
     const before = this.#search;
     if ("members" in take) {
@@ -240,7 +240,7 @@ class Search<State, Op> {
     else relink(take);
   }
 
-  /** Equal names, equal places: the greatest index taken, and the lower ones that were not. */
+  /** The memoization key: the highest linearized index, and the lower ones not yet linearized. */
   #searchKey(): string {
     const { state, unnoticed, high, unknowns } = this.#search;
     let name = `${high} ${unknowns}`;
@@ -303,7 +303,10 @@ function kindsOf<State, Op>(
   });
 }
 
-/** The begins and ends of operations as a linked list in the order of time, after a head. */
+/**
+ * The invocations and completions of operations as a linked list in the order of time, after a
+ * head.
+ */
 function listOf<Op>(history: readonly Timed<Op>[]): Entry<Op> {
   const loose = { previous: undefined, next: undefined };
   const entries: Entry<Op>[] = [];

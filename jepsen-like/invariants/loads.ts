@@ -10,7 +10,7 @@ export function checkLoads(history: LoadHistory): void {
   checkSingleLoads(history);
 }
 
-/** I23: a question after an acknowledged invalidation shows nothing from before it. */
+/** I23: a read after an acknowledged invalidation returns nothing from before it. */
 function checkFreshness({ reads, changes }: LoadHistory): void {
   for (const read of reads) {
     if (read.row === undefined && read.status !== "NEGATIVE") continue;

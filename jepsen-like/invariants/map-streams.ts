@@ -26,7 +26,7 @@ export type MapMessage = {
 
 const texts = new WeakMap<object, string>();
 
-/** Equal texts, equal maps. */
+/** A canonical encoding of the map, for comparison. */
 export function mapText(map: WatchedMap): string {
   const cached = texts.get(map);
   if (cached !== undefined) return cached;

@@ -25,7 +25,7 @@ export type NearFacts = {
   readonly shardOf: (key: string) => number;
 };
 
-/** Judges every answer of near caches by the answers to the clients' writes. */
+/** Checks every near cache hit against the acknowledgements of the clients' writes. */
 export function checkNearAnswers(
   answers: readonly NearAnswer[],
   history: History,

@@ -18,7 +18,7 @@ export type LedgerRecord = {
   readonly identity: string;
   /** The epoch that continued without it; 0 while it is valid. */
   lostAt: number;
-  /** The clients' answers: none, done here, or done on all in-sync replicas. */
+  /** How it was acknowledged to clients: not at all, by the primary, or by all in-sync replicas. */
   acked: "no" | "async" | "insync";
 };
 
@@ -48,7 +48,7 @@ export type EpochStart = {
   readonly parent: number;
 };
 
-/** A shard's id, and since when that has stood for these slots: merges give ids to other shards. */
+/** A shard's id, and since when it has referred to these slots: merges give ids to other shards. */
 export type ShardLife = number | { readonly id: number; readonly idSince?: number | undefined };
 
 type ShardLedger = {
@@ -94,7 +94,7 @@ export class RecordLedger {
     ledger.standing.push(sequence);
   }
 
-  /** After a split, the valid records of the old shard are the past of the new one, too. */
+  /** After a split, the valid records of the old shard are the history of the new one, too. */
   forked(shard: ShardLife, into: ShardLife): void {
     const { id, idSince } = lifeOf(into);
     if (this.#shards.get(id)?.some((one) => one.idSince === idSince)) return;
@@ -142,11 +142,11 @@ export class RecordLedger {
     ledger.standing.sort((a, b) => a - b);
   }
 
-  /** A node answers ok for a record. */
+  /** Records that a node acknowledged a record. */
   acked(ack: { shard: number; epoch?: number; sequence: number; insync: boolean }): void {
     const { shard, epoch = 0, sequence, insync } = ack;
     const ledger = this.#at(shard, epoch);
-    // A repetition is answered with the version that one of the parts gave.
+    // A retry returns the version assigned by one of the shards before the merge.
     if (sequence <= (ledger.epochs[0]?.mergedThrough ?? 0)) return;
     const record = ledger.records.get(sequence);
     demand(record !== undefined, "I9", () => `shard ${shard}: ack of unknown record ${sequence}`);

@@ -97,7 +97,7 @@ export class ReplyWatch {
       const running = this.#nodes.get(node)?.running;
       if (running?.driver.member?.incarnation !== incarnation) continue;
       const replica = running.driver.shard(shard);
-      // It had the record, but has just forgotten everything because it is about to end.
+      // It had the record, but has just discarded its state because it is about to exit.
       if (replica === undefined && (running.driver.leaving || running.process.doomed)) continue;
       const last = running.driver.lastOf(shard);
       demand(last >= sequence, "I11", () => {

@@ -31,12 +31,12 @@ export type InvariantName =
   | "map-stream"
   /** An operation of the SDK outlived its deadline. */
   | "deadline"
-  /** Work goes on without end while hardly any time passes. */
+  /** Work continues indefinitely while virtual time barely advances. */
   | "livelock"
   /** A process ended by itself without a fault. */
   | "crash";
 
-/** Stops a run because a promise was broken. */
+/** Stops a run because a guarantee was violated. */
 export class Violation extends Error {
   override readonly name = "Violation";
   readonly invariant: InvariantName;

@@ -79,7 +79,7 @@ export async function runJobs(
   }
 }
 
-/** One place of the pool: takes jobs until there are none, and replaces its process if needed. */
+/** One worker of the pool: takes jobs until there are none, and replaces its process if needed. */
 async function work(queue: OrderedQueue, seedMsMax: number): Promise<void> {
   let child: ChildProcess | undefined;
   try {
@@ -119,7 +119,7 @@ function ask(child: ChildProcess, job: SeedJob, seedMsMax: number): Promise<Fini
   return heard;
 }
 
-/** The next message of a process, or a text that says why there will be none. */
+/** The next message of a process, or the reason why there will be none. */
 function answer(child: ChildProcess, msMax: number): Promise<FinishedJob | string> {
   return new Promise((resolve) => {
     // In parts, so that time in which the whole run stood still hardly counts.

@@ -28,7 +28,7 @@ export function succeeded({ reply }: Call): boolean {
   return errorOf(reply) === undefined;
 }
 
-/** Whether the call failed with an error that promises that it had no effect. */
+/** Whether the call failed with an error that guarantees that it had no effect. */
 export function wasRejected({ reply }: Pick<Call, "reply">): boolean {
   const prefix = errorOf(reply)?.split(" ")[0];
   return prefix !== undefined && !indeterminatePrefixes.has(prefix);

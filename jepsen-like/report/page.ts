@@ -51,7 +51,7 @@ function scripts(data: unknown): string[] {
   ];
 }
 
-/** JSON that cannot end the element around it. */
+/** JSON escaped so that it cannot close the enclosing element. */
 function jsonInHtml(data: unknown): string {
   return JSON.stringify(data)
     .replaceAll("<", "\\u003c")

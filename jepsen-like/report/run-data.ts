@@ -92,7 +92,8 @@ function illegalPoint(
       if (operation === undefined) return [];
       return Number.isFinite(operation.endedAt) ? operation.endedAt : operation.invokedAt;
     });
-    // The search names all that could not follow; others name the wrong one first.
+    // The linearizability search lists every stuck operation; other checkers list the culprit
+    // first.
     const [first] = by === "linearizability" ? ends.sort((a, b) => a - b) : ends;
     return first ?? at ?? [];
   });

@@ -7,14 +7,14 @@ import { slotOf } from "../../src/model/slot.js";
 import type { Operation } from "../history.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 
-/** When a nemesis was at work; `name` of the fault, virtual milliseconds. */
+/** When a nemesis was active; `name` of the fault, virtual milliseconds. */
 export type FaultSpan = { readonly name: string; readonly from: number; until: number };
 
 /** The results of one seed, or of many together; milliseconds. */
 export type SeedAvailability = {
   /** Longest time from a call that had to wait to the next ok of its shard. */
   readonly longestGapMs: number;
-  /** The same, by the nemeses that were at work when the gap began. */
+  /** The same, by the nemeses that were active when the gap began. */
   readonly longestGapMsByFault: Readonly<Record<string, number>>;
   /** From the first call that had to wait to the first ok of the epoch that a failover began. */
   readonly failoverMs: readonly number[];
@@ -36,7 +36,7 @@ export const noAvailability: SeedAvailability = {
   redirects: 0,
 };
 
-/** A time in which a shard was asked but did not answer. */
+/** An interval in which a shard received requests but did not respond. */
 export type Gap = { readonly from: number; readonly ms: number; readonly epoch: number };
 
 /** Gaps still count for a nemesis this long after it was undone. */

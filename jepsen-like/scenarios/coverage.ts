@@ -30,7 +30,7 @@ export type Coverage = {
   readonly lossesCounted: number;
   /** Changes and flushes of namespaces that were committed under load. */
   readonly configChange: number;
-  /** Mutations whose outcome was found instead of applied again. */
+  /** Mutations that were deduplicated. */
   readonly retryDeduplicated: number;
   /** Clients that were sent elsewhere because their map was old. */
   readonly redirect: number;
@@ -44,7 +44,7 @@ export type Coverage = {
   readonly refusedStore: number;
   /** Nodes that were removed from the cluster, and whose process ended by itself. */
   readonly removal: number;
-  /** A process ended because another one is the node. */
+  /** A process exited because of a duplicate node ID. */
   readonly namesakeEnded: number;
   readonly phasePause: number;
   readonly callBehindPause: number;

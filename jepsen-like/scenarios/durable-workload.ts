@@ -33,7 +33,7 @@ const listLength = 20;
 const elementLength = 120;
 const keyCount = 8;
 const attemptMs = 1500;
-/** A client repeats a request for so long. */
+/** How long a client retries a request. */
 const giveUpMs = 8000;
 
 type Client = {
@@ -42,7 +42,7 @@ type Client = {
   /** What the list had at the last reply, and the log index before that request. */
   list: readonly number[];
   index: number;
-  /** Numbers of unknown fate since then. */
+  /** Numbers with an indeterminate outcome since then. */
   readonly doubtful: Set<number>;
   /** Whether its last request was answered. */
   isCurrent: boolean;

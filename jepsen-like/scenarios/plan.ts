@@ -138,8 +138,8 @@ export function withFullNodes(plan: Plan): Plan {
 const mergeFaults: readonly FaultName[] = ["merge-shards", "merge-storm"];
 
 /**
- * A merge needs a whole cluster, which is rare between other faults. So some seeds ask for merges
- * all along, beside their other faults.
+ * A merge needs a healthy cluster, which is rare between other faults. So some seeds request merges
+ * throughout, in addition to their other faults.
  */
 function withMerges(plan: Plan): Plan {
   const random = new Random(plan.seed ^ 0x3e26e);

@@ -35,7 +35,7 @@ const elementLength = 120;
 const seasonMs = 4000;
 const blockMs = 300;
 const attemptMs = 1500;
-/** A client repeats a request for so long, which leaves few outcomes unknown. */
+/** How long a client retries a request. It is long enough that few outcomes stay unknown. */
 const giveUpMs = 8000;
 
 const scripts = {
@@ -165,7 +165,7 @@ export class RedisLoad {
         const length = random.between(1, 12);
         return { f: "push", elements: Array.from({ length }, () => ++this.#elements) };
       }
-      // All replies together stay short enough to be remembered for a repetition.
+      // All replies together stay short enough to be stored for replay on retry.
       if (random.chance(0.4)) return { f: "pop", count: random.between(1, 7) };
       return { f: random.pick(["move", "move", "pop-min", "read-group", "acknowledge"] as const) };
     };

@@ -6,7 +6,7 @@ import { defaultRaftConfig } from "../../src/raft/config.js";
 import { regionFaultNames } from "./faults.js";
 import type { Plan, PlannedFault } from "./plan.js";
 
-/** Where n1, n2, … stand. The first three vote in small clusters, so they are in three regions. */
+/** The regions of n1, n2, … The first three vote in small clusters, so their regions differ. */
 const layouts = [
   ["eu", "us", "ap", "eu", "us"],
   ["eu", "us", "ap", "eu"],

@@ -248,7 +248,7 @@ class Run {
     this.#durable.start(clients, thinkMsMax + 100);
   }
 
-  /** The operator says where home is, and the cluster goes there. */
+  /** Sets the home region, to which the cluster then migrates. */
   #spreadOut(): void {
     const cluster = this.#cluster;
     const { regions } = this.#plan.knobs;
@@ -262,7 +262,7 @@ class Run {
     this.#until(`version ${version}`, bootMsMax, () => (isOld() ? "the older one" : undefined));
   }
 
-  /** An operator changes settings, once the cluster has the version that knows them. */
+  /** An operator changes settings, once the cluster has the version that supports them. */
   #changeSettings(settings: Partial<SettingsChange>, version: number): void {
     const cluster = this.#cluster;
     this.#awaitVersion(version);
@@ -280,7 +280,7 @@ class Run {
     this.#until("settings", 5000, () => (isDone ? undefined : "not set"));
   }
 
-  /** The namespace for loads. Its origin has a budget if all nodes know what that is. */
+  /** The namespace for loads. Its origin has a budget if all nodes support budgets. */
   #loadedNamespace(): { readonly name: string; readonly config: Record<string, string> } {
     const { name, config, budget } = loadedNamespace;
     if (this.#plan.knobs.release !== undefined) return { name, config };

@@ -3,7 +3,7 @@
 
 import { FrameEncoder, type ReplicationFrame } from "../../src/replication/codec.js";
 
-/** One frame in memory of its own. */
+/** Encodes one frame into a new buffer. */
 export function encodeFrame({ messages, ...head }: ReplicationFrame): Uint8Array {
   const encoder = new FrameEncoder();
   for (const message of messages) encoder.add(message);

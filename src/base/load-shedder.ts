@@ -8,7 +8,7 @@ import type { Duration } from "./time.js";
 const confirmMs: Duration = 100;
 /** An overload ends after this long without a missed deadline or a shed request. */
 const calmMs: Duration = 1000;
-/** During an overload, the part of its timeout that a request may wait. */
+/** During an overload, the fraction of its timeout that a request may wait. */
 const waitedPart = 1 / 4;
 
 export class LoadShedder {

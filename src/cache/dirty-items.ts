@@ -142,7 +142,7 @@ export class DirtyItems {
     this.#fenced.delete(id);
   }
 
-  /** A replica with the items in these slots. */
+  /** A copy that has only the items in these slots. */
   within({ lo, hi }: SlotRange): DirtyItems {
     const { namespaces, fenced } = this.tables();
     const isWithin = ({ key }: DirtyRow): boolean => {

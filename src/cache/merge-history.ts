@@ -12,7 +12,7 @@ const strand = struct({
   lo: counter<Slot>(),
   /** Steps see the shard's time less this, since their values have times of the earlier clock. */
   behindMs: counter(),
-  /** Sequences between each two that a failover may have lost. */
+  /** The sequence ranges that a failover may have lost. */
   lost: list(struct({ after: counter<Sequence>(), before: counter<Sequence>() })),
 });
 type Strand = ValueOf<typeof strand>;

@@ -46,9 +46,9 @@ type Remains = { readonly index: HashIndex; readonly owners: readonly number[]; 
 const partOnceFull = 0.95;
 /** When this fraction of memory is in use, new items need space that others have freed. */
 const nearlyFull = 0.97;
-/** The part of the free space in partly used pages that counts as usable. */
+/** The fraction of the free space in partly used pages that counts as usable. */
 const usableScattered = 0.75;
-/** The part of the limit that returns with every call. */
+/** The fraction of the limit that each call restores. */
 const recoveredPart = 0.001;
 
 /** The fraction of memory that tag stamps may use. */

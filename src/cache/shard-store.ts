@@ -82,7 +82,7 @@ export type ShardStoreOptions = StateBasis & {
 
 /** While memory for tags is short, items are checked once for this many invalidations of tags. */
 const tagsPerCheck = 16;
-/** The number of tags may grow by this part until all items are checked. */
+/** The number of tags may grow by this fraction until all items are checked. */
 const spareTagsPart = 1 / 8;
 /** Keeps the checks short in a shard that has few of the node's tags. */
 const ownTagsMin = 4096;

@@ -80,7 +80,7 @@ export function nextAllowance(allowance: number, contents: Contents): number {
 
 /** The parts of their shares, above 0 and at most 1, that processes have memory for. */
 export class Allowances {
-  /** The value of this process. */
+  /** This process's allowance. */
   own = 1;
   /** The values of peers that are short of memory. */
   readonly #peers = new Map<NodeId, number>();

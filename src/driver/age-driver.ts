@@ -27,7 +27,7 @@ export type AgeDriverOptions = {
 
 type Call = Parameters<CallServer>[0];
 
-/** The first cluster version whose nodes know this request. */
+/** The first cluster version whose nodes support this request. */
 const version = 2;
 /** Milliseconds between requests to a node. */
 const pollMs = 200;

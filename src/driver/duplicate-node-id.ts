@@ -24,7 +24,7 @@ export type DuplicateNodeIdsOptions = {
   readonly isLeaving: () => boolean;
   /** Whether this node is the leader and the process may still be alive. */
   readonly mayLive: (member: Member) => boolean;
-  /** Called with the address of each process that was received. */
+  /** Called with the address of each process that was admitted. */
   readonly onArrival: (node: NodeId, address: string) => void;
   readonly onFatal: (reason: string) => void;
 };
@@ -204,7 +204,7 @@ export class DuplicateNodeIds {
     });
   }
 
-  /** A peer received this process, or did not. */
+  /** Handles a peer's decision to admit or reject this process. */
   #received(by: NodeId, admission: Admission): void {
     if (admission === "later") {
       this.#doubts.set(by, this.#now());

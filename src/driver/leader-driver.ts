@@ -52,7 +52,7 @@ export class LeaderDriver {
   #bootstrapping = false;
   #noting = false;
   #raising = false;
-  /** The state and the membership of which everything is in the history, and in the group. */
+  /** The last state and membership that the history and the Raft group fully reflect. */
   #noted: Seen | undefined;
   #joined: Seen | undefined;
 

@@ -13,8 +13,8 @@ import type { Submitter } from "./raft/submitter.js";
 /** Milliseconds for one attempt. */
 const attemptMs = 2000;
 /**
- * Milliseconds until a logged registration that has not arrived here is repeated. They double each
- * time, since each repetition may add an entry to the log that this node is waiting for.
+ * Milliseconds until a logged registration that has not arrived here is repeated. The delay doubles
+ * each time, since each repetition may add an entry to the log that this node is waiting for.
  */
 const arrivalMs = { first: 2000, max: 60_000 };
 /** The retry delay while the node's previous process may still be alive. */

@@ -130,7 +130,7 @@ export class DataExport {
       .newestFirst()
       .filter(({ header }) => !header || !storeId || header.storeId === storeId);
     const scanner = new Scanner(catalog);
-    // A part of a snapshot is the last resort, since it is no state that the shard ever had.
+    // A partial snapshot is the last resort, since the shard was never in that state.
     for (const isSalvaged of [false, true]) {
       for (const segment of segments) {
         for (const slots of this.#open.flatMap((one) => overlapOf(one, slotsOf(segment)) ?? [])) {

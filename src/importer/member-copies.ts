@@ -25,7 +25,7 @@ const accesses: readonly Access[] = [
   { add: "ZADD", read: "ZMSCORE", remove: "ZREM", count: "ZCARD" },
 ];
 
-/** The members among the arguments after the key. Taking an option for a member is harmless. */
+/** The members among the arguments after the key. Mistaking an option for a member is harmless. */
 const selectors: readonly (readonly [RegExp, (args: Args) => Args])[] = [
   [/^h(?:m?set|setnx|incrby|incrbyfloat)$/i, (args) => args.filter((_, at) => at % 2 === 0)],
   [/^z(?:add|incrby)$/i, (args) => args.filter((_, at) => (args.length - at) % 2 === 1)],

@@ -223,7 +223,7 @@ export class RelayedItems {
     return { kind: "increment", value: Number(value), version, ttlMs: msOf(left), ...written };
   }
 
-  /** The commands leave in this turn, so no delete overtakes a load that was just allowed. */
+  /** The commands are sent in this turn, so no delete overtakes a load that was just allowed. */
   async #write(key: Uint8Array, commands: readonly Command[]): Promise<readonly ParsedReply[]> {
     this.changed(key);
     try {

@@ -50,7 +50,7 @@ const examplesMax = 20;
 /** How long to keep retrying after a failure on either side. */
 const timeoutMs = 20_000;
 
-/** @throws {CacheError} when a side cannot be used, or fails for long */
+/** @throws {CacheError} when a side cannot be used, or keeps failing */
 export async function importServer(
   options: ImportOptions,
   parts: SingleImportParts,

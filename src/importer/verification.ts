@@ -15,7 +15,7 @@ export type Target = {
   readonly name: string;
   /** The setting that limits its memory. */
   readonly limit: string;
-  /** Returns a text that changes whenever it may have lost keys. */
+  /** Returns a token that changes whenever it may have lost keys. */
   readonly losses: () => Promise<string>;
 };
 

@@ -38,7 +38,7 @@ export type LinkPorts = {
 /** What a link needs to resume in the same source cluster, even if that has trimmed its logs. */
 export type SavedLink = {
   readonly read: SavedPositions;
-  /** What it has read, and the target has not confirmed. */
+  /** Invalidations that were read but not yet confirmed by the target. */
   readonly backlog: readonly Names[];
 };
 
@@ -82,7 +82,7 @@ export class Link {
   readonly #feed: InvalidationFeed;
   readonly #delivered: ShardPositions;
   readonly #checkpoints: Checkpoint[] = [];
-  /** By the kind of task, or the number of its replica. */
+  /** Keyed by task kind or replica index. */
   readonly #errors = new Map<string, string>();
   #lastSaved: SavedLink;
   #source: LinkOptions["source"] & Pick<Heartbeat, "clusterId">;
@@ -313,7 +313,7 @@ export class Link {
     if (advanced.size > 0) this.#report([...advanced]);
   }
 
-  /** Tells each primary about those of the shards that it serves. */
+  /** Reports to each primary on the given shards that it serves. */
   #report(shards: readonly NearShard[]): void {
     const [error = ""] = this.#errors.values();
     const rejected = this.#rejected.namespaces;

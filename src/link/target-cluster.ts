@@ -54,7 +54,7 @@ export class TargetCluster {
     }
   }
 
-  /** @throws {CacheError} unless the target has taken it, or is too old to know heartbeats */
+  /** @throws {CacheError} unless the target has accepted it, or is too old to support heartbeats */
   async heartbeat(beat: Heartbeat): Promise<HeartbeatReply> {
     await this.connect();
     this.#checkIdentity();

@@ -111,7 +111,7 @@ export const errorTable = {
   WRONG_OWNER: {
     ...refusedRetry,
     grpcStatus: failedPrecondition,
-    // Clients would read a slot and an address behind MOVED.
+    // Clients would read a slot and an address after MOVED.
     redisPrefix: "TRYAGAIN",
     meaning:
       "This node does not own the key and cannot forward the request again. Retry on the " +

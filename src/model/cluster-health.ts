@@ -53,7 +53,9 @@ type Recovering = JournalProblems & {
 };
 
 export type ClusterHealth = {
-  /** Whether all shards serve with their replicas, and the next loss of a node is no outage. */
+  /**
+   * Whether all shards serve with their replicas, and losing another node would cause no outage.
+   */
   readonly isHealthy: boolean;
   /** Whether nothing needs an operator's attention. */
   readonly isFlawless: boolean;

@@ -286,8 +286,8 @@ export const dataRequest = union({
     ...asRead,
   }),
   /**
-   * A write of a namespace whose origin gets it later (PROTOCOL §14). Used since cluster version 2,
-   * like all further kinds.
+   * A write in a write-behind namespace (PROTOCOL §14). Used since cluster version 2, like all
+   * further kinds.
    */
   behind: struct({
     ...item,
@@ -338,7 +338,10 @@ const nearTerms = struct({
 export type HotHint = {
   /** How long the client should treat the key as hot, in milliseconds. */
   readonly ms: number;
-  /** Whether it should keep the value near; if not, it only spreads its reads over two nodes. */
+  /**
+   * Whether it should store the value in its near cache; if not, it only spreads its reads over two
+   * nodes.
+   */
   readonly keep: boolean;
 };
 

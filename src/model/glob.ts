@@ -64,7 +64,7 @@ function matchSet(pattern: Uint8Array, start: number, byte: number): number {
       at += 2;
     }
   }
-  // A set without an end reaches to the end of the pattern.
+  // An unterminated set extends to the end of the pattern.
   return isIn !== isNegated ? Math.min(at + 1, pattern.length) : -1;
 }
 

@@ -416,8 +416,8 @@ export const namespaceConfig = struct(
 ) as unknown as Struct<NamespaceConfig>;
 
 /**
- * The config with the defaults of all settings that {@link StoredConfig} lacks. The records of
- * shards are written without these, and all replicas must have the same config.
+ * The config, with defaults for all settings that {@link StoredConfig} lacks. The records of shards
+ * are written without these, and all replicas must have the same config.
  */
 export function firstSettingsOf(config: NamespaceConfig): NamespaceConfig {
   const first = settingRows.map(([key, setting]) => {

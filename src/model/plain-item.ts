@@ -59,7 +59,7 @@ export class PlainItem implements SetRecord, Dedupe {
   #key: Uint8Array | undefined = undefined;
   #value: Uint8Array | undefined = undefined;
 
-  /** Turns to another key. */
+  /** Points this object at another key. */
   point(view: DataView, keyAt: number, keyEnd: number): void {
     // Storing a young object in an old one is slow, and most keys follow others of their frame.
     if (this.view !== view) this.view = view;

@@ -223,7 +223,7 @@ export const shard = struct({
   pinned: omittable(since(3, optional(list(text<NodeId>())), undefined), undefined),
   /** The last merge of its slots. */
   merge: omittable(since(3, optional(merge), undefined), undefined),
-  /** Before this epoch, its id may have stood for other slots. Only merges free an id. */
+  /** Before this epoch, its id may have referred to other slots. Only merges free an id. */
   idSince: omittable(since(3, optional(counter<Epoch>()), undefined), undefined),
   /**
    * Set if an automatic split made the boundary below it. Only such a boundary is removed

@@ -164,7 +164,7 @@ export type KeyName = ValueOf<typeof keyName>;
 
 /** Whether another replica has the item with this hash, version and expiry. */
 export type IsHeld = (hash: number, version: Sequence, expiresAt: ShardTime) => boolean;
-/** Another replica's statement on the hashes below `to`. */
+/** Describes which items another replica holds at hashes below `to`. */
 export type HeldRange = { readonly to: number; readonly isHeld: IsHeld };
 
 /** Which keys a scan returns. */

@@ -118,7 +118,7 @@ export type StepItems = PlainItems & {
   readonly mayDefer: boolean;
   /** Whether all nodes accept records of up to `limits.longStepBytesMax`. */
   readonly hasLargeRecords: boolean;
-  /** Whether all nodes know pages. */
+  /** Whether all nodes support pages. */
   readonly hasPages: boolean;
   /** The pages of the current item; undefined if it has none. */
   pages(key: Uint8Array): StepPages | undefined;

@@ -79,7 +79,7 @@ async function readParts(
 ): Promise<void> {
   const file = await open(path, "r");
   try {
-    // Two buffers take turns. New ones for each block would keep the garbage collector busy.
+    // Two buffers alternate. New ones for each block would keep the garbage collector busy.
     const buffers = [Buffer.alloc(0), Buffer.alloc(0)];
     const blockAt = (at: number, bytesMin: number): Promise<Buffer> | undefined => {
       if (at >= end) return undefined;

@@ -87,7 +87,7 @@ function recordAt(bytes: Uint8Array, at: number): PhysicalRecord | undefined {
 
 /**
  * Whether an intact record begins after `at`. Each write is synced before the next one begins, so a
- * crash can tear only the last record. An intact record behind a bad one proves damage.
+ * crash can tear only the last record. An intact record after a bad one proves damage.
  */
 function beginsAgain(bytes: Uint8Array, at: number): boolean {
   const nextBlock = at - (at % blockBytes) + blockBytes;

@@ -13,7 +13,7 @@ export type LogSinkOptions = {
   readonly onLost: (lines: number) => void;
   /** Called when writing works again, with the number of lost lines and the reason. */
   readonly onRecovered: (lines: number, reason: string) => void;
-  /** Called once when the file at the path cannot be opened, so that the old one is used on. */
+  /** Called once when the file at the path cannot be opened, so that the old one stays in use. */
   readonly onStuck?: (reason: string) => void;
   /** Characters that may wait for a slow disk or reader. Default: 4 Mi. */
   readonly queueMax?: number;
@@ -102,7 +102,9 @@ export class LogSink {
     });
   }
 
-  /** Opens the file at the path, unless it is the open one. On failure, the old one is used on. */
+  /**
+   * Opens the file at the path, unless it is the open one. On failure, the old one stays in use.
+   */
   #follow(file: string, done: () => void): void {
     const before = this.#fd;
     fstat(before, { bigint: true }, (_error, own) => {

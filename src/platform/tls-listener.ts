@@ -66,7 +66,7 @@ export class TlsListener {
       // A certificate is one way to authenticate. The guard decides whether that is enough.
       requestCert: true,
       rejectUnauthorized: false,
-      // A resumed session would keep a certificate that may no longer be accepted.
+      // A resumed TLS session would keep a certificate that may no longer be accepted.
       secureOptions: constants.SSL_OP_NO_TICKET,
       handshakeTimeout: handshakeMsMax,
     });

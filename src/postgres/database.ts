@@ -60,7 +60,7 @@ export type ListedSlot = SlotState & {
   readonly from: LogPosition;
 };
 
-/** A connection in use. */
+/** A connection checked out of the pool. */
 type Lease = {
   /** Resolves once no cancellation is pending. */
   readonly calm: () => Promise<void>;
@@ -243,7 +243,7 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * Runs `work` in a transaction, which it undoes when `work` fails.
+   * Runs `work` in a transaction, and rolls it back if `work` fails.
    * @param commitError makes the error for a commit that failed
    * @param signal cancels the work's statements, except a commit, whose outcome would be unknown
    */

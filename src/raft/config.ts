@@ -59,7 +59,7 @@ export const defaultRaftConfig: RaftConfig = {
 /** The minimum and maximum election timeout as shares of a lease (PROTOCOL R5). */
 const electionShare = { min: 0.3, max: 0.6 };
 
-/** Heartbeats of a leader whose voters are far away, in the shortest election timeout. */
+/** Heartbeats per minimum election timeout when the voters are far apart. */
 const wideHeartbeats = 6;
 
 /**
@@ -96,7 +96,7 @@ export function timingForLease(leaseMs: Duration, isWide = false): RaftTiming {
   };
 }
 
-/** Fails on a configuration under which no leader could stay in office. */
+/** Fails on a configuration under which leadership could not be stable. */
 export function checkRaftConfig(config: RaftConfig): void {
   const [min, max] = config.electionTimeoutMs;
   assert(config.heartbeatMs > 0, "heartbeatMs > 0");

@@ -51,7 +51,7 @@ export function countOwnVote(state: RaftState): void {
 
 /**
  * Handles a request for a vote or pre-vote. A learner votes too, since it may already be a voter by
- * an entry that has not reached it. The candidate counts only votes of rightful voters, by {id,
+ * an entry that has not reached it. The candidate counts only votes of legitimate voters, by {id,
  * storeId} (R9).
  */
 export function onVote(state: RaftState, message: MessageOf<"vote">): void {
@@ -82,7 +82,7 @@ export function onVote(state: RaftState, message: MessageOf<"vote">): void {
   reply(state, from, { preVote, granted, term: state.term });
 }
 
-/** Handles a response to this node's candidacy. Only votes of rightful voters count (R9). */
+/** Handles a response to this node's candidacy. Only votes of legitimate voters count (R9). */
 export function onVoteReply(state: RaftState, message: MessageOf<"voteReply">): void {
   const { candidacy } = state;
   if (candidacy === undefined || candidacy.preVote !== message.preVote) return;

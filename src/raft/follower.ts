@@ -90,7 +90,9 @@ export function onSnapshotChunk(state: RaftState, message: MessageOf<"snapshotCh
   state.send(message.from, { kind: "snapshotReply", lastIndex, checksum, nextOffset });
 }
 
-/** Whether a leader could have sent these entries: without gaps, and with terms that never fall. */
+/**
+ * Whether a leader could have sent these entries: without gaps, and with terms that never decrease.
+ */
 export function isSound({ prevIndex, prevTerm, entries, term }: MessageOf<"append">): boolean {
   let lastTerm = prevTerm;
   let index: number = prevIndex;

@@ -17,9 +17,9 @@ export type Unpersisted = {
 };
 
 /**
- * The log in memory.
- * Invariant: entries are contiguous from `purged.index + 1`; terms never fall; `durable ≤ handed ≤
- * lastIndex`, except for a log just reset to a snapshot that is not durable yet.
+ * The log in memory. Invariant: entries are contiguous from `purged.index + 1`; terms never
+ * decrease; `durable ≤ handed ≤ lastIndex`, except for a log just reset to a snapshot that is not
+ * durable yet.
  */
 export class RaftLog {
   #purged: EntryId;

@@ -74,7 +74,7 @@ export class RaftState {
   leader: NodeId | undefined;
   /** Invariant: present exactly as pre-candidate or candidate. */
   candidacy: Candidacy | undefined;
-  /** Invariant: present exactly as leader. */
+  /** Invariant: present only while this node is the leader. */
   leadership: RaftLeadership | undefined;
 
   /** Invariant: `appliedIndex ≤ commitIndex ≤ log.durableIndex`. */

@@ -116,7 +116,7 @@ export class Raft {
 
   /**
    * Changes the timing from the next deadlines on. Nodes may differ for a while, which only affects
-   * how soon they miss a leader.
+   * how soon they detect the loss of a leader.
    */
   retime(timing: RaftTiming): void {
     const state = this.#state;
@@ -125,7 +125,9 @@ export class Raft {
     state.drawElectionTimeout();
   }
 
-  /** Appends commands to the leader's log, either all or none. They leave with the next Ready. */
+  /**
+   * Appends commands to the leader's log, either all or none. They are sent with the next Ready.
+   */
   propose(commands: readonly Uint8Array[], now: Instant): ProposeResult {
     this.#state.observe(now);
     return proposeCommands(this.#state, commands);

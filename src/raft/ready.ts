@@ -10,7 +10,7 @@ import type { Snapshot } from "./snapshot.js";
 
 /** State that must survive a crash, besides log and snapshot. Always written as a whole. */
 export const hardState = struct({
-  /** Invariant: never falls. */
+  /** Invariant: never decreases. */
   term,
   /** The node that this one voted for in `term`. */
   votedFor: optional(nodeName),

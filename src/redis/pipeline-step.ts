@@ -87,7 +87,7 @@ function runWrites(
 ): Reply[] {
   const replies: Reply[] = [];
   // A record has only the last change of a key, and waits for replicas as that one demands. So a
-  // delete must stay the last, and an overwrite must not pass for the first write.
+  // delete must stay the last, and an overwrite must not be mistaken for the first write.
   const closed = new Set<string>();
   // A client blocked on a list or sorted set is served before the next command sees its first
   // element.

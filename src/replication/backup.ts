@@ -310,9 +310,7 @@ export class Backup {
     return this.#data.complete ? retainable(entry, isBorrowed) : entry;
   }
 
-  /**
-   * Sends records to another replica of this region, so that they need not cross the ocean again.
-   */
+  /** Sends records to another replica of this region, so that they need not cross regions again. */
   #forward(message: Relay): void {
     const { to, toRound, previous, last, acked, time } = message;
     const { log } = this.#data;

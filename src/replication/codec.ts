@@ -44,7 +44,7 @@ export type ReplicationFrame = {
   readonly messages: readonly ReplicationMessage[];
 };
 
-/** Is notified of invalid items that were dropped while decoding; see model/invalid-items.ts. */
+/** Called with invalid items that were dropped while decoding; see model/invalid-items.ts. */
 export type OnDropped = (shard: ShardId, items: number) => void;
 const unreported: OnDropped = () => undefined;
 
@@ -120,7 +120,7 @@ export class FrameEncoder {
   }
 }
 
-/** A replica of the message, for callers that retain it after the delivering call. */
+/** A copy of the message, for callers that retain it after the delivering call. */
 export function owned<Message extends ReplicationMessage>(message: Message): Message {
   const writer = new Writer();
   encodeMessage(writer, message);

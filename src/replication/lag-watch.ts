@@ -17,7 +17,7 @@ export class LagWatch {
   lagMs: Duration = 0;
   isSlow = false;
   isStalled = false;
-  /** The last sequence at a tick and the time of that tick, in turn. */
+  /** Alternating entries: the last sequence at a tick, and the time of that tick. */
   readonly #samples = new NumberQueue();
   #sampled = 0;
   #replicated = 0;

@@ -34,7 +34,7 @@ export type StreamRecord = {
   readonly dropped?: number | undefined;
 };
 
-/** Records in the order of the stream. The primary's stay bytes; see replication-log.ts. */
+/** Records in the order of the stream. On the primary they stay encoded; see replication-log.ts. */
 export type StreamRecords =
   | readonly StreamRecord[]
   | (Iterable<StreamRecord> & { readonly length: number; readonly last: Sequence });
@@ -64,7 +64,7 @@ export type Append = MessageHead & {
   readonly time: ShardTime;
 };
 
-/** The sequence at which a replica stands after the message. */
+/** The replica's sequence after applying the message. */
 export function lastOf({ records, previous }: Append): Sequence {
   if (records.length === 0) return previous;
   return "last" in records ? records.last : (records[records.length - 1]?.sequence ?? previous);

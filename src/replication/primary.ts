@@ -40,7 +40,7 @@ const candidateLagMax = 256;
  * the tick interval of an idle node.
  */
 const pauseMsMin = 150;
-/** The least time between two TIME records that the tick logs. */
+/** The minimum interval between two TIME records that the tick logs. */
 const timeRecordMs = 100;
 /** Time between two checks of the in-sync set; acks cause further ones. */
 const maintenanceMs = 100;

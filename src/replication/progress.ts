@@ -69,7 +69,7 @@ export class ReplicaProgress {
   outgoing: OutgoingRecord | undefined;
   /** Ends of the chunks that were sent but not acked. */
   #chunks: number[] = [];
-  /** The last sequence and the bytes of every message in flight, in turn. */
+  /** Alternating entries: the last sequence and the size of each message in flight. */
   readonly #inFlight = new NumberQueue();
   #sentAt: Instant;
   /** When the replica began to owe a response; undefined if it owes none. */

@@ -121,7 +121,7 @@ export type ReplicaProgressStatus = {
   readonly bytesWalked: number;
 };
 
-/** A replica in numbers, for metrics and `status`. */
+/** A replica's statistics, for metrics and `status`. */
 export type ReplicaStatus = {
   readonly shard: ShardId;
   readonly role: ReplicaRole;

@@ -31,7 +31,7 @@ export class ReplicaData {
   cursor = 0;
   /** Below this the log does not name every changed key: no rewind goes further back. */
   namesFrom: Sequence = noSequence;
-  /** Every replica that may be promoted has everything up to here; never falls. */
+  /** Every replica that may be promoted has everything up to here; never decreases. */
   sweepable: Sequence = noSequence;
   /**
    * The last SPLIT record. Earlier records also concern another shard now: no other replica may

@@ -432,7 +432,7 @@ export class ReplicationLog {
     this.#memory.hold(change);
   }
 
-  /** Changes the number of places, a power of two. */
+  /** Changes the capacity, which is a power of two. */
   #resize(to: number): void {
     const places = new Float64Array(to * placeLength);
     for (let index = this.#start; index < this.#end; index++) {

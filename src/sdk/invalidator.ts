@@ -147,8 +147,9 @@ export class Invalidator {
   }
 
   /**
-   * The node for the next attempt, initially the primary of the first key. Tags meet at their home
-   * shard, where they share rounds. While the client's region is partitioned, it is its entry node.
+   * The node for the next attempt, initially the primary of the first key. Tags are sent to their
+   * home shard, where they share rounds. While the client's region is partitioned, it is its entry
+   * node.
    */
   #addressFor({ namespace, keys: [key], tags }: Request, tried: ReadonlySet<string>): string {
     const { router, now, reachability, detours } = this.#parts;

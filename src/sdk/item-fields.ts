@@ -49,7 +49,7 @@ export function ownKey(key: Key): Key {
 }
 
 /**
- * The bytes of a key, always in a buffer of their own.
+ * The bytes of a key, always in a new buffer.
  * @throws {CacheError} KEY_TOO_LARGE when it is empty or too long
  * @throws {CacheError} INVALID_ARGUMENT when it is neither text nor bytes, or malformed text
  */

@@ -24,7 +24,7 @@ export class StoredForm<Value> {
 
   /**
    * The bytes to store.
-   * @throws {CacheError} INVALID_ARGUMENT when the codec has no form for the value
+   * @throws {CacheError} INVALID_ARGUMENT when the codec cannot encode the value
    * @throws {CacheError} ITEM_TOO_LARGE when no node would accept it
    */
   get bytes(): Uint8Array {

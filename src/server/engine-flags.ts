@@ -8,7 +8,7 @@ const flags = [
   // for failovers and moves would then be compiled in the middle of one.
   "--no-lazy",
   "--no-flush-bytecode",
-  // Young garbage: collect rarely, and without waiting for other threads to get a processor.
+  // Young generation: collect rarely, and without waiting for other threads to get a processor.
   "--semi-space-growth-factor=16",
   "--no-parallel-scavenge",
   // Plain requests create little garbage, but they leave buffers that only a collection frees. At
@@ -16,8 +16,8 @@ const flags = [
   "--minor-gc-task-trigger=25",
   // After one burst on a cold node, V8 would allocate all later requests in the old generation.
   "--no-allocation-site-pretenuring",
-  // Old garbage: collect it when there is as much of it as of live data, and mark it in small steps
-  // between requests. Concurrent marking would occupy every processor of a small machine for 50 ms.
+  // Old generation: collect when garbage equals live data, and mark in small steps between
+  // requests. Concurrent marking would occupy every processor of a small machine for 50 ms.
   "--heap-growing-percent=100",
   "--no-concurrent-marking",
   // A write passes many small functions. Never change these later: V8 compiles in other threads,

@@ -159,7 +159,7 @@ function endOnSignals(running: RunningNode, stopMsMax: number): void {
     if (notice.kind === "stop") stopAtOnce();
   });
   process.on("disconnect", stopAtOnce);
-  // The starter may have died while this node started.
+  // The launcher may have died while this node started.
   if (process.send !== undefined && !process.connected) stopAtOnce();
   process.on("uncaughtException", (error) => {
     running.logger.error("uncaught exception", { reason: error.stack ?? error.message });

@@ -20,7 +20,7 @@ export class LoadRates {
   /**
    * A client asks for a value that it could load.
    * @param perSecond the loads that the origin accepts from this node
-   * @returns the client's part of them
+   * @returns the client's share of them
    */
   of(
     client: object,

@@ -18,7 +18,7 @@ import type { DataNode } from "./data-node.js";
 import type { ReplicaReads } from "./replica-reads.js";
 import { shardOf } from "./request-shard.js";
 
-/** The first cluster version whose nodes know the request. */
+/** The first cluster version whose nodes support the request. */
 const version = 3;
 /** The timeout within the region, and how long an unresponsive node is skipped. */
 const requestMs = 150;

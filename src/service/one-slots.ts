@@ -16,7 +16,7 @@ type Home = { readonly tag: Uint8Array; readonly slot: Slot; readonly slotOf: ()
 
 export class OneSlots {
   readonly #namespaces: () => Namespaces;
-  /** The homes of one state of all namespaces. */
+  /** The namespace state for which the home slots were computed. */
   #seen: Namespaces | undefined;
   #homes: ReadonlyMap<string, Home> = new Map();
 

@@ -44,7 +44,7 @@ export type DialOptions = Opening & {
   readonly connect?: (target: { host: string; port: number }, connected: () => void) => Socket;
   /** Called when a node has accepted the stream on the socket. */
   readonly onAccepted?: () => void;
-  /** Called when an accepted socket is lost without an ending. */
+  /** Called when an accepted socket is lost without an orderly close. */
   readonly onLost?: () => void;
 };
 

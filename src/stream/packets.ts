@@ -24,7 +24,7 @@ const reusedBytes = { least: 16 * 1024, most: 1024 * 1024 };
 const spareRoomsMax = 4;
 const noRoom = Buffer.alloc(0);
 
-/** Cuts a connection's bytes into packets. A length alone allocates no memory. */
+/** Splits a connection's bytes into packets. A length alone allocates no memory. */
 export class PacketReader {
   /** The longest payload that is accepted. */
   payloadBytesMax: number;

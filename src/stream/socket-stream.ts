@@ -42,7 +42,7 @@ const mutedTicksMax = 2;
 const lingerTicksMax = 5;
 /** Bytes that are read ahead during a pause, so that pings between frames are still answered. */
 const heldBytesMax = 64 * 1024;
-/** Frames up to this size are copied behind their header, which costs less than a second write. */
+/** Frames up to this size are copied after their header, which costs less than a second write. */
 const copiedBytesMax = 16 * 1024;
 
 /** A node's buffers for assembling packets. */
@@ -269,7 +269,7 @@ export class SocketStream implements FrameStream {
     else if (owesSign && this.#mutedTicks >= mutedTicksMax) this.#signal(packetType.pong);
   }
 
-  /** Closes the socket. Returns the stream's ending: this loss, unless it had one before. */
+  /** Closes the socket. Returns why the stream ended: this loss, unless it had already ended. */
   #lose(loss: Loss["loss"], details: string): CloseStatus {
     const lost: Loss = { code: status.UNAVAILABLE, details, loss };
     this.#closeStatus ??= lost;

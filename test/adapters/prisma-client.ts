@@ -18,7 +18,7 @@ export type TestPrisma = {
   $disconnect(): Promise<void>;
 };
 
-/** Node has it, its types do not. */
+/** Node.js has it, but its type declarations do not. */
 const { WebAssembly: assembly } = globalThis as unknown as {
   readonly WebAssembly: { readonly Module: new (bytes: Uint8Array) => object };
 };

@@ -1,5 +1,5 @@
-// `npm run bench:curve -- FILE…`: the hit ratios that a node estimates for other sizes, beside
-// those of real stores of these sizes, on request traces (one key a line, plain or gzip).
+// `npm run bench:curve -- FILE…`: the hit ratios that a node estimates for other sizes, compared
+// with those of real stores of these sizes, on request traces (one key a line, plain or gzip).
 
 import { parseArgs } from "node:util";
 import { sizeText, table } from "../../cli/output/table.js";

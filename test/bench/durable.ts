@@ -1,5 +1,5 @@
-// `npm run bench:durable`: what the journal costs a job queue, beside Redis with an append-only
-// file: CPU per operation, the time to recover after kill -9, and disk use under churn.
+// `npm run bench:durable`: what the journal costs a job queue, compared with Redis with an
+// append-only file: CPU per operation, the time to recover after kill -9, and disk use under churn.
 
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 // `npm run bench:hit-ratio -- FILE…`: the hit ratio of every policy on request traces (one key a
-// line, plain or gzip) beside those of ARC, S3-FIFO and W-TinyLFU as their papers have them, and
-// beside Belady's optimum.
+// line, plain or gzip) compared with ARC, S3-FIFO and W-TinyLFU as published, and with Belady's
+// optimum.
 
 import { parseArgs } from "node:util";
 import { table } from "../../cli/output/table.js";

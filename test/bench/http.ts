@@ -1,5 +1,5 @@
-// `npm run bench:http`: a node's processor time for a command over HTTP, beside that of a server of
-// Node.js that only reads each request and answers it. Both are asked in turns.
+// `npm run bench:http`: a node's processor time for a command over HTTP, compared with a bare
+// Node.js HTTP server. The two are measured alternately.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -64,7 +64,7 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   return { versions: { holdfast: holdfastVersion() }, text, record: { connections, rows } };
 }
 
-/** Sends a request so many times on one connection, each after the answer to the one before. */
+/** Sends a request repeatedly and sequentially on one connection. */
 async function ask(port: number, [path, command]: Case, times: number): Promise<void> {
   const body = JSON.stringify(command);
   const head = [`POST ${path} HTTP/1.1`, `host: 127.0.0.1:${port}`, "authorization: Bearer none"];

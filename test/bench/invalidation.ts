@@ -2,7 +2,7 @@
 // million tagged items, and when every near cache has heard of it. Ten times the items, the same
 // time: nothing is scanned. `--only small` loads the first tenth only.
 
-// First: the client runs on the engine flags of a node.
+// Imported first, so that the client runs with a node's engine flags.
 import "../../src/server/engine-flags.js";
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
@@ -28,13 +28,13 @@ import { rounded, type Summary, summarize } from "../support/samples.js";
 const full = { items: 100_000, invalidations: 300 };
 const quick = { items: 5000, invalidations: 100 };
 const growth = 10;
-/** Invalidations before the first of a part that counts. */
+/** Warm-up invalidations before each measurement. */
 const warmUps = 200;
 const shardCount = 64;
 const nearCaches = 8;
-/** Milliseconds that stay for the invalidations once items are loaded. */
+/** Milliseconds reserved for the invalidations once items are loaded. */
 const measuringMs = 30_000;
-/** Milliseconds until they must follow all shards. */
+/** The time allowed to subscribe to all shards. */
 const gatherMsMax = 30_000;
 /** Each invalidation kills this share of all items. */
 const tags = 1000;
@@ -46,7 +46,7 @@ type Part = {
   readonly items: number;
   /** Until the receipt, with every in-sync copy. */
   readonly receipt: Summary;
-  /** Until the last near cache had forgotten, in all shards. */
+  /** Until the last near cache has applied it for all shards. */
   readonly near: Summary;
 };
 
@@ -68,7 +68,7 @@ async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResul
     say(`${count} items`);
     loaded = await load(items, loaded, count, budget);
     if (loaded < count) break;
-    // Processes that did something else until now still compile what this needs.
+    // Warm up, since the processes have not compiled this code path yet.
     await measure(items, audience, { items: count, rounds: warmUps, from: killed });
     killed += warmUps;
     const { invalidations: rounds } = size;
@@ -172,7 +172,7 @@ class Audience implements AsyncDisposable {
     );
   }
 
-  /** Resolves with the time at which all have heard of a tag's invalidation in every shard. */
+  /** Resolves with the time at which all have received a tag's invalidation in every shard. */
   hear(tag: string): Promise<number> {
     this.#tag = tag;
     this.#missing = nearCaches * shardCount;

@@ -10,7 +10,7 @@ import { holdfastVersion } from "../support/machine.js";
 const budget = 30;
 const namespace = "behind";
 const burst = { keys: 300, callers: 10_000, timeoutMs: 5000 };
-/** Callers that show whether all is normal again, and have a second. */
+/** Callers with a one-second timeout that check for recovery. */
 const probe = { keys: 30, callers: 400, timeoutMs: 1000 };
 const downMs = 5000;
 const recoveryMsMax = 30_000;
@@ -22,7 +22,7 @@ function reportLine(what: string, { loads, most, failed, failures, tookMs }: Bur
   return line;
 }
 
-/** Lets the database fail under load. Returns how long the callers suffered after its return. */
+/** Fails the database under load. Returns how long callers were affected after it recovered. */
 async function recovery(fleet: LoaderFleet): Promise<number> {
   fleet.isDown = true;
   const suffering = fleet.run({ ...burst, callers: 2000, prefix: "down", timeoutMs: downMs });

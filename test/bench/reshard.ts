@@ -1,6 +1,6 @@
 // `npm run bench:reshard`: the same items move from one node to another and back, in Holdfast and
-// in a Redis Cluster, in turns, while an application reads and writes. How long it takes, and what
-// the application feels of it.
+// in a Redis Cluster, in turns, while an application reads and writes. Measures the duration and
+// the impact on the application.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
@@ -86,7 +86,7 @@ async function fill(
   await Promise.all(Array.from({ length: writers }, write));
 }
 
-/** The times of an application's operations while it is let be, and while `work` goes on. */
+/** Application latencies at baseline and while `work` runs. */
 async function measured({ get, set, move }: Subject, back: boolean): Promise<Run> {
   const value = Buffer.alloc(valueBytes, "w");
   let times: number[] = [];
@@ -135,7 +135,7 @@ async function holdfast(
   const megabytesMax = Math.ceil((megabytes * (1 + overheadBytes / valueBytes)) / part) + 64;
   const { index } = await admin.createNamespace(namespace, { max_bytes: `${megabytesMax}mb` });
   await admin.waitEffective(namespace, index);
-  /** One question for all moves: each makes every node report on its shards. */
+  /** One query for all moves: each makes every node report on its shards. */
   const untilDone = async (ids: readonly number[]): Promise<void> => {
     const deadline = performance.now() + moveMsMax;
     for (;;) {
@@ -195,7 +195,7 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
   const runsBySubject = new Map<string, Run[]>(subjects.map(({ name }) => [name, []]));
   let roundMs = 0;
   for (let round = 0; round < runs[size]; round++) {
-    // One round there always is, however long the clusters took to fill.
+    // Always run at least one round, however long filling the clusters took.
     if (round > 0 && !budget.fits(roundMs * 1.2)) break;
     const from = performance.now();
     for (const one of subjects) {

@@ -1,6 +1,6 @@
-// `npm run bench:restart`: a node with many items ends and comes back, with and without what it had
-// written down, beside a Redis that saves and loads as many; what a node that missed some writes is
-// sent; and a rolling restart as an application feels it.
+// `npm run bench:restart`: measures the restart of a node with many items, with and without a
+// checkpoint, against a Redis save and load; the resynchronization traffic after missed writes; and
+// the impact of a rolling restart on an application.
 
 import { readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -39,7 +39,7 @@ async function write(
   }
 }
 
-/** Seconds that a node needs to end, and to have all its copies in sync after it was away. */
+/** Seconds for a node to shut down, and to bring all its replicas in sync after restarting. */
 async function restarted(
   cluster: BenchCluster,
   meanwhile: () => Promise<void> | void,
@@ -58,7 +58,7 @@ async function restarted(
   return (down + performance.now() - from) / 1000;
 }
 
-/** Bytes that a process has read, from files and from others. */
+/** Bytes that a process has read, from files and from the network. */
 function bytesReadBy(pid: number | undefined): number {
   return Number(/^rchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))?.[1] ?? Number.NaN);
 }

@@ -1,8 +1,8 @@
-// `npm run bench:tags`: five million different tags are invalidated, more than anybody could
-// remember. Says what is left of items whose own tags never were, how much memory the nodes took,
-// and how long a receipt takes before, meanwhile and afterwards.
+// `npm run bench:tags`: invalidates five million distinct tags, more than nodes can track. Reports
+// how many unrelated items survive, the nodes' memory use, and receipt latency before, during and
+// after.
 
-// First: the client runs on the engine flags of a node.
+// Imported first, so that the client runs with a node's engine flags.
 import "../../src/server/engine-flags.js";
 import { table } from "../../cli/output/table.js";
 import type { NamespaceClient } from "../../src/sdk/index.js";
@@ -19,24 +19,24 @@ import { rounded, type Summary, summarize } from "../support/samples.js";
 
 const full = { tags: 5_000_000, items: 20_000 };
 const quick = { tags: 300_000, items: 5000 };
-/** Each tag is a record in every shard and copy: more shards make a longer run, and say no more. */
+/** Each tag is a record in every shard and replica, so more shards would only lengthen the run. */
 const shards = 4;
 /** Tags of one request, and requests in flight. */
 const batch = 1000;
 const atOnce = 4;
-/** Looks at the memory. By the second one, nodes remember as many tags as they ever do. */
+/** The number of memory samples. By the second, nodes have reached their tag limit. */
 const looks = 10;
 const receipts = 200;
-/** Milliseconds that stay for what follows the last tags. */
+/** Time reserved for the measurements after the last tags. */
 const measuringMs = 20_000;
 const mib = 2 ** 20;
 const targets = { alive: 1, memoryGrowth: 1.25, receipt: 1.25 };
 
-/** How things stood after so many tags. */
+/** A sample taken after a number of tags. */
 type LoadSample = {
   readonly tags: number;
   readonly tagsPerSecond: number;
-  /** Of the largest node. */
+  /** The memory of the largest node. */
   readonly memoryMib: number;
 };
 
@@ -97,7 +97,7 @@ async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResul
   };
 }
 
-/** Invalidates tags that nobody has, up to a count; fewer when there is no time left. */
+/** Invalidates unused tags, up to a count; fewer when there is no time left. */
 async function invalidate(
   items: NamespaceClient<Uint8Array>,
   from: number,

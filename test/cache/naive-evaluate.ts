@@ -12,7 +12,7 @@ import {
   naiveFootprint,
 } from "./naive-shard.js";
 
-/** The questions of the rules to a model. */
+/** The parts of a model that the rules query. */
 export type RuledModel = Pick<NaiveShard, "dedupe" | "countOf" | "items" | "live" | "tooLate"> & {
   readonly named: (name: string) => RuledNamespace | undefined;
 };

@@ -38,9 +38,7 @@ type Invalidation = {
   readonly floor?: number;
 };
 
-/**
- * The answer that the engine should give, but for the victims, which are judged by their effect.
- */
+/** The engine's expected result, except for eviction victims, which are checked by their effect. */
 export type Expected =
   | { readonly kind: "refuse"; readonly code: string }
   | { readonly kind: "answer"; readonly status: string; readonly version: number }
@@ -49,7 +47,7 @@ export type Expected =
       readonly existed: boolean;
       readonly insync: boolean;
       readonly outcome: MutationOutcome;
-      /** The item as it will stand, but its version; undefined where no item is put. */
+      /** The resulting item without its version; undefined if none is stored. */
       readonly put: Omit<NaiveItem, "version"> | undefined;
     };
 
@@ -98,7 +96,7 @@ export class NaiveShard {
     return this.items.find((item) => item.namespace === namespace && item.key === key);
   }
 
-  /** The records that killed an item. */
+  /** The records that invalidated an item. */
   killsOf(item: Pick<NaiveItem, "namespace" | "stamp" | "tags">): number[] {
     return this.#invalidations
       .filter((one) => one.namespace === item.namespace)
@@ -120,7 +118,7 @@ export class NaiveShard {
     return item.expiresAt !== 0 && item.expiresAt <= now ? undefined : item;
   }
 
-  /** Whether a load that began at `stamp` comes too late for what happened since. */
+  /** Whether a load that began at `stamp` is invalidated by later changes. */
   tooLate(namespace: number, key: string, tags: readonly string[], stamp: number): boolean {
     if (stamp < (this.#deletes.get(`${namespace}/${key}`) ?? 0)) return true;
     return this.killsOf({ namespace, stamp, tags }).length > 0;
@@ -187,7 +185,7 @@ export class NaiveShard {
     if (floor !== undefined) this.#invalidations.push({ namespace, at, floor: floor.at });
   }
 
-  /** TIME: what expires is dead, and sessions that were silent for long are over. */
+  /** Applies a TIME record, which expires items and idle sessions. */
   pass(now: number): void {
     this.#passed = now;
     this.dedupe.pass(now);

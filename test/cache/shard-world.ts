@@ -201,7 +201,7 @@ export class ShardWorld {
     for (const record of actual.records) this.#applyToModel(record, this.log(record));
   }
 
-  /** A plain set that is decided quickly becomes the same record as by the general way. */
+  /** The fast path must produce the same record for a plain set as the general path. */
   #comparePlain(request: MutationRequest, actual: Evaluation): void {
     const context = { now: shardTime(this.now), last: sequence(this.last) };
     const plain = decidedPlainly(this.primary, request, context);
@@ -373,7 +373,7 @@ export class ShardWorld {
     if (!this.#lagging) this.backup.sweep(sequence(this.last), 1000);
   }
 
-  /** A policy that never evicts cannot: then the share grows back, as an operator would let it. */
+  /** A policy that never evicts cannot shrink, so restore the share, as an operator would. */
   #comeBackUnderTheShare(step: Extract<Step, { op: "config" }>): void {
     for (;;) {
       const records = this.primary.overflow(2);

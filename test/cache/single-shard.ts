@@ -56,7 +56,7 @@ export class LoneShard {
     return this.store.evaluate(request, context);
   }
 
-  /** Evaluates, and logs what is to be logged. */
+  /** Evaluates a request and logs the resulting records. */
   send(request: MutationRequest): Evaluation {
     const evaluation = this.evaluate(request);
     const records = evaluation.kind === "answer" ? [] : (evaluation.records ?? []);

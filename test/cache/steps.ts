@@ -10,7 +10,7 @@ type SetStep = Named & {
   readonly ttl: number | "none" | "default";
   readonly tags: readonly string[];
   readonly condition: "none" | "if-absent" | "if-present" | "if-version" | "source-version";
-  /** For if-version: how far off the truth; for source-version: the version. */
+  /** For if-version: the offset from the actual version; for source-version: the version. */
   readonly operand: number;
   readonly concern: "async" | "coherent" | "insync" | undefined;
   /** How many sequences ago the load began; undefined = a plain set. */
@@ -95,7 +95,7 @@ const configStep = fc.record({
   flush: fc.boolean(),
 }) as fc.Arbitrary<Extract<Step, { op: "config" }>>;
 
-/** One step, sets and gets most of all. */
+/** A random step, usually a set or a get. */
 const anyStep: fc.Arbitrary<Step> = fc.oneof(
   { weight: 30, arbitrary: setStep as fc.Arbitrary<Step> },
   { weight: 15, arbitrary: fc.record({ op: fc.constant("get" as const), ns, key }) },

@@ -1,4 +1,4 @@
-// Runs one command line in this process with a terminal of its own, and gives back what it wrote.
+// Runs one command line in this process with a fake terminal, and returns its output.
 
 import { runCachectl } from "../../cli/program.js";
 import type { Terminal, TerminationSignal } from "../../cli/terminal.js";
@@ -11,12 +11,12 @@ export type TerminalOptions = {
   readonly isTerminal?: boolean;
   readonly env?: Record<string, string>;
   readonly input?: string;
-  /** Somebody ends the command by this signal as soon as the promise is resolved. */
+  /** The command receives this signal when the promise resolves. */
   readonly interruption?: Promise<TerminationSignal>;
   /** Receives stdout while the command runs. */
   readonly onOutput?: (text: string) => void;
   readonly commandLine?: Buffer;
-  /** What somebody at the terminal answers to any question; undefined = nobody sits there. */
+  /** The user's answer to any prompt; undefined = not interactive. */
   readonly agrees?: boolean;
 };
 

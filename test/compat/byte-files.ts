@@ -11,7 +11,7 @@ import { thirdSamples } from "./samples/third.js";
 
 type Samples = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 
-/** The examples of what each cluster version began with: format → name → value. */
+/** Samples of the formats that each cluster version introduced, by format and name. */
 export const samplesByVersion: readonly Samples[] = [
   { ...controlSamples, ...raftSamples, ...recordSamples, ...serviceSamples, ...streamSamples },
   secondSamples,

@@ -23,7 +23,7 @@ const methods: readonly CallMethod[] = [
   "invalidate",
 ];
 
-/** Calls whose first question has this number, with the messages that they send. */
+/** Calls whose first request has this number, with the messages that they send. */
 function callsFrom(id: number): { calls: PeerCalls; sent: PeerMessage[] } {
   const sent: PeerMessage[] = [];
   const calls = new PeerCalls({
@@ -44,7 +44,7 @@ function onlyPayload(sent: readonly PeerMessage[]): Uint8Array {
   return message.payload;
 }
 
-/** A question: its number, method and time, and what is asked. */
+/** A request: its ID, method, time and payload. */
 export const callFormat = {
   encode({ method, id, remaining, payload }: Call): Uint8Array {
     const { calls, sent } = callsFrom(id);
@@ -63,12 +63,12 @@ export const callFormat = {
     }
     calls.receiveCall(peer, bytes);
     if (heard === undefined) throw new Error("a question that nobody serves");
-    // An empty answer is its question's number alone.
+    // An empty response contains only the request ID.
     return { ...heard, id: new Reader(onlyPayload(sent)).varint() };
   },
 };
 
-/** An answer: the number of its question, and what is answered. */
+/** A response: the request ID and the payload. */
 export const answerFormat = {
   encode({ id, payload }: Reply): Uint8Array {
     const empty = new Uint8Array();

@@ -67,7 +67,7 @@ export function configOfArgs(args: readonly string[]): Plain {
   return plain(readNodeConfig(parseFlags(args, nodeFlags), "/"));
 }
 
-/** The configuration as JSON can say it. */
+/** The configuration as plain JSON. */
 function plain(config: NodeConfig): Plain {
   return JSON.parse(JSON.stringify({ ...config, peers: Object.fromEntries(config.peers) }));
 }

@@ -60,18 +60,18 @@ import { answerFormat, callFormat } from "./call-formats.js";
 
 /** How one kind of message or record is written and read. */
 export type Format = {
-  /** @param version the cluster's: what came later is left out */
+  /** @param version the cluster version; newer fields are omitted */
   readonly encode: (value: never, version: ClusterVersion) => Uint8Array;
-  /** @param version needed by what does not name its version itself. Default: the first */
+  /** @param version for formats that do not encode their version. Default: the first */
   readonly decode: (bytes: Uint8Array, version?: ClusterVersion) => unknown;
 };
 
-/** The format of what stands inside others. */
+/** The format of a value that is embedded in other formats. */
 function part<T>(write: (writer: Writer, value: T) => void, read: (reader: Reader) => T): Format {
   return {
     encode: (value, version) => {
       const writer = new Writer();
-      // The first release had nothing to choose from.
+      // The first release had only one format version.
       if (version > 1) writer.at(version);
       write(writer, value);
       return writer.finish();
@@ -103,7 +103,7 @@ function plain(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, plain(field)]));
 }
 
-/** Records bring the bytes along that they were read from; without them they are written again. */
+/** Records retain the bytes that they were decoded from. Removing those forces re-encoding. */
 function withoutBytes(frame: ReplicationFrame): ReplicationFrame {
   const bare = (entry: StreamRecord): StreamRecord => {
     const { encoded: _, ...record } = decodeStreamRecord(new Reader(bytesOfRecord(entry)));
@@ -221,7 +221,7 @@ export function formatOf(name: string): Format {
   return format;
 }
 
-/** An older sample with the later fields, as a node has it that read it from an older one. */
+/** An older sample with the newer fields added, as when a node decodes it from an older peer. */
 export function completed(
   name: string,
   value: unknown,

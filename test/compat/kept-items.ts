@@ -4,7 +4,7 @@ import { Redis } from "ioredis";
 import { type CacheClient, text } from "../../src/sdk/index.js";
 
 const names = Array.from({ length: 300 }, (_, at) => `item-${at}`);
-/** Old items are trusted, since nobody tells when the test runs. */
+/** Old items are trusted, since the test may run at any later time. */
 const policy = { max_bytes: "8mb", trusted_outage: "none", eviction: "none" };
 
 /** What {@link readBack} finds after {@link fill}. */

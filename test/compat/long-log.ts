@@ -25,7 +25,7 @@ export function hashOfLongLog(): number {
     apply({ kind: "begin-hand-over", items: [{ expect: expectation(0), to }], reason: "" });
     apply({ kind: "abort-hand-over", items: [{ expect: expectation(0) }], reason: "enough" });
   }
-  // The only copy of the other shard begins again and again, each time with nothing.
+  // The only replica of the other shard restarts empty, repeatedly.
   for (let at = 0; at <= limits.lossRowsMax; at++) {
     apply(registerOf("n3", { bootId: `again-${at}` }));
     const restarted = { node: nodeId("n3"), incarnation: index as Incarnation };

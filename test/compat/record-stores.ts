@@ -57,7 +57,7 @@ async function writeOn(client: CacheClient): Promise<void> {
   await Promise.allSettled(keys.map((key) => items.set(key, "value")));
 }
 
-/** Everything that operators see, as the release's own client tells it. */
+/** Everything that operators see, as reported by the release's own client. */
 async function knownBy(cluster: MixedCluster, build: string): Promise<StoredFacts> {
   const { connect }: typeof sdk = await import(`${build}/dist/src/sdk/index.js`);
   const { admin } = await connect({ endpoints: cluster.endpoints });

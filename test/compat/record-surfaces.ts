@@ -15,5 +15,5 @@ const configured = [
   ...commandLines.map((words) => ({ words, config: configOfArgs(words) })),
 ];
 writeFileSync(join(folder, "configured.json"), `${JSON.stringify(configured, undefined, 2)}\n`);
-// What it looked at may still have timers.
+// The inspected modules may have left timers running.
 process.exit(0);

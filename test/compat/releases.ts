@@ -6,23 +6,23 @@ import { join } from "node:path";
 /** A release. */
 export type Release = {
   readonly commit: string;
-  /** The versions that its clusters speak. */
+  /** The versions that its clusters support. */
   readonly clusterVersion: number;
 };
 
 const folder = import.meta.dirname;
 
-/** All of them, the oldest first. */
+/** All releases, oldest first. */
 export const releases: readonly Release[] = JSON.parse(
   readFileSync(join(folder, "releases.json"), "utf8"),
 );
 
-/** Where a release left its files. */
+/** The directory of a release's recorded files. */
 export function folderOf(release: Release): string {
   return join(folder, release.commit.slice(0, 7));
 }
 
-/** A text file that a release left. */
+/** Reads a text file recorded for a release. */
 export function leftBy(release: Release, name: string): string {
   return readFileSync(join(folderOf(release), name), "utf8");
 }

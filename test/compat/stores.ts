@@ -5,7 +5,7 @@ import { deserialize, serialize } from "node:v8";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import type { HistoryView, LossView, NamespaceView, OperationView } from "../../src/sdk/index.js";
 
-/** The facts from the time when the stores were left. */
+/** The facts recorded when the stores were saved. */
 export type StoredFacts = {
   /** The state of the control plane at an index. */
   readonly index: number;
@@ -21,7 +21,7 @@ export type StoredFacts = {
 /** The parts that only one process of one machine needs. */
 const passing = /(?:^|\/)(?:LOCK|LOG|LOG\.old|config\.json|node\.log|node\.out)$/;
 
-/** All files below a folder as one. */
+/** Packs all files in a directory into one buffer. */
 export function packed(folder: string): Buffer {
   const paths = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -35,7 +35,7 @@ export function packed(folder: string): Buffer {
   return brotliCompressSync(serialize(files), { params });
 }
 
-/** Puts the files back below a folder. */
+/** Extracts the files into a directory. */
 export function unpack(bytes: Uint8Array, folder: string): void {
   const files: Map<string, Uint8Array> = deserialize(brotliDecompressSync(bytes));
   for (const [path, content] of files) {

@@ -16,7 +16,7 @@ export const surfaces: Readonly<Record<string, () => string[] | Promise<string[]
   "programs.txt": () => linesOfPrograms(home),
 };
 
-/** The breaks for users of the old lines: lines that are gone, and new things they must say. */
+/** The breaking changes: removed lines and new requirements. */
 export function broken(old: readonly string[], now: readonly string[]): string[] {
   const [before, after] = [new Set(old), new Set(now)];
   const isThere = (line: string): boolean => {
@@ -40,10 +40,7 @@ function widened(line: string): string {
   return line.replace(/(?<=\(\d\): )Readonly<Record<string, string(?=>>$)/, `$& | ${others}`);
 }
 
-/**
- * Whether a parameter of a named type has another type now that takes all that the old one took,
- * and demands nothing more.
- */
+/** Whether a parameter's named type was replaced by one that accepts all the old values. */
 function takesAllOf(line: string, old: readonly string[], now: readonly string[]): boolean {
   const { what, type } = /^(?<what>.+\(\d+\??\)): (?<type>\w+)$/.exec(line)?.groups ?? {};
   const membersOf = (lines: readonly string[], name: string | undefined): string[] =>
@@ -67,7 +64,7 @@ const demands = [
   /^(?<what>(?<of>cachectl.*) -.*) \(required\)$/,
 ];
 
-/** Whether something must be given now that could be used without it. */
+/** Whether the line adds a requirement to an existing API. */
 function isDemand(line: string, old: readonly string[]): boolean {
   return demands.some((pattern) => {
     const { of, what } = pattern.exec(line)?.groups ?? {};

@@ -81,7 +81,7 @@ export function clientConformance(
     });
     expect((await items().set(key, "3", { ifVersion: version })).stored).toBe(true);
     expect((await items().set(key, "4", { ifVersion: version })).stored).toBe(false);
-    // The version that a set reports when it found nothing is none that an item could have.
+    // A set that finds no item reports a version that no item can have.
     expect((await items().set(`${key}?`, "4", { ifVersion: 0 })).stored).toBe(false);
     expect((await items().set(key, "5", { sourceVersion: 7 })).stored).toBe(true);
     expect((await items().set(key, "6", { sourceVersion: 6 })).stored).toBe(false);

@@ -5,9 +5,9 @@ import type { LogStore, StoreBatch, StoredLog, StoreError } from "../../src/port
 
 /** One disk of the implementation under test. */
 export type LogStoreHarness = {
-  /** Opens the store as it stands. */
+  /** Opens the store with its current contents. */
   open(): Promise<{ readonly store: LogStore; readonly stored: StoredLog }>;
-  /** Lets the world run until every write handed over is done. */
+  /** Runs until all submitted writes have completed. */
   settle(): Promise<void>;
   /** Closes the store that is open, as a clean exit would. */
   close(): Promise<void>;

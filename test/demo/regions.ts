@@ -24,7 +24,7 @@ function title(text: string): void {
   notify(`\n== ${text}`);
 }
 
-/** The answers to readers of one region in a while. */
+/** The responses that one region's readers get over an interval. */
 async function readersOf(client: RegionClient): Promise<readonly [string, string]> {
   const { times, local, failed } = await client.call("read", { keys: [key], ms: readMs });
   const all = times.length + failed;
@@ -38,7 +38,7 @@ async function readersOf(client: RegionClient): Promise<readonly [string, string
   ];
 }
 
-/** Changes the row, and says when each region saw it. */
+/** Changes the row, and reports when each region saw it. */
 async function change(writer: RegionClient, readers: readonly RegionClient[], value: string) {
   const startedAt = clock();
   const written = writer.call("write", { keys: [key], value });

@@ -1,8 +1,8 @@
-// `npm run demo:reshard`: a cluster grows, gives a node up, splits its hottest shard and replaces a
-// dead voter, while clients read and write. Says what they noticed; ends with 0 only when that was
-// nothing.
+// `npm run demo:reshard`: a cluster grows, removes a node, splits its hottest shard and replaces a
+// dead voter, while clients read and write. Reports the impact on clients, and exits with 0 only if
+// there was none.
 
-// First: the client runs on the engine flags of a node.
+// Imported first, so that the client runs with a node's engine flags.
 import "../../src/server/engine-flags.js";
 import { setTimeout as delay } from "node:timers/promises";
 import { slotOfText } from "../../src/model/slot.js";
@@ -26,8 +26,7 @@ const pauseTargetMs = 50;
 const hitTarget = 0.01;
 
 /**
- * One shard of so many is written to, so that the load leaves room on a small machine: a pause is
- * to be seen, not a queue for the processor.
+ * Only one in this many shards is written, so that a small machine shows pauses, not CPU queueing.
  */
 const writtenEvery = 8;
 /** Milliseconds between operations of one shard. */
@@ -41,7 +40,7 @@ const warmUpMs = 10_000;
 const stepMsMax = 120_000;
 /** Items that are only read: a copy that began empty would show. */
 const itemCount = 5000;
-/** Every so many reads are of one item, which makes its shard the hottest. */
+/** Every nth read is of the same item, which makes its shard the hottest. */
 const hotEvery = 4;
 const hotItem = "item-0";
 
@@ -115,7 +114,7 @@ async function hottestShard(client: CacheClient): Promise<number> {
   return hottest.record.id;
 }
 
-/** Cuts the shard that is read most in two. */
+/** Splits the most frequently read shard. */
 async function splitHottest(client: CacheClient): Promise<void> {
   const shard = await hottestShard(client);
   await untilDone(client, (await client.admin.splitShard({ shard })).id);

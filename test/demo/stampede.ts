@@ -36,7 +36,7 @@ async function runStorm(fleet: LoaderFleet, prefix: string, callers: number, old
   };
 }
 
-/** A storm, and what came of a change of the row in its middle. */
+/** The result of a stampede during which the row changed. */
 type Changed = StormReport & {
   /** Whether the cache holds the old row after all is over. */
   readonly staleAfterwards: boolean;
@@ -60,7 +60,7 @@ async function changedStorm(
   const row = ++fleet.row;
   await invalidate();
   const report = await storm;
-  // A caller that asks now asks after the invalidation.
+  // These callers start after the invalidation.
   const later = await runStorm(fleet, prefix, clients, row);
   const staleAfterwards = Number((await read()) ?? row) < row;
   return { ...report, stale: later.stale, staleAfterwards };
@@ -135,7 +135,7 @@ async function onRedis(port: number) {
 async function main(): Promise<void> {
   const flags = readFlags({
     json: false,
-    // Without the flights that callers share in a process: 10,000 questions to the cluster.
+    // Without in-process request coalescing, so 10,000 requests reach the cluster.
     apart: false,
     "base-port": 9701,
   });

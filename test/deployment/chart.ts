@@ -11,7 +11,7 @@ export type KubernetesObject = { kind: string; apiVersion: string; metadata?: Ob
 export type Installation = {
   readonly release?: string;
   readonly namespace?: string;
-  /** Each as after `--set`. */
+  /** Values in the syntax of `--set`. */
   readonly set?: readonly string[];
   readonly flags?: readonly string[];
 };
@@ -20,7 +20,7 @@ export const helmProgram = process.env["HELM_BIN"] ?? "helm";
 export const hasHelm = spawnSync(helmProgram, ["version"]).status === 0;
 export const plainManifest = join(home, "ops/kubernetes/holdfast.yaml");
 
-/** Turns on whatever the chart can make. */
+/** Enables every feature of the chart. */
 export const everything: Installation = {
   set: [
     "redis=true,storageClass=fast,priorityClassName=high,extraArgs={--client-rate=20000}",
@@ -34,7 +34,7 @@ export const everything: Installation = {
   flags: ["--set-file", "prometheus.alerts=ops/prometheus/alerts.yml"],
 };
 
-/** Runs Helm in the checkout, and returns what it prints. @throws {Error} with its complaint */
+/** Runs Helm in the checkout, and returns what it prints. @throws {Error} with its error output */
 export function helm(args: readonly string[]): string {
   const run = spawnSync(helmProgram, args, { cwd: home, encoding: "utf8" });
   if (run.status !== 0) throw new Error(`${run.stderr}${run.stdout}`);

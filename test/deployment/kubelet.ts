@@ -121,7 +121,7 @@ export class Kubelet implements AsyncDisposable {
         spec.volumes?.find((one) => one.name === mount.name),
         mount.name,
       );
-      // Volumes of a claim stay, and others are as old as the pod.
+      // Claimed volumes persist; others live as long as the pod.
       const own = persistentVolumeClaim?.claimName ?? `${name}-${mount.name}-${Date.now()}`;
       const map =
         configMap && (await plane.call<ConfigMap>("GET", `${path}/configmaps/${configMap.name}`));
@@ -233,7 +233,7 @@ function containerOf({ spec }: Pod): Container {
   return need(spec.containers[0], "container");
 }
 
-/** Asks a page, as a probe does. Returns what is wrong, or undefined. */
+/** Requests a path, as a probe does. Returns the problem, or undefined on success. */
 function ask(pod: Pod, { path = "/", port, scheme }: HTTPGetAction): Promise<string | undefined> {
   if (scheme !== "HTTPS") throw new Error("the probes of a secure node need HTTPS");
   const number = containerOf(pod).ports?.find(({ name }) => name === port)?.containerPort;

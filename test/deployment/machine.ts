@@ -36,12 +36,12 @@ export class Lan {
     ip("link", "set", "lan", "up");
   }
 
-  /** An address that nothing had before. */
+  /** Allocates a new address. */
   nextAddress(): string {
     return `${this.isLoopback ? "127.0.0" : subnet}.${++this.#last}`;
   }
 
-  /** Lets all machines find a name at this address. */
+  /** Makes a name resolve to this address on all machines. */
   name(name: string, address: string): void {
     this.#names.set(name, address);
     for (const machine of this.#machines) this.writeHosts(machine.etc);
@@ -54,7 +54,7 @@ export class Lan {
 
   /**
    * Starts a machine under a new address.
-   * @param folders by where the machine has them
+   * @param folders keyed by their path on the machine
    */
   async start(name: string, folders: Readonly<Record<string, string>>): Promise<Machine> {
     const machine = await Machine.start(this, name, folders);
@@ -152,7 +152,7 @@ export class Machine {
     const args = isLoopback ? argv.map((arg) => arg.replaceAll("0.0.0.0", this.address)) : argv;
     return spawn("nsenter", [...inside, ...as, "--", ...args], {
       cwd: "/",
-      // A group of its own, so that it can be ended with all that it has started.
+      // Use a new process group, so that it can be killed with its children.
       detached: true,
       stdio,
       env: { PATH: path, HEALTHCHECK_HOST: isLoopback ? this.address : "", ...env },

@@ -39,7 +39,7 @@ export class Program {
     return this.#child.exitCode !== null || this.#child.signalCode !== null;
   }
 
-  /** Returns what it said. @throws {Error} when it ends with another code than 0 */
+  /** Returns its output. @throws {Error} on a nonzero exit code */
   async end(): Promise<string> {
     await this.#ended;
     if (this.#child.exitCode === 0) return this.#output;
@@ -56,7 +56,7 @@ export class Program {
     await this.#ended;
   }
 
-  /** As an orchestrator ends it. @throws {Error} when it takes longer than it may */
+  /** Stops it as an orchestrator would. @throws {Error} if it exceeds the grace period */
   async stop(graceMs: number): Promise<string> {
     this.#child.kill("SIGTERM");
     const late = setTimeout(() => this.#child.kill("SIGKILL"), graceMs);

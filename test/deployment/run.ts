@@ -84,7 +84,7 @@ class Application {
   }
 }
 
-/** The same life for Compose and systemd. */
+/** The lifecycle test shared by Compose and systemd. */
 async function live(cluster: Cluster, application: () => Promise<Application>): Promise<void> {
   for (const node of reversed) await cluster.start(node);
   for (const node of nodes) await cluster.untilReady(node);
@@ -104,7 +104,7 @@ async function live(cluster: Cluster, application: () => Promise<Application>): 
   await (await application()).stop(false);
 }
 
-/** An authority, and what its holder gives out. */
+/** A certificate authority and the certificates that it issues. */
 class Certificates {
   readonly ca: string;
   /** The folder with the credentials of an application. */

@@ -1,5 +1,5 @@
-// The life of a cluster in Kubernetes while an application uses it. Only Helm and kubectl change
-// anything; `cachectl` only observes.
+// The lifecycle of a cluster in Kubernetes while an application uses it. Only Helm and kubectl
+// change anything; `cachectl` only observes.
 import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterStatus } from "../../src/sdk/index.js";
 import type { Release } from "./control-plane.js";

@@ -4,9 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 /** Far above what anything takes, so that no verdict depends on how busy the machine is. */
 const timeoutMs = 300_000;
 
-/**
- * Asks until the answer is undefined. @throws {Error} with the last answer when that takes too long
- */
+/** Polls until the result is undefined. @throws {Error} with the last result on timeout */
 export async function untilNothing(
   what: string,
   blocker: () => Promise<string | undefined>,

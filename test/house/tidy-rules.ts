@@ -18,7 +18,7 @@ export interface HouseFile {
 
 type Rule = (file: HouseFile) => Finding[];
 
-/** Folders below src/ by floor; a new folder is a decision, so it is added here on purpose. */
+/** The folders of src/ by layer. A new folder must be added here deliberately. */
 export const floors = {
   ground: ["base", "wire", "gen", "stream", "tls"],
   cores: ["model", "compat", "raft", "control", "replication", "cache", "changes", "resp", "ports"],
@@ -43,10 +43,10 @@ export const floors = {
   ],
 } as const;
 
-/** Floors 1–3: no promise. */
+/** Layers 1–3, which may not use promises. */
 const promiseFree = ["base", "wire", ...floors.cores, ...floors.engines];
 
-/** Floors 1–5 without the platform: the same input gives the same output, on every machine. */
+/** Layers 1–5 without the platform: the same input gives the same output, on every machine. */
 const deterministic = [...promiseFree, ...floors.drivers];
 
 const fileLinesMax = 700;
@@ -79,7 +79,7 @@ function visit(node: ts.Node, see: (node: ts.Node) => void): void {
   ts.forEachChild(node, (child) => visit(child, see));
 }
 
-/** Findings for every node that `judge` has something to say about. */
+/** Findings for every node that `judge` reports. */
 function findNodes(
   file: HouseFile,
   rule: string,
@@ -108,7 +108,7 @@ export const openingComment: Rule = (file) => {
 /** A line that only names a place for mutants: `// ⚑ lease-last`. */
 const marker = /^\s*\/\/ ⚑ \S+$/;
 
-/** No file over 700 lines, markers apart: cut it along who acts or which noun. */
+/** No file may exceed 700 lines, excluding markers. Split it by responsibility. */
 export const fileLength: Rule = (file) => {
   const lines = file.text.split("\n").filter((line) => !marker.test(line)).length - 1;
   if (lines <= fileLinesMax || exemption.test(file.text)) return [];
@@ -124,7 +124,7 @@ export const fileName: Rule = (file) => {
   return [{ rule: "file-name", at: file.path, message: "name the file after what it holds" }];
 };
 
-/** Only the folders of the floors below src/, and no loose file beside them. */
+/** src/ may contain only the layers' folders, and no loose files. */
 export const knownFolder: Rule = (file) => {
   const folders = Object.values(floors).flat();
   const loose = file.path === "src/core-globals.d.ts";
@@ -182,7 +182,7 @@ export const noPromise: Rule = (file) => {
 
 const indeterminate = new Set(["Date", "Intl", "WeakRef", "FinalizationRegistry", "globalThis"]);
 
-/** Nothing here may depend on the clock, chance, the collector or the language of the machine. */
+/** Nothing here may depend on the clock, randomness, garbage collection or the locale. */
 export const deterministicOnly: Rule = (file) => {
   if (!isBelow(file, deterministic)) return [];
   return findNodes(file, "deterministic", (node, source) => {
@@ -200,7 +200,7 @@ export const deterministicOnly: Rule = (file) => {
   });
 };
 
-/** The text of an assertion is made when it fails: numbers take longer to write than to check. */
+/** An assertion's message is built only on failure, since formatting costs more than the check. */
 export const cheapAssertion: Rule = (file) =>
   findNodes(file, "cheap-assertion", (node) => {
     if (!ts.isCallExpression(node) || !ts.isIdentifier(node.expression)) return undefined;
@@ -230,8 +230,8 @@ export const dialledByName: Rule = (file) =>
 const ofTests = /^(?:it|test|describe|(?:before|after)(?:All|Each))\b/;
 
 /**
- * A verdict does not depend on how busy the machine is: tests have the one limit of
- * vitest.config.ts, and what they wait for the one of test/eventually.ts.
+ * Results must not depend on machine load: tests use only the timeouts of vitest.config.ts and
+ * test/eventually.ts.
  */
 export const noOwnTimeLimit: Rule = (file) =>
   findNodes(file, "no-own-time-limit", (node, source) => {

@@ -15,7 +15,7 @@ type Entry = {
 
 /** How many operations are in progress at once. */
 const concurrency = 64;
-/** How long an operation may take until it has failed: far more than it needs. */
+/** The operation timeout, deliberately generous. */
 const timeoutMs = 300_000;
 
 /** Sets every key, overwrites some, deletes some; remembers the responses. */
@@ -50,13 +50,13 @@ export class LedgerLoad {
     return this.#deleted;
   }
 
-  /** How often attempts were repeated, by what they had met: "3 STALE_EPOCH, 1 NO_PRIMARY". */
+  /** Retry counts by error code: "3 STALE_EPOCH, 1 NO_PRIMARY". */
   get retries(): string {
     const counts = [...this.#retries].map(([code, count]) => `${count} ${code}`);
     return counts.length === 0 ? "none" : counts.join(", ");
   }
 
-  /** The part of the keys that have been begun, 0 to 1. */
+  /** The fraction of keys started so far, from 0 to 1. */
   get share(): number {
     return this.#ledger.size / this.#keys;
   }
@@ -98,7 +98,7 @@ export class LedgerLoad {
       entry.possible.add(content);
       const bring = (options: () => CallOptions) => this.#bring(key, content, options());
       const done = await persist(bring, this.outcomes, timeoutMs);
-      // Of unknown outcome: it stays possible, and nothing more is built on it.
+      // The outcome is indeterminate: the write stays possible, and no later one depends on it.
       if (!done) return;
       entry.possible.delete(content);
       entry.acknowledged = content;

@@ -27,10 +27,10 @@ type Method<Request, Reply> = {
   readonly responseDeserialize: (bytes: Buffer) => Reply;
 };
 
-/** Milliseconds that a call may take when nothing else is said: far more than it needs. */
+/** The default call timeout, deliberately generous. */
 const defaultMs = 60_000;
 
-/** One node, spoken to directly. */
+/** A direct connection to one node. */
 export class Wire implements Disposable {
   readonly #client: Client;
 

@@ -29,7 +29,7 @@ export function postgresPrograms(): string | undefined {
   return [...folders, ...onPath].find((folder) => existsSync(join(folder, "initdb")));
 }
 
-/** Said where a test or program needs the server and there is none. */
+/** The message shown when the server is required but not installed. */
 export const noPostgres = "PostgreSQL is not installed (apt-get install postgresql)";
 
 /** A pool whose server may crash. A connection that is in use emits its error itself. */
@@ -84,7 +84,7 @@ export class OwnPostgres implements AsyncDisposable {
     this.#settings = settings;
   }
 
-  /** @param settings of postgresql.conf; those for logical replication are there */
+  /** @param settings for postgresql.conf; logical replication is already configured */
   static async start(settings: Readonly<Record<string, string>> = {}): Promise<OwnPostgres> {
     const programs = postgresPrograms();
     if (programs === undefined) throw new Error(noPostgres);
@@ -142,14 +142,14 @@ export class OwnPostgres implements AsyncDisposable {
       cwd: this.#folder,
       stdio: ["ignore", "ignore", "pipe"],
     });
-    // It must not outlive a program that ends without a farewell.
+    // It must not outlive a program that exits abruptly.
     process.once("exit", this.#kill);
     let output = "";
     this.#server.stderr?.on("data", (text: Buffer) => {
       output = `${output}${text}`.slice(-4000);
     });
     for (;;) {
-      // Until the server listens, whoever else has the port may say nothing.
+      // Until the server listens, another process on the port may never respond.
       const client = new pg.Client({ connectionString: this.url, connectionTimeoutMillis: 5000 });
       client.on("error", () => undefined);
       try {
@@ -171,7 +171,7 @@ export class OwnPostgres implements AsyncDisposable {
     return rows;
   }
 
-  /** A connection of one's own. */
+  /** Opens a dedicated connection. */
   async connect(database = "postgres"): Promise<pg.Client> {
     const connectionString = this.url.replace(/postgres$/, database);
     const client = new pg.Client({ connectionString });
@@ -192,7 +192,7 @@ export class OwnPostgres implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    // Nobody waits for its farewell: the server's end closes the connection.
+    // Do not wait for a graceful close: stopping the server closes the connection.
     void this.#client?.end().catch(() => undefined);
     await this.crash();
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });

@@ -14,18 +14,18 @@ const repeatMs = 2000;
 
 type Task = { readonly job: number };
 
-/** Some jobs wait, some come first, and some fail at first. */
+/** Some jobs are delayed, some have priority, and some fail on the first attempt. */
 function optionsOf(job: number) {
   const kinds = [{}, { delay: 300 }, { priority: 1 + (job % 3) }, { attempts: 3, backoff: 100 }];
   return { jobId: `job-${job}`, ...kinds[job % kinds.length] } satisfies JobsOptions;
 }
 
-/** For what may be repeated: a busy machine has failovers that nobody asked for. */
+/** Retries a repeatable action, since a busy machine can have unplanned failovers. */
 function persistently<T>(act: () => Promise<T>): Promise<T> {
   return act().catch(act).catch(act);
 }
 
-/** Bull also calls a job failed that is done, if its reply to that is the error of a failover. */
+/** Bull also marks a finished job as failed if its completion gets a failover error. */
 function reasonsOf(jobs: readonly { readonly failedReason?: string | undefined }[]): string[] {
   return jobs
     .map(({ failedReason = "" }) => failedReason)

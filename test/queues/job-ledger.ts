@@ -3,12 +3,12 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Program, RedisAddress, RunningProgram } from "./program.js";
 
-/** What became of the jobs of one stage. */
+/** The outcomes of the jobs of one stage. */
 export type Account = {
   added: number;
-  /** The program could not say whether it has them. */
+  /** Jobs whose submission had an unknown outcome. */
   unsure: number;
-  /** How often a job was done once more. */
+  /** The number of duplicate job executions. */
   repeated: number;
   /** Jobs that were added, and are not done. */
   readonly open: Set<number>;
@@ -40,7 +40,7 @@ export class JobLedger implements AsyncDisposable {
     return this.#account;
   }
 
-  /** Adds one job after the other, for as long as `goesOn` says. */
+  /** Adds jobs sequentially while `goesOn` returns true. */
   async produce(pauseMs: number, goesOn: () => boolean): Promise<void> {
     const running = await this.#running;
     const account = this.#account;
@@ -55,7 +55,7 @@ export class JobLedger implements AsyncDisposable {
         account.unsure++;
         account.errors.push(String(error));
       }
-      // A busy machine gets fewer.
+      // Slow down on a busy machine.
       await delay(pauseMs * 2 ** Math.min(account.open.size, 7));
     }
   }

@@ -4,12 +4,12 @@
 export type Reports = {
   /** A worker has done the job, or a client has received the message. */
   done(job: number): void;
-  /** The program has complained, and goes on. */
+  /** Reports a nonfatal error of the program. */
   error(text: string): void;
 };
 
 export type RunningProgram = AsyncDisposable & {
-  /** Rejects if the program cannot say whether it has the job. */
+  /** Rejects if the outcome of the submission is unknown. */
   add(job: number): Promise<void>;
   /** Checks what else the program offers, once all jobs are done. @throws {Error} if it is wrong */
   verify?(): Promise<void>;
@@ -21,11 +21,10 @@ export type RedisAddress = { readonly host: string; readonly port: number; reado
 export type Program = {
   readonly name: string;
   /**
-   * The most jobs that it loses on Redis when a server dies with its connections, and the most that
-   * it does once more.
+   * The maximum jobs lost, and executed twice, on Redis when a server crash drops its connections.
    */
   readonly perCut: { readonly lost: number; readonly repeated: number };
-  /** Whether it loses none when a server ends its connections in good order. */
+  /** Whether it loses no jobs when a server closes its connections gracefully. */
   readonly bearsRestarts?: boolean;
   /** Whether it is notified of jobs only while it is connected. */
   readonly isSubscriber?: boolean;

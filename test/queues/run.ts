@@ -113,7 +113,7 @@ async function runStage(stage: Stage, ledgers: readonly JobLedger[]): Promise<Ro
 }
 
 function isBroken({ stage: { cuts, isPlanned }, program, account }: Row): boolean {
-  // The server has refused something that Redis would have done.
+  // The server has rejected a command that Redis would accept.
   if (account.errors.some((text) => /\b(ERR|WRONGTYPE|CROSSSLOT) /.test(text))) return true;
   if (account.repeated > cuts * program.perCut.repeated) return true;
   if (cuts > 0 && program.isSubscriber === true) return false;

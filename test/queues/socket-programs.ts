@@ -14,7 +14,7 @@ import type { Program } from "./program.js";
 
 type AdapterOf = (client: () => Redis) => ServerOptions["adapter"];
 
-/** A client sends again what was unanswered when its connection ended. */
+/** A client resends unanswered commands after a disconnect. */
 const repeated = 20;
 
 function socketProgram(name: string, isSubscriber: boolean, adapterOf: AdapterOf): Program {

@@ -28,7 +28,7 @@ export class Cluster {
   now: Instant = instant(0);
   /** Sent and not delivered, in order. */
   network: RaftMessage[] = [];
-  /** Says of a message at its delivery that it is lost. */
+  /** Decides at delivery whether a message is dropped. */
   lost: (message: RaftMessage) => boolean = () => false;
   /** Sees every message at its delivery, also a lost one. */
   watch: (message: RaftMessage, lost: boolean) => void = () => undefined;
@@ -98,7 +98,7 @@ export class Cluster {
     this.checker.restarted(nodeId(name));
   }
 
-  /** Does what the nodes have ready, delivering nothing. */
+  /** Processes the nodes' pending effects without delivering messages. */
   settle(): void {
     for (const node of this.#up()) this.settleNode(node);
   }
@@ -122,7 +122,7 @@ export class Cluster {
     }
   }
 
-  /** Delivers the oldest message and does what follows at its receiver. */
+  /** Delivers the oldest message and processes its effects at the receiver. */
   deliverNext(): void {
     const message = this.network.shift();
     if (message === undefined) return;

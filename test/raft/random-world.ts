@@ -11,7 +11,7 @@ import { defaultRaftConfig, type RaftConfig } from "../../src/raft/config.js";
 import type { RaftMessage } from "../../src/raft/message.js";
 import { member, membershipOf, SimNode } from "./sim-node.js";
 
-/** Caps small enough that each is met; timeouts short, so that leaders change often. */
+/** Limits small enough that each is reached, and short timeouts, so that leaders change often. */
 const tightConfig: RaftConfig = {
   ...defaultRaftConfig,
   heartbeatMs: 40,
@@ -47,7 +47,7 @@ export class RandomWorld {
   readonly #readsSeen = new Map<string, number>();
   #words = 0;
   #tokens = 0;
-  /** Counts of events, to see that a run was worth its time. */
+  /** Event counts, to check that a run exercised enough. */
   readonly count = { crashes: 0, reads: 0, installs: 0, leaders: 0, refused: 0, voterChanges: 0 };
 
   constructor(seed: number) {
@@ -117,7 +117,7 @@ export class RandomWorld {
     return commands.map(({ data }) => fromUtf8(data));
   }
 
-  /** Often a leader, or who believes to be one: there it hurts. */
+  /** Prefers a node that considers itself leader, where faults have the most effect. */
   #victim(): SimNode {
     const isLeader = (node: SimNode): boolean => node.isUp && node.raft.status().role === "leader";
     const leaders = this.nodes.filter(isLeader);
@@ -243,7 +243,7 @@ export class RandomWorld {
     this.#reads.delete(read.token);
     if (read.outcome === "aborted") return;
     this.count.reads++;
-    // R4: whatever was committed anywhere when the read was asked is seen by it.
+    // R4: a read sees everything that was committed anywhere before it was requested.
     if (read.index >= asked.floor) return;
     throw new Error(`R4: a read at ${read.index} misses what was committed at ${asked.floor}`);
   }

@@ -70,7 +70,7 @@ export class SimNode {
   /** Readys whose batch wrote entries. */
   batchesWithEntries = 0;
   installs = 0;
-  /** How many committed entries were handed out, time by time. */
+  /** The number of committed entries returned by each call. */
   takes: number[] = [];
   outstanding: Ready | undefined;
   #raft: Raft | undefined;
@@ -109,7 +109,7 @@ export class SimNode {
     this.outstanding = undefined;
   }
 
-  /** Effect 1: what may leave or be applied at once, also beside a Ready begun earlier. */
+  /** Effect 1: what may be sent or applied at once, even while an earlier Ready is pending. */
   begin(): readonly RaftMessage[] {
     this.#applyCommitted();
     if (this.outstanding !== undefined) return this.raft.takeMessages();

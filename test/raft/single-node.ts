@@ -1,4 +1,4 @@
-// One node, `n1`, whose peers are the test itself: it says what they send and sees what they get.
+// A single node, `n1`. The test acts as its peers, sending their messages and checking the replies.
 
 import { utf8 } from "../../src/base/bytes.js";
 import { after, type Instant, instant } from "../../src/base/time.js";
@@ -21,7 +21,7 @@ export type Given = {
   readonly store?: string;
 };
 
-/** Entries from an index on, one for each term; their data tells both. */
+/** Entries from an index on, one for each term; their data encodes both. */
 export function entriesOf(from: number, terms: readonly number[]): LogEntry[] {
   return terms.map((t, i) => {
     const data = utf8(`${from + i}/${t}`);
@@ -74,20 +74,20 @@ export class LoneNode {
     return this.node.log().map((entry) => entry.term);
   }
 
-  /** A peer says something; what the node answers comes back. */
+  /** Delivers a peer's message and returns the node's responses. */
   receive(from: string, inTerm: number, body: MessageBody, store?: string): RaftMessage[] {
     this.hand(from, inTerm, body, store);
     return this.work();
   }
 
-  /** A peer says something, and nothing is done yet about what follows. */
+  /** Delivers a peer's message without processing its effects. */
   hand(from: string, inTerm: number, body: MessageBody, store?: string): void {
     const { id, storeId } = member(from, store);
     const envelope = { from: id, fromStoreId: storeId, to: nodeId("n1"), term: term(inTerm) };
     this.raft.step({ ...envelope, ...body }, this.now);
   }
 
-  /** Does all that is ready; gives what was sent. */
+  /** Processes all pending effects and returns the messages sent. */
   work(): RaftMessage[] {
     const sent: RaftMessage[] = [];
     for (;;) {
@@ -100,7 +100,7 @@ export class LoneNode {
     }
   }
 
-  /** Lets time pass in ticks; gives what was sent. */
+  /** Advances time in ticks and returns the messages sent. */
   pass(ms: number): RaftMessage[] {
     const sent: RaftMessage[] = [];
     const end = after(this.now, ms);
@@ -198,7 +198,7 @@ export function vote(
   return { kind: "vote", preVote, transfer, lastIndex: logIndex(end[0]), lastTerm: term(end[1]) };
 }
 
-/** A message body of a heartbeat that tells nothing. */
+/** The body of an empty heartbeat. */
 export const heartbeat: MessageBody = {
   kind: "heartbeat",
   commitIndex: logIndex(0),

@@ -29,7 +29,7 @@ export type RedisNode = AsyncDisposable & {
 
 /**
  * Starts the node and waits until it serves all shards and knows the newest formats.
- * @param more flags beside those that every such node has
+ * @param more additional flags
  */
 export async function startRedisNode(
   more: Readonly<Record<string, string>> = {},

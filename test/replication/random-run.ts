@@ -13,7 +13,7 @@ type Write = { readonly node: ReplicaNode; readonly epoch: number; readonly sequ
 const names = ["n1", "n2", "n3"];
 const tags = ["t1", "t2", "t3", "t4", "t5", "t6", "t7", "t8"];
 
-/** One run; counts what it reached. @throws with the seed when something does not hold */
+/** Runs one seed and returns coverage counts. @throws with the seed if an invariant fails */
 export function runSeed(seed: number): Map<string, number> {
   const run = new RandomRun(seed);
   try {
@@ -36,7 +36,7 @@ class RandomRun {
   #checkedEpoch = 0;
   readonly #reached = new Map<string, number>();
   readonly #releasedAt = new Map<string, Sequence>();
-  /** When loads began that may come to an end at any time. */
+  /** The stamps of loads in progress, which may finish at any time. */
   readonly #loads: Sequence[] = [];
 
   constructor(seed: number) {
@@ -74,7 +74,7 @@ class RandomRun {
     return this.#reached;
   }
 
-  /** Something random happens. */
+  /** Performs a random action. */
   #act(): void {
     const { random } = this.world;
     const writes = random.between(0, 4);
@@ -91,7 +91,7 @@ class RandomRun {
     if (random.chance(0.005)) this.#upgrade();
   }
 
-  /** A client writes at any node that takes itself for the primary. */
+  /** A client writes at any node that considers itself the primary. */
   #write(): void {
     const { random, instant } = this.world;
     const node = this.world.node(random.pick(names));
@@ -124,7 +124,7 @@ class RandomRun {
     return random.chance(0.4) ? [random.pick(tags), random.pick(tags)] : [];
   }
 
-  /** Where the load began that this write ends, if it is one. */
+  /** The load stamp of this write, if it completes a load. */
   #loadStamp(node: ReplicaNode): Sequence | undefined {
     const { random } = this.world;
     if (random.chance(0.5)) this.#loads.push(node.replica.last());
@@ -197,7 +197,7 @@ class RandomRun {
     if (primary !== undefined) world.node(primary.node).replica.beginRelease(1, world.instant);
   }
 
-  /** A proposal that was long on its way arrives. */
+  /** Delivers a long-delayed proposal. */
   #lateProposal(): void {
     const proposals = this.world.proposals.slice(-4);
     if (proposals.length > 0) this.world.tryCommit(this.world.random.pick(proposals));

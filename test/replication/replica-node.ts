@@ -33,7 +33,7 @@ export class ReplicaNode {
   readonly #journal: Journal;
   readonly #messages: Drained["messages"] = [];
 
-  /** @param logMemory what its log may hold */
+  /** @param logMemory the memory limit of its log */
   constructor(
     member: Member,
     journal: Journal,

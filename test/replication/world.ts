@@ -31,7 +31,7 @@ import { ReplicaNode } from "./replica-node.js";
 export type Weather = {
   readonly lose: number;
   readonly repeat: number;
-  /** Milliseconds until it arrives, at least and at most. */
+  /** The minimum and maximum delivery delay in milliseconds. */
   readonly delay: readonly [number, number];
 };
 
@@ -46,7 +46,7 @@ type Flight = {
 
 export const theShard = shardId(3);
 
-/** Everything around a few replicas of one shard. */
+/** A simulated environment for the replicas of one shard. */
 export class World {
   readonly random: Random;
   readonly journal = new Journal();
@@ -56,7 +56,7 @@ export class World {
   readonly releases: Release[] = [];
   readonly proposals: InSyncProposal[] = [];
   readonly dropped: string[] = [];
-  /** Sees every message before it travels; false keeps it from travelling. */
+  /** Called before each message is sent. Returning false drops it. */
   onSend: ((from: Member, to: Member, message: ReplicationMessage) => boolean) | undefined;
   weather: Weather = fairWeather;
   /** Whether in-sync proposals are committed at once. */
@@ -87,7 +87,7 @@ export class World {
     pendingOp: undefined,
   };
 
-  /** @param memoryBytes what each node has for items: its log may hold a part as large */
+  /** @param memoryBytes each node's item memory, to which its log limit is proportional */
   constructor(
     seed: number,
     settings: Partial<ReplicationSettings> = {},
@@ -208,7 +208,7 @@ export class World {
     this.carryOut();
   }
 
-  /** Takes what every replica has ready. */
+  /** Processes the pending effects of every replica. */
   carryOut(): void {
     for (const node of this.nodes.values()) {
       for (let work = node.drain(); work !== undefined; work = node.drain()) {
@@ -218,7 +218,7 @@ export class World {
     }
   }
 
-  /** Messages that are still on their way. */
+  /** Drops the messages in flight. */
   clearFlights(): void {
     this.#flights = [];
   }

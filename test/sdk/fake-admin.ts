@@ -179,7 +179,7 @@ export class FakeAdmin {
     return { index, conflicts: [], id: index };
   }
 
-  /** An operation that is over as soon as it has begun. */
+  /** Starts an operation that completes immediately. */
   #begin(
     requestId: string,
     { kind, to, node, reason }: { kind: string; to: string; node: string; reason: string },
@@ -259,7 +259,7 @@ export class FakeAdmin {
     };
   }
 
-  /** Takes a vote from the last two voters only when forced. */
+  /** Removing one of the last two voters requires `force`. */
   #changeVoters({ add, remove, force, lead }: cache.v1.ChangeVotersRequest): object {
     const { voters } = this.#cluster;
     if (lead !== "") {

@@ -45,13 +45,13 @@ export class FakeCluster implements AsyncDisposable {
   shards: cache.v1.ShardRecord.$Properties[] = [];
   /** undefined = no majority is left: no shard serves, and nobody confirms what nodes answer. */
   leader: string | undefined = "n1";
-  /** Whether all is as it was asked to be: what would change nothing is refused, as nodes do. */
+  /** Whether the desired state is reached. No-op requests are then rejected, as on real nodes. */
   settled = false;
   /** Nodes that left permanently. */
   readonly removed = new Set<string>();
   /** Nodes that the leader cannot reach. */
   readonly fenced = new Set<string>();
-  /** The cluster's version as nodes tell it; those of the first release tell none. */
+  /** The cluster version that nodes report. Those of the first release report none. */
   version: Partial<cache.v1.GetStatusResponse.$Properties> = {};
   readonly voters = new Set(["n1", "n2", "n3"]);
   mapVersion = 100;
@@ -119,7 +119,7 @@ export class FakeCluster implements AsyncDisposable {
     if (push) for (const node of this.nodes) node.push(changed);
   }
 
-  /** Keys of which each lives on the primary `node`, found by trying. */
+  /** Searches for keys whose primary is `node`. */
   keysOn(node: string, count: number): string[] {
     const keys: string[] = [];
     for (let n = 0; keys.length < count; n++) {

@@ -153,7 +153,7 @@ export class FakeData {
     };
   }
 
-  /** Refuses as a real node would: by order of the test, by ownership, by epoch. */
+  /** Refuses as a real node would: on the test's instruction, by ownership, by epoch. */
   #admit(kind: string, request: Routed): void {
     this.#refuseIfReported(kind, request);
     if (!this.#cluster.namespaces.has(request.namespace ?? "")) {

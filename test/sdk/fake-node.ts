@@ -34,7 +34,7 @@ export class Refusal extends Error {
     this.shard = shard;
   }
 
-  /** As it stands in a trailer or a batch result. */
+  /** Its encoding in a trailer or a batch result. */
   get wire(): cache.v1.Error.$Properties {
     const { code, message, shard } = this;
     const { Outcome } = cache.v1.Error;
@@ -61,7 +61,7 @@ export class FakeNode {
   frames = 0;
   /** The traces that calls belong to, as the header `traceparent` has them. */
   readonly traces: string[] = [];
-  /** Tags that a session's client called off. */
+  /** Tags that a session's client cancelled. */
   readonly cancelled: number[] = [];
   /** Does not answer while true, and never answers what arrived meanwhile. */
   hung = false;
@@ -92,7 +92,7 @@ export class FakeNode {
     return this.#server !== undefined;
   }
 
-  /** Listens, on the port of before if it had one. */
+  /** Listens, on its previous port if it had one. */
   async start(): Promise<void> {
     const server = new Server();
     const data = new FakeData(this, this.#cluster);
@@ -134,7 +134,7 @@ export class FakeNode {
     }
   }
 
-  /** Every handler with what all have in common: the record, hanging, and refusals. */
+  /** Wraps every handler with the common behavior: recording, hanging and rejecting. */
   #answering(handlers: Record<string, Handler>): Record<string, never> {
     const entries = Object.entries(handlers).map(([method, handle]) => {
       const answer = async (call: Unary, callback: sendUnaryData<unknown>): Promise<void> => {
@@ -155,7 +155,7 @@ export class FakeNode {
     return Object.fromEntries(entries) as Record<string, never>;
   }
 
-  /** Answers every frame of a session with one. */
+  /** Sends one response frame for each request frame of a session. */
   #session(call: Session, data: FakeData): void {
     call.on("data", async ({ operations }: cache.v1.SessionRequest) => {
       this.frames++;

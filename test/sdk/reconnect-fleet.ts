@@ -22,7 +22,7 @@ import type { ClusterMap } from "../../src/sdk/map/shard-view.js";
 
 type Timer = { at: number; order: number; run: (() => void) | undefined; unref(): Timer };
 
-/** Timers that fire when the simulation comes to them. */
+/** Timers that fire in virtual time. */
 export class VirtualTime {
   now = 0;
   #order = 0;
@@ -51,7 +51,7 @@ export class VirtualTime {
   }
 }
 
-/** Half of the way to a node and back, ms. */
+/** The one-way latency to a node, in milliseconds. */
 const wayMs = 0.5;
 const bucketMs = 100;
 
@@ -62,7 +62,7 @@ export class SimulatedNode {
   readonly requests: number[] = [];
   readonly linked = new Set<SimulatedChannel>();
   alive = true;
-  /** Whether nothing arrives there, nor is refused. */
+  /** Whether packets to it are silently dropped. */
   cutOff = false;
 
   constructor(address: string) {
@@ -82,7 +82,7 @@ function count(buckets: number[], now: number): void {
   buckets[at] = (buckets[at] ?? 0) + 1;
 }
 
-/** A channel as grpc-js has it, as far as a pool and a stream look at it. */
+/** Simulates the parts of a grpc-js channel that pools and streams use. */
 export class SimulatedChannel {
   readonly #node: SimulatedNode;
   readonly #time: VirtualTime;

@@ -33,7 +33,7 @@ export class Authority implements Disposable {
     return join(this.folder, "ca.pem");
   }
 
-  /** Makes a certificate, and gives the paths of it and its key. */
+  /** Issues a certificate, and returns its path and that of its key. */
   async issue(subject: Subject): Promise<{ cert: string; key: string }> {
     const file = `${subject.kind}-${subject.name}`;
     const cert = await writeCertificate(this.folder, subject, { days: 5, file });
@@ -84,7 +84,7 @@ export async function startSecureNode(flags: Record<string, string> = {}): Promi
   };
 }
 
-/** A gRPC client that knows nothing of Holdfast's own. */
+/** A generic gRPC client that does not use the SDK. */
 export function clientAs(address: string, ca: string, { token, cert }: Shown): Client {
   const read = (path: string | undefined): Buffer | null => (path ? readFileSync(path) : null);
   let secured: ChannelCredentials = credentials.createSsl(

@@ -48,7 +48,7 @@ export type OneNode = AsyncDisposable & {
   call(method: string, request: Message): Promise<Message>;
   /** Calls a method that must be refused. */
   refused(method: string, request: Message): Promise<Refusal>;
-  /** Opens a stream both ways. */
+  /** Opens a bidirectional stream. */
   duplex(method: string): ClientDuplexStream<Message, Message>;
   /** Opens a Session whose messages are bytes. */
   rawSession(): ClientDuplexStream<Buffer, Buffer>;

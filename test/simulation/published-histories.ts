@@ -1,17 +1,17 @@
-// Small histories that papers, courses and reports on real systems made known, each with its
-// source, as one line an operation: who does what from when to when.
+// Small histories from papers, courses and reports on real systems, each with its source. Each line
+// is one operation with its client and its start and end times.
 import type { Action } from "../../jepsen-like/history.js";
 import type { Timed } from "../../jepsen-like/invariants/linearizability.js";
 import type { KeyEvent } from "../../jepsen-like/invariants/object-models.js";
 
-/** A history of one key and whether there is an order for it. */
+/** A history of one key, and whether it is linearizable. */
 export type PublishedHistory = {
   readonly name: string;
   readonly source: string;
   readonly object: "register" | "counter";
   readonly legal: boolean;
   readonly events: readonly Timed<KeyEvent>[];
-  /** Of an illegal one: the operation that fits nowhere, by its place. */
+  /** For an illegal history, the index of the operation that cannot be linearized. */
   readonly culprit?: number;
 };
 
@@ -23,7 +23,7 @@ function done(action: Action, [invokedAt, endedAt]: Times, details: object = {})
   return { operation: { action, ending: "ok", answer }, invokedAt, endedAt };
 }
 
-/** Nobody knows whether it took or will take effect. */
+/** An operation with an indeterminate outcome. */
 function lost(action: Action, invokedAt: number): Timed<KeyEvent> {
   return { operation: { action, ending: "info", answer: undefined }, invokedAt, endedAt: never };
 }
@@ -46,7 +46,7 @@ const knossos = "Knossos, its histories of a register with cas";
 const crashed = "Jepsen, Knossos: a crashed operation is concurrent with all that follows";
 const hazelcast = "Jepsen, Hazelcast 3.8.3";
 
-/** Those for which there is an order. */
+/** The linearizable histories. */
 const legal: readonly Omit<PublishedHistory, "legal">[] = [
   {
     name: "two reads during a write, the later one sees less",
@@ -160,7 +160,7 @@ const legal: readonly Omit<PublishedHistory, "legal">[] = [
   },
 ];
 
-/** Those for which there is none. */
+/** The non-linearizable histories. */
 const illegal: readonly Omit<PublishedHistory, "legal">[] = [
   {
     name: "a read that ends before another begins sees more",
@@ -289,7 +289,7 @@ const illegal: readonly Omit<PublishedHistory, "legal">[] = [
   },
 ];
 
-/** All of them. */
+/** All histories. */
 export const publishedHistories: readonly PublishedHistory[] = [
   ...legal.map((history) => ({ ...history, legal: true })),
   ...illegal.map((history) => ({ ...history, legal: false })),

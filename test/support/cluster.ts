@@ -1,5 +1,5 @@
-// A cluster of real node processes on this machine, as `npm start` runs them, with what a benchmark
-// needs beside: nodes that can be killed, ended and started again one by one.
+// A cluster of real node processes on this machine, as `npm start` runs them, with controls to
+// kill, stop and restart individual nodes.
 
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -34,7 +34,7 @@ export type BenchClusterOptions = {
   readonly redisClusterPorts?: boolean | undefined;
 };
 
-/** Milliseconds until a cluster must be whole, on a machine that is busy with other things. */
+/** The time allowed for a cluster to become healthy on a busy machine. */
 const wholeMsMax = 180_000;
 const pollMs = 25;
 
@@ -161,7 +161,7 @@ function adminOf(data: string): SecurityOptions {
   return { tls: { ca, cert, key } };
 }
 
-/** A client as soon as any node answers. */
+/** Connects a client as soon as any node responds. */
 async function connectTo(
   endpoints: readonly string[],
   security: SecurityOptions,
@@ -177,7 +177,7 @@ async function connectTo(
   }
 }
 
-/** Tries again while it may: a failover on an overloaded machine is not the end of a run. */
+/** Retries while allowed, so that a failover on an overloaded machine does not end the run. */
 export async function withRetries<T>(mayTry: () => boolean, act: () => Promise<T>): Promise<T> {
   for (;;) {
     try {

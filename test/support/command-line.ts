@@ -156,7 +156,7 @@ export function removeOnExit(folder: string): void {
   folders.add(folder);
 }
 
-/** One line about what goes on, beside the results. */
+/** Prints a progress line, separately from the results. */
 export function say(text: string): void {
   process.stderr.write(`  ${text}\n`);
 }

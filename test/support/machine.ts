@@ -17,13 +17,13 @@ export type Machine = {
   readonly memoryGb: number;
   readonly os: string;
   readonly node: string;
-  /** Of the last minute when the benchmark began: above the cores, times mean little. */
+  /** The one-minute load average at the start. Above the core count, timings are unreliable. */
   readonly loadBefore: number;
-  /** Where the data directories lie, and on what kind of file system. */
+  /** Where the data directories are, and on what kind of file system. */
   readonly disk: string;
 };
 
-/** Looks at the machine now. */
+/** Describes the current machine. */
 export function machineFacts(): Machine {
   const processors = cpus();
   return {
@@ -37,13 +37,13 @@ export function machineFacts(): Machine {
   };
 }
 
-/** Bytes of memory that a process has from the system now. */
+/** A process's resident memory in bytes. */
 export function residentBytes(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
   return Number(status.match(/VmRSS:\s+(\d+) kB/)?.[1]) * 1024;
 }
 
-/** Microseconds for which all threads of a process have had a processor. */
+/** The total CPU time of a process's threads, in microseconds. */
 export function processorUsOfThreads(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`);
   return threads.reduce((sum, thread) => sum + processorUsOfThread(pid, Number(thread)), 0);
@@ -74,7 +74,7 @@ export function firstLineOf(program: string, args: readonly string[]): string | 
   }
 }
 
-/** In words, for the line above a table. */
+/** Describes the machine for the heading of a table. */
 export function machineText(machine: Machine): string {
   const { cores, cpu, memoryGb, os, node, loadBefore, disk } = machine;
   const hardware = `${cores} cores (${cpu}), ${memoryGb} GiB, ${os}, Node ${node}`;

@@ -42,7 +42,7 @@ export class PortBlock implements AsyncDisposable {
   }
 }
 
-/** A server that takes nobody in, or undefined when the port is in use. */
+/** A server that only occupies the port, or undefined if the port is in use. */
 function listenOn(port: number): Promise<Server | undefined> {
   return new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());

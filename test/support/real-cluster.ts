@@ -14,7 +14,7 @@ import { PortBlock } from "./port-block.js";
 export type ClusterOptions = {
   /** Default 3. */
   readonly nodes?: number;
-  /** More flags of the starter. */
+  /** Additional flags for the launcher. */
   readonly flags?: readonly string[];
 };
 
@@ -54,7 +54,7 @@ export class RealCluster implements AsyncDisposable {
     }
   }
 
-  /** The starter's process. */
+  /** The launcher's process. */
   get starter(): Said {
     return this.#starter;
   }
@@ -144,7 +144,7 @@ export class RealCluster implements AsyncDisposable {
     return this.untilWhole();
   }
 
-  /** The starter looks by itself: what it has not said yet, it may not know yet. */
+  /** The launcher polls independently, so wait until it has reported the change. */
   #untilPrinted(text: string): Promise<void> {
     return eventually(() => expect(this.#starter.output()).toContain(text));
   }

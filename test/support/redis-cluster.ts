@@ -1,5 +1,5 @@
-// Redis Cluster as the peer of moves: three masters without replicas and without persistence, which
-// is when resharding is fastest, and the program that moves slots between them.
+// Redis Cluster as the baseline for resharding: three masters without replicas and without
+// persistence, which is when resharding is fastest, and the program that moves slots between them.
 
 import { execFile } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";

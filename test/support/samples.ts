@@ -32,7 +32,7 @@ export function summarize(samples: readonly number[]): Summary {
   };
 }
 
-/** To a hundredth: finer than that, a time on a shared machine says nothing. */
+/** Rounds to two decimals. Timings on a shared machine are no more precise than that. */
 export function rounded(value: number): number {
   return Math.round(value * 100) / 100;
 }

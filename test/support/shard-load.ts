@@ -7,7 +7,7 @@ import { ShardWriter } from "./shard-writer.js";
 
 /** The result of a load besides its times. */
 export type LoadVerdict = {
-  /** Operations that the client answered with an error, by code. */
+  /** Failed operations by error code. */
   readonly errors: Readonly<Record<string, number>>;
   /** Keys without their last acknowledged write, and reads that missed one. */
   readonly lost: number;
@@ -51,7 +51,7 @@ export class ShardLoad {
     return load;
   }
 
-  /** Where every shard stands now. */
+  /** The current epoch ordinal of every shard. */
   ordinals(): ReadonlyMap<number, number> {
     return new Map(this.writers.map((writer) => [writer.shard, writer.ordinal]));
   }
@@ -66,7 +66,7 @@ export class ShardLoad {
     return this.writers.map((writer) => (first(writer)?.at ?? Number.NaN) - since);
   }
 
-  /** Ends all loops, then looks whether everything acknowledged is there. */
+  /** Stops all loops, then verifies that every acknowledged write is present. */
   async stop(): Promise<LoadVerdict> {
     await Promise.all(this.writers.map((writer) => writer.stop()));
     const missing = await Promise.all(this.writers.map((writer) => writer.countLost()));
@@ -97,7 +97,7 @@ export class ShardLoad {
   }
 }
 
-/** Two verdicts as one. */
+/** Merges two verdicts. */
 export function bothVerdicts(a: LoadVerdict, b: LoadVerdict): LoadVerdict {
   const errors: Record<string, number> = { ...a.errors };
   for (const [code, count] of Object.entries(b.errors)) errors[code] = (errors[code] ?? 0) + count;
@@ -109,7 +109,7 @@ export function bothVerdicts(a: LoadVerdict, b: LoadVerdict): LoadVerdict {
   };
 }
 
-/** A verdict on nothing. */
+/** An empty verdict. */
 export const emptyVerdict: LoadVerdict = { errors: {}, lost: 0, writes: 0, reads: 0 };
 
 /** How many operations failed. */

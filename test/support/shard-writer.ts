@@ -7,7 +7,7 @@ import { ordinalOf } from "../../src/model/sequence.js";
 import { slotOf } from "../../src/model/slot.js";
 import { CacheError, type NamespaceClient } from "../../src/sdk/index.js";
 
-/** An acknowledged write: begun and answered when, on this process's clock, in which epoch. */
+/** An acknowledged write: its start and end on this process's clock, and its epoch. */
 export type Ack = { readonly begun: number; readonly at: number; readonly ordinal: number };
 
 /** How a shard is written and read. */
@@ -24,7 +24,7 @@ export type ShardLoadOptions = {
 /** Keys of each shard. */
 const keysPerShard = 8;
 const valueBytes = 64;
-/** Milliseconds of one operation: beyond every failover that could still be called one. */
+/** The operation timeout, longer than any acceptable failover. */
 const operationMsMax = 20_000;
 
 /** Writes rising numbers to a shard's keys, `insync`, one write after the other. */
@@ -34,7 +34,7 @@ export class ShardWriter {
   readonly acks: Ack[] = [];
   /** Errors that the client let through, by code. */
   readonly errors = new Map<string, number>();
-  /** Reads that found less than was acknowledged before they began. */
+  /** Reads that missed a write acknowledged before they began. */
   stale = 0;
   reads = 0;
   writes = 0;
@@ -89,7 +89,7 @@ export class ShardWriter {
     return Math.max(longest, window.to - (this.#waitingSince ?? window.to));
   }
 
-  /** How many keys hold less than what was acknowledged last. */
+  /** Counts the keys whose value is older than their last acknowledged write. */
   async countLost(): Promise<number> {
     let lost = 0;
     for (const [key, acked] of this.#acked) {
@@ -108,7 +108,7 @@ export class ShardWriter {
   async #write(): Promise<void> {
     const { cache, writePauseMs } = this.#options;
     const options = { writeConcern: "insync", timeoutMs: operationMsMax } as const;
-    // Not all shards in the same millisecond.
+    // Stagger the shards.
     await delay(Math.random() * writePauseMs);
     for (let number = 1; !this.#stop.signal.aborted; number++) {
       const key = this.#keys[number % keysPerShard] ?? "";

@@ -4,7 +4,7 @@ import type { ProtocolRule } from "../../invariants/violation.js";
 import { type Call, callText } from "../call.js";
 import type { Namespace } from "../ports.js";
 
-/** What a fault may cost. Anything beyond it is a finding. */
+/** The permitted impact of a fault. Anything beyond it is a finding. */
 export type Tolerance = {
   /**
    * For how long after the fault's start requests to nodes other than its victims may fail. With 0,

@@ -30,7 +30,7 @@ export function checkSurvival(
   if (losesMemory && !isDurable) return [];
   const lost = items.filter((item) => {
     countCheck("loss");
-    // Setting a journal aside is an answer to the loss of all replicas, and to nothing less.
+    // Setting a journal aside is acceptable only after the loss of all replicas.
     return isMissing(item) && !(losesMemory && isOnDisk(String(item.write.command[1])));
   });
   if (lost.length === 0) return [];

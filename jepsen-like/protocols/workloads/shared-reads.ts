@@ -14,7 +14,7 @@ const failoverMsMin = 1000;
 export const sharedReads: Workload = async (round) => {
   const [insync, async] = [start(round, "default", 1500), start(round, "pages", 200)];
   return async ({ damaged }) => {
-    // A failover in the middle of a pipeline may take asynchronous writes back.
+    // A failover in the middle of a pipeline may lose asynchronous writes.
     const stable = async.filter((reads) =>
       reads.every((read) => read.endedAt - read.sentAt < failoverMsMin),
     );

@@ -54,7 +54,8 @@ const follows: Directed = {
 };
 
 /**
- * n3 died and was never removed. Its machine is wiped, and founds another cluster at its address.
+ * n3 died and was never removed. Its machine is wiped, and bootstraps another cluster at its
+ * address.
  */
 const wiped = (name: string, byName: boolean): Directed => ({
   name,
@@ -117,7 +118,7 @@ const forgotten: Directed = {
   },
 };
 
-/** Machines are about to found a cluster, and one of them loses its disk on the way. */
+/** A machine loses its disk while the cluster is bootstrapping. */
 const losesADisk: Directed = {
   name: "founding-loses-a-disk",
   rule: "§3 R10",

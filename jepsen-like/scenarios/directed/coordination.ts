@@ -52,7 +52,7 @@ function responseOf({ answer }: Asking): CoordinationResponse | undefined {
   return reply?.kind === "step" ? decodeResponse(reply.result) : undefined;
 }
 
-/** Asks until there is an answer. Returns the fencing token; 0 = the caller has no lock. */
+/** Retries until there is a response. Returns the fencing token; 0 = the caller has no lock. */
 function lock(
   stage: Stage,
   node: SimNode,
@@ -65,7 +65,7 @@ function lock(
   return answer?.kind === "lock" ? answer.fenceToken : 0;
 }
 
-/** Takes the lock and gives it back; the token must be greater than the one before. */
+/** Acquires and releases the lock. The fencing token must exceed the previous one. */
 function passFence(stage: Stage, node: SimNode, key: string, before: number): number {
   const token = lock(stage, node, key, `after-${before}`);
   const text = `a later holder got the fencing token ${token}, an earlier one ${before}`;

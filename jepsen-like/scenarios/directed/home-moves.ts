@@ -35,7 +35,7 @@ function problem(stage: Stage): string | undefined {
   return spreadProblem(newest.nodes, newest.settings.home, voters);
 }
 
-/** Asks a node for another home, as an operator does. Returns the answer once it is there. */
+/** Requests another home region, as an operator would. Returns the response once it arrives. */
 function askFor(stage: Stage, node: SimNode, home: string): { ok: boolean | undefined } {
   const answer: { ok: boolean | undefined } = { ok: undefined };
   const { process, clock, cluster } = stage.running(node);

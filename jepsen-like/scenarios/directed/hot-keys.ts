@@ -21,7 +21,7 @@ const knobs = {
 /** A hot key must be found within this time. */
 const foundMs = 2100;
 
-/** Clients that read the same key, together so often a second. */
+/** Clients that read the same key, at the given combined rate. */
 function fleet(stage: Stage, key: () => string, perSecond: number): readonly SimHot[] {
   const { scheduler, random, door, nodes, facts, nearAnswers: answers } = stage.cluster;
   const common = { scheduler, door, nodes, facts, answers, key, namespace: "strict" };

@@ -56,7 +56,9 @@ const lowered: Directed = {
   },
 };
 
-/** Heartbeats were as rare as the long lease allowed; by the short one nodes would be missing. */
+/**
+ * Heartbeats were paced for the long lease, so under the short one nodes would seem to have failed.
+ */
 const healthy: Directed = {
   name: "lease-lowered-under-the-healthy",
   rule: "§4 nobody is judged by a lease that it does not know yet",

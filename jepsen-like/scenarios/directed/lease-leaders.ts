@@ -50,7 +50,7 @@ function deposedWithFollower(stage: Stage): void {
   stage.assume(servedByOther(stage, shard, n2), "another serves while old answers last");
 }
 
-/** A leader that stood still must not count its own silence as that of others. */
+/** A leader that was paused must not mistake its own pause for the failure of other nodes. */
 function lateTicks(stage: Stage): void {
   const leader = stage.leader();
   const { primary } = castShard(stage);
@@ -79,7 +79,7 @@ function fences(stage: Stage, node: SimNode): number {
   return history.filter(({ kind, from }) => kind === "fence" && from === node.id).length;
 }
 
-/** A node falls silent: its shards are failed over. */
+/** A node stops responding: its shards are failed over. */
 function silentPrimary(stage: Stage): void {
   const { shard, primary } = castShard(stage);
   stage.drop({ from: primary, lease: isHeartbeat });

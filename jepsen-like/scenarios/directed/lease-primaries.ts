@@ -105,7 +105,9 @@ function hasEntriesIn(stage: Stage, node: string, shard: number): boolean {
   return record?.epoch === stage.shard(shard).epoch;
 }
 
-/** It stands still for long twice in a row and gives up its lease; another node serves at once. */
+/**
+ * The primary pauses twice for a long time and releases its lease; another node takes over at once.
+ */
 function givesUp(stage: Stage): void {
   const { shard, primary } = castShard(stage);
   untilGranted(stage, primary);

@@ -97,7 +97,8 @@ function allReplicasLost(stage: Stage): void {
 }
 
 /**
- * The primary is the last in-sync replica and dies: another replica is alive, but may not follow.
+ * The primary is the last in-sync replica and dies: another replica is alive, but may not take
+ * over.
  */
 function lastInSyncLost(stage: Stage): void {
   const { shard, primary, backups } = castWithoutLeader(stage);

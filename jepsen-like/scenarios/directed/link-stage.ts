@@ -190,7 +190,7 @@ export class LinkStage {
     this.#await<Attempt>("a delete", (done) => this.#request(at, request, done));
   }
 
-  /** Ends all faults. Then every region must converge (I50) and fall silent (I52). */
+  /** Ends all faults. Then every region must converge (I50) and become idle (I52). */
   finish({ allowsGaps }: { readonly allowsGaps: boolean }): void {
     const stage = this.#stage;
     for (const region of this.regions) {

@@ -10,7 +10,7 @@ import type { Stage } from "./stage.js";
 const namespace = "bulk";
 const budget = 1024 ** 2;
 const rounds = 40;
-/** Writes at once, so that a run does not take long. */
+/** Concurrent writes, to keep the run short. */
 const writesPerRound = 16;
 const valueBytes = 2000;
 const pauseMs = 25;

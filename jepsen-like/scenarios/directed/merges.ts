@@ -76,7 +76,7 @@ function isPausing(stage: Stage): boolean {
 
 /** Runs a merge until its shards are to pause, and does something before they do. */
 function justBeforeMerge(stage: Stage, act: () => void): void {
-  // What the leader tells itself cannot be held back.
+  // The leader's messages to itself cannot be delayed.
   for (const id of parts.filter((one) => stage.primary(one) === stage.leader())) {
     handAround(stage, id, 1);
   }

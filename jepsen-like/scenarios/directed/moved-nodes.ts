@@ -16,7 +16,7 @@ function isRegistered(stage: Stage, node: SimNode): boolean {
   return stage.cluster.control.newest.nodes.get(node.id)?.address === node.address;
 }
 
-/** One node after the other, until none is where the files say. */
+/** Moves the nodes one by one, until none is at its configured address. */
 const one: Directed = {
   name: "moved-voters",
   rule: "§2 registry: a node is where it says",

@@ -71,7 +71,7 @@ function moveOf(stage: Stage, { shard }: MoveCast): MoveRecord | undefined {
   return movesByShard(stage.cluster.control.newest.underWay).get(shard as never);
 }
 
-/** Demands that the move ends and that earlier acknowledged values are still there. */
+/** Asserts that the move completes and that earlier acknowledged values are still there. */
 function settled(stage: Stage, cast: MoveCast): void {
   const { key, value } = cast;
   stage.eventually("an end of the move", () => moveOf(stage, cast) === undefined);

@@ -41,7 +41,7 @@ export function nearClient(
   return near;
 }
 
-/** Reads a key until this value of it is near. */
+/** Reads a key until this value of it is in the near cache. */
 export function keep(stage: Stage, near: SimNear, item: readonly [string, string, string]): void {
   const [namespace, key, value] = item;
   for (let tries = 0; tries < 100; tries++) {
@@ -52,7 +52,7 @@ export function keep(stage: Stage, near: SimNear, item: readonly [string, string
   stage.assume(false, `${value} of ${key} comes near`);
 }
 
-/** Checks repeatedly for a while that the value is never near. */
+/** Checks repeatedly for a while that the value is never in the near cache. */
 export function neverNear(
   stage: Stage,
   near: SimNear,

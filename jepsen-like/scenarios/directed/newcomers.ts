@@ -38,7 +38,7 @@ function join(stage: Stage, meanwhile: (node: SimNode) => void): void {
   });
 }
 
-/** The leader that began the moves dies among them. */
+/** The leader that began the moves dies while they run. */
 const getsItsShare: Directed = {
   name: "newcomer-gets-its-share",
   rule: "§7 a node that joins gets its share",

@@ -42,7 +42,7 @@ function runningAt({ running }: SimNode): number {
   return running?.driver.origin(namespace)?.running ?? 0;
 }
 
-/** Many callers at once, and what their calls came to. */
+/** Concurrent callers and their outcomes. */
 class Crowd {
   readonly #stage: Stage;
   readonly callers: readonly SimCaller[];
@@ -172,7 +172,7 @@ const killed: Directed = {
     crowd.ask(60, "slow", 30_000);
     stage.runFor(500);
     for (let death = 0; death < 3; death++) {
-      // Each time the node with most loads takes them along, faster than these end.
+      // Repeatedly lose the node with the most loads, faster than those loads finish.
       const [node] = stage.others().toSorted((a, b) => heldBy(b) - heldBy(a));
       if (node === undefined) throw new Error("unreachable: there are nodes");
       stage.kill(node);
@@ -254,7 +254,7 @@ const cacheLost: Directed = {
     const crowd = new Crowd(stage, 1000);
     crowd.ask(1000, "warm", 15_000);
     crowd.finish();
-    // Now each of them has loaded, and knows its part.
+    // Now each of them has loaded, and knows its share of the budget.
     crowd.ask(1000, "warmer", 15_000);
     crowd.finish();
     for (const node of stage.others()) stage.kill(node);

@@ -15,7 +15,7 @@ import type { Stage } from "./stage.js";
 
 const namespace = "loose";
 
-/** A database in front of which the cluster stands, with readers and workers. */
+/** A database behind the cluster, with readers and workers. */
 class Town {
   readonly database: SimDatabase;
   /** Where readers load from. */
@@ -108,7 +108,7 @@ class Town {
   judge(worker: SimOrigin, keys: readonly string[]): void {
     this.#stage.until("a quiet database", () => this.database.isQuiet);
     this.#stage.eventually("the end of the log", () => worker.isDone);
-    // A value that a reader had read before is refused by now, or stands in the cache.
+    // A value that a reader had read before is either rejected or cached by now.
     this.#stage.runFor(600);
     for (const key of keys) {
       const cached = this.cached(key);
@@ -125,7 +125,7 @@ class Town {
   }
 }
 
-/** The fate of the worker that writes. */
+/** What happens to the worker that writes. */
 type Fate = "answers" | "dies before the commit" | "dies after the commit";
 
 /** A node's listener for writes that go through it into the database. */
@@ -211,7 +211,7 @@ const overtakenWrite: Directed = {
   },
 };
 
-/** Writes through the cache while readers load, and whatever takes part dies. */
+/** Writes through the cache while readers load, and kills each of the participants. */
 const throughStorm: Directed = {
   name: "write-through-storm",
   rule: "I25 after an acknowledged write_through, no reader gets an older row",
@@ -370,7 +370,7 @@ const hiddenAtStart: Directed = {
   },
 };
 
-/** The database loses its last commit, which stands in the cache. */
+/** The database loses its last commit, which is already cached. */
 function restored(name: string, rule: string, asNew: boolean): Directed {
   return {
     name,
@@ -414,7 +414,7 @@ const laggingReplica: Directed = {
   },
 };
 
-/** Another table takes the name of the mapped one, while its rows stand in the cache. */
+/** Another table takes the name of the mapped one, while its rows are cached. */
 function replaced(name: string, rule: string, isFollowed: boolean): Directed {
   return {
     name,
@@ -478,7 +478,7 @@ const leftTooSoon: Directed = {
   },
 };
 
-/** Everything at once, as the seed decides. */
+/** Combines all faults, chosen by the seed. */
 const storm: Directed = {
   name: "origin-storm",
   rule: "I25 whatever dies, lags or is restored: no old row stays in the cache",
@@ -519,7 +519,7 @@ const storm: Directed = {
       } else if (outcome < 0.3) backup = town.database.backUp();
       else if (outcome < 0.35) {
         const asNew = random.chance(0.5);
-        // Nobody can tell that a commit is lost if no worker has ever heard of it.
+        // A lost commit is undetectable if no worker has ever received it.
         if (!asNew) stage.until("the end of the log", () => worker.isDone);
         worker.disconnect();
         town.database.restore(backup, asNew);

@@ -10,7 +10,7 @@ import type { Attempt, Question } from "../../world/sim/sim-listener.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Stage } from "./stage.js";
 
-/** The nodes around one shard. */
+/** The nodes involved in one shard. */
 export type Cast = {
   readonly shard: number;
   readonly leader: SimNode;
@@ -19,7 +19,7 @@ export type Cast = {
   readonly backups: readonly [SimNode, ...SimNode[]];
 };
 
-/** The nodes around a shard whose primary does not lead the control plane. */
+/** The nodes involved in a shard whose primary does not lead the control plane. */
 export function castOf(stage: Stage): Cast {
   return castOfShard(stage, stage.shardOffLeader().id);
 }
@@ -90,7 +90,7 @@ export function restart(stage: Stage, shard: number, node: SimNode): void {
 }
 
 /**
- * The primary logs records that reach no replica, is cut off until another one follows it, and
+ * The primary logs records that reach no replica, is cut off until another node takes over, and
  * comes back with more records than the others. Returns the new primary.
  */
 export function depose(stage: Stage, { shard, primary }: Cast, act: () => void): SimNode {

@@ -54,7 +54,7 @@ export function propose(stage: Stage, leader: SimNode): number {
   return logEnd(stage, leader);
 }
 
-/** Asks the leader for other voters, and demands that it agrees. */
+/** Requests a change of voters, and asserts that the leader accepts it. */
 export function changeVoters(
   stage: Stage,
   { add, remove }: { readonly add: readonly SimNode[]; readonly remove: readonly SimNode[] },

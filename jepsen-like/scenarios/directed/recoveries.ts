@@ -8,7 +8,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import type { Stage } from "./stage.js";
 
-/** Voters end, some without leaving anything. Another one's data starts the new cluster. */
+/** Voters stop, and some lose their data. Another one's data starts the new cluster. */
 function loseCluster(stage: Stage, from: SimNode, lost: readonly SimNode[]): void {
   for (const node of [from, ...lost]) {
     stage.kill(node);

@@ -140,7 +140,7 @@ const goesOn: Directed = {
       stage.demand(answer === "STORED", "I22", `after the patience, a write ended ${answer}`);
       stage.runFor(200);
     }
-    // Both regions are back: the promise holds again.
+    // Both regions are back: the guarantee holds again.
     stage.cluster.bootAll();
     const isWhole = () => stage.cluster.control.newest.settings.leftOut === "";
     stage.eventually("two regions", isWhole, 30_000);
@@ -490,7 +490,7 @@ const timeouts: Directed = {
   },
 };
 
-/** The leader stands in America, and only its link to Europe is cut. Asia reaches both. */
+/** The leader is in America, and only its link to Europe is cut. Asia reaches both. */
 function cutLeaderFromHome(stage: Stage, key: string): { readonly value: string } {
   const [home, us] = [stage.region("eu"), stage.region("us")];
   stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
@@ -564,7 +564,9 @@ const apart: Directed = {
   },
 };
 
-/** Home deletes a key that the others still have, and is cut off for longer than they wait. */
+/**
+ * The home region deletes a key that others still hold, then is partitioned beyond their timeout.
+ */
 function deleteAndVanish(stage: Stage, key: string): void {
   const { home, abroad } = sides(stage);
   stage.set(key);

@@ -67,8 +67,8 @@ const lostOverwrite: Directed = {
 };
 
 /**
- * A primary dies whose last write reached only one of two replicas, and the other one follows.
- * Returns that one, and the replica that now has too much.
+ * A primary dies whose last write reached only one of two replicas, and the other one takes over.
+ * Returns that one, and the replica that now has extra records.
  */
 function promoteTheShorter(stage: Stage, { shard, primary, backups }: Cast, act: () => void) {
   const [longer, shorter = longer] = backups;

@@ -22,7 +22,7 @@ import type { Stage } from "./stage.js";
 /** A namespace for these scripts, whose writes need three replicas. */
 const minInSyncNamespace = "three";
 
-/** The primary's records reach no replica; then it dies, and one of the replicas follows. */
+/** The primary's records reach no replica; then it dies, and one of the replicas takes over. */
 function loseSuffix(stage: Stage, { shard, primary }: Cast, act: () => void): void {
   const rules = stage
     .others(primary)

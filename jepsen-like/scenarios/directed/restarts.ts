@@ -60,8 +60,8 @@ function fullSyncs(stage: Stage): number {
 }
 
 /**
- * A backup of a data directory is put back, and nobody else has anything: what it holds is older
- * than what was acknowledged since.
+ * A backup of a data directory is restored, and no other node has data: what it holds is older than
+ * what was acknowledged since.
  */
 const oldFiles: Directed = {
   name: "restart-with-old-files",
@@ -81,7 +81,7 @@ const oldFiles: Directed = {
   },
 };
 
-/** Whom the others would wait for reads what it kept for long, and it alone has the last write. */
+/** The only node with the last write is slow to load its checkpoint, so the others must wait. */
 const longestTail: Directed = {
   name: "restart-awaits-the-tail",
   rule: "§12 who follows has all that the last primary had, as long as that may still come",
@@ -121,7 +121,7 @@ const longOutage: Directed = {
   },
 };
 
-/** A file that cannot be read is worth nothing; what others have is. */
+/** An unreadable file is discarded, and the other nodes' data is used. */
 const damagedFiles: Directed = {
   name: "restart-with-damage",
   rule: "§12 a node whose copies are damaged begins empty, and is given what others have",
@@ -138,7 +138,7 @@ const damagedFiles: Directed = {
   },
 };
 
-/** The disks do not answer any more. */
+/** The disks hang. */
 const silentDisks: Directed = {
   name: "restart-with-silent-disks",
   rule: "§12 nobody waits for ever for copies that are read",
@@ -172,7 +172,7 @@ const lostTail: Directed = {
   },
 };
 
-/** A replica is written down slowly, while another primary begins that would count on it. */
+/** A replica is checkpointed slowly, while a new primary starts that would rely on it. */
 const slowSeal: Directed = {
   name: "restart-sealed-for-good",
   rule: "§12 a sealed copy applies and acknowledges nothing any more",
@@ -220,7 +220,7 @@ const lateRegistration: Directed = {
     const before = incarnation();
     stage.until("its registration", () => incarnation() !== before);
     const own = incarnation();
-    // The leader logs none in the place of a process that it has heard from within a lease.
+    // The leader does not register a replacement for a process that was in contact within a lease.
     stage.cut([node], stage.others(node));
     stage.runFor(1.4 * stage.fullLeaseMs);
     // Until it is registered again, the disk has time for the next part.
@@ -235,7 +235,7 @@ const lateRegistration: Directed = {
   },
 };
 
-/** The successor of a primary that lives on ends while it waits for that one's lease. */
+/** A successor exits while it waits for the lease of the former primary, which is still running. */
 const waitingSuccessor: Directed = {
   name: "restart-while-waiting",
   rule: "§6.4 a successor that comes back does not shorten the wait for those before it",

@@ -56,7 +56,7 @@ function splitOf(stage: Stage, { shard }: Cast): SplitOperation | undefined {
   return splitsByShard(stage.cluster.control.newest.underWay).get(shard as never);
 }
 
-/** Demands that earlier acknowledged values are there, in whichever shard has them now. */
+/** Asserts that earlier acknowledged values exist, in whichever shard has them now. */
 function requireAll(stage: Stage, { upper, lower, values }: Halves): void {
   for (const [at, key] of [upper, lower].entries()) {
     const answer = stage.get(key);
@@ -68,7 +68,7 @@ function requireAll(stage: Stage, { upper, lower, values }: Halves): void {
   }
 }
 
-/** Demands that the split was made and nothing is lost. */
+/** Asserts that the split was made and nothing is lost. */
 function done(stage: Stage, cast: SplitCast): void {
   stage.eventually("two shards", () => stage.cluster.shardCount > knobs.shards);
   stage.eventually("an end of the split", () => splitOf(stage, cast) === undefined);
@@ -381,7 +381,9 @@ const writes: Directed = {
   },
 };
 
-/** Reports of nodes that are this busy and have no hot key: simulated nodes never tire. */
+/**
+ * Reports of nodes that are this busy and have no hot key: simulated nodes are never overloaded.
+ */
 export function workOf(busy: HotKeysOfAll["busy"]): Pick<HotKeyReports, "ask"> {
   const work: Partial<HotKeysOfAll> = { busy, keys: [] };
   return { ask: (_deadline, respond) => respond(work as HotKeysOfAll) };

@@ -195,12 +195,12 @@ export class Stage {
     throw new Violation("I22", `never came: ${what}; missing: ${missing}`);
   }
 
-  /** Checks a promise of the protocol at this moment. */
+  /** Asserts a protocol guarantee. */
   demand(holds: boolean, invariant: InvariantName, message: string): void {
     demand(holds, invariant, () => message);
   }
 
-  /** Checks a precondition of the script; if it does not hold, that is no verdict. */
+  /** Checks a precondition of the script; if it does not hold, the run is inconclusive. */
   assume(holds: boolean, what: string): void {
     if (!holds) throw new NotReached(`does not hold: ${what}`);
   }

@@ -119,7 +119,7 @@ const rewound: Directed = {
   },
 };
 
-/** A deposed primary changes what is kept in pages, and must give that up when it returns. */
+/** A deposed primary changes a paged collection, and must roll that back when it returns. */
 function pagesReturn(name: string, rule: string, lostStep: (key: string) => string): Directed {
   return {
     name,
@@ -128,7 +128,7 @@ function pagesReturn(name: string, rule: string, lostStep: (key: string) => stri
       const cast = castOf(stage);
       const { shard, primary } = cast;
       const key = stage.keyIn(shard, "notes");
-      // So many that the list is kept in pages.
+      // Enough elements for the list to be paged.
       const notes = Array.from({ length: 600 }, (_, at) => `note-${at}`.padEnd(20, "."));
       run(stage, primary, `RPUSH ${key} ${notes.join(" ")}`);
       run(stage, primary, `LSET ${key} 0 ${notes[0]}`);

@@ -97,7 +97,7 @@ const kills: Directed = {
   },
 };
 
-/** A deposed primary invalidated a tag again, in the records that it must give up. */
+/** A deposed primary invalidated a tag again, in the records that it must roll back. */
 const takenBack: Directed = {
   name: "tags-taken-back",
   rule: "§6.5 a copy that rewinds knows again what was invalidated before the lost records",

@@ -11,7 +11,7 @@ import type { Directed } from "./directed.js";
 import type { Stage } from "./stage.js";
 
 const holding: PeerFacts = { ...thisRelease, holdsVersion: true };
-/** Longer than the leader waits once every node speaks the next version. */
+/** Longer than the leader waits once every node supports the next version. */
 const raisedMsMax = 8000;
 
 function version(stage: Stage): number {
@@ -110,7 +110,7 @@ const goesBack: Directed = {
   },
 };
 
-/** Both others go back at that moment: the entry cannot be committed, and nothing gets stuck. */
+/** Both others downgrade at that moment: the entry cannot be committed, and nothing gets stuck. */
 const withdrawn: Directed = {
   name: "upgrade-withdrawn",
   rule: "§2 cluster version: until it is raised one can go back",

@@ -89,7 +89,7 @@ const shrunk: Directed = {
 };
 
 /**
- * Stops three of five voters one after the other, and demands that the others go on serving.
+ * Stops three of five voters one after the other, and asserts that the others keep serving.
  * @param prepare what happens to each node before it is stopped
  */
 function stopThreeVoters(stage: Stage, prepare?: (node: SimNode) => void): readonly SimNode[] {

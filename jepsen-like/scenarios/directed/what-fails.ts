@@ -9,7 +9,7 @@ import { answerText, call, getRequest, setRequest } from "./parts.js";
 import { takeStale, threeRegions } from "./regions.js";
 import type { Stage } from "./stage.js";
 
-/** The cells that a script checks, in the words of the page. */
+/** The cells that a script checks, quoted from the documentation. */
 export type Cells = {
   readonly fails: string;
   readonly serves?: string;
@@ -42,7 +42,9 @@ function requireValues(stage: Stage, values: ReadonlyMap<string, string>, at?: S
 const areServed = (stage: Stage, nodes: readonly SimNode[]): boolean =>
   [0, 1].every((shard) => nodes.some((node) => stage.serves(node, shard)));
 
-/** Nodes answer reads from replicas nearby as long as the values are new enough, and no longer. */
+/**
+ * Nodes answer reads from replicas nearby as long as the values are fresh enough, and no longer.
+ */
 function requireReadsUntilBound(stage: Stage, nodes: readonly SimNode[], key: string): void {
   const read = (node: SimNode, maxStalenessMs: number): string => {
     const request = { ...getRequest(key), readMode: "bounded", maxStalenessMs } as DataRequest;
@@ -55,7 +57,7 @@ function requireReadsUntilBound(stage: Stage, nodes: readonly SimNode[], key: st
   }
 }
 
-/** Home goes on without `us`, whichever links of it are cut, and takes it up again. */
+/** The home region continues without `us`, whichever of its links fail, and readmits it later. */
 function withoutUs(stage: Stage, others: readonly SimNode[]): void {
   const [home, us] = [stage.region("eu"), stage.region("us")];
   const values = new Map(fill(stage));
@@ -202,7 +204,7 @@ const briefly: Play = {
 const gone = "`eu`, for longer";
 const successors = "other regions: empty, or from read replicas with `on_home_lost=stale`";
 
-/** Home is cut off until others serve in its place. */
+/** Partitions the home region until other regions take over. */
 function loseHome(stage: Stage): ReadonlyMap<string, string> {
   const values = fill(stage);
   const others = stage.others(...stage.region("eu"));

@@ -103,7 +103,7 @@ class Shop {
     });
   }
 
-  /** The table has everything, and the cache shows it. */
+  /** Checks that the table has every write, and that the cache agrees. */
   judge(key: string, isRight: (row: string | undefined) => boolean): void {
     this.catchUp();
     const [row, cached] = [this.row(key), this.read(key)];
@@ -128,7 +128,7 @@ class Shop {
     this.#join(services.origins.workers, process);
   }
 
-  /** A worker connects. When an answer is lost, it has died, and another one comes. */
+  /** Connects a worker. A lost response means that it crashed, and another replaces it. */
   #join(workers: OriginWorkers, process: RunningNode["process"]): void {
     const { scheduler, random } = this.#stage.cluster;
     const run = (work: () => void): void => process.run("client", work);
@@ -345,7 +345,7 @@ const oldFiles: Directed = {
   },
 };
 
-/** Everything at once, as the seed decides. */
+/** Combines all faults, chosen by the seed. */
 const storm: Directed = {
   name: "behind-storm",
   rule: "I26 whatever dies or is late: the table gets every acknowledged write, the last one last",

@@ -3,7 +3,7 @@
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { type Begun, type FaultContext, nothingToUndo } from "./fault.js";
 
-/** No write ends for a while. */
+/** Disk writes hang for a while. */
 export function hangDisk({ duration }: FaultContext, node: SimNode | undefined): Begun {
   if (node === undefined) return undefined;
   node.disk.hang(duration);

@@ -98,8 +98,8 @@ export function stopAndWipe(context: FaultContext, node: SimNode): Begun {
 }
 
 /**
- * Ends all processes as somebody does who stops the cluster; some die on the way. What they wrote
- * down may be damaged when they begin again, or be that of an earlier stop.
+ * Stops the whole cluster; some processes crash during shutdown. At restart, their checkpoints may
+ * be corrupt, or left over from an earlier shutdown.
  */
 export function stopCluster({ cluster, random }: FaultContext): Begun {
   const nodes = shuffled(random, [...cluster.nodes.values()]);
@@ -261,7 +261,7 @@ function bringBack(node: SimNode): void {
 
 /**
  * Installs the newer release on a node that runs the older one. While the cluster version allows
- * it, a node with the newer one goes back, and gets it again when the fault ends.
+ * it, a node with the newer one is downgraded, and upgraded again when the fault ends.
  */
 export function changeRelease({ cluster }: FaultContext, node: SimNode): Begun {
   const isOld = node.release.versions.newest < thisRelease.versions.newest;

@@ -61,7 +61,7 @@ export function killRegion(context: FaultContext): Begun {
   return nodes && kill(context, nodes);
 }
 
-/** Cut off for so long that the others go on without what the region has. */
+/** Partitions a region until the others continue without its data. */
 export function loseRegion(context: FaultContext): Begun {
   const begun = cutRegion(context);
   const { regionPatienceMs, leaseWaitMs } = context.cluster.control.newest.settings;
@@ -69,7 +69,10 @@ export function loseRegion(context: FaultContext): Begun {
   return begun && { ...begun, lastsMs: Math.min(lastsMs, 20_000) };
 }
 
-/** Two regions lose each other for a while, in one or both directions; others reach both. */
+/**
+ * Two regions are partitioned from each other for a while, in one or both directions; others reach
+ * both.
+ */
 export function cutBetweenRegions(context: FaultContext): Begun {
   const { cluster, random } = context;
   const names = [...new Set(cluster.knobs.regions?.of)];

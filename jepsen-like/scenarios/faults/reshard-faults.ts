@@ -13,7 +13,7 @@ import { anyNode, type Begun, type FaultContext, nothingToUndo } from "./fault.j
 const timeoutMs = 3000;
 /** Pauses between two commands of a storm, true milliseconds. */
 const stormEveryMs = [30, 100, 300, 1000];
-/** Pause between two attempts to take a node back, true milliseconds. */
+/** Pause between two attempts to cancel a drain, true milliseconds. */
 const retryMs = 300;
 
 /** Sends a request to a node and does not wait for the answer. */
@@ -97,7 +97,7 @@ export function mergeStorm(context: FaultContext): Begun {
   return { whom: `every ${every} ms`, undo };
 }
 
-/** Drains a node and takes it back at the end, however far the drain has come. */
+/** Drains a node, then cancels the drain regardless of its progress. */
 export function drainNode(context: FaultContext, node: SimNode): Begun {
   const request = { node: node.id, reason: "the suite asks" };
   const isAsked = ask(anyNode(context), ({ resharding }, options) => {
@@ -108,8 +108,8 @@ export function drainNode(context: FaultContext, node: SimNode): Begun {
 }
 
 /**
- * Takes a node back until the control state shows it, and as long as the request to drain it may
- * still be in flight: a node left draining would never be whole again.
+ * Cancels a node's drain repeatedly until the control state shows it, and as long as the request to
+ * drain it may still be in flight: a node left draining would never be healthy again.
  */
 function revoke(
   cluster: SimCluster,

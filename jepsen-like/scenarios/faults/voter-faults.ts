@@ -8,7 +8,7 @@ import { type Begun, type FaultContext, nothingToUndo } from "./fault.js";
 /** How long an operator waits for an answer, milliseconds. */
 const timeoutMs = 2000;
 
-/** Gives a node a vote, takes one away, or both at once. */
+/** Adds a voter, removes one, or both. */
 export function changeVoters(context: FaultContext): Begun {
   const { cluster, random } = context;
   const leader = cluster.leader()?.running;

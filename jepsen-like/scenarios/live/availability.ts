@@ -3,7 +3,7 @@
 
 import type { Operation } from "../../history.js";
 
-/** When a nemesis was at work, and on what. */
+/** When a nemesis was active, and its targets. */
 export type Episode = {
   readonly name: string;
   readonly whom: string;

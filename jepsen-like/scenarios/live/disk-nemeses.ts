@@ -97,7 +97,7 @@ async function damageStore(
     await releaseLease(node);
     return { kind: "indeterminate", why: `${node.id} neither began nor ended` };
   }
-  // Every batch was synced. Only the very last may not have been promised to another node.
+  // Every batch was synced. Only the very last may not have been acknowledged to another node.
   demand(
     cut < promisedBytes,
     "corruption",

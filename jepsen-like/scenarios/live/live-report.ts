@@ -3,7 +3,7 @@
 import type { RunEvent } from "../../run-events.js";
 import type { Availability } from "./availability.js";
 
-/** A promise that was broken. */
+/** A violated guarantee. */
 export type LiveFailure = {
   readonly seed: number;
   /** The invariant or the checker that found it. */
@@ -22,7 +22,7 @@ export type LiveReport = {
   readonly seedsPerMinute: number;
   /** Nemeses that took place. */
   readonly faults: Readonly<Record<string, number>>;
-  /** Nemeses that did not, and why: `name: why` → count. */
+  /** Nemeses that were skipped, and why: `name: why` → count. */
   readonly skipped: Readonly<Record<string, number>>;
   readonly indeterminate: Readonly<Record<string, number>>;
   readonly coverage: Readonly<Record<string, number>>;
@@ -34,14 +34,14 @@ export type LiveReport = {
 
 export type LiveOptions = {
   readonly scenario: string;
-  /** How long nemeses go on; boot, final reads and judging take extra time. */
+  /** How long nemeses run; boot, final reads and checking take extra time. */
   readonly seconds: number;
   readonly seed: number;
   /** The first of the ports that the run may use; undefined = the suite's own. */
   readonly basePort?: number | undefined;
   /** File for the history as JSON lines; the cluster's events are written beside it. */
   readonly history?: string | undefined;
-  /** Gets a line about everything that happens. */
+  /** Receives a log line for every event. */
   readonly hear: (line: string) => void;
 };
 

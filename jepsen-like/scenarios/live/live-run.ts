@@ -34,7 +34,7 @@ const attemptMs = [200, 1700] as const;
 const probeIds = 1000;
 const directIds = 5000;
 const directClients = 3;
-/** They see every refusal, so each of their operations is a single question. */
+/** They see every refusal, so each of their operations is a single request. */
 const directMs = 300;
 /** Milliseconds until the first nemesis, in which every shard answers a client. */
 const warmUpMs = 1000;
@@ -257,7 +257,7 @@ export class LiveRun {
     const fault: FaultEvent = { kind: "fault", name, whom: outcome.whom, at: from, until: null };
     this.events.push(fault);
     await delay(outcome.lastsMs);
-    // Questions take time while a node is silent, and must not prolong a pause.
+    // Queries are slow while a node is unresponsive, and must not prolong a pause.
     const after = outcome.cutOff?.fromLeaderOnly ? await cluster.operator.status() : before;
     const undoneAt = this.now();
     await outcome.undo();

@@ -6,7 +6,7 @@ import type { LiveCluster } from "../../world/live/live-cluster.js";
 import type { LiveNode } from "../../world/live/live-node.js";
 import type { MixedWorkload } from "../workload.js";
 
-/** The tools of a nemesis. */
+/** The context passed to a nemesis. */
 export type NemesisContext = {
   readonly cluster: LiveCluster;
   readonly random: Random;
@@ -15,7 +15,7 @@ export type NemesisContext = {
   readonly bites: () => void;
 };
 
-/** The tools of a nemesis that needs the register workloads. */
+/** The context of a nemesis that needs the register workloads. */
 export type RegisterContext = NemesisContext & {
   /** The clients' workload, which a nemesis may change. */
   readonly workload: Pick<MixedWorkload, "heat" | "press" | "policy">;

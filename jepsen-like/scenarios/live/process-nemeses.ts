@@ -14,7 +14,7 @@ import {
 
 /** Milliseconds that a node may take to leave, including its hand-over on a slow machine. */
 const leaveMsMax = 20_000;
-/** Milliseconds within which a cluster must be whole again after one node of it came back. */
+/** The time allowed for the cluster to recover fully after a node restarts. */
 const backMsMax = 60_000;
 
 export const processNemeses = {

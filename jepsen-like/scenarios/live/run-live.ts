@@ -153,7 +153,7 @@ function eventsOf(run: LiveRun): RunEvent[] {
   return [...run.events, ...run.watch.epochEvents(slotsOf)];
 }
 
-/** A broken promise as a failure; any other error is no verdict. */
+/** Converts a violation to a failure. Any other error is inconclusive. */
 function failureOf(error: unknown, { scenario, seed }: LiveOptions): LiveFailure {
   if (error instanceof HarnessFailure) throw error;
   if (!(error instanceof Violation)) {

@@ -142,7 +142,7 @@ function someNode({ random, primary, backup }: SimFaultContext): SimNode {
   return random.pick([primary, primary, primary, backup]);
 }
 
-/** Those from the node, those to it, or both. */
+/** The node's outbound links, inbound links, or both. */
 function linksOf(
   { stage, random }: SimFaultContext,
   node: SimNode,

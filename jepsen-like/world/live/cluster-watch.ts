@@ -66,7 +66,7 @@ export class ClusterWatch {
     return ours.map((row) => row.at - roundingMs);
   }
 
-  /** How often something of a kind happened, by shards. */
+  /** Counts the events of a kind, once for each shard. */
   count(kind: string): number {
     const rows = this.rows.filter((row) => row.kind === kind);
     return rows.reduce((sum, row) => sum + Math.max(1, row.shards.length), 0);

@@ -46,7 +46,7 @@ export type LiveClientOptions = {
 /** An operation is given up after this time, as in the simulated world. */
 const operationMsMax = 3000;
 const retryPauseMs = 40;
-/** Attempts that a hasty client gives up too soon, and after how long. */
+/** The number of attempts that an impatient client abandons early, and their timeout. */
 const hastyAttempts = 2;
 const hastyMs = [1, 6] as const;
 const mapMsMax = 300;
@@ -77,7 +77,7 @@ export class LiveClient implements Disposable {
     });
   }
 
-  /** Begins nothing more; resolves when the current operation has ended. @throws its error */
+  /** Starts no more operations; resolves when the current operation has ended. @throws its error */
   async stop(): Promise<void> {
     this.#stopped.abort();
     await this.#running;

@@ -169,7 +169,7 @@ export class LiveCluster implements AsyncDisposable {
   }
 }
 
-/** Repeats the question until there is an answer, but not forever. */
+/** Retries until there is a result, up to a limit. */
 async function insist<T>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
   for (let asked = 1; ; asked++) {
     const answer = await ask();

@@ -100,7 +100,7 @@ export class LiveNode {
     this.#program.terminate();
   }
 
-  /** From now on it may end by itself: a fault hit it that it need not survive. */
+  /** Allows the process to exit, because it need not survive the injected fault. */
   mayEnd(): void {
     this.#mayEnd = true;
   }

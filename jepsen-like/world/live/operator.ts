@@ -15,7 +15,7 @@ import { callUnary, type UnaryMethod } from "../../../src/sdk/call/unary-call.js
 import type { ShardView } from "../../../src/sdk/map/shard-view.js";
 import { shardViewOf } from "../../../src/sdk/map/wire-records.js";
 
-/** Milliseconds that one node gets for an answer. */
+/** The timeout of a request to one node. */
 const requestMsMax = 1500;
 const changeMsMax = 3000;
 

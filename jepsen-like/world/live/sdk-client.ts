@@ -50,7 +50,7 @@ export class SdkClient implements AsyncDisposable {
     this.#running.catch(() => undefined);
   }
 
-  /** Begins nothing more; resolves when all operations have ended. @throws their error */
+  /** Starts no more operations; resolves when all operations have ended. @throws their error */
   async stop(): Promise<void> {
     this.#stopped.abort();
     await this.#running;

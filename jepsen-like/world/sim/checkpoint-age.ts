@@ -16,7 +16,7 @@ export class KeptTime {
     return this.#isUnknown;
   }
 
-  /** The same port, watched. */
+  /** Wraps the port to observe its calls. */
   watch(port: Checkpoints, clock: SimClock, of: TappedDriver): Checkpoints {
     return {
       ...port,
@@ -26,7 +26,7 @@ export class KeptTime {
       },
       write: (parts, done) => {
         this.#writtenAt = clock.wall();
-        // A copy that no primary has gone on with takes its outage along to the next process.
+        // A replica that no primary has resumed carries its outage over to the next process.
         this.#isUnknown &&= hasOutage(of());
         port.write(parts, done);
       },

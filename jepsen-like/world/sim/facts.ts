@@ -17,7 +17,7 @@ export type Facts = {
   refusedStores: number;
   /** Processes that ended because their node was removed from the cluster. */
   removals: number;
-  /** Processes that ended because another one is the node. */
+  /** Processes that exited because of a duplicate node ID. */
   namesakesEnded: number;
   /** Processes that were paused exactly inside a phase of a hand-over. */
   phasePauses: number;
@@ -25,7 +25,7 @@ export type Facts = {
   callsBehindPause: number;
   /** Calls of the probe that the cut-off node answered as primary. */
   probeAnswers: number;
-  /** Mutations whose outcome was found rather than applied again. */
+  /** Mutations that were deduplicated. */
   repeated: number;
   /** Items that were evicted, on every copy. */
   evictions: number;
@@ -42,7 +42,7 @@ export type Facts = {
   fencedFills: number;
   /** Redis transactions whose replies were checked. */
   redisTransactions: number;
-  /** Copies that processes wrote down when they ended. */
+  /** Replicas written to shutdown checkpoints. */
   copiesKept: number;
 };
 

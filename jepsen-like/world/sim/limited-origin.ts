@@ -22,7 +22,7 @@ export class LimitedOrigin {
     const all = [...nodes];
     for (const node of all) {
       node.onEnd(() => {
-        // Nobody is left who could know of the loads in progress.
+        // No running process knows of the loads in progress.
         if (all.every(({ running }) => running === undefined)) this.#running = new Set();
       });
     }
@@ -32,7 +32,7 @@ export class LimitedOrigin {
     return this.#running.size;
   }
 
-  /** Begins to measure again. */
+  /** Resets the measurements. */
   forget(): void {
     this.most = this.#running.size;
     this.loads = 0;
@@ -51,7 +51,7 @@ export class LimitedOrigin {
     this.#scheduler.after(milliseconds, () => running.delete(load));
   }
 
-  /** A caller loads a value and waits for at most so long; `done` receives whether it came. */
+  /** Loads a value with a timeout; `done` receives whether it succeeded. */
   load(timeoutMs: number, done: (worked: boolean) => void, isPermitted = true): void {
     const works = this.loadMs <= timeoutMs;
     const takesMs = Math.min(this.loadMs, timeoutMs);

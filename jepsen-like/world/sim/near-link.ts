@@ -108,7 +108,7 @@ type Way = {
   readonly isCut: () => boolean;
   readonly lives: () => boolean;
   readonly end: () => void;
-  /** How long it may stand still before it breaks. */
+  /** How long the connection may stall before it breaks. */
   readonly patience: number;
 };
 

@@ -72,7 +72,7 @@ function tapStore(store: ShardStore, of: TappedDriver, listener: TapListener): S
   return store;
 }
 
-/** A fingerprint of a record: equal records, equal numbers. */
+/** A deterministic fingerprint of a record. */
 export function recordHash(record: DataRecord): number {
   const writer = new Writer(128);
   encodeDataRecord(writer, record);

@@ -51,7 +51,10 @@ export class Scheduler {
     event.work = undefined;
   }
 
-  /** Runs the next event due by a time. False = there is none, and it is that time now. */
+  /**
+   * Runs the next event due by a time. False = there is none, and the clock has advanced to that
+   * time.
+   */
   runNext(limit: number): boolean {
     for (;;) {
       const next = this.#heap.peek();

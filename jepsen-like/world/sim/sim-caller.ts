@@ -44,7 +44,7 @@ export class SimCaller {
     );
   }
 
-  /** @param silent the nodes that did not answer since one did; with all, the cache is lost */
+  /** @param silent the nodes that failed since the last response; if all have, the cache is down */
   #ask(call: Call, silent: ReadonlySet<NodeId>): void {
     const { scheduler, random, door, nodes } = this.#options;
     const leftMs = call.until - scheduler.now;

@@ -27,7 +27,7 @@ export type Intent = {
   readonly fromVersion: number;
   /** The write concern of the request, if it differs from the namespace's. */
   readonly concern: "async" | "insync" | undefined;
-  /** Whether the client gives up its first attempts far too soon, so that it must repeat them. */
+  /** Whether the client times out its first attempts early, to force retries. */
   readonly hasty?: boolean;
 };
 
@@ -54,7 +54,7 @@ export type SimClientOptions = {
 
 const operationMs = 3000;
 const retryPauseMs = 40;
-/** Attempts that a hasty client gives up too soon, and after how long at most. */
+/** The number of attempts that an impatient client abandons early, and their maximum timeout. */
 const hastyAttempts = 2;
 const hastyMsMax = 4;
 

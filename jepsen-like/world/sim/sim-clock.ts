@@ -65,7 +65,7 @@ export class SimClock implements Clock {
     this.#wallOffset += milliseconds;
   }
 
-  /** The machine falls asleep: the monotonic clock stands still, the wall clock runs on. */
+  /** Suspends the machine: the monotonic clock stops while the wall clock continues. */
   suspend(): void {
     this.#suspendedSince ??= this.#scheduler.now;
   }

@@ -120,7 +120,7 @@ export class SimCluster {
   readonly adminHistory = new AdminHistory();
   readonly nearAnswers: NearAnswer[] = [];
   readonly loadHistory = new LoadHistory();
-  /** Behind the namespace whose loads are checked. */
+  /** The origin of the namespace whose loads are checked. */
   readonly origin: LimitedOrigin;
   readonly mapStreams = new MapStreams();
   readonly trace: Trace;
@@ -229,7 +229,7 @@ export class SimCluster {
     return this.#copiesCompared;
   }
 
-  /** Starts one more machine, under a name that the cluster has never heard. */
+  /** Starts one more machine, under a name that is new to the cluster. */
   grow(): SimNode {
     const node = this.#addNode(this.nodes.size + 1);
     node.boot();
@@ -241,8 +241,8 @@ export class SimCluster {
   }
 
   /**
-   * Machines with empty disks that are to found another cluster, under names that this one has.
-   * The last of them stands at the address of this cluster's node. Nobody watches them.
+   * Starts machines with empty disks that bootstrap another cluster with this cluster's node names.
+   * The last one uses the address of this cluster's node. No checker observes them.
    */
   foundAnother(ids: readonly NodeId[], { byName = true } = {}): readonly SimNode[] {
     const last = ids.at(-1);
@@ -506,12 +506,12 @@ export class SimCluster {
     this.#distrusted.push({ shard, toEpoch: epoch, keptThrough: 0, kept: names });
   }
 
-  /** A primary makes all items stale. That is forgiven if it cannot tell how long it was down. */
+  /** A primary makes all items stale. That is allowed if it cannot tell how long it was down. */
   #distrusts(driver: NodeDriver | undefined, shard: ShardId): void {
     const toEpoch = driver?.shard(shard)?.record?.epoch;
     if (driver === undefined || toEpoch === undefined) return;
     if (this.nodes.get(driver.self)?.keptTime.isUnknown !== true) return;
-    // One that is handed the shard by a living primary comes after no outage.
+    // A handover from a live primary does not follow an outage.
     const { history } = driver.state;
     if (history.some(({ kind, index }) => kind === "hand-over" && index === toEpoch)) return;
     this.#startedEmpty(shard, toEpoch);

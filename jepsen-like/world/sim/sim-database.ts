@@ -13,7 +13,7 @@ export type LogEntry = {
   readonly key: string | undefined;
   /** How many rows besides this one the same transaction changes before it. Nobody reads them. */
   readonly others: number;
-  /** The position behind it. */
+  /** The position after it. */
   readonly end: LogPosition;
 };
 
@@ -34,7 +34,7 @@ export class SimDatabase {
   isAway = false;
   /** How long the replica takes to replay a change, milliseconds. */
   replicaLagMs = 0;
-  /** Lasting slots: up to where each is confirmed. */
+  /** Persistent slots and their confirmed positions. */
   readonly slots = new Map<string, LogPosition>();
   /** Slots whose log was removed, because they held too much of it. Nothing can be read there. */
   readonly lostSlots = new Set<string>();
@@ -61,7 +61,7 @@ export class SimDatabase {
     return `${this.#tables}${this.isAway ? " is away" : ""}`;
   }
 
-  /** How far the replica is. */
+  /** The replica's replay position. */
   get replayed(): LogPosition {
     return this.#replayed;
   }
@@ -72,7 +72,7 @@ export class SimDatabase {
   }
 
   /**
-   * Commits a row. It stands in the log at once, and readers see it `lateMs` later, as with a
+   * Commits a row. It appears in the WAL at once, and readers see it `lateMs` later, as with a
    * synchronous standby. Call it again for the same row only after that: the row is locked.
    */
   commit(key: string, value: string, lateMs = 0, others = 0): void {
@@ -145,7 +145,7 @@ export class SimDatabase {
   }
 
   /**
-   * Goes back to a backup, slots included.
+   * Restores a backup, slots included.
    * @param asNew whether the server begins a new timeline, as after a promotion; a copy of its disk
    * does not
    */

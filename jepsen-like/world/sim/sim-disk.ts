@@ -20,17 +20,17 @@ export type DiskConfig = {
   readonly syncMsMax: number;
   /** Sometimes a sync takes up to this long. */
   readonly slowSyncMs: number;
-  /** The probability of that. */
+  /** The probability of a slow sync. */
   readonly slowSyncChance: number;
 };
 
-/** The fate of the writes in flight when a process dies. */
+/** What happens to the writes in flight when a process dies. */
 export type CrashFate =
   /** The first few survive, or none. */
   | "usual"
   /** None survives. */
   | "lost"
-  /** None survives whole; of the first one's first record a part is there. */
+  /** No write survives intact; only part of the first record reaches the disk. */
   | "torn";
 
 type PendingWrite = {
@@ -68,7 +68,7 @@ export class SimDisk {
   #slowMs = 0;
   #full = false;
   #rot: Rot | undefined;
-  /** The index of a record of which only a part is there. */
+  /** The index of a partially written record. */
   #tornAt = 0;
   #syncs = 0;
   #snapshotsInstalled = 0;
@@ -122,10 +122,7 @@ export class SimDisk {
     };
   }
 
-  /**
-   * Copies the contents; the returned function puts the copy back, as people do with backups, or
-   * onto the disk of another machine.
-   */
+  /** Copies the contents. The returned function restores the copy, to this disk or another. */
   copy(): (to?: SimDisk) => void {
     const [entries, hardState, snapshot, checkpoint] = [
       new Map(this.#entries),
@@ -147,7 +144,7 @@ export class SimDisk {
     this.#apply(batch);
   }
 
-  /** No write ends for this long. */
+  /** Makes writes hang for this long. */
   hang(milliseconds: number): void {
     this.#hangsUntil = this.#scheduler.now + milliseconds;
   }
@@ -164,7 +161,7 @@ export class SimDisk {
   }
 
   /**
-   * Flips a bit of a record, as magnetism or a bad cable may; returns where. A process must not
+   * Flips a bit of a record, simulating media corruption, and returns where. A process must not
    * start on it. undefined = there is no record to damage, or one is damaged already.
    */
   flipBit(): string | undefined {
@@ -206,7 +203,7 @@ export class SimDisk {
     };
   }
 
-  /** The copies that the last process kept, and room for those of the next one. */
+  /** The checkpoint store, which holds the previous process's replicas and accepts new ones. */
   checkpoints(process: SimProcess): Checkpoints {
     const left = this.#checkpoint;
     const later = (step: () => void): void => {
@@ -246,7 +243,7 @@ export class SimDisk {
     return this.#checkpoint.parts;
   }
 
-  /** Remembers what is kept of the copies; the answer puts it back. */
+  /** Copies the checkpoint. The returned function restores it. */
   copyCheckpoint(): () => void {
     const checkpoint = this.#checkpoint;
     return () => {
@@ -254,7 +251,7 @@ export class SimDisk {
     };
   }
 
-  /** Damages what is kept of the copies; false when there is nothing. */
+  /** Corrupts the checkpoint. Returns false if there is none. */
   damageCheckpoint(where?: "last items"): boolean {
     const { parts } = this.#checkpoint;
     if (parts.length < 2) return false;
@@ -264,7 +261,7 @@ export class SimDisk {
     return true;
   }
 
-  /** The process died: decides the fate of the writes in flight. */
+  /** The process died: decides which writes in flight survive. */
   crash(outcome: CrashFate = "usual"): void {
     const pending = this.#pending;
     this.#pending = [];

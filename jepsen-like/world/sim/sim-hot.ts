@@ -36,7 +36,7 @@ const { GetResponse, NearReads } = cache.v1;
 export class SimHot {
   /** Whether its process stands still: it receives nothing. */
   isStill = false;
-  /** Reads that were answered near, and that a node answered. */
+  /** Reads served by the near cache, and by a node. */
   nearReads = 0;
   nodeReads = 0;
   readonly #options: SimHotOptions;

@@ -167,7 +167,7 @@ export class SimJournal {
     };
   }
 
-  /** Somebody deletes all files. */
+  /** Deletes all files. */
   wipe(): void {
     this.#files.clear();
   }

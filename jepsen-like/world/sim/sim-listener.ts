@@ -102,7 +102,7 @@ export class SimListener {
     return this.#cut.has(node);
   }
 
-  /** Sends a question; calls `done` once, at the latest after `timeoutMs` of true time. */
+  /** Sends a request; calls `done` once, at the latest after `timeoutMs` of true time. */
   ask(to: NodeId, question: Question, timeoutMs: number, done: (attempt: Attempt) => void): void {
     let over = false;
     const finish = (attempt: Attempt): void => {

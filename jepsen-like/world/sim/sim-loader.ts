@@ -159,7 +159,7 @@ export class SimLoader {
     return { kind: "data", request: { kind: "delete", namespace, key: utf8(key) }, epoch: 0 };
   }
 
-  /** Asks one node after the other until one does it; undefined = none did in time. */
+  /** Tries the nodes in turn until one succeeds; undefined = timed out. */
   #ask(
     request: Question,
     done: (attempt: Attempt | undefined) => void,

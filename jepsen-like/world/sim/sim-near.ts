@@ -22,7 +22,7 @@ import type { Attempt } from "./sim-listener.js";
 export type SimNearOptions = Omit<NearLinkOptions, "isDeafTo"> & {
   readonly id: number;
   readonly answers: NearAnswer[];
-  /** Its clock's milliseconds for each true one. */
+  /** The rate of its clock relative to true time. */
   readonly clockRate: number;
   /** The next key to read; for {@link SimNear.start}. */
   readonly next: (random: Random) => { readonly namespace: string; readonly key: string };
@@ -89,7 +89,7 @@ export class SimNear {
     this.#cache.close();
   }
 
-  /** Follows the shards without reading of its own. */
+  /** Subscribes to the shards without issuing reads. */
   follow(): void {
     this.#askForMap();
     this.#tick();

@@ -56,7 +56,7 @@ type Endpoint = {
   readonly addresses: Map<NodeId, readonly string[]>;
   /** The cluster's version as this process knows it. */
   version: ClusterVersion;
-  /** Its cluster, once it knows one, and the one that took the place of that. */
+  /** Its cluster, once it knows one, and the one that replaced it. */
   cluster: ClusterId | undefined;
   successor: ClusterId | undefined;
   handler: ((from: NodeId, message: PeerMessage, process: string) => void) | undefined;
@@ -67,7 +67,7 @@ type Endpoint = {
   receive: ((guest: PeerProcess, others: readonly PeerProcess[]) => Admission) | undefined;
   /** Receives the admission decisions of other processes. */
   hearReception: ((by: NodeId, admission: Admission) => void) | undefined;
-  /** The processes that have connected here, and when one that was sent away may come again. */
+  /** The processes that have connected here, and when a rejected one may retry. */
   readonly guests: Map<Endpoint, "connected" | "asking" | number>;
   /** The processes that it has reached, and those that have reached it. */
   readonly reached: Set<Endpoint>;
@@ -100,7 +100,7 @@ export type Sent = {
   readonly message: PeerMessage;
 };
 
-/** Virtual milliseconds until a process that was sent away asks again. */
+/** Virtual milliseconds until a rejected process retries. */
 const retryMs = 100;
 /** Virtual milliseconds until a process notices a reset connection, and one that is silent. */
 const resetMs = 20;
@@ -127,7 +127,7 @@ export class SimNetwork {
     readonly random: Random;
     readonly config: NetworkConfig;
     readonly observer: DeliveryObserver;
-    /** The time that every message needs between two nodes, beside the usual delay. */
+    /** The time that every message needs between two nodes, in addition to the usual delay. */
     readonly distanceMs?: (from: NodeId, to: NodeId) => number;
   }) {
     this.#distanceMs = options.distanceMs ?? (() => 0);
@@ -246,8 +246,8 @@ export class SimNetwork {
   }
 
   /**
-   * Whether the target talks to this process. Only if two call themselves by one name, it thinks
-   * about it: soon afterwards the answer is known.
+   * Whether the target admits this process. With duplicate node IDs, the decision is briefly
+   * deferred.
    */
   #isReceived(source: Endpoint, target: Endpoint): boolean {
     const { guests } = target;
@@ -468,8 +468,8 @@ export class SimNetwork {
 }
 
 /**
- * Whether two processes talk to each other: they are not of different clusters, and each speaks the
- * version of the other's one.
+ * Whether two processes are compatible: they are not in different clusters, and each supports the
+ * other's cluster version.
  */
 function agree(one: Endpoint, other: Endpoint): boolean {
   const [ours, theirs] = [one.cluster, other.cluster];

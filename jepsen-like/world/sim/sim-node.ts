@@ -1,4 +1,4 @@
-// One machine of the simulated cluster: a disk that lasts, and one process after another on it,
+// One machine of the simulated cluster: a persistent disk, and one process after another on it,
 // each with the unchanged node driver and services.
 
 import { refusedInScripts } from "../../../src/api/resp/all-commands.js";
@@ -64,7 +64,7 @@ export type RunningNode = {
   readonly admin: AdminService;
   readonly resharding: Resharding;
   readonly cluster: ClusterAdmin;
-  /** Clients' requests that it has taken. */
+  /** The client requests that it has accepted. */
   readonly served: { requests: number };
 };
 
@@ -89,7 +89,7 @@ export type SimNodeOptions = {
   readonly observer: (running: () => RunningNode | undefined) => ProcessObserver;
   readonly setting: () => NodeSetting;
   readonly disk: DiskConfig;
-  /** This machine's clock rate: its milliseconds for each true one. */
+  /** The rate of this machine's clock relative to true time. */
   readonly clockRate: number;
   readonly timerLateMsMax: number;
   /** The real memory for items, whatever the node reports; undefined = no limit. */
@@ -112,7 +112,7 @@ export function firstAddressOf(id: NodeId): string {
   return `${id}:7401`;
 }
 
-/** A disk with a process on it, and where that is reached. */
+/** A disk, and the address of the process that runs on it. */
 type Machine = { readonly disk: SimDisk; readonly address: string; readonly end: NodeId };
 
 /** The other machine's name and address, where a second process of a node runs. */
@@ -130,7 +130,7 @@ const memoryBytes = 1024 ** 3;
 const clocksApartMs = 5000;
 /** How long a process that was asked to stop may take. */
 const leaveMs = 5000;
-/** And how long more to write its copies down. */
+/** The additional time allowed for writing the checkpoint. */
 const sealMs = 2000;
 
 /** The time between the end of a process and that of its connections. */
@@ -299,7 +299,7 @@ export class SimNode {
     });
   }
 
-  /** Ends the process with its whole cluster: nobody is there to hand anything over to. */
+  /** Stops the process as part of a full cluster shutdown, without a handover. */
   close(): void {
     const running = this.#running;
     if (running === undefined) return;
@@ -308,7 +308,7 @@ export class SimNode {
     running.process.run("signal", () => this.#seal(running));
   }
 
-  /** The process writes down what its copies hold, and ends. */
+  /** Writes the shutdown checkpoint and exits. */
   #seal(running: RunningNode): void {
     running.driver.seal(after(running.clock.now(), sealMs), (kept) => {
       this.#options.facts.copiesKept += kept;
@@ -336,8 +336,8 @@ export class SimNode {
   }
 
   /**
-   * Starts a second process of the same name beside the present one, on a machine with an address
-   * of its own: somebody copied this one's files, or this whole machine.
+   * Starts a second process with the same node ID at another address, as if this node's files or
+   * its whole machine had been cloned.
    */
   startTwin(of: "files" | "machine"): boolean {
     const isAlone = this.#twin === undefined && this.#spare === undefined;
@@ -452,7 +452,7 @@ export class SimNode {
     return by;
   }
 
-  /** The machine falls asleep; false if its wall clock was set back just before. */
+  /** Suspends the machine; false if its wall clock was set back just before. */
   sleep(): boolean {
     const { now } = this.#options.scheduler;
     if (this.#running === undefined || now < this.#setBackAt + clocksApartMs) return false;
@@ -587,7 +587,7 @@ export class SimNode {
       seed,
       engine: tap(createCacheEngine({ limits: engineLimits, memory, steps }), of),
       stored: disk.read(),
-      // Segments are replaced often, and faults meet unfinished bases.
+      // Segments are replaced often, and faults hit unfinished bases.
       journalPace: { slackBytes: 16 * 1024, chunkBytes: 512, chunkPauseMs: 15 },
       ports: {
         clock,

@@ -49,7 +49,7 @@ export class SimOrigin {
   #isFollowing = false;
   #read: LogPosition = 0n;
   #followed: LogPosition = 0n;
-  /** Counts connections: what belongs to an earlier one is forgotten. */
+  /** The connection generation. Events of earlier connections are ignored. */
   #connection = 0;
 
   constructor(options: SimOriginOptions) {
@@ -74,7 +74,7 @@ export class SimOrigin {
     this.#begin(undefined);
   }
 
-  /** The process ends as planned, and leaves its place in the log to the next one. */
+  /** Shuts down gracefully, and hands the WAL position to the next worker. */
   leave(): void {
     const { slots } = this.#options.database;
     const isTemporary = this.#slot === undefined;
@@ -193,7 +193,7 @@ export class SimOrigin {
     this.#later(() => this.#watch(feed));
   }
 
-  /** Reads what is new in the log, looks what readers see, and confirms. */
+  /** Reads new WAL, checks visibility, and confirms the position. */
   #follow(feed: ChangeFeed): void {
     const { database, namespace } = this.#options;
     for (const { id, key, others, end } of database.since(this.#read)) {
@@ -241,7 +241,7 @@ export class SimOrigin {
     }
   }
 
-  /** Asks one node after the other until there is a receipt. */
+  /** Tries the nodes in turn until one returns a receipt. */
   #insist(request: Question, done: () => void): void {
     const { door, random, nodes } = this.#options;
     const connection = this.#connection;

@@ -35,7 +35,7 @@ class ProcessDied extends Error {
   override readonly name = "ProcessDied";
 }
 
-/** Gets everything that a process does. */
+/** Observes everything that a process does. */
 export type ProcessObserver = {
   /** Before a piece of work; for the trace. */
   began(reason: WakeReason): void;
@@ -57,7 +57,7 @@ export class SimProcess {
   #stall: Stall | undefined;
   #stoodStill = false;
   #doomed = false;
-  /** Since when it has not stood still. */
+  /** When the process last started or resumed. */
   #awakeSince: number;
   /** Set by the network, which closes its connections. */
   onExit: (() => void) | undefined;
@@ -75,7 +75,7 @@ export class SimProcess {
     this.#awakeSince = this.#scheduler.now;
   }
 
-  /** Since when it has done its work without a pause; infinity = it does not. */
+  /** Since when it has run without a pause; Infinity = it is not running. */
   get awakeSince(): number {
     return this.#alive && this.#stops === 0 ? this.#awakeSince : Number.POSITIVE_INFINITY;
   }

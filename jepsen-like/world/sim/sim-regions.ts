@@ -14,7 +14,7 @@ export type RegionKnobs = {
   readonly settings: Partial<SettingsChange>;
 };
 
-/** How long a message travels between two regions, beside what every message takes. */
+/** How long a message travels between two regions, in addition to the base latency. */
 export function distanceMs(knobs: RegionKnobs | undefined, from: string, to: string): number {
   if (knobs === undefined || from === to) return 0;
   return knobs.distanceMs[[from, to].sort().join(" ")] ?? 0;

@@ -156,14 +156,16 @@ export function isOverdue(record: RevalidationRecord): boolean {
   return record.kind === "expired" || remainingMs(record) <= 0;
 }
 
-/** Whether a call before the record's own has expired entries of this age. In doubt, it has. */
+/** Whether a call before the record's own has expired entries of this age. True if uncertain. */
 export function hasExpiredEarlier(record: RevalidationRecord, ageMs: number): boolean {
   return callsOf(record)
     .slice(0, -1)
     .some((call) => remainingMs(call) <= 0 && call.ageMs * ageTolerance <= ageMs);
 }
 
-/** The freshness of content without a load stamp. In doubt, a revalidation counts. */
+/**
+ * The freshness of content without a load stamp. If uncertain, a revalidation is assumed to apply.
+ */
 export function freshnessByAge(records: readonly RevalidationRecord[], ageMs: number): Freshness {
   const later = records.filter((record) => record.ageMs * ageTolerance <= ageMs);
   if (later.some((record) => isOverdue(record) || hasExpiredEarlier(record, ageMs)))

@@ -220,7 +220,7 @@ export class CachedSession {
       const nest = tx.transaction.bind(tx);
       tx.transaction = (inner, ...more) => nest(this.#watched(inner, writes, session), ...more);
       if (session === this.#session) {
-        // Drizzle has taken the client for a single connection.
+        // Drizzle treats the client as a single connection.
         this.pin();
         writes.push({ tables: undefined, calls: [] });
       } else if (session !== outer) {

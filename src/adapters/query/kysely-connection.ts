@@ -302,7 +302,7 @@ export class CachedConnection implements Connection {
     }
   }
 
-  /** Put off until a real connection is needed. */
+  /** Deferred until a real connection is needed. */
   async collectSessionInfo(): Promise<void> {
     this.#isCancellable = true;
   }

@@ -19,7 +19,9 @@ type Model = {
 /** A client's runtime description of its schema. */
 export type PrismaModels = { readonly models: Readonly<Record<string, Model>> };
 
-/** The fields that result extensions add to a model, with the fields that they are computed of. */
+/**
+ * The fields that result extensions add to a model, with the fields that they are computed from.
+ */
 export type ComputedFields = (
   model: string,
 ) => Readonly<Record<string, { readonly needs: readonly string[] }>> | undefined;

@@ -87,7 +87,7 @@ export function writesOf(sql: string): Write[] {
   return write === undefined || (isQuery && chosen.getStore()?.tables) ? [] : [write];
 }
 
-/** @throws {CacheError} INVALID_ARGUMENT if the option is no duration */
+/** @throws {CacheError} INVALID_ARGUMENT if the option is not a duration */
 function writeWaitMsOf({ writeWait }: QueryOptions = {}): number | undefined {
   return writeWait === undefined
     ? undefined

@@ -21,7 +21,7 @@ export type Plan = {
   readonly tags: readonly string[];
   /** Names of the tables that the query reads. */
   readonly tables: readonly string[];
-  /** One of them whose changes the worker skips at present, so that the cache cannot be used. */
+  /** A table whose changes the worker skips at present, so that the cache cannot be used. */
   readonly paused: string | undefined;
   readonly invalidatedBy: readonly string[];
   /** On a standby: the worker whose watermark a load must have reached. */

@@ -152,7 +152,7 @@ export function isSafeCall(name: string): boolean {
   return safeCalls.has(name);
 }
 
-/** Whether a value may mean another time tomorrow. */
+/** Whether a value may be a relative time, whose meaning changes. */
 export function isMoment(value: unknown): boolean {
   return typeof value === "string" && value.length < 60 && moments.test(value);
 }

@@ -26,7 +26,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** @throws {CacheError} INVALID_ARGUMENT if the body is too long or not a JSON object */
 export async function readFields(request: IncomingMessage): Promise<Fields> {
-  // Forms of other sites cannot send this type.
+  // Cross-site forms cannot send this content type.
   if (!/^application\/json\b/.test(request.headers["content-type"] ?? "")) {
     throw wrong("Content-Type must be application/json");
   }

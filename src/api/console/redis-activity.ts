@@ -33,7 +33,7 @@ const report = message(
 );
 
 const method = "redis-activity";
-/** Older nodes do not know the method. */
+/** Older nodes do not support the method. */
 const versionNeeded = 4;
 const timeoutMs = 1000;
 const clientsPerNodeMax = 500;

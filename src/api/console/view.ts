@@ -284,5 +284,5 @@ export type Action = { readonly requestId: string } & (
     }
 );
 
-/** The response to an action: nothing, or why not. */
+/** The response to an action: empty on success, otherwise the error. */
 export type Done = { readonly error?: { readonly code: string; readonly message: string } };

@@ -28,7 +28,7 @@ import type {
 } from "./view.js";
 import type { Viewer } from "./viewer.js";
 
-/** The latest rows of the history that a page shows. */
+/** The maximum number of recent history events on a page. */
 const eventsMax = 300;
 /** Operations that a page shows; a rebalance may have thousands of parts. */
 const operationsMax = 100;

@@ -91,7 +91,7 @@ export function leaseMessage(lease: {
   return { token: new Writer(8).varint(stamp).finish(), stamp, expiresMs: leaseMs };
 }
 
-/** @throws {CacheError} INVALID_ARGUMENT when the bytes are no lease token */
+/** @throws {CacheError} INVALID_ARGUMENT when the bytes are not a lease token */
 export function stampOf(token: Uint8Array): number {
   try {
     const reader = new Reader(token);

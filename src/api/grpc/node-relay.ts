@@ -87,7 +87,7 @@ export class NodeRelay {
       try {
         upstream = this.#upstreamOf(call);
       } catch (error) {
-        // To the caller, the node is unreachable. An error would pass for that node's own.
+        // To the caller, the node is unreachable. An error would be mistaken for that node's own.
         const refusal = statusOf(unsentCloseStatus((error as Error).message));
         if (send === undefined) call.emit("error", refusal);
         else send(refusal);

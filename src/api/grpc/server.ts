@@ -67,7 +67,7 @@ function apiService(
 
 type StreamCall = ServerDuplexStream<Buffer, Buffer>;
 
-/** Above our own limit, so that oversized requests get our error instead of the carrier's. */
+/** Above our own limit, so that oversized requests get our error instead of the transport's. */
 const receivedBytesMax = 4 * limits.messageBytesMax;
 
 const serverOptions = {

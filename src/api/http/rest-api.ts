@@ -127,8 +127,8 @@ export class RestApi {
   }
 
   /**
-   * The caller. Only a token proves that the caller itself wants this: a browser has its address,
-   * and perhaps a certificate, and uses them for any page that it shows.
+   * The caller. Only a token proves intent: a browser uses its address and any client certificate
+   * on behalf of every page that it shows.
    * @throws {CacheError} UNAUTHENTICATED, or PERMISSION_DENIED for pages of other sites
    */
   #callerOf(request: IncomingMessage, { token }: Url): Caller {

@@ -127,7 +127,7 @@ export type Client = Subscriber & {
   received(bytes: number): void;
   /** Closes the connection once all replies have been sent. */
   end(): void;
-  /** Sends a message that is no reply. An invalidation may be sent twice. */
+  /** Sends a push message. An invalidation may be sent twice. */
   push(message: Reply, kind?: "invalidation"): void;
 };
 

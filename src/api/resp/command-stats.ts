@@ -101,7 +101,7 @@ export class CommandStats {
       const isUsual = client.kind === "cluster" && error.text.startsWith("CROSSSLOT");
       if (!isUsual) this.#recordRejection(error, { command: command.name, namespace: own });
     }
-    // Waiting for others is not being slow.
+    // Time spent blocked does not make a command slow.
     const mayBlock =
       command.name.startsWith("wait") || ("waitMs" in command && command.waitMs !== undefined);
     const us = mayBlock ? 0 : 1000 * (performance.now() - startedAt);

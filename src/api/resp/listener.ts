@@ -227,8 +227,8 @@ export class RedisListener {
   }
 
   /**
-   * Serves a client of another listener, which brings requests of this protocol and takes the
-   * replies. A string is the error with which it is rejected.
+   * Serves a client of another listener, which supplies RESP requests and receives the replies. A
+   * string is the error with which it is rejected.
    */
   open(wire: Wire, localAddress: string, visitor: Visitor): Connection | string {
     if (this.#isClosing) return "LOADING this node is stopping";

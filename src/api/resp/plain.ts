@@ -61,7 +61,8 @@ export function runNative(
 }
 
 /**
- * A native delete has no identity and may be applied twice, so it is used only where no step is.
+ * A native delete has no identity and may be applied twice, so it is used only where steps are
+ * unavailable.
  */
 export function isNativeDelete({ operation }: ItemCommand, facts: Facts): boolean {
   if (operation !== "delete") return false;

@@ -1,4 +1,4 @@
-// Sends Redis clients and load balancers away from a node that cannot serve: it fails PING and
+// Steers Redis clients and load balancers away from a node that cannot serve: it fails PING and
 // closes their connections.
 
 import type { Instant } from "../../base/time.js";

@@ -102,7 +102,7 @@ function mayChangeEvents(client: Client, namespace: string): boolean {
   return client.may("write", namespace) || client.may("operate", namespace);
 }
 
-/** `notify-keyspace-events` is the server's in Redis, so it changes all databases of the client. */
+/** `notify-keyspace-events` is server-wide in Redis, so it changes all databases of the client. */
 const keyspaceEventsSetting: LiveSetting = {
   read: ({ services, namespace }) =>
     shownLetters(services.databases.configOf(namespace).keyspaceEvents),

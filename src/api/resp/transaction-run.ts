@@ -211,7 +211,7 @@ class TransactionRun {
     this.#keeps = cachesReads(client);
   }
 
-  /** Returns the reply of EXEC if the transaction was given up as a whole. */
+  /** Returns the reply of EXEC if the transaction was aborted as a whole. */
   run(stages: readonly Stage[]): MaybeAsync<Reply | undefined> {
     const { step: guarded, isFirst } = this.#guard;
     const first = isFirst ? guarded : undefined;

@@ -115,7 +115,7 @@ const hasDebt = ({ debt }: RoomAccount): boolean => debt > 0;
 
 function overflowOf(state: ShardState, namespace: Namespace, max: number): readonly Eviction[] {
   const { budget } = namespace;
-  // While items wait after a split or merge, the hottest are the first to be here.
+  // While items are pending after a split or merge, the hottest ones arrive first.
   if (!budget.isCommon && state.waitingItems !== undefined) return noEvictions;
   const { bytes, items } = budget.surplus(namespace.config.maxItems > 0);
   const lack = { bytes, items };

@@ -34,7 +34,7 @@ const noLack: Lack = { bytes: 0, items: 0 };
 /** The victims of one write so far, as records and as items. */
 export type Choice = { readonly evictions: Eviction[]; readonly items: Handle[] };
 
-/** Restricts a choice to one node: only shards with a replica there reduce the lack. */
+/** Restricts a choice to one node: only shards with a replica there reduce the shortfall. */
 export type Scope = {
   readonly account: RoomAccount;
   /** Hot items of at least this many bytes are passed over. */
@@ -123,7 +123,7 @@ export class Victims {
     });
   }
 
-  /** @param now the time of this shard, for a namespace that gives only dead items */
+  /** @param now the time of this shard, for a namespace that may evict only dead items */
   takeColdest(now: ShardTime): void {
     const { state, namespace } = this.#writer;
     if (this.areEnough) return;

@@ -133,7 +133,7 @@ export class CurveSampler {
     if (this.pace.isPaused || !this.#isSampled(hash)) return;
     const slot = hash % loadSlots;
     const isLoad = this.#loading[slot] === hash;
-    // A load is paid for with its read.
+    // The cost of a load was already charged to its read.
     if (isLoad) this.#loading[slot] = 0;
     else if (!this.#begin(shard, hash, now)) return;
     const lifetime = this.#lifetimeOf(shard, item);

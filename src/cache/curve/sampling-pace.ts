@@ -4,7 +4,7 @@
 
 import { limits } from "../../model/limits.js";
 
-/** The work that may be saved up, which is also the length of a stretch between two pauses. */
+/** The maximum work credit, which is also the length of a burst between pauses. */
 const creditMax = 8 * limits.curveWorkPerSecond;
 /** The credit that a sampler gets after halving its sample, to test whether that suffices. */
 const creditOnTrial = limits.curveWorkPerSecond / 2;

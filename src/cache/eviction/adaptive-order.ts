@@ -151,7 +151,7 @@ export class AdaptiveOrder implements PolicyOrder {
     this.#introduceAll();
   }
 
-  /** Items that were copied, or ranked by another policy, are unknown to the shadows. */
+  /** Items that were copied, or ranked by another policy, are unknown to the shadow caches. */
   #introduceAll(): void {
     if (this.size === 0 || this.size > votedMax) return;
     // First adjust the size of the frequency counters.

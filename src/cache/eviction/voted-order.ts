@@ -173,7 +173,7 @@ export class VotedOrder implements EvictionOrder {
     this.#listOf(item).addHottest(item);
   }
 
-  /** Processes the keys that have left any shadow since the last call. */
+  /** Processes the keys that have left any shadow cache since the last call. */
   #follow(): void {
     const trials = this.#trials;
     if (trials.departures - this.#heard > departuresRetained) {

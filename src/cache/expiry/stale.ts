@@ -8,7 +8,7 @@ import type { Namespace } from "../namespace.js";
 import type { ShardState } from "../shard-state.js";
 import { neverFresh } from "./expirations.js";
 
-/** The use of an item that no read hits, at this time. */
+/** Whether an item that is no longer a hit can be served stale at this time. */
 export function staleness(
   state: ShardState,
   namespace: Namespace,
@@ -39,9 +39,9 @@ export function staleness(
 export const refreshLoadsMax = 32 * Math.LN2;
 
 /**
- * Whether to load a new value now, before the old one expires at `expiresAt`. The sooner that is
- * and the longer a load takes, the likelier. After Vattani et al., "Optimal Probabilistic Cache
- * Stampede Prevention" (XFetch, beta 1).
+ * Whether to load a new value now, before the old one expires at `expiresAt`. The probability rises
+ * as expiry approaches and with the load duration. After Vattani et al., "Optimal Probabilistic
+ * Cache Stampede Prevention" (XFetch, beta 1).
  * @param hash of the key; together with the time, it determines the random draw
  */
 export function isRefreshDue(

@@ -24,7 +24,9 @@ const expectedBitsMax = 14;
 /** The maximum number of slots that one search for expired items examines. */
 const dueSlots = 8192;
 
-/** The number of hashes in a segment of this depth. A power would take as long as a look-up. */
+/**
+ * The number of hashes in a segment of this depth. Exponentiation would take as long as a look-up.
+ */
 function widthAt(depth: number): number {
   return hashes / (1 << depth);
 }

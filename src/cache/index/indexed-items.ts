@@ -2,7 +2,7 @@
 
 import type { Handle } from "../eviction/item-access.js";
 
-/** Called rarely, since every response may miss the processor's cache. */
+/** Called rarely, since each call may miss the CPU cache. */
 export interface IndexedItems {
   /** The hash of its key: an unsigned 32-bit integer. */
   computeHash(item: Handle): number;

@@ -23,7 +23,9 @@ export class Compactor {
     this.#pages = pages;
   }
 
-  /** Moves at most `slotsMax` slots. Returns 0 if nothing is worth moving, or memory is out. */
+  /**
+   * Moves at most `slotsMax` slots. Returns 0 if nothing is worth moving, or memory is exhausted.
+   */
   run(slotsMax: number, moved: Moved): number {
     let done = 0;
     while (done < slotsMax && (this.#isActive() || this.#choose())) {

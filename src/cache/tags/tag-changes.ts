@@ -18,7 +18,7 @@ const width = 4;
 
 /** A double-ended queue; it returns copies of the changes. */
 export class TagChanges {
-  /** Rows in a ring; their number is a power of two. */
+  /** A ring buffer of rows. Its capacity is a power of two. */
   #rows = new Float64Array(rowsMin * width);
   #head = 0;
   #length = 0;
@@ -36,7 +36,7 @@ export class TagChanges {
     this.#rows[row + 3] = after;
   }
 
-  /** The change at an index, counted from the oldest; undefined outside. */
+  /** The change at an index, counted from the oldest; undefined if out of range. */
   at(index: number): TagChange | undefined {
     if (index < 0 || index >= this.#length) return undefined;
     const row = this.#rowAt(index);

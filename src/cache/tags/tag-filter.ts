@@ -1,4 +1,4 @@
-// A Bloom filter of tag hashes. At its capacity, about one absent tag in 1,700 seems present.
+// A Bloom filter of tag hashes. At its capacity, the false positive rate is about 1 in 1,700.
 
 import { mix32 } from "../../base/hash.js";
 

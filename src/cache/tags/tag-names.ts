@@ -15,20 +15,20 @@ export type TagOwner = {
 
 const numbersMin = 64;
 const textsMin = 1024;
-/** The bytes of a number's hash, owner, start and uses. */
+/** Bytes per tag number: hash, owner, text offset and reference count. */
 const rowBytes = 20;
-/** The bytes of a text's length, which precedes the text. */
+/** The size of the length prefix of each text. */
 const lengthBytes = 2;
 
-/** Assigns numbers from 1 on to tags. An unused number is reused for another tag. */
+/** Interns tags as numbers, starting at 1. Released numbers are reused. */
 export class TagNames {
-  // By number:
+  // These arrays are indexed by tag number.
   #hashes = new Uint32Array(numbersMin);
   #owners = new Float64Array(numbersMin);
   /** The start of the text. For a free number, the next free one. */
   #starts = new Uint32Array(numbersMin);
   #uses = new Uint32Array(numbersMin);
-  /** Hash table of numbers with linear probing, with twice as many places as numbers. */
+  /** Hash table of numbers with linear probing, with twice as many buckets as numbers. */
   #buckets = new Uint32Array(2 * numbersMin);
   #texts = new Uint8Array(textsMin);
   #textsEnd = 0;
@@ -61,7 +61,7 @@ export class TagNames {
     return this.#buckets[this.#bucketOf(owner, hash, bytes, start, end)]!;
   }
 
-  /** The number of a tag. Counts another use. */
+  /** Returns the tag's number and increments its reference count. */
   use(owner: TagOwner, text: Uint8Array): number {
     const hash = hashRange(text, 0, text.length, owner.seed);
     const existing = this.#buckets[this.#bucketOf(owner, hash, text, 0, text.length)]!;
@@ -70,13 +70,13 @@ export class TagNames {
     return number;
   }
 
-  /** Counts another use of a number that is in use. */
+  /** Increments the reference count of a number that is in use. */
   useAgain(number: number): void {
     assert(this.#uses[number]! > 0, () => `tag ${number} is in use`);
     this.#uses[number]!++;
   }
 
-  /** Ends one use. After the last, the tag is forgotten. */
+  /** Decrements the reference count, and removes the tag at zero. */
   release(number: number): void {
     assert(this.#uses[number]! > 0, () => `tag ${number} is in use`);
     if (--this.#uses[number]! === 0) this.#remove(number);
@@ -109,7 +109,7 @@ export class TagNames {
     assert(texts === this.#textsUsed, "the texts in use are counted");
   }
 
-  /** The place of the tag's number, or the free place for it. */
+  /** The bucket that holds the tag's number, or the empty bucket where it belongs. */
   #bucketOf(owner: TagOwner, hash: number, bytes: Uint8Array, start: number, end: number): number {
     for (let bucket = hash & (this.#buckets.length - 1); ; bucket = this.#after(bucket)) {
       const number = this.#buckets[bucket]!;
@@ -182,7 +182,7 @@ export class TagNames {
     const mask = this.#buckets.length - 1;
     let hole = this.#hashes[number]! & mask;
     while (this.#buckets[hole] !== number) hole = this.#after(hole);
-    // Later entries move up, so that each is still found from its hash on.
+    // Backward-shift deletion keeps later entries reachable by linear probing.
     for (let at = this.#after(hole); this.#buckets[at] !== 0; at = this.#after(at)) {
       const home = this.#hashes[this.#buckets[at]!]! & mask;
       if (((at - home) & mask) < ((at - hole) & mask)) continue;

@@ -1,5 +1,5 @@
-// Decides which tag invalidations a primary need not log, and rejects the loads that they outdate
-// (PROTOCOL §C3). Nothing here is replicated. Hot path: bench:mix.
+// Decides which tag invalidations a primary need not log, and rejects the loads that they make
+// stale (PROTOCOL §C3). Nothing here is replicated. Hot path: bench:mix.
 //
 // Invariant: the filter has every tag that an item has had at any sequence from its base on.
 // A filter is scanned, then awaits its replicas, then serves until its successor is adopted.
@@ -32,7 +32,7 @@ type Host = {
 type Build = { readonly filter: TagFilter; cursor: number; base: Sequence };
 
 const capacityMin = 256;
-/** A scan that fills more than this part restarts with twice the capacity. */
+/** A scan that fills more than this fraction of the filter restarts with twice the capacity. */
 const scannedPartMax = 0.75;
 /** Bounds the capacity when writes with new tags outpace a scan. */
 const capacityPerItemMax = 16;

@@ -17,11 +17,13 @@ const none = 0 as Sequence;
 const pageStamps = 1024;
 /** Stamps that are sampled to find the oldest ones. */
 const samplesMax = 1024;
-/** With too many stamps, this part is forgotten at once, since finding the oldest takes a while. */
+/**
+ * The fraction of stamps discarded at once when over the limit. Finding the oldest is expensive.
+ */
 const forgottenPart = 1 / 4;
 /** The time between two marks. */
 const markMs = 60_000;
-/** A generation ends when this part of the node's tags is new. */
+/** A generation ends when this fraction of the node's tags is new. */
 const generationPart = 1 / 8;
 
 /** A tag's last invalidation. The number identifies the tag as long as it has this stamp. */
@@ -34,7 +36,7 @@ export class TagStamps {
   #size = 0;
   /** Everything up to here is acknowledged, so no rewind goes below it. */
   #acked = none;
-  /** Changes above `#acked`, oldest first. Each counts as a use of its tag's number. */
+  /** Changes above `#acked`, oldest first. Each holds a reference to its tag's number. */
   readonly #changes = new TagChanges();
   /** An earlier stamp of each tag with such changes: the last acknowledged one, if any. */
   #settled = new Map<number, Sequence>();
@@ -43,9 +45,9 @@ export class TagStamps {
   /** The newest stamp at times when the node had seen `added` tags. */
   #generations: { readonly added: number; readonly stamp: Sequence }[] = [];
   #newest = none;
-  /** Loads that began up to here have timed out, or their tags are displaced. */
+  /** Loads that began at or before this sequence have timed out, or their tags were evicted. */
   #outdated = none;
-  /** Stamps up to here are forgotten once nothing needs them; 0 = not known. */
+  /** Stamps up to this sequence are discarded once nothing needs them; 0 = unknown. */
   #leaving = none;
 
   constructor(names: TagNames) {
@@ -69,8 +71,8 @@ export class TagStamps {
   }
 
   /**
-   * The earliest known record that killed an item with this stamp by one of its tags. The tags
-   * begin at `start` in `bytes`. Infinite = none did.
+   * The earliest known record that invalidated an item with this stamp by one of its tags. The tags
+   * begin at `start` in `bytes`. Returns Infinity if there is none.
    */
   killOf(
     owner: TagOwner,
@@ -116,7 +118,8 @@ export class TagStamps {
   }
 
   /**
-   * Adds another replica's knowledge at the same sequence. No rewind goes below that from now on.
+   * Imports a stamp from another replica at the same sequence. No rewind goes below that from now
+   * on.
    */
   learn(owner: TagOwner, text: Uint8Array, stamp: Sequence): void {
     const number = this.#names.use(owner, text);
@@ -124,7 +127,7 @@ export class TagStamps {
     this.#names.release(number);
   }
 
-  /** Everything up to here is acknowledged. */
+  /** Records that the log is acknowledged up to this sequence. */
   acknowledge(acked: Sequence): void {
     this.#acked = acked;
     for (;;) {
@@ -154,8 +157,9 @@ export class TagStamps {
   }
 
   /**
-   * Stamps up to here may be forgotten once all items that they killed are freed, because earlier
-   * loads have timed out, or because the shard or the node has too many tags. 0 = none.
+   * The sequence up to which stamps may be discarded once all items that they invalidated are
+   * freed, because earlier loads have timed out, or because the shard or the node has too many
+   * tags. 0 = none.
    */
   leaving(max: number, nodeMax = Number.POSITIVE_INFINITY): Sequence {
     this.#age(nodeMax);
@@ -167,8 +171,8 @@ export class TagStamps {
   }
 
   /**
-   * Forgets all stamps up to `through`. No items that they killed may be left. Calls `notify` with
-   * the stamps of each namespace.
+   * Discards all stamps up to `through`. The items that they invalidated must already be freed.
+   * Calls `notify` with the stamps of each namespace.
    */
   forget(through: Sequence, notify: (namespace: NamespaceId, stamp: Sequence) => void): void {
     assert(through <= this.#acked, "only acknowledged stamps are forgotten");
@@ -244,7 +248,7 @@ export class TagStamps {
     return numbers;
   }
 
-  /** The sequence below which about this part of the stamps lies. */
+  /** The sequence below which about this fraction of the stamps lies. */
   endOf(part: number): Sequence {
     const samples: number[] = [];
     const step = Math.max(1, Math.floor((this.#pages.length * pageStamps) / samplesMax));
@@ -271,14 +275,14 @@ export class TagStamps {
     }
   }
 
-  /** The stamp that killed an item by this tag: an acknowledged one if there is any. */
+  /** The stamp of this tag that invalidated an item, preferring an acknowledged one. */
   #killBy(number: number, last: Sequence, stamp: Sequence): Sequence {
     if (last <= this.#acked) return last;
     const settled = this.#settled.get(number) ?? none;
     return settled > stamp ? settled : last;
   }
 
-  /** Changes a stamp so that it can be undone. The caller has counted a use of the number. */
+  /** Changes a stamp so that it can be undone. The caller has taken a reference to the number. */
   #change(number: number, sequence: Sequence, after: Sequence): void {
     const before = this.at(number);
     if (before !== none && !this.#settled.has(number)) this.#settled.set(number, before);
@@ -286,7 +290,7 @@ export class TagStamps {
     this.#set(number, after);
   }
 
-  /** Sets a stamp. Every stamp except 0 counts as a use of its number. */
+  /** Sets a stamp. Every stamp except 0 holds a reference to its number. */
   #set(number: number, stamp: Sequence): void {
     const at = Math.floor(number / pageStamps);
     if (stamp === none && this.#pages[at] === undefined) return;

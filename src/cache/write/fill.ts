@@ -44,7 +44,7 @@ export function decideFill(decision: Decision, target: Target, request: FillRequ
   return { kind: "apply", records, insync, outcome, existed: false };
 }
 
-/** Whether a fill stores nothing: the load failed, or the namespace keeps no missing values. */
+/** Whether a fill stores nothing: the load failed, or the namespace has no negative caching. */
 function leavesNothing({ loaded, ttl }: FillRequest, config: StoredConfig): boolean {
   if (loaded.kind === "not-found") return ttl === "default" && config.ttlNegativeMs === 0;
   return loaded.kind === "failed";

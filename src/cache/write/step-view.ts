@@ -65,7 +65,7 @@ export class StepView implements StepItems {
   readonly #request: StepRequest;
   readonly #slot: Slot;
   /**
-   * Values may contain times. So after a merge, steps continue by the clock that their slot had.
+   * Values may contain times. So after a merge, steps continue with their slot's previous clock.
    */
   readonly #behindMs: number;
   #drafts: Draft[] = [];

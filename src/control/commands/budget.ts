@@ -72,7 +72,7 @@ function whereText({ region }: Site): string {
   return region === undefined ? "the active nodes" : `the active nodes in ${region}`;
 }
 
-// Above 2^53 the product is rounded, the same way on every node, and exceeds any memory.
+// Above 2^53 the product is rounded identically on every node, and exceeds any memory.
 export function withReserve(bytes: number, replicaCount: number): number {
   return Math.ceil((bytes * replicaCount * (100 + fragmentationPct)) / 100);
 }

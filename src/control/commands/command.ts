@@ -244,7 +244,7 @@ const command = union({
   }),
   /**
    * Moves the cluster to a later version, `to`. Proposed only while every node supports it; nodes
-   * that do not are no longer talked to.
+   * that do not are then rejected.
    */
   "raise-version": kindSince(2, struct({ to: counter<ClusterVersion>(), reason })),
   /** Records a change of leader or voters, which Raft makes without a command, in the history. */

@@ -17,7 +17,9 @@ export type AnsweredPosition = {
 export type SuccessorInput<P extends AnsweredPosition> = {
   readonly nodes: ControlState["nodes"];
   readonly shard: Shard;
-  /** The responses of this round. A member without a response is no candidate, but may be alive. */
+  /**
+   * The responses of this round. A member without a response is not a candidate, but may be alive.
+   */
   readonly positions: readonly P[];
   /** Primaries per node, including those chosen earlier in this round. */
   readonly primaries: ReadonlyMap<NodeId, number>;

@@ -31,7 +31,7 @@ const promotionMsMax: Duration = 5000;
 
 /** The leader's information about nodes that it cannot reach. */
 export type SilenceEvidence = {
-  /** Whether a lease has not passed yet since its election. */
+  /** Whether it was elected less than one lease duration ago. */
   readonly quiet: boolean;
   readonly probe: IndirectProbe;
   /** Nodes that were stopped and are expected back. */

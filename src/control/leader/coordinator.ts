@@ -56,7 +56,7 @@ const shardsPerMs = 256;
 const shardsPerTick = 4096;
 
 /**
- * The leader's machine. The driver:
+ * The leader's state machine. The driver:
  *
  * - calls `applied` after every applied batch, as leader or not, with a state whose `appliedIndex`
  *   counts every log entry (no-ops too), before `readIndexDone` and `proposalDone` of the batch;

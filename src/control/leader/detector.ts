@@ -5,7 +5,7 @@ import type { Duration, Instant } from "../../base/time.js";
 import type { Member } from "../../model/shard-map.js";
 import { memberText } from "../../model/shard-map.js";
 
-/** Limits within which the leader counts as well. */
+/** Limits within which the leader counts as healthy. */
 export type DetectorLimits = {
   /** A tick later than this after the one before is late: the time between does not count. */
   readonly tickGapMaxMs: Duration;

@@ -7,7 +7,7 @@ import { type Member, memberText } from "../../model/shard-map.js";
 import type { IndirectProbeQuery, IndirectProbeResponse } from "../lease/message.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
 
-/** The first cluster version whose nodes know the request. */
+/** The first cluster version whose nodes support the request. */
 const version = 3;
 /** Rounds after which a response is too old to prove anything. */
 const freshRounds = 3;
@@ -52,7 +52,7 @@ export class IndirectProbe {
       kind: "hearing-query",
       term: this.#term,
       round: this.#round,
-      // The responses must be here before the next round.
+      // The responses must arrive before the next round.
       withinMs: Math.floor(everyMs(state.settings.leaseMs) / 2),
       nodes,
     };

@@ -263,7 +263,7 @@ export class Leadership {
     }
   }
 
-  /** Starts counting the silence of processes that are new to this leader. */
+  /** Starts the failure detection timers of processes that are new to this leader. */
   #watch(state: ControlState): void {
     for (const { id, incarnation } of state.nodes.values()) {
       const member = { node: id, incarnation };

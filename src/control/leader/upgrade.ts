@@ -94,7 +94,7 @@ export class Upgrades {
   #clearSince: Instant | undefined;
   #bootstrapBy: Instant | undefined;
 
-  /** @param awaited the number of nodes of a cluster that this leader founds; else 0 */
+  /** @param awaited the number of nodes of a cluster that this leader bootstraps; else 0 */
   constructor(newest: ClusterVersion, awaited: number) {
     this.#newest = newest;
     this.#awaited = awaited;

@@ -49,7 +49,7 @@ export class FlushQueue {
   readonly #delayed = new Map<string, Instant>();
 
   /**
-   * Whether a batch may begin: one at a time, since a later one must find the earlier one's end.
+   * Whether a batch may begin: one at a time, since a later one must see the earlier one's outcome.
    */
   isFree(now: Instant): boolean {
     return this.#batch === undefined && now >= this.#backoffUntil;

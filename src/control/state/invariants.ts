@@ -94,7 +94,9 @@ function brokenShards(before: ControlState, after: ControlState): Broken {
   return undefined;
 }
 
-/** The sets of one shard: in-sync members have replicas, no node is twice, none is stale (I15). */
+/**
+ * The sets of one shard: in-sync members have replicas, no node appears twice, none is stale (I15).
+ */
 function brokenShard(state: ControlState, shard: Shard): Broken {
   const replicas = replicasOf(shard);
   const holders = holdersOf(shard);

@@ -27,7 +27,7 @@ const head = struct({
   beganAt: counter(),
 });
 
-/** The fields that follow in all kinds. */
+/** The trailing fields common to all kinds. */
 const course = {
   /** Why the operation was started. */
   reason: text(),
@@ -127,7 +127,7 @@ type Begun<T> = T extends OperationRecord
   ? Omit<T, "id" | "beganAt" | "endedAt" | "outcome">
   : never;
 
-/** The fields that the beginner of an operation provides. */
+/** The fields that the initiator of an operation provides. */
 export type BegunOperation = Begun<OperationRecord>;
 
 export function isInProgress(operation: OperationRecord): boolean {

@@ -58,7 +58,10 @@ export function recoveredState(
   };
 }
 
-/** Above all that the shard may have had. Sequences, and so fencing tokens, never repeat. */
+/**
+ * Higher than any ordinal that the shard may have used. Sequences, and so fencing tokens, never
+ * repeat.
+ */
 function laterOrdinal(ordinal: number): number {
   return ordinal === 0 ? 0 : Math.min(ordinal + unknownEpochsMax, ordinalLimit - 2);
 }

@@ -6,7 +6,7 @@ import { Random } from "../../base/random.js";
 import { SpaceSaving } from "../../base/space-saving.js";
 import type { ResolvedNamespace } from "../../model/shard-store.js";
 
-/** The use of a key during a time. */
+/** A key's usage during an interval. */
 export type KeyUse = {
   readonly namespace: string;
   readonly key: Uint8Array;

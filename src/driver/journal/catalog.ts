@@ -18,7 +18,7 @@ export type Segment = {
   readonly header: SegmentHeader | undefined;
   /** The replica's last sequence when the segment began; 0 means unknown. */
   readonly first: Sequence;
-  /** Why the disk did not return its header. Unlike damage, this may pass. */
+  /** Why its header could not be read. Unlike corruption, this may be transient. */
   readonly readError?: string;
   /** A replica appends to an `open` segment. In the other states it is immutable. */
   state: "open" | "closed" | "synced" | "failed";
@@ -61,7 +61,7 @@ export class Catalog {
     this.isLoaded = true;
   }
 
-  /** Tries again to read the headers that the disk did not return. */
+  /** Retries the headers that could not be read. */
   *reload(): Task<void> {
     for (const { file, readError } of this.newestFirst()) {
       if (readError === undefined) continue;

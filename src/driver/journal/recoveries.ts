@@ -155,7 +155,7 @@ export class Recoveries {
   adopt({ id, restored }: Shard): Recovered {
     const { engine, clock } = this.#parts;
     const replayed = this.#attempts.get(id)?.replayed ?? [];
-    // If the clock moved backwards, items rather live too long than disappear.
+    // If the clock moved backwards, prefer expiring items late to expiring them early.
     const timeOf = ({ time, wall }: Piece) => time + Math.max(0, Math.floor(clock.wall() - wall));
     const times = replayed.map(timeOf);
     const time = Math.max(1, ...times) as ShardTime;

@@ -131,7 +131,9 @@ export class Replay {
   }
 }
 
-/** A base is read like a full resynchronization: each chunk stands among the records around it. */
+/**
+ * A base is read like a full resynchronization: each chunk is ordered among the records around it.
+ */
 export function applyFrame(
   store: ShardStore,
   { kind, body, last }: Pick<Frame, "kind" | "body" | "last">,

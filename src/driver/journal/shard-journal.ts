@@ -379,7 +379,7 @@ export class ShardJournal implements ReplicaJournal {
     this.#scheduleSync();
   }
 
-  /** @throws {Error} if the segment is useless without a base, and no room is in sight */
+  /** @throws {Error} if the segment is useless without a base, and no space is about to be freed */
   #beginBase(writer: SegmentWriter): void {
     const { space, timers } = this.#parts;
     if (this.#writer !== writer) return;

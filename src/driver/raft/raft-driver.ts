@@ -83,7 +83,9 @@ const defaultCompaction: CompactionPolicy = {
   keepEntries: 1000,
 };
 
-/** The end of a proposal: applied here in its own term, replaced by another entry, or unknown. */
+/**
+ * The outcome of a proposal: applied here in its own term, replaced by another entry, or unknown.
+ */
 export type ProposalEnd = "applied" | "replaced" | "unknown";
 
 type Proposal = { readonly term: Term; readonly done: (end: ProposalEnd) => void };

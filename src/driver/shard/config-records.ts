@@ -38,7 +38,7 @@ export class ConfigLog {
     this.#namespaces = undefined;
   }
 
-  /** This replica is no primary, so it logs nothing. */
+  /** This replica is not the primary, so it logs nothing. */
   retire(): void {
     this.loggedTo = 0;
   }

@@ -30,7 +30,7 @@ export class PairFrames {
   readonly #self: Member;
   readonly #transport: Pick<PeerTransport, "send">;
   readonly #allowances: Pick<Allowances, "own">;
-  /** With the latest process of each node. */
+  /** Replication streams to the latest process of each node. */
   readonly #pairs = new Map<NodeId, Pair>();
   /** Pairs with a pending frame. An array, since refilling a Set every turn creates garbage. */
   readonly #sending: Pair[] = [];

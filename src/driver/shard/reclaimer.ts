@@ -15,7 +15,7 @@ const lookedAtOnce = 5;
  * frees take twenty times as long as later ones.
  */
 const stepMs: Duration = 1;
-/** Items between two readings of the clock, and the most in one check. */
+/** Items scanned between clock reads, and the maximum per check. */
 const itemsPerQuickScan = 64;
 const itemsPerCheck = 1024;
 /** If at least this share of the checked items was dead, the replica has more. */

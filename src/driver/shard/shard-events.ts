@@ -30,7 +30,7 @@ export class ShardEvents {
 
   /**
    * Records an event of a shard.
-   * @param event events with different `fields` are logged apart; `counts` are added up
+   * @param event events with different `fields` are logged separately; `counts` are added up
    */
   note(
     shard: ShardId,

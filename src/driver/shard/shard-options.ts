@@ -43,7 +43,7 @@ export type ShardOptions<Driver> = {
   readonly state: () => ControlState;
   /** The replica restored from the previous process's checkpoint, and when it was loaded. */
   readonly restored?: { readonly copy: RestoredReplica; readonly now: Instant } | undefined;
-  /** Whether items count after an outage of any length. */
+  /** Whether restored items stay valid after an outage of any length. */
   readonly trustsOutages: boolean;
   readonly send: Send;
   readonly rounds?: RoundCounter;

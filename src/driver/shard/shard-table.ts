@@ -59,7 +59,9 @@ import { WriteThrottles } from "./write-throttles.js";
 
 export type ShardTableOptions = ReplicaReportsOptions & {
   readonly engine: CacheEngine;
-  /** The node's memory for items. Its replication logs may use a part of this size in addition. */
+  /**
+   * The node's memory for items. Its replication logs may use a fraction of this size in addition.
+   */
   readonly memoryBytes: number;
   readonly trustsOutages: boolean;
   readonly hotKeys: HotKeys;
@@ -129,7 +131,7 @@ export class ShardTable {
   #allTickedAt: Instant = longAgo;
   #quietTicks = 0;
   #deferredTimer: Timer | undefined;
-  /** Whether all replicas are sealed, since the node ends. */
+  /** Whether all replicas are sealed, because the node is shutting down. */
   isSealed = false;
   /** Whether its replicas have been given up. */
   isStopped = false;

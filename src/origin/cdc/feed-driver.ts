@@ -12,32 +12,32 @@ export type FeedPorts = {
   readonly snapshot: () => Promise<Snapshot>;
   /** How many replicas loaders read from. */
   readonly replicas: number;
-  /** The position that one of them has replayed; undefined = it cannot be asked. */
+  /** Returns a replica's replay position, or undefined if it is unreachable. */
   readonly replayed: (replica: number) => Promise<LogPosition | undefined>;
   readonly invalidate: (targets: Targets, signal: AbortSignal) => Promise<void>;
-  /** How many items the cache has of a namespace. */
+  /** Counts the cached items of a namespace. */
   readonly countItems: (namespace: string) => Promise<number>;
-  /** Tells the database that it may forget the log up to a position. */
+  /** Tells the database that it may discard WAL up to a position. */
   readonly confirm: (position: LogPosition) => void;
-  /** Asks the database for a sign of life, and gives one. */
+  /** Sends a keepalive to the database and requests a reply. */
   readonly ping: () => void;
-  /** Whether the database still works for this stream. */
+  /** Whether the database is still serving this stream. */
   readonly isServed: () => Promise<boolean>;
   /** Called whenever the feed's positions may have advanced. */
   readonly advanced?: (() => void) | undefined;
-  /** Stops and continues reading the log. */
+  /** Pauses or resumes reading the WAL. */
   readonly pause: (isPaused: boolean) => void;
 };
 
-/** Targets in flight to the cache. Above that, further ones wait in the feed. */
+/** The maximum number of invalidation targets in flight. The rest wait in the feed. */
 const sendingMax = 50_000;
 /** Milliseconds between checks for a change that readers do not see yet. */
 const pollMsMin = 1;
 const pollMsMax = 20;
-/** Milliseconds before a replica is asked again that gave no response. */
+/** The retry delay for an unresponsive replica. */
 const absentMs = 500;
 const confirmMs = 200;
-/** Milliseconds between two pings, and of silence after which the database is asked elsewhere. */
+/** The ping interval, and the idle time after which another connection checks on the database. */
 const pingMs = 1000;
 const silenceMsMax = 5000;
 const responseMsMax = 5000;
@@ -49,7 +49,7 @@ export class FeedDriver {
   /** Targets in flight. */
   #sending = 0;
   #isLooking = false;
-  /** Replicas that are being asked. */
+  /** Replicas with a position query in flight. */
   readonly #requested = new Set<number>();
   #isCounting = false;
   #isScheduled = false;
@@ -65,12 +65,12 @@ export class FeedDriver {
     setMaxListeners(0, this.#end.signal);
   }
 
-  /** Aborted at the end. */
+  /** Aborted when the driver stops. */
   get signal(): AbortSignal {
     return this.#end.signal;
   }
 
-  /** Works until something fails or {@link stop} is called. @throws the failure */
+  /** Runs until something fails or {@link stop} is called. @throws the failure */
   async run(): Promise<void> {
     const { signal } = this.#end;
     const timer = setInterval(() => this.#tick(), confirmMs);
@@ -156,7 +156,7 @@ export class FeedDriver {
     const namespace = this.#feed.awaitedItems;
     if (this.#isCounting || namespace === undefined) return;
     this.#isCounting = true;
-    // Without the number, every key is invalidated by its name: slower, and as right.
+    // Without the count, keys are invalidated individually, which is slower but still correct.
     const items = await this.#ports.countItems(namespace).catch(() => Number.POSITIVE_INFINITY);
     this.#isCounting = false;
     this.#feed.counted(namespace, items);

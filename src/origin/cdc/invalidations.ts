@@ -10,18 +10,18 @@ import { slotOfText } from "../../model/slot.js";
 import type { Cache, CacheClient } from "../../sdk/cache-client.js";
 import { queriesName } from "../../sdk/query-board.js";
 
-/** Milliseconds before a failed invalidation is repeated. */
+/** Milliseconds before a failed invalidation is retried. */
 const pauseMsMin = 50;
 const pauseMsMax = 500;
 /**
- * Milliseconds for one request, and for the next after a failure: its node may have to wait for a
- * failover, or be so busy that it would only restart.
+ * Request timeouts for the first attempt and for retries. A retry gets longer: the node may be
+ * waiting for a failover, or be too busy to finish within the first timeout.
  */
 const requestMs = 2000;
 const requestMsMax = 4000;
 /**
- * Keys or tags that are sent together. A node works on them without a pause, so there are fewer
- * while it takes long to answer, and more again when it is quick.
+ * Bounds on the keys or tags per request. A node processes a request without yielding, so the batch
+ * size adapts to its response time.
  */
 const namesMin = 64;
 const namesMax = 256;
@@ -44,7 +44,7 @@ type Job = {
   readonly reject: (reason: unknown) => void;
 };
 
-/** Names of a namespace that go the same way; with kind `whole`, there are none. */
+/** Keys or tags of one namespace with the same destination; empty for kind `whole`. */
 type Part = {
   readonly job: Job;
   readonly namespace: string;
@@ -52,11 +52,11 @@ type Part = {
   readonly names: readonly string[];
 };
 
-/** Parts that have all but their names in common. */
+/** A queue of parts that differ only in their keys or tags. */
 type Lane = {
   waiting: Part[];
   running: number;
-  /** How many names go together. */
+  /** The current batch size. */
   names: number;
   /** Milliseconds to wait after the next failure. */
   pauseMs: number;
@@ -68,7 +68,7 @@ type Request = {
   readonly names: ReadonlySet<string>;
 };
 
-/** Stands for the node of what concerns them all. */
+/** The placeholder node for invalidations that go to all nodes. */
 const everywhere = "";
 
 export type InvalidationsCache = Pick<Cache, "namespace"> & {
@@ -80,8 +80,8 @@ export class Invalidations {
   /** By kind, namespace and node. */
   readonly #lanes = new Map<string, Lane>();
   /**
-   * Mapped namespaces that do not exist. Each is reported once, but not that of cached queries:
-   * the first worker creates it.
+   * Mapped namespaces that do not exist. Each is reported once, except the query cache's namespace,
+   * which the first worker creates.
    */
   readonly #absent = new Set<string>([queriesName]);
 
@@ -172,7 +172,8 @@ export class Invalidations {
     lane.pauseMs = Math.min(2 * lane.pauseMs, pauseMsMax);
     for (const part of parts) {
       if (signal.aborted) part.job.reject(signal.reason);
-      // Other nodes may serve the keys by now. What the cache does not take is part of the whole.
+      // Other nodes may serve the keys by now. If the cache rejects a name, invalidate the whole
+      // namespace.
       else this.#add(isRefused ? { ...part, kind: "whole", names: [] } : part);
       finish(part.job);
     }
@@ -186,7 +187,7 @@ export class Invalidations {
     // Each region has its own origin worker, which knows when its replicas have the change.
     const options = { ...terms, local: true };
     const namespace = this.#cache.namespace(name);
-    // Never by deletes: with write_through, they would delete the rows.
+    // Do not use deletes: with write_through, they would delete the rows.
     if (kind === "keys") await namespace.invalidateKeys(names, options);
     else if (kind === "tags") await namespace.invalidateTags(names, options);
     else await namespace.invalidateAll(options);
@@ -202,7 +203,7 @@ function finish(job: Job): void {
   if (job.open === 0) job.resolve();
 }
 
-/** The first parts of a lane, as many as fit into one request. A name counts once. */
+/** Dequeues as many parts as fit into one request, counting duplicate names once. */
 function taken(lane: Lane, first: Part): Request {
   const { waiting } = lane;
   const names = new Set(first.names);

@@ -10,24 +10,24 @@ import { addOutdated, type TableMapping } from "../../changes/table-mapping.js";
 import type { Row } from "../../changes/template.js";
 import type { MappedTable } from "../origin-options.js";
 
-/** What a table in the log means to the cache. */
+/** How changes to a replicated table map to invalidations. */
 type LoggedTable = {
   readonly mappings: TableMapping[];
-  /** Results of queries that read the table, or one that it is a part of. */
+  /** Results of queries that read the table, or one of its parent tables. */
   readonly queried: QueriedRows[];
   /** The columns that they need. */
   readonly columns: Set<string>;
-  /** Those whose old values the log has for every row, be it in this partition or that. */
+  /** The columns whose old values are logged for every row, in all partitions. */
   identity: ReadonlySet<string>;
 };
 
-/** By the number that the log gives to a table: names change. */
+/** Keyed by table OID, since names can change. */
 export type LoggedTables = ReadonlyMap<number, LoggedTable>;
 
 /**
- * @param tables that are mapped
- * @param snapshots of these, in their order, and of others
- * @param queriedOf how cached results of queries are invalidated, if there are any of a table
+ * @param tables the mapped tables
+ * @param snapshots their schemas, in the same order, followed by those of other tables
+ * @param queriedOf returns how a table's cached query results are invalidated, if it has any
  */
 export function loggedTables(
   tables: readonly MappedTable[],
@@ -65,7 +65,7 @@ function newTable(): LoggedTable {
   return { mappings: [], queried: [], columns: new Set(), identity: all };
 }
 
-/** Stands for every column. */
+/** A sentinel that means all columns. */
 const all: ReadonlySet<string> = new Set();
 
 /** The first bytes of messages that describe one row: insert, update and delete. */
@@ -92,14 +92,14 @@ export function notifyFeed(
   const of = ({ relationOid }: Pgoutput.MessageRelation) => tables.get(relationOid >>> 0);
   switch (message.tag) {
     case "begin":
-      // The decoder reads it with a sign.
+      // The decoder reads the transaction ID as a signed integer.
       feed.begin(message.xid >>> 0, logPosition(message.commitLsn ?? "0/0"));
       return 0;
     case "commit":
       feed.commit(logPosition(message.commitEndLsn ?? "0/0"));
       return 0;
     case "relation":
-      // Keys are the text that the database writes, not what JavaScript makes of it.
+      // Keys use PostgreSQL's text representation, so values must not be parsed.
       for (const column of message.columns) column.parser = asText;
       // A partition may log more of an old row than the table under whose name it is published.
       message.keyColumns = message.columns.map(({ name }) => name);
@@ -156,7 +156,7 @@ function rowAfter(message: RowMessage, { columns }: LoggedTable): Row | undefine
   if (message.tag === "delete") return undefined;
   const row: Row = message.new;
   const old: Row | null = message.tag === "update" ? (message.old ?? message.key) : null;
-  // Long values are logged again only when they change.
+  // TOASTed values are logged only when they change.
   const newValue = (name: string) => (row[name] === undefined ? old?.[name] : row[name]);
   return Object.fromEntries([...columns].map((name) => [name, newValue(name)]));
 }

@@ -25,33 +25,33 @@ import { type Gap, SlotRenamed, TableWatcher } from "./table-watcher.js";
 
 export type LogStreamParts = {
   readonly settings: OriginSettings;
-  /** Of the primary database. */
+  /** The URL of the primary database. */
   readonly url: string;
   readonly database: Database;
   readonly replicas: readonly Database[];
   /** The cache cluster's id. */
   readonly cacheId: string;
   readonly client: CacheClient;
-  /** How far this worker has followed the log before. */
+  /** The WAL position that this worker reached on earlier connections. */
   readonly followed: LogPosition;
   readonly invalidate: (targets: Targets, signal: AbortSignal) => Promise<void>;
   /** Counts tags that were invalidated without `invalidate`. */
   readonly onInvalidated: (tags: number) => void;
-  /** How many items the cache has of a namespace. */
+  /** Counts the cached items of a namespace. */
   readonly countItems: (namespace: string) => Promise<number>;
-  /** Invalidates what may be outdated, since the changes are unknown. */
+  /** Invalidates items that may be stale because changes were missed. */
   readonly clear: (suspect: Targets, signal: AbortSignal) => Promise<void>;
   readonly signal: AbortSignal;
   /**
-   * Nothing is outdated that changed before, and changes arrive. `gap` says which of them do not.
-   * Called repeatedly while that is so.
+   * Called repeatedly while all earlier changes are invalidated and new ones are streaming. `gap`
+   * describes changes that the stream omits.
    */
   readonly onFollowing: (feed: ChangeFeed, gap: Gap | undefined) => void;
-  /** There is a slot: what is committed from now on will be invalidated, though perhaps late. */
+  /** Called once a slot exists. All later commits will be invalidated, though possibly late. */
   readonly onSlot: () => void;
-  /** Whether the next worker shall find the position in the log. Asked at the end. */
+  /** Whether to preserve the WAL position for the next worker. Called at shutdown. */
   readonly keepsPosition: () => boolean;
-  /** Why something waits, by what it is about; undefined = it does no longer. */
+  /** Reports why a task is blocked. An undefined reason clears the report. */
   readonly onWaiting: (about: string, reason: string | undefined) => void;
   /** Receives changed rows in mapped tables. */
   readonly onChanges: (rows: number) => void;
@@ -60,7 +60,7 @@ export type LogStreamParts = {
 /** A method that the types of `pg` lack. */
 type CopyConnection = { readonly sendCopyFromChunk: (bytes: Buffer) => void };
 
-/** The library wants a message for everything in the log. */
+/** A placeholder, because the library requires a result for every message. */
 const nothing: Pgoutput.Message = { tag: "origin", originLsn: null, originName: "" };
 /**
  * Milliseconds without a message from the worker after which the database ends the connection, so
@@ -73,9 +73,9 @@ const closeMs = 1000;
 const sweepMs = 10 * 60_000;
 
 /**
- * Follows the log until the signal is aborted.
- * @throws {SlotInUse} when another worker follows it
- * @throws whatever breaks the connection
+ * Streams the WAL until the signal is aborted.
+ * @throws {SlotInUse} when another worker holds the slot
+ * @throws any connection error
  */
 export async function followLog(parts: LogStreamParts): Promise<void> {
   const library = await loadReplication();
@@ -98,7 +98,7 @@ export async function followLog(parts: LogStreamParts): Promise<void> {
 class LogStream {
   readonly #parts: LogStreamParts & { readonly queries: QueryInvalidator | undefined };
   readonly #service: LogicalReplicationService;
-  /** The stream before it, whose slot has another name now. */
+  /** The previous stream, whose slot has been renamed. */
   readonly #former: LogStream | undefined;
   #tables: LoggedTables = new Map();
   #slot: OpenSlot | undefined;
@@ -111,7 +111,7 @@ class LogStream {
   #received: LogPosition = 0n;
   #sweeping: NodeJS.Timeout | undefined;
   #unusedSlots: ReadonlySet<string> = new Set();
-  /** Takes the driver's work, once it has begun. */
+  /** Called with the driver's promise once it has started. */
   #begun = (_working: Promise<void>): void => undefined;
 
   constructor(
@@ -161,7 +161,7 @@ class LogStream {
       }
       override async start(client: Client): Promise<unknown> {
         const slot = client.escapeIdentifier(await open(client));
-        // PostgreSQL 13 knows no other options.
+        // PostgreSQL 13 supports no other options.
         const options = `proto_version '1', publication_names '${settings.publication}'`;
         return client.query(`START_REPLICATION SLOT ${slot} LOGICAL 0/0 (${options})`);
       }
@@ -185,7 +185,7 @@ class LogStream {
     }
   }
 
-  /** Finds the slot and makes everything ready for its stream. Returns its name. */
+  /** Opens the slot, prepares for streaming and returns the slot's name. */
   async #open(client: Client): Promise<string> {
     const { database, settings, replicas, signal, invalidate, countItems, queries } = this.#parts;
     const { stream } = client.connection;
@@ -234,7 +234,7 @@ class LogStream {
     const { database, settings, replicas, clear, onFollowing, onWaiting } = this.#parts;
     const { signal } = driver;
     const former = this.#former?.slotName;
-    // Only its line continues, so it would hold the log needlessly.
+    // The previous slot is superseded, and would retain WAL needlessly.
     if (former !== undefined) await database.dropSlot(former).catch(() => undefined);
     this.#sweeping = setInterval(() => void this.#sweep(slot.name), sweepMs).unref();
     this.#watcher = new TableWatcher({
@@ -289,7 +289,7 @@ class LogStream {
     }
   }
 
-  /** Everything up to the position is done with. */
+  /** Confirms that the WAL has been processed up to the position. */
   #confirm(position: LogPosition): void {
     if (position > 0n && this.#watcher?.mayForget) this.#sendStatus(position, false);
   }
@@ -306,13 +306,14 @@ class LogStream {
     if (unused !== undefined) this.#unusedSlots = unused;
   }
 
-  /** Copies a slot for the next worker that would end with this one. */
+  /** Copies a temporary slot, so that the next worker can resume from it. */
   async #leavePosition(): Promise<void> {
     const [slot, feed, watcher] = [this.#slot, this.#feed, this.#watcher];
     if (slot === undefined || feed === undefined || !watcher?.mayLeave) return;
     const { text } = watcher.catalogue;
     const isPersistent = !slot.isTemporary || slot.nameFor(text) !== undefined;
-    // This worker has forgotten the log without the replicas, and the next one could not know.
+    // The next worker could not tell if this one had confirmed WAL without waiting for the
+    // replicas.
     if (isPersistent || feed.confirmed < feed.forgettable) return;
     const renaming = { name: slot.name, as: slot.leftName(text) };
     await leaveSlot(await loadPg(), this.#parts.url, renaming);

@@ -38,7 +38,7 @@ export type QueryBoardParts = {
   readonly database: Database;
   readonly databaseId: string;
   readonly unread: UnreadTables;
-  /** Reports a problem by its subject; undefined = it is over. */
+  /** Reports a problem by its subject; undefined = resolved. */
   readonly onWaiting: (about: string, reason: string | undefined) => void;
 };
 
@@ -82,7 +82,7 @@ export class QueryBoard {
   #rebuildAt: LogPosition | undefined;
   /** Tables that applications may know; undefined = none were published yet. */
   #listed: Set<string> | undefined;
-  /** Others, with the transaction that was next when they were found. */
+  /** Tables not yet listed, each with the next transaction ID at the time of its discovery. */
   readonly #new = new Map<string, bigint>();
 
   constructor(parts: QueryBoardParts) {
@@ -95,7 +95,7 @@ export class QueryBoard {
     return tableWideTags(this.#parts.databaseId, tableName(snapshot.schema, snapshot.table));
   }
 
-  /** How a change of a table's rows reaches the results; undefined = they are not cached. */
+  /** How row changes invalidate a table's query results; undefined = they are not cached. */
   readonly queriedOf = (snapshot: SchemaSnapshot): QueriedRows | undefined => {
     if (!this.#isWanted(snapshot) || gapOf(snapshot) !== undefined) return undefined;
     const { databaseId } = this.#parts;
@@ -223,8 +223,8 @@ export class QueryBoard {
   }
 
   /**
-   * The tables of which nothing is in flight that the log was read without. A new one was not
-   * followed at first.
+   * The tables with no changes in flight from before they were tracked. A new table is not tracked
+   * immediately.
    */
   async #settledOf(names: readonly string[]): Promise<ReadonlySet<string>> {
     this.#listed ??= new Set(names);
@@ -257,7 +257,7 @@ function rejectedWritesIn({ tables }: Catalogue): string | undefined {
   return table && `${nameOf(table)} ${problem}; ${fix}`;
 }
 
-/** Nothing, if a value of the key could look different in a query and in the log. */
+/** Returns no key if its text could differ between a query and the WAL. */
 function keyOf({ key }: SchemaSnapshot): readonly KeyColumn[] {
   const typed = key.filter(({ kind }) => kind !== null);
   if (typed.length < key.length) return [];

@@ -34,7 +34,7 @@ export type QueryHeartbeatParts = {
   readonly signal: AbortSignal;
 };
 
-/** Adapters of older releases know no heartbeat, and use the board until it expires. */
+/** Adapters of older releases ignore the heartbeat, and use the board until it expires. */
 export const boardTtlMs = 3000;
 const boardRenewalMs = 1500;
 /** Readers of a standby see only what it has replayed, however far the primary is ahead. */

@@ -35,7 +35,7 @@ export type QueryInvalidatorParts = {
   readonly invalidate: (targets: Targets, signal: AbortSignal) => Promise<void>;
   /** Counts tags that were invalidated without `invalidate`. */
   readonly onInvalidated: (tags: number) => void;
-  /** Reports a problem by its subject; undefined = it is over. */
+  /** Reports a problem by its subject; undefined = resolved. */
   readonly onWaiting: (about: string, reason: string | undefined) => void;
 };
 
@@ -62,7 +62,7 @@ export class QueryInvalidator implements Disposable {
   #isStarted = false;
   #hasTakenOver = false;
   #isPublishing = false;
-  /** Until then, a writer may be waiting whose hint no review has seen yet. */
+  /** Until this time, a writer may be waiting whose hint has not been read yet. */
   #urgentUntil = 0;
   #hasWriters = false;
   #hasStandbyReaders = false;

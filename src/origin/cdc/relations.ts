@@ -14,9 +14,11 @@ export type Relation = Pick<FollowedTable, "columns" | "changes"> & {
   readonly name: string;
   readonly unique: readonly string[];
   readonly security: Pick<FollowedTable, "guards" | "calls" | "exemptOwner">;
-  /** undefined = it is no view. */
+  /** undefined if the relation is not a view. */
   readonly view: ViewParts | undefined;
-  /** Why no results of it can be cached, whatever the log has; undefined = they can. */
+  /**
+   * Why its results cannot be cached, regardless of replication settings; undefined = cacheable.
+   */
   readonly trouble: string | undefined;
 };
 
@@ -30,7 +32,7 @@ type RelationRow = {
   /** Other tables that its policies read, and whether they call user-defined functions. */
   readonly guards: readonly string[];
   readonly isGuardedByCalls: boolean;
-  /** Of a view: the tables and views that it reads. */
+  /** For a view: the tables and views that it reads. */
   readonly sources: readonly string[];
   readonly definition: string | null;
   /** The functions that a view or the policies call. */
@@ -41,7 +43,7 @@ type RelationRow = {
   readonly cascades: readonly string[];
 };
 
-/** Lower numbers belong to PostgreSQL's own objects. */
+/** Lower OIDs belong to built-in objects. */
 const firstOwnOid = 16_384;
 
 /** Each column adds up to two tags to the invalidation of a row. */
@@ -150,7 +152,7 @@ export async function relationsOf(database: Database): Promise<readonly Relation
   });
 }
 
-/** The names of the database's own functions that a query may call, and that may write. */
+/** The names of user-defined functions that a query may call, and that may write. */
 export async function writersOf(database: Database): Promise<readonly string[]> {
   const functions = await database.rows<{ name: string }>(
     `SELECT DISTINCT lower(proname) AS name FROM pg_proc
@@ -160,7 +162,7 @@ export async function writersOf(database: Database): Promise<readonly string[]> 
   return functions.map(({ name }) => name);
 }
 
-/** All tables that a write of this one changes, too; null = any. */
+/** All tables that a write to this table can also change; null = any table. */
 function changesOf(
   name: string,
   byName: ReadonlyMap<string, RelationRow>,

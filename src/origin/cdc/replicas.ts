@@ -5,13 +5,13 @@ import type { LogPosition } from "../../changes/log-position.js";
 import { CacheError } from "../../model/cache-error.js";
 import { type Database, databaseProblem } from "../../postgres/database.js";
 
-/** Why a replica gives no response; undefined = it does. */
+/** Called with the reason why a replica is unreachable, or with undefined when it responds. */
 export type OnAbsent = (reason: string | undefined) => void;
 
 /**
- * The position that a replica has replayed; undefined = it cannot be asked now. A replica that is
- * down serves no loads, so the others and the primary need not wait for it.
- * @throws {CacheError} CONFLICT when it is no replica
+ * The position that a replica has replayed; undefined = unreachable. A replica that is down serves
+ * no loads, so the others and the primary need not wait for it.
+ * @throws {CacheError} CONFLICT when the server is not a replica
  */
 export async function replayedBy(
   replica: Database,

@@ -9,16 +9,16 @@ import { connectionTo } from "../../postgres/database.js";
 import type { Pg } from "../../postgres/packages.js";
 
 const heldS = 120;
-/** Milliseconds that this may take: it delays the worker's shutdown. */
+/** The handover timeout. It is short because it delays the worker's shutdown. */
 const leaveMsMax = 1000;
 
-/** COMMIT lets the snapshot go, on which VACUUM would wait. */
+/** COMMIT releases the snapshot, which would otherwise hold back VACUUM. */
 const holding = `DO $$ BEGIN
   RAISE NOTICE 'the slot is held';
   FOR second IN 1..${heldS} LOOP PERFORM pg_sleep(1); COMMIT; END LOOP;
 END $$`;
 
-/** Copies a slot for the next worker. Does nothing where the database does not let it. */
+/** Copies a slot for the next worker. Does nothing if the database does not allow it. */
 export async function leaveSlot(
   pg: Pg,
   url: string,

@@ -16,9 +16,9 @@ export type SlotParts = {
   readonly settings: Pick<OriginSettings, "slot" | "mapping"> & CatalogueQuery;
   /** The cache cluster's id. */
   readonly cacheId: string;
-  /** How far this worker has followed the log before. */
+  /** The WAL position that this worker reached on earlier connections. */
   readonly followed: LogPosition;
-  /** The slot that it has named last, if it continues from there. */
+  /** The slot's new name, if the worker is resuming after a rename. */
   readonly renamed: string | undefined;
   /** The server is creating a slot, which will report all later commits. */
   readonly onSlot: () => void;
@@ -30,7 +30,7 @@ export type SlotParts = {
 export type OpenSlot = {
   readonly name: string;
   readonly from: LogPosition;
-  /** Whether it ends with its connection, be it after a copy was made. */
+  /** Whether the slot is dropped with its connection, even if it was copied first. */
   readonly isTemporary: boolean;
   /** The schema snapshot for which the cache is up to date with the slot, if any. */
   readonly tables: string | undefined;
@@ -48,7 +48,7 @@ export class SlotInUse extends Error {
 /** How often to report what blocks a worker, and to look for a new slot, in milliseconds. */
 const reportMs = 2000;
 const pollMs = 50;
-/** PostgreSQL's codes for a slot that has an owner, and for a name that is taken. */
+/** SQLSTATE codes for an active slot and a duplicate slot name. */
 const inUse: ReadonlySet<unknown> = new Set(["55006", "42710"]);
 
 const waitingForPrimary =
@@ -65,9 +65,9 @@ function taken(cause?: unknown): SlotInUse {
 }
 
 /**
- * Makes sure that the stream from the slot misses nothing.
+ * Opens a slot from which streaming misses no changes.
  * @throws {Error} when there is no such publication
- * @throws {SlotInUse} when another worker has the slot, or makes one
+ * @throws {SlotInUse} when another worker holds the slot or is creating it
  */
 export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
   const { client, database, settings, cacheId, renamed } = parts;
@@ -119,14 +119,14 @@ export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
   }
 }
 
-/** The same for all workers, so that one of them begins at a time. */
+/** All workers use the same name, so that only one can start at a time. */
 function temporaryName(line: string): string {
   return `${line}_new`;
 }
 
 /**
  * Drops slots of the same cache that are unused both now and at the last call. They belong to
- * earlier mappings, and would hold the database's log needlessly. Returns those that are unused.
+ * earlier mappings, and would retain WAL needlessly. Returns those that are unused.
  */
 export async function sweepSlots(
   { database, settings, cacheId }: Pick<SlotParts, "database" | "settings" | "cacheId">,
@@ -159,8 +159,8 @@ async function takeSlot(
 }
 
 /**
- * Creates a temporary slot, for which PostgreSQL waits until all transactions have ended that write
- * now. Replication commands take no parameters; the name consists of plain letters.
+ * Creates a temporary slot, for which PostgreSQL waits until all current write transactions have
+ * ended. Replication commands take no parameters; the name consists of plain letters.
  */
 async function createSlot(parts: SlotParts, name: string): Promise<LogPosition> {
   const { client, signal } = parts;
@@ -183,7 +183,7 @@ async function createSlot(parts: SlotParts, name: string): Promise<LogPosition> 
   }
 }
 
-/** @throws when the database cannot be asked, or the signal is aborted */
+/** @throws when the database is unreachable, or the signal is aborted */
 async function reportSlot(parts: SlotParts, name: string, signal: AbortSignal): Promise<never> {
   const { client, database, onSlot, onWaiting } = parts;
   do await delay(pollMs, undefined, { signal });

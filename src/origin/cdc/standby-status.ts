@@ -6,16 +6,16 @@ import type { LogPosition } from "../../changes/log-position.js";
 export type StandbyStatus = {
   /** The end of what was received. A server that stops waits until its clients have all of it. */
   readonly received: LogPosition;
-  /** Up to here, the database may forget the log. undefined = the same as before. */
+  /** The position up to which the database may discard WAL; undefined = unchanged. */
   readonly confirmed: LogPosition | undefined;
-  /** Whether the database shall answer at once. */
+  /** Whether to request an immediate reply. */
   readonly wantsAnswer: boolean;
 };
 
-/** Milliseconds from 1970 to 2000, where PostgreSQL's time begins. */
+/** The PostgreSQL epoch (2000-01-01) in Unix milliseconds. */
 const epochMs = 946_684_800_000;
 
-/** The messages of a status, each in the frame of one that is copied to the server. */
+/** Encodes a status update as CopyData messages. */
 export function statusMessages({ received, confirmed, wantsAnswer }: StandbyStatus): Buffer[] {
   // PostgreSQL counts clients with a position as standbys. With synchronous_standby_names = '*',
   // commits could wait for the worker, which waits until readers see them. So the last message is
@@ -30,7 +30,7 @@ function messageOf(received: LogPosition, flushed: LogPosition, wantsResponse: b
   const bytes = Buffer.alloc(34);
   bytes.write("r");
   bytes.writeBigUInt64BE(received, 1);
-  // Two positions: of what is on disk, and of what readers see there. 0 = none.
+  // The flush and apply positions; 0 = none.
   bytes.writeBigUInt64BE(flushed, 9);
   bytes.writeBigUInt64BE(flushed, 17);
   bytes.writeBigInt64BE(BigInt(Date.now() - epochMs) * 1000n, 25);

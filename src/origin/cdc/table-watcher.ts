@@ -34,25 +34,25 @@ export type TableWatcherParts = {
   readonly catalogue: Catalogue;
   /** The previous stream's last snapshot, if this stream continues it. */
   readonly before: Catalogue | undefined;
-  /** Reads the log with another snapshot from now on. */
+  /** Switches WAL decoding to another schema snapshot. */
   readonly read: (catalogue: Catalogue) => void;
-  /** Whether all replicas have the log up to a position. */
+  /** Whether all replicas have replayed the WAL up to a position. */
   readonly isReplayed: (position: LogPosition) => Promise<boolean>;
   readonly clear: (suspect: Targets) => Promise<void>;
   /** The tags of all cached results of queries that read a table. */
   readonly queried: (table: SchemaSnapshot) => readonly string[];
-  /** What was committed before is invalidated. Called repeatedly while that is so. */
+  /** Called repeatedly while all earlier commits are invalidated. */
   readonly onFollowing: (gap: Gap | undefined) => void;
-  /** Also, nothing waits to be invalidated for the current snapshot. */
+  /** Called when, in addition, no invalidation is pending for the current snapshot. */
   readonly onSettled: (catalogue: Catalogue) => void;
   readonly onWaiting: (reason: string | undefined) => void;
   readonly signal: AbortSignal;
 };
 
-/** Changes that the log lacks. */
+/** Changes that logical replication does not report. */
 export type Gap = { readonly reason: string; readonly namespaces: readonly string[] };
 
-/** The slot has another name now, under which a new stream has to begin. */
+/** The slot was renamed, so streaming must restart under the new name. */
 export class SlotRenamed extends Error {
   override readonly name = "SlotRenamed";
 }
@@ -68,7 +68,7 @@ const reportMs = 2000;
 /** Usually all transactions end within this many milliseconds, and one invalidation will do. */
 const timeoutMs = 100;
 
-/** PostgreSQL's code when it has no free slot, and milliseconds before it is asked again. */
+/** The SQLSTATE code for no free replication slot, and the retry delay. */
 const noFreeSlot = "53400";
 const slotMs = 5000;
 const slotsLack =
@@ -77,16 +77,16 @@ const slotsLack =
 
 /** The time of a snapshot. */
 type Moment = {
-  /** The next transaction. */
+  /** The next transaction ID. */
   readonly next: bigint;
-  /** Where the log ended once all before that one had; undefined = some continue. */
+  /** The end of the WAL after all earlier transactions finished; undefined = some are running. */
   end: LogPosition | undefined;
 };
 
 export class TableWatcher {
   readonly #parts: TableWatcherParts;
   #catalogue: Catalogue;
-  /** What may be outdated. */
+  /** Items that may be stale. */
   #suspect = new Targets();
   #facts: WatchFacts;
   #moment: Moment = { next: 0n, end: undefined };
@@ -104,25 +104,25 @@ export class TableWatcher {
     this.#facts = { isChanged: false, reach, cleared, isNamed: this.#hasName() };
   }
 
-  /** The snapshot that the log is read with. */
+  /** The schema snapshot used to decode the WAL. */
   get catalogue(): Catalogue {
     return this.#catalogue;
   }
 
   /** Whether the database may forget the log that was read. */
   get mayForget(): boolean {
-    // A temporary slot serves no other worker, which would rely on its name.
+    // No other worker uses a temporary slot, so none relies on its name.
     return this.#parts.slot.isTemporary || mayForget(this.#facts);
   }
 
-  /** Whether the next worker may continue from here as if it were this one. */
+  /** Whether the next worker can safely resume from this position. */
   get mayLeave(): boolean {
     return mayLeave(this.#facts);
   }
 
   /**
-   * Works until the signal is aborted.
-   * @throws {SlotRenamed} when the stream has to begin again
+   * Runs until the signal is aborted.
+   * @throws {SlotRenamed} when the stream must restart
    */
   async run(): Promise<never> {
     const { slot, before } = this.#parts;
@@ -168,7 +168,7 @@ export class TableWatcher {
 
   /**
    * Copies the slot under its new name, unless no slot is free.
-   * @throws {SlotRenamed} when that is done
+   * @throws {SlotRenamed} on success
    */
   async #name(): Promise<void> {
     const { database, slot, onFollowing, onSettled, onWaiting } = this.#parts;
@@ -226,7 +226,7 @@ export class TableWatcher {
       if (isSame(nameOf(table))) continue;
       for (const { namespace } of table.mappings) this.#suspect.addWhole(namespace);
     }
-    // Applications learn of a new table only once it is followed, and cache nothing of it before.
+    // Applications do not cache queries on a new table until the worker tracks it.
     for (const [name, table] of before === undefined ? present : old) {
       if (isSame(name)) continue;
       for (const tag of queried(table)) this.#suspect.addTag(queriesName, tag);
@@ -237,7 +237,7 @@ export class TableWatcher {
     const { database, isReplayed } = this.#parts;
     const moment = this.#moment;
     if ((await database.snapshot()).oldest < moment.next) return reaches.hidden;
-    // Only now, the log has all their commits, for which the replicas are awaited.
+    // Only now does the WAL contain all their commits, which the replicas must replay.
     moment.end ??= await database.logEnd();
     return (await isReplayed(moment.end)) ? reaches.everywhere : reaches.visible;
   }
@@ -279,9 +279,7 @@ export class TableWatcher {
     return { reason, namespaces: mappings.map(({ namespace }) => namespace) };
   }
 
-  /**
-   * Whether the slot's name belongs to the snapshot. One that ends with its connection needs none.
-   */
+  /** Whether the slot's name matches the snapshot. A temporary slot's name need not match. */
   #hasName(): boolean {
     const { slot } = this.#parts;
     const name = slot.nameFor(this.#catalogue.text);

@@ -164,7 +164,7 @@ function indexFindings(
   return [...new Set(fixes)].map((fix) => needed(problem, fix));
 }
 
-/** Runs `work` in a transaction that leaves nothing. Returns the server's refusal, if any. */
+/** Runs `work` in a transaction that is rolled back. Returns the server's refusal, if any. */
 async function refused(
   database: Database,
   work: (client: PoolClient) => Promise<unknown>,

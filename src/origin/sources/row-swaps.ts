@@ -33,7 +33,7 @@ export function indexIn(error: unknown): IndexName | undefined {
 
 /**
  * Writes the rows that exchange their values. Returns them by key, with the reason if the table
- * does not let them.
+ * rejects them.
  */
 export async function exchange(
   client: PoolClient,

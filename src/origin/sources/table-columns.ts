@@ -5,7 +5,7 @@ import type { Database } from "../../postgres/database.js";
 export type Column = {
   readonly name: string;
   readonly isJson: boolean;
-  /** Whether the table itself gives the value, always: a generated column, or a number. */
+  /** Whether the database always computes the value: a generated or identity column. */
   readonly isComputed: boolean;
   /** Such a number, which an INSERT can give anyway. */
   readonly isNumbered: boolean;

@@ -4,31 +4,33 @@
 
 import type { Duration } from "../../base/time.js";
 
-/** A receipt is due after this many bytes. The least holds until the sender asks for more. */
+/** Bytes between acknowledgements. The minimum applies until the sender requests more. */
 export const receiptBytes = { min: 8 * 1024, max: 256 * 1024 };
 /**
- * The narrowest window holds a heartbeat up for 100 ms at 2 Mbit/s. The widest is enough for 50 MB
- * a second at round trips of 150 ms.
+ * The smallest window delays a heartbeat by 100 ms at 2 Mbit/s. The largest is enough for 50 MB a
+ * second at round trips of 150 ms.
  */
 const windowBytes = { min: 2 * receiptBytes.min, max: 8 * 1024 * 1024 };
-/** How much longer than the quickest receipt another may take, or half of its time if more. */
+/** The queueing delay tolerated above the minimum round-trip time, or half that time if greater. */
 const queueMsMax: Duration = 40;
 
 export class BulkWindow {
-  /** The bytes for which the peer sends a receipt, and the most in one frame of bulk. */
+  /** The acknowledgement interval in bytes, which is also the maximum size of a bulk frame. */
   stepBytes = receiptBytes.min;
   #size = windowBytes.min;
   #unconfirmedBytes = 0;
-  /** Bytes since the last frame that makes a receipt due, and when such frames left. */
+  /**
+   * Bytes sent since the last frame that triggers an acknowledgement, and those frames' send times.
+   */
   #uncountedBytes = 0;
   readonly #dueSince: number[] = [];
-  /** What a receipt takes while nothing queues. */
+  /** The round-trip time without queueing. */
   #quickestMs: Duration = Number.POSITIVE_INFINITY;
-  /** The bytes that it may grow for, since it has held frames back. */
+  /** Bytes that the window has delayed, which allow it to grow. */
   #neededBytes = 0;
   #confirmedAt = Number.NEGATIVE_INFINITY;
 
-  /** Whether a frame of this many bytes that waits may leave, or a step of it. */
+  /** Whether a queued frame of this size, or `stepBytes` of it, may be sent. */
   admits(bytes: number): boolean {
     const isOpen = this.#unconfirmedBytes < this.#size;
     if (!isOpen || bytes > this.stepBytes) this.#neededBytes = this.#size;
@@ -44,17 +46,17 @@ export class BulkWindow {
     this.#dueSince.push(now());
   }
 
-  /** Returns whether the step has changed. The very next frame must then tell the peer. */
+  /** Returns whether `stepBytes` has changed. The very next frame must then tell the peer. */
   confirmed(bytes: number, now: number): boolean {
     this.#unconfirmedBytes = Math.max(0, this.#unconfirmedBytes - bytes);
     const sentAt = this.#dueSince.shift();
     if (sentAt === undefined) return false;
-    // What the line has just carried that quickly does no harm, and saves receipts.
+    // A window that the link has just delivered this quickly is safe, and saves acknowledgements.
     if (bytes * queueMsMax > this.#size * (now - this.#confirmedAt)) this.#neededBytes = this.#size;
     this.#confirmedAt = now;
     this.#resize(bytes, now - sentAt);
     const before = this.stepBytes;
-    // With four steps in flight, the line is hardly idle while a receipt returns.
+    // Four acknowledgements per window keep the link busy while one is in transit.
     const quarter = 1 << (29 - Math.clz32(this.#size));
     this.stepBytes = Math.max(receiptBytes.min, Math.min(receiptBytes.max, quarter));
     return this.stepBytes !== before;
@@ -70,7 +72,7 @@ export class BulkWindow {
     } else if (this.#size > windowBytes.min) {
       this.#size = Math.max(windowBytes.min, this.#size - bytes / 2);
     } else {
-      // Hardly anything queues, so the way itself has become longer.
+      // Almost nothing is queued, so the latency of the path itself has increased.
       this.#quickestMs = tookMs;
     }
   }

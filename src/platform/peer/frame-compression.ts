@@ -7,9 +7,9 @@ import { encodePeerFrame } from "./peer-frames.js";
 
 /** Smaller frames are not worth the work. */
 const bytesMin = 1024;
-/** A compressed frame must save this share. */
+/** The minimum fraction of bytes that compression must save. */
 const savedMin = 0.1;
-/** Frames that pass as they are after one that did not. */
+/** Frames sent uncompressed after an incompressible one. */
 const restFrames = 32;
 /** Fast compression: a link across an ocean is slow, but the sender has other work. */
 const level = 1;
@@ -41,7 +41,7 @@ export class FrameCompression {
 /** The messages of a frame. @throws {Error} when it does not decompress or decode */
 export function messagesOf(frame: cache.v1.PeerFrame): readonly cache.v1.PeerMessage[] {
   if (frame.compressed.length === 0) return frame.messages;
-  // One frame holds one message at least, however large, and little more than that.
+  // A frame holds at least one message of any size, and little else.
   const maxOutputLength = 2 * limits.messageBytesMax;
   const plain = inflateRawSync(frame.compressed, { maxOutputLength });
   return cache.v1.PeerFrame.decode(plain).messages;

@@ -10,7 +10,7 @@ import { writePart, writePeerMessage } from "./peer-frames.js";
 
 /** The most bytes of messages in one frame. A larger message gets its own frame. */
 const frameBytesMax = 256 * 1024;
-/** Frames of both lanes leave as one if that is shorter than this, and so is never compressed. */
+/** Frames of both lanes are merged if the result is below this size, and so is never compressed. */
 const joinedBytesMax = 1024;
 /** Frames that the connection has accepted but not written yet. */
 const framesInFlightMax = 2;
@@ -20,10 +20,10 @@ export const messageOverheadBytes = 16;
 
 type Frame = {
   readonly writer: FrameWriter;
-  /** What its messages count for in the queue. */
+  /** This frame's contribution to the queue's totals. */
   messages: number;
   bytes: number;
-  /** What is to leave; undefined = messages may still be added. */
+  /** The encoded frame; undefined = messages may still be added. */
   sealed: Buffer | "compressing" | undefined;
 };
 
@@ -33,18 +33,18 @@ export class LaneQueue {
   readonly #resume: () => void;
   readonly #frames = new RingBuffer<Frame>();
   #queuedBytes = 0;
-  /** The connection that was written to last, and how much of the first frame it has got. */
+  /** The connection that was written to last, and how much of the first frame was written to it. */
   #connection: PeerConnection | undefined;
   #partsBytes = 0;
   #framesInFlight = 0;
-  /** Those of earlier frames. New memory for each would cause collections of the whole heap. */
+  /** A pool of writers. Allocating one per frame would trigger full garbage collections. */
   readonly #writers: FrameWriter[] = [];
   readonly #compression = new FrameCompression();
-  /** What was sent so far, compressed as it was. */
+  /** Total bytes sent, after compression. */
   sentBytes = 0;
   sentFrames = 0;
 
-  /** @param resume called when frames that had to wait may leave */
+  /** @param resume called when blocked frames can be sent */
   constructor(lane: PeerLane, bytesMax: number, resume: () => void) {
     this.lane = lane;
     this.#bytesMax = bytesMax;
@@ -71,7 +71,7 @@ export class LaneQueue {
     return true;
   }
 
-  /** Drops everything. Returns how many messages that were. */
+  /** Empties the queue and returns the number of dropped messages. */
   clear(): number {
     let dropped = 0;
     for (const { messages } of this.#frames) dropped += messages;
@@ -82,7 +82,7 @@ export class LaneQueue {
   }
 
   /**
-   * Takes another queue's few messages along, if the next write definitely sends them.
+   * Piggybacks a few messages from another queue, if the next write is certain to send them.
    * @param window limits this queue's frames; the control lane has none
    */
   join(other: LaneQueue, window?: Pick<PeerConnection, "roomFor">): void {
@@ -98,7 +98,7 @@ export class LaneQueue {
     other.#spare(theirs.writer);
   }
 
-  /** Writes as much as the connection takes now. */
+  /** Writes as much as the connection accepts now. */
   flush(connection: PeerConnection, isFar: boolean): void {
     while (this.writeNext(connection, isFar));
   }
@@ -129,7 +129,7 @@ export class LaneQueue {
     if (partner !== undefined && partner.#connection === connection && partner.#partsBytes > 0) {
       return false;
     }
-    // In parts, other frames can pass in between.
+    // Fragment the frame, so that other frames can be interleaved.
     this.#writePart(connection, frame, bytes, room);
     return true;
   }
@@ -157,7 +157,7 @@ export class LaneQueue {
     this.#write(connection, writer.written, writer);
   }
 
-  /** @param writer is used again once the connection has taken the bytes */
+  /** @param writer is reused once the connection has taken the bytes */
   #write(connection: PeerConnection, bytes: Buffer, writer: FrameWriter): void {
     this.sentBytes += bytes.length;
     this.sentFrames++;

@@ -12,15 +12,15 @@ import { BulkWindow, receiptBytes } from "./bulk-window.js";
 import { decodePeerFrame, encodePeerFrame } from "./peer-frames.js";
 import { factsOf, type HelloFacts } from "./peer-hello.js";
 
-/** A frame holds one message at least, however large, and little more than that. */
+/** A frame holds at least one message of any size, and little else. */
 export const peerFrameBytesMax = 2 * limits.messageBytesMax;
 
 export type ConnectionEvents = {
   /** A frame with messages. Its bytes are valid only during the call. */
   readonly received: (connection: PeerConnection, frame: cache.v1.PeerFrame) => void;
-  /** It may take frames that it did not take before. */
+  /** Called when the connection can accept frames again. */
   readonly opened: (connection: PeerConnection) => void;
-  /** The peer gives it up, and continues with the one that this node has opened. */
+  /** Called when the peer retires this connection in favor of the one that this node opened. */
   readonly retired: (connection: PeerConnection) => void;
   /** Called once, also from within `end`. */
   readonly ended: (connection: PeerConnection, closeStatus: CloseStatus) => void;
@@ -32,7 +32,7 @@ export type ConnectionOptions = {
   readonly hello: cache.v1.PeerHello;
   /** Whether this node opened it. */
   readonly isDialed: boolean;
-  /** Whether it is fit for both directions: a socket, with TLS if this node has any. */
+  /** Whether it is usable in both directions: a socket, with TLS if this node uses TLS. */
   readonly isFit: boolean;
   readonly events: ConnectionEvents;
 };
@@ -43,7 +43,8 @@ const now = (): number => performance.now();
 
 /**
  * Listens to a stream whose first frame must be a hello.
- * @param greeted gets the hello, or undefined if the frame is none; returns undefined to refuse
+ * @param greeted gets the hello, or undefined if the frame is not a hello; returns undefined to
+ * refuse
  * @param refused called when the stream ends without having become a connection
  */
 export function awaitHello(
@@ -70,13 +71,13 @@ export class PeerConnection implements FrameListener {
   /** Distinguishes the two connections that an earlier release opens. */
   readonly lane: number;
   readonly isDialed: boolean;
-  /** Whether the peer knows receipts and parts. Earlier releases do not. */
+  /** Whether the peer supports acknowledgements and fragments. Earlier releases do not. */
   readonly takesParts: boolean;
-  /** Whether messages could go both ways. */
+  /** Whether the connection is usable in both directions. */
   readonly isFit: boolean;
-  /** How this node received the process; undefined = its messages here are not taken. */
+  /** How this node admitted the peer process; undefined = its messages here are not accepted. */
   admission: "welcome" | "beside" | undefined;
-  /** Whether the peer takes messages here. */
+  /** Whether the peer accepts messages on this connection. */
   isListenedTo: boolean;
   /** Whether both sides continue with another connection as soon as this one has ended. */
   isRetiring = false;
@@ -85,10 +86,10 @@ export class PeerConnection implements FrameListener {
   readonly #stream: FrameStream;
   readonly #events: ConnectionEvents;
   readonly #window = new BulkWindow();
-  /** Bytes that have arrived since the last receipt, and when the peer wants the next. */
+  /** Bytes received since the last acknowledgement, and the interval that the peer requested. */
   #unconfirmedBytes = 0;
   #receiptBytes = receiptBytes.min;
-  /** The frame that arrives in parts, and how much of it has arrived. */
+  /** The frame being reassembled, and the bytes received so far. */
   #whole: Buffer | undefined;
   #wholeBytes = 0;
   #isEnded = false;
@@ -100,19 +101,19 @@ export class PeerConnection implements FrameListener {
     this.isDialed = isDialed;
     this.isListenedTo = isDialed;
     this.takesParts = hello.twoWay;
-    // Only their names show that two connections lead to the same process.
+    // Only the process identifiers show that two connections lead to the same process.
     this.isFit = isFit && hello.twoWay && hello.process !== "";
     this.#stream = stream;
     this.#events = events;
   }
 
-  /** How much of a frame of bulk with this many bytes may leave now; 0 = nothing. */
+  /** How many bytes of a bulk frame of this size may be sent now. */
   roomFor(bytes: number): number {
     if (!this.takesParts) return bytes;
     return this.#window.admits(bytes) ? Math.min(bytes, this.#window.stepBytes) : 0;
   }
 
-  /** About what the link carries in a tenth of a second, if it is narrow. */
+  /** Roughly the bytes that a slow link transfers in 100 ms. */
   get frameBytesMax(): number {
     return this.takesParts ? 4 * this.#window.stepBytes : Number.POSITIVE_INFINITY;
   }
@@ -127,7 +128,7 @@ export class PeerConnection implements FrameListener {
     this.write(encodePeerFrame({ listens: true }));
   }
 
-  /** Asks the peer to end this connection, which it does behind everything that it has sent. */
+  /** Asks the peer to close this connection after the data that it has already sent. */
   retire(): void {
     this.isRetiring = true;
     this.write(encodePeerFrame({ retires: true }));
@@ -182,7 +183,7 @@ export class PeerConnection implements FrameListener {
       this.isListenedTo = true;
       this.#events.opened(this);
     } else if (retires && !this.isDialed) {
-      // The stream closes once the peer has read its ending. Until then nothing may overtake.
+      // The stream closes once the peer has read to its end. Later messages must wait until then.
       this.isRetiring = true;
       this.#events.retired(this);
       this.#stream.end();

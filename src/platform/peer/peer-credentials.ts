@@ -9,13 +9,13 @@ import { channelCredentials } from "../../stream/grpc-stream.js";
 import type { TlsMaterial } from "../tls-material.js";
 
 /**
- * What one connection shows and accepts, from the current certificates.
+ * The TLS options for one connection, from the current certificates.
  * @param peer the node; undefined = any node of the cluster
  */
 export function securityFor(material: TlsMaterial, peer?: NodeId): DialSecurity {
   return {
     secureContext: material.context,
-    // Names in certificates of nodes are the cluster's own, so addresses may change.
+    // Node certificates identify nodes rather than hosts, so addresses may change.
     checkServerIdentity: (_host, { subjectaltname }) => {
       const named = certifiedNameOf(subjectaltname ?? "", 0);
       if (named?.kind === "node" && (peer === undefined || certifies(named, peer)))
@@ -26,7 +26,7 @@ export function securityFor(material: TlsMaterial, peer?: NodeId): DialSecurity 
   };
 }
 
-/** The same for a gRPC channel. */
+/** The equivalent credentials for a gRPC channel. */
 export function credentialsFor(material: TlsMaterial, peer?: NodeId): ChannelCredentials {
   return channelCredentials(securityFor(material, peer));
 }

@@ -13,14 +13,14 @@ import { dialPeer } from "./peer-dialing.js";
 import { encodePeerFrame } from "./peer-frames.js";
 import { factsOf, type Greeter } from "./peer-hello.js";
 
-/** Milliseconds in which the peer must answer the hello, and end a connection that retires. */
+/** The timeout for the peer to answer the hello, or to close a retiring connection. */
 const helloMsMax = 1000;
 const retireMsMax = 3000;
-/** Milliseconds of the first and of the longest pause between attempts. */
+/** The initial and maximum delay between attempts. */
 const backoffMs = { first: 50, max: 1000 };
 /** Milliseconds of inbound-only connectivity to a peer before a warning is logged. */
 const oneWayMs = 3000;
-/** Milliseconds until a node that finds out about a process is asked again. */
+/** The retry delay while a node is still deciding whether to admit a process. */
 const retryMs = 100;
 
 export type PeerDialerOptions = {
@@ -29,11 +29,11 @@ export type PeerDialerOptions = {
   /** Possible addresses of the peer, the likeliest first. */
   readonly addresses: readonly string[];
   readonly hasTls: boolean;
-  /** The TLS of a connection after this many failures in a row; undefined = none. */
+  /** The TLS options after this many consecutive failures; undefined = plaintext. */
   readonly security: (failures: number) => DialSecurity | undefined;
-  /** Makes a connection of a stream whose hellos are through. */
+  /** Creates a connection from a stream that has completed the handshake. */
   readonly open: (options: Omit<ConnectionOptions, "events">) => PeerConnection;
-  /** Asks how this node receives the process that it has reached. */
+  /** Returns this node's admission decision for the peer process. */
   readonly receive: (connection: PeerConnection) => Admission;
   /** Whether the peer is connected to this node. */
   readonly hasInbound: () => boolean;
@@ -45,15 +45,15 @@ export type PeerDialerOptions = {
 export class PeerDialer {
   readonly #options: PeerDialerOptions;
   readonly #onChange: () => void;
-  /** The stream that waits for its hello, or else the connection; neither during a pause. */
+  /** The stream during the handshake, then the connection. Neither is set during backoff. */
   #stream: FrameStream | undefined;
   #connection: PeerConnection | undefined;
   #timer: NodeJS.Timeout | undefined;
   #failures = 0;
-  /** Since when the peer cannot be reached. */
+  /** When the peer became unreachable. */
   #lostAt = 0;
   #isOneWayReported = false;
-  /** The last reported reason why this node and the peer must not talk. */
+  /** The last reported reason for rejecting the connection. */
   #blocker: string | undefined;
   /** Tried in turn until one leads to the peer. */
   #addresses: readonly string[];
@@ -106,7 +106,7 @@ export class PeerDialer {
     this.#connect();
   }
 
-  /** Begins to give up the connection for one that the same process has opened. */
+  /** Starts retiring the connection in favor of one that the same process has opened. */
   retire(): void {
     clearTimeout(this.#timer);
     this.#connection?.retire();
@@ -134,7 +134,7 @@ export class PeerDialer {
     if (successor === undefined) this.#failed(closeStatus);
   }
 
-  /** Ends the attempt, the connection or the pause. */
+  /** Cancels the attempt or the backoff, or closes the connection. */
   disconnect(): void {
     clearTimeout(this.#timer);
     const open = this.#stream ?? this.#connection;
@@ -169,7 +169,7 @@ export class PeerDialer {
     stream.write(encodePeerFrame({ hello: hello.to(peer) }), () => undefined);
   }
 
-  /** Ends the attempt if the response is not that of a peer to work with. */
+  /** Validates the peer's hello, and aborts the attempt if it is unacceptable. */
   #isSound(response: cache.v1.PeerHello | undefined): response is cache.v1.PeerHello {
     const { hello, peer } = this.#options;
     const blocker =
@@ -228,7 +228,7 @@ export class PeerDialer {
     }
     this.#reportOneWay(why);
     this.disconnect();
-    // A peer that is to be asked again stands at this address.
+    // A peer that asked for a retry is at this address, so do not rotate to the next.
     if (pauseMs === undefined) this.#turn++;
     const longest = Math.min(backoffMs.max, backoffMs.first * 2 ** Math.min(this.#failures, 10));
     this.#failures++;
@@ -237,7 +237,7 @@ export class PeerDialer {
     this.#onChange();
   }
 
-  /** The network lets the peer come here, but not the other way: only an operator can fix it. */
+  /** The peer can connect to this node, but not the reverse. Only an operator can fix that. */
   #reportOneWay(why: string): void {
     const { hasInbound, logger, peer } = this.#options;
     const isShort = performance.now() - this.#lostAt < oneWayMs;

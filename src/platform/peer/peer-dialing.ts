@@ -14,11 +14,11 @@ import { tlsChannelOptions } from "./peer-credentials.js";
 const channelOptions = {
   ...directly,
   ...tlsChannelOptions,
-  // After a failure, grpc-js connects once more although its channel is closed. If the peer is
-  // there by then, that connection stays forever. At once, it fails like the first.
+  // After a failure, grpc-js connects once more although its channel is closed. If the peer is up
+  // by then, that connection leaks. An immediate retry fails like the first attempt.
   "grpc.initial_reconnect_backoff_ms": 1,
-  // Pings find a connection that only one side has lost, or that is silent. After a one-way cut,
-  // the system's own repetitions could take as long as the cut.
+  // Pings detect half-open and unresponsive connections. After a one-way partition, TCP's
+  // retransmission backoff could last as long as the partition did.
   "grpc.keepalive_time_ms": 3000,
   "grpc.keepalive_timeout_ms": 1000,
   "grpc.keepalive_permit_without_calls": 1,

@@ -19,7 +19,7 @@ export function writePeerMessage(to: FrameWriter, { kind, payload }: PeerMessage
   to.end(start, payload.length + 4);
 }
 
-/** Makes a PeerFrame of one part of a larger one, as the generated code would. */
+/** Encodes a fragment of a larger frame as a PeerFrame, as the generated code would. */
 export function writePart(to: FrameWriter, part: Uint8Array, wholeBytes: number): void {
   to.bytes(0x3a, part);
   to.uint(0x40, wholeBytes);
@@ -47,7 +47,7 @@ const kinds = new Map<number, PeerMessageKind>(
   Object.entries(kindNumbers).map(([kind, number]) => [number, kind as PeerMessageKind]),
 );
 
-/** The kind of a number, or undefined for one that only newer nodes know. */
+/** Decodes a message kind. Returns undefined for one that only newer nodes support. */
 export function kindOf(number: number): PeerMessageKind | undefined {
   return kinds.get(number);
 }

@@ -10,7 +10,7 @@ import type { PeerFacts } from "../../ports/peer-transport.js";
 /** A node's facts about itself and its cluster. */
 export type HelloFacts = PeerFacts & {
   readonly version: ClusterVersion;
-  /** Empty while the node belongs to none. */
+  /** Empty until the node joins a cluster. */
   readonly cluster: string;
 };
 

@@ -8,8 +8,9 @@ const windowBytes = 8 * 1024 * 1024;
 const opened = new WeakSet<Http2Session>();
 
 /**
- * Opens the window of a call's connection. gRPC has an option for the windows of its clients only,
- * so this looks for the server's session inside the call. Without one, the window stays small.
+ * Enlarges the flow control window of a call's connection. gRPC has an option for the windows of
+ * its clients only, so this looks for the server's session inside the call. Without one, the window
+ * stays small.
  */
 export function openWindow(call: object): void {
   const { call: inner } = call as { readonly call?: { readonly stream?: object } };

@@ -51,7 +51,7 @@ export type TcpPeerTransportOptions = {
 
 export type PeerTls = {
   readonly material: TlsMaterial;
-  /** Whether to try nodes without TLS, too: they may not have been changed over yet. */
+  /** Whether to also try plaintext, for nodes that have not enabled TLS yet. */
   readonly plainToo: boolean;
 };
 
@@ -61,7 +61,7 @@ type Handler = (from: NodeId, message: PeerMessage, process: string) => void;
 export class TcpPeerTransport implements PeerTransport {
   readonly #options: TcpPeerTransportOptions;
   readonly #links = new Map<NodeId, PeerLink>();
-  /** All connections whose hellos are through, whichever side opened them. */
+  /** All established connections, inbound and outbound. */
   readonly #connections = new Set<PeerConnection>();
   /** Nodes in other regions. */
   readonly #far = new Set<NodeId>();
@@ -161,7 +161,7 @@ export class TcpPeerTransport implements PeerTransport {
     for (const link of this.#links.values()) link.measure();
   }
 
-  /** Whether messages to the peer can leave. For tests and status. */
+  /** Whether messages to the peer can be sent. For tests and status. */
   isConnected(node: NodeId): boolean {
     return this.#links.get(node)?.facts !== undefined;
   }
@@ -230,14 +230,14 @@ export class TcpPeerTransport implements PeerTransport {
     return connection;
   }
 
-  /** The connections on which messages of processes with this name are taken. */
+  /** The connections on which messages from this node ID are accepted. */
   #inboundFrom(node: NodeId): readonly PeerConnection[] {
     return [...this.#connections].filter(({ guest, admission }) => {
       return guest.node === node && admission !== undefined;
     });
   }
 
-  /** With TLS; without it in every second round if the peer may not have it yet. */
+  /** Uses TLS, alternating with plaintext if the peer may not have enabled TLS yet. */
   #securityFor(peer: NodeId, rounds: number): DialSecurity | undefined {
     const { tls } = this.#options;
     const isPlain = tls === undefined || (tls.plainToo && Math.floor(rounds) % 2 === 1);
@@ -268,12 +268,12 @@ export class TcpPeerTransport implements PeerTransport {
       return undefined;
     }
     stream.write(encodePeerFrame({ hello: this.#hello.to(peer) }), () => undefined);
-    // A process dials again only when it has lost its connection, or the one it took instead.
+    // A process dials again only when it has lost its connection, or the one that replaced it.
     for (const older of this.#inboundFrom(peer)) {
       const isIts = older.isSuccessor || (!older.isDialed && older.lane === lane);
       if (isIts && older.guest.process === process) older.end();
     }
-    // A node with TLS sends nothing to a caller that has not proved who it is.
+    // A node with TLS sends nothing to an unauthenticated caller.
     const isFit = this.#options.tls === undefined || proven !== undefined;
     const connection = this.#open({ stream, peer, hello, isDialed: false, isFit });
     connection.admission = admission;
@@ -289,7 +289,7 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Asks the host how a process is received. An accepted process displaces others with the same
+   * Asks the host whether to admit a process. An accepted process displaces others with the same
    * node ID.
    */
   #meet(guest: PeerProcess): Admission {

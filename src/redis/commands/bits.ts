@@ -56,7 +56,7 @@ function setbit(items: Items, [, key = none, offsetArg, given]: Args): Reply {
   return old;
 }
 
-/** The bits between two offsets, which may count bytes, and from the end. */
+/** The bits between two offsets, which may be in bytes, and relative to the end. */
 function bitsBetween(
   value: Uint8Array,
   { from, to, unit }: { readonly from: number; readonly to: number; readonly unit: string },

@@ -56,7 +56,7 @@ type Syntax = {
   readonly option: (name: string, at: number) => number;
 };
 
-/** The arguments after `FIELDS count`, which may stand anywhere among the options. */
+/** The arguments after `FIELDS count`, which may appear anywhere among the options. */
 function amongOptions(args: Args, { from, width, noCount, option }: Syntax): Args {
   let fields: Args | undefined;
   for (let at = from; at < args.length; ) {

@@ -102,7 +102,7 @@ const bytesPerInstruction = 256;
 /** Elements that the library `table` reads or writes in the time of one instruction. */
 const elementsPerInstruction = 4;
 
-/** Instructions in whose time a number with a fraction becomes text. */
+/** The cost, in instructions, of converting a fractional number to text. */
 const instructionsPerFraction = 20;
 
 /** The budget of the running script. */

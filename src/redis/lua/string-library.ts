@@ -34,7 +34,7 @@ function textArgument(state: LuaState, index: number, name: string): Uint8Array 
   return failAtLine(state, `bad argument #${index} to '${name}' (string expected, got ${given})`);
 }
 
-/** Counts the steps of searches, some at a time. */
+/** Counts the steps of searches, in batches. */
 function counter(): () => void {
   let steps = 0;
   return () => {

@@ -78,7 +78,7 @@ export function putText(bytes: Uint8Array, at: number, text: string): void {
 /** The name of an option or command, in capitals. */
 export function upper(arg: Uint8Array | undefined): string {
   if (arg === undefined) return "";
-  // `toUpperCase` is a slow call into the runtime, and most clients send capitals.
+  // `toUpperCase` is a slow call into the runtime, and most clients send uppercase.
   for (let i = 0; i < arg.length; i++) if ((arg[i] ?? 0) >= 0x61) return textOf(arg).toUpperCase();
   return textOf(arg);
 }

@@ -88,7 +88,7 @@ export class Attempt {
     return this.route.epoch;
   }
 
-  /** Starts its time again: the wait before sending does not count. */
+  /** Restarts its timeout, so that the wait before sending does not count. */
   begin(now: number): void {
     this.overdueAt += now - this.startedAt;
     this.startedAt = now;

@@ -104,7 +104,7 @@ export type ChannelPoolParts = {
   readonly make: (address: string, signal: AbortSignal) => Client;
   /**
    * Connection options for raw socket streams; undefined if streams use gRPC.
-   * @throws {Error} when the application's token cannot be had
+   * @throws {Error} when the application's token cannot be obtained
    */
   readonly socket?: ((address: string) => Pick<DialOptions, "tls" | "authorization">) | undefined;
   /** The trace of the call that runs now, for unary calls; undefined means none. */

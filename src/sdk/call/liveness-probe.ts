@@ -15,7 +15,7 @@ const nothing: Operation = {
   read: () => undefined,
 };
 
-/** The presence check of one node. */
+/** The liveness check of one node. */
 export class LivenessProbe implements AttemptOwner {
   readonly #address: string;
   readonly #timeoutMs: number;

@@ -217,7 +217,7 @@ export class NodeStream {
       if (attempt !== undefined) this.#checkAttempt(attempt, now);
     this.#sortBacklog(now);
     this.#reportQueue(now);
-    // The line may be full of operations that the node holds, which only a later response shows.
+    // The window may be full of operations that the node holds, which only a later response shows.
     const isBlocked =
       this.#backlog.length > 0 && this.#isLineFull() && this.#answeredAt <= this.#sweptAt;
     if (isBlocked && !this.#presence.isAsked) this.#write(this.#presence.ask(now));
@@ -238,11 +238,13 @@ export class NodeStream {
     this.#sendSoon();
   }
 
-  /** Sends queued operations elsewhere if the node is silent, and drops finished or late ones. */
+  /**
+   * Sends queued operations elsewhere if the node is unresponsive, and drops finished or late ones.
+   */
   #sortBacklog(now: number): void {
     // A connection that is sending large items is active even without responses.
     const isSilent = Math.min(this.#silentMs(now), now - this.#takenAt) >= this.#progressMs();
-    // One for all, since making an error costs more than sending a request.
+    // All share one error, since creating one costs more than sending a request.
     let shed: CacheError | undefined;
     let late: CacheError | undefined;
     for (let left = this.#backlog.length; left > 0; left--) {
@@ -292,7 +294,7 @@ export class NodeStream {
     const { owner } = attempt;
     if (owner.over) return;
     if (now >= owner.deadline) {
-      // Callers with a deadline shorter than a try also reveal a silent node.
+      // Callers with a deadline shorter than one attempt also reveal an unresponsive node.
       const isSilent = attempt.route.settled && this.#silentMs(now) >= this.#parts.tryTimeoutMs;
       if (isSilent) this.#parts.health.silent(this.#address, attempt.startedAt, now);
       if (this.#isInLine(attempt, now)) this.#shedder.missed(attempt.timeoutMs, now);

@@ -117,7 +117,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
   readonly #keep: Keep<Value> | undefined;
   readonly #hot: HotNamespace | undefined;
   readonly spreads: boolean;
-  /** The session's knowledge that the first attempt reported. */
+  /** The session sequence that the first attempt sent. */
   #saidSeen: number | undefined;
 
   constructor(

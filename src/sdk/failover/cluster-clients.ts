@@ -9,7 +9,7 @@ import { SeenSlots } from "../map/seen-slots.js";
 import { NamespaceClient, type NamespaceParts } from "../namespace-client.js";
 import type { RegionFailover } from "./region-failover.js";
 
-/** By the parts of a cluster's client, the same as during an outage. */
+/** Maps the components of a cluster's client to a variant that behaves as during an outage. */
 const offlineParts = new WeakMap<NamespaceParts, NamespaceParts>();
 
 function offline(parts: NamespaceParts): NamespaceParts {

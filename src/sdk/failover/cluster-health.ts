@@ -14,7 +14,7 @@ const never = Number.POSITIVE_INFINITY;
 
 export class ClusterHealth {
   isProbing = false;
-  /** When the latest probe began. All other times of probes are their beginnings too. */
+  /** When the latest probe began. All probe timestamps are start times. */
   probedAt = longAgo;
   /** When a node last responded to one of the application's requests. */
   lastContactAt = longAgo;

@@ -9,7 +9,7 @@ export type FailoverOptions = {
   readonly clusters: number;
   /** A namespace's `ttl_max` in a cluster; 0 = it is not linked there. */
   readonly ttlMaxMs: (cluster: number, namespace: string) => number;
-  /** The memory for each cluster's missing changes. */
+  /** The memory limit for each cluster's backlog of missed changes. */
   readonly bytesMax?: number | undefined;
 };
 

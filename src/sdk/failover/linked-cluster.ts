@@ -1,5 +1,5 @@
 // The requests that region failover sends to one cluster: probes, the progress of its incoming
-// links, and repeated invalidations.
+// links, and replayed invalidations.
 
 import { CacheError } from "../../model/cache-error.js";
 import type { AdminClient } from "../admin/admin-client.js";
@@ -27,7 +27,7 @@ export type ClusterAccess = {
 const serving = Buffer.of(8, 1);
 const opensBeforeWarning = 12;
 const requestMs = 5000;
-/** No item has this tag. Its receipt has each shard's position, which later reads demand. */
+/** No item has this tag. Its receipt has each shard's position, which later reads require. */
 const fenceTag = "holdfast:failover";
 
 export class LinkedCluster {
@@ -111,7 +111,7 @@ export class LinkedCluster {
     }
   }
 
-  /** Warns once of an error that will not pass by itself, so that no outage has to reveal it. */
+  /** Warns once of a permanent error, so that it is noticed before an outage. */
   warn(error: unknown, hasLasted = false): void {
     if (this.#hasWarned || !(error instanceof Error) || !(hasLasted || isPermanent(error))) return;
     this.#hasWarned = true;

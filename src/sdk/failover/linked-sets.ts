@@ -33,7 +33,7 @@ export function frozenEntry<Value>(
   return { pair: [key, value], key };
 }
 
-/** The options in a cluster's own numbers; undefined = they have those of another cluster. */
+/** Translates versions and load stamps for a cluster; undefined = they are from another cluster. */
 export function optionsIn(cluster: number, options: SetOptions): SetOptions | undefined {
   let own = options;
   for (const name of ["loadStamp", "ifVersion"] as const) {
@@ -53,7 +53,7 @@ export function isChange(options: SetOptions, result?: SetResult | CacheError): 
   return result?.stored !== false || Boolean(options.ifPresent);
 }
 
-/** Whether `link=writes` leaves nothing for the client to repeat. */
+/** Whether `link=writes` leaves nothing for the client to replay. */
 export function isForwardedSet(options: SetOptions, result: SetResult | CacheError): boolean {
   if (result instanceof CacheError || options.loadStamp) return false;
   return result.stored || !isChange(options, result);

@@ -1,5 +1,6 @@
 // A bounded record of the changes that this client has made in other clusters, and that one cluster
-// may lack. They leave it when a link has delivered them or the client has repeated them. No I/O.
+// may lack. Entries are removed when a link has delivered them or the client has replayed them. No
+// I/O.
 
 /** What a call has replaced or invalidated. Keys have one character for each byte. */
 export type Change = {
@@ -21,11 +22,11 @@ type Group = Omit<Change, "names"> & {
   bytes: number;
   /** The time of the newest change that was dropped for lack of room. */
   droppedAt: number;
-  /** Set after a failed repetition, so that it delays no other namespace. */
+  /** Set after a failed replay, so that it delays no other namespace. */
   notBefore: number;
 };
 
-/** Changes that are being repeated as one invalidation. */
+/** Changes that are being replayed as one invalidation. */
 export type Repetition = {
   readonly change: Change;
   readonly group: Group;
@@ -37,7 +38,7 @@ const longAgo = Number.NEGATIVE_INFINITY;
 const nameOverheadBytes = 64;
 const repetitionBytesMax = 32 * 1024;
 const repetitionsMax = 4;
-/** More run for callers that wait, so that these need not queue behind the rest. */
+/** A higher concurrency limit for replays that callers wait for, so that they do not queue. */
 const urgentRepetitionsMax = 16;
 const retryMs = 250;
 
@@ -57,7 +58,7 @@ export class MissingChanges {
     return this.#bytes > this.#bytesMax / 4;
   }
 
-  /** Whether a link's progress could shorten the record. */
+  /** Whether a link's progress could reduce the backlog. */
   get awaitsLink(): boolean {
     return this.#all().some(({ source, names, droppedAt }) => {
       return source !== undefined && (names.size > 0 || droppedAt > longAgo);
@@ -89,14 +90,16 @@ export class MissingChanges {
     if (isAny) this.add({ namespace, kind: "fence", names: [], soft: false }, undefined, before);
   }
 
-  /** The time of the newest change that the cluster may lack and the record no longer names. */
+  /**
+   * The time of the newest change that the cluster may lack and that was dropped from the backlog.
+   */
   droppedAt(namespace: string): number {
     let at = longAgo;
     for (const group of this.#groups.get(namespace) ?? []) at = Math.max(at, group.droppedAt);
     return at;
   }
 
-  /** Whether a call on these keys must wait for repetitions, which then go first. */
+  /** Whether a call on these keys must wait for replays, which are then prioritized. */
   blocks(namespace: string, keys: () => readonly string[]): boolean {
     let isBlocked = false;
     for (const group of this.#groups.get(namespace) ?? []) {
@@ -177,7 +180,7 @@ export class MissingChanges {
     if (urgent?.delete(name) && urgent.size === 0) this.#urgent.delete(group);
   }
 
-  /** Drops many at once, since finding the first entry of a Map passes all deleted ones. */
+  /** Drops many at once, since finding the first entry of a Map scans all deleted ones. */
   #dropOldest(): void {
     const group = this.#all().reduce((a, b) => (b.bytes > a.bytes ? b : a));
     const retained = Math.floor(group.names.size * 0.9);

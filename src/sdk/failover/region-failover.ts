@@ -21,7 +21,7 @@ export type Placement = {
   readonly cluster: number;
   /** Whether the cluster may have values that this client has changed, and must not be read. */
   readonly isBypassed: boolean;
-  /** The rest of the call's time; undefined = it has used none. */
+  /** The call's remaining timeout; undefined = the full timeout. */
   readonly timeoutMs: number | undefined;
   /** Keeps the call in this cluster. Returns false if it has left already. */
   readonly pin: () => boolean;
@@ -40,14 +40,14 @@ export type LinkedCall<Result> = {
 };
 
 type Write<Result> = {
-  /** What it has changed, or without a result, may have changed. */
+  /** Returns what the call changed or, without a result, what it may have changed. */
   readonly change: (result?: Result) => Change;
   /** Whether a namespace with this `link` has forwarded all of that. */
   readonly isForwarded: (link: string | undefined, result: Result) => boolean;
 };
 
 const moved = Symbol("moved");
-/** Detecting an outage and switching takes no longer. */
+/** An upper bound on the time to detect an outage and switch clusters. */
 const failoverMsMax = 5000;
 const now = (): number => performance.now();
 
@@ -57,11 +57,11 @@ export class RegionFailover {
   readonly #onSwitch: (event: Switch) => void;
   /** The linked namespaces that the application has used. */
   readonly #used = new Set<string>();
-  /** Calls that wait for a repetition or a switch. */
+  /** Calls that wait for a replay or a switch. */
   readonly #waiting = new Set<() => void>();
   /** Calls in flight in the active cluster, which leave it if it becomes unavailable. */
   readonly #movable = new Set<() => void>();
-  /** By namespace, why the last repetition failed. */
+  /** The last replay error of each namespace. */
   readonly #errors = new Map<string, unknown>();
   #timer: NodeJS.Timeout | undefined;
   #isWorkDue = false;
@@ -169,7 +169,7 @@ export class RegionFailover {
     this.#record(0, { namespace, kind: "whole", names: [], soft: false }, true);
   }
 
-  /** The cluster whose settings count. A client that starts in an outage lacks those of its own. */
+  /** The cluster whose settings apply. A client that starts in an outage lacks those of its own. */
   #authority(): LinkedCluster {
     return this.cluster(this.cluster(0).map.clusterId === "" ? this.active : 0);
   }
@@ -246,7 +246,7 @@ export class RegionFailover {
     this.#waiting.clear();
   }
 
-  /** The keys of all calls of this turn share one repetition. */
+  /** The keys of all calls of this turn share one replay. */
   #workSoon(): void {
     if (!this.#isWorkDue) nextTick(() => this.#work());
     this.#isWorkDue = true;

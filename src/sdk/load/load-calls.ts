@@ -222,7 +222,7 @@ export class LoadCalls<Value> {
     settings: LoadSettings<Value>,
   ): Promise<boolean> {
     if (failing.size > 0) failing.delete(nameOfLoad(this.#home.parts.router, this.#home.name, key));
-    // Aborting a promised timer would build two errors for every fill.
+    // Aborting a promise-based timer would build two errors for every fill.
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<boolean>((resolve) => {
       timer = setTimeout(resolve, fillMs, false);

@@ -7,7 +7,7 @@ const retainedMs = 60_000;
 
 export class OriginPace {
   readonly #random: () => number;
-  /** Each node's newest figure, in loads a second. */
+  /** Each node's latest rate, in loads per second. */
   readonly #rates = new Map<string, { readonly perSecond: number; readonly at: number }>();
   /** When the next load may begin. */
   #next = Number.NEGATIVE_INFINITY;

@@ -32,7 +32,7 @@ export function policiesAfter(
   return policies.size === 0 && before.size === 0 ? before : policies;
 }
 
-/** A mode that only newer clients know is served by the strictest. */
+/** A mode that only newer clients support falls back to the strictest one. */
 function modeOf(number: number): ReadMode {
   const [mode] = Object.entries(readModes).find(([, one]) => one === number) ?? [];
   return (mode as ReadMode | undefined) ?? "linearizable";

@@ -10,7 +10,7 @@ import type { NearCache } from "./near-cache.js";
 
 type Key = string | Uint8Array;
 
-/** A key that a node has called hot. */
+/** A key that a node has reported as hot. */
 export type HotKey = {
   readonly key: Key;
   readonly slot: Slot;

@@ -73,7 +73,7 @@ export type NodeConfig = {
   readonly stopMsMax: number;
   /** How many requests clients and users may send. */
   readonly rates: ClientRates;
-  /** Whether items count after a stop of the whole cluster of any length. */
+  /** Whether restored items stay valid however long the whole cluster was stopped. */
   readonly trustsOutages: boolean;
   /** Whether `/metrics` has rows for each namespace. */
   readonly namespaceMetrics: boolean;

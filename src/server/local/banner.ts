@@ -9,7 +9,7 @@ import { credentialsFolder } from "./credential-paths.js";
 export const defaultBasePort = 7401;
 
 export type BannerFacts = {
-  /** The living nodes. */
+  /** The live nodes. */
   readonly nodes: readonly PlannedNode[];
   readonly started: number;
   readonly shards: number;

@@ -13,7 +13,7 @@ import { readConfigObject } from "../config/config-file.js";
 import { checkNodeFile, configPath } from "../config/node-config.js";
 import { tlsPathsOf } from "./credential-paths.js";
 
-/** The starter's flags. */
+/** The launcher's flags. */
 export type ClusterSpec = {
   readonly nodes: number;
   /** The regions of n1, n2, …, the home region first; undefined means unchanged, or one region. */

@@ -23,7 +23,7 @@ export function processesOf(text: string): number {
 /**
  * The flags of each process.
  * @param config the configuration resolved from `given`
- * @throws {UsageError} when they cannot be shared out
+ * @throws {UsageError} when they cannot be divided
  */
 export function planProcesses(
   given: Flags,

@@ -20,7 +20,7 @@ const regionResponse = message(nodeCounts);
 
 export type RegionRow = RegionCounts & { readonly region: string; readonly nodes: number };
 
-/** The first cluster version whose nodes know the request. */
+/** The first cluster version whose nodes support the request. */
 const version = 2;
 /** The response timeout for other nodes. */
 const responseMs = 1000;

@@ -23,7 +23,7 @@ import { tagSkipsSince } from "../../model/tag-skips.js";
 import { type ForwardResponse, forwardResponse, forwardResponseShape } from "../forward.js";
 import { confirmedPart, type ReceiptPart } from "./receipt-part.js";
 
-/** What all shards are asked to do. */
+/** The request fields common to all shards. */
 export type SharedRequest = Omit<InvalidateShardRequest, "slots">;
 
 export type FanOutRequest = {
@@ -65,7 +65,7 @@ export const invalidateRequest = message(
 export type PartResult = ReceiptPart | "refused" | "indeterminate";
 
 /**
- * The results are in the order of the question, and confirm a shard only at its epoch there. Under
+ * The results are in the order of the request, and confirm a shard only at its epoch there. Under
  * another map version the primary may have counted other replicas, so nothing is delivered then.
  */
 type ResponseFormat = {

@@ -24,16 +24,18 @@ import {
 import { awaitedLinks, type ReachObserver } from "./reach.js";
 import { confirmedPart, partOf, type ReceiptPart } from "./receipt-part.js";
 
-/** Called with the result for the slots at an index of the question. */
+/** Called with the result for the slots at an index of the request. */
 type OnResponse = (part: ReceiptPart, requested: SlotRange, at: number) => void;
 
 type Observer = Pick<ReachObserver, "concernsOthers" | "isDelivered">;
 
 const anyEpoch = 0;
 
-/** Milliseconds that a node has for its parts. Those that it fails are tried one by one. */
+/** The timeout for one node's parts. Failed parts are retried individually. */
 const responseMs = 1000;
-/** The share of the asker's time that the node may use: a stuck shard must not hide others. */
+/**
+ * The fraction of the caller's timeout that the node may use: a stuck shard must not hide others.
+ */
 const servedShare = 0.9;
 
 export class FanOut {
@@ -135,7 +137,7 @@ export class FanOut {
     calls.call({ to, method, payload, deadline, decode, serveBy, isOverdue, onResend }, conclude);
   }
 
-  /** Has one shard log the invalidation, with the cache's waiting and retries. */
+  /** Sends the invalidation to one shard through the cache service, which waits and retries. */
   #route(
     request: SharedRequest,
     slots: SlotRange,

@@ -53,12 +53,12 @@ export type InvalidationReceipt = {
   readonly appliedMs: ReadonlyMap<string, number>;
 };
 
-/** An incomplete invalidation is a receipt. An invalid request is an error. */
+/** An incomplete invalidation returns a receipt. An invalid request returns an error. */
 export type Invalidated =
   | { readonly ok: true; readonly receipt: InvalidationReceipt }
   | { readonly ok: false; readonly error: CacheError };
 
-/** Milliseconds for which an invalidation is followed for traces, when no caller waits for it. */
+/** How long an invalidation is tracked for tracing when no caller waits for it. */
 const traceMs = 10_000;
 /** Milliseconds of the caller's time that are reserved for the response. */
 const responseMs = 50;
@@ -68,7 +68,9 @@ export class InvalidationService {
   readonly #cache: CacheService;
   readonly #fanOut: FanOut;
   readonly #rounds: Rounds<Invalidation, Invalidated>;
-  /** Those that wait for more than the in-sync replicas, which must not delay the others. */
+  /**
+   * Invalidations that wait for more than the in-sync replicas, which must not delay the others.
+   */
   readonly #slowRounds: Rounds<Invalidation, Invalidated>;
   #isStopped = false;
   readonly #slots: OneSlots;
@@ -105,7 +107,7 @@ export class InvalidationService {
     );
   }
 
-  /** The same as `respond`, but the log names the invalidation with its trace. */
+  /** Wraps `respond` to log the invalidation with its trace. */
   #withTraceLog(
     trace: TraceContext,
     { namespace, keys, tags }: Invalidation,
@@ -211,7 +213,10 @@ export class InvalidationService {
     if (!waits) respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
   }
 
-  /** A caller whose own nodes are partitioned asks one elsewhere, and still means its own. */
+  /**
+   * A caller whose local nodes are unreachable may use a remote one, but still means its own
+   * region.
+   */
   #regionOf({ region }: Invalidation): string | undefined {
     const { nodes } = this.#node.map();
     const isThere = [...nodes.values()].some((one) => {

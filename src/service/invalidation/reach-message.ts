@@ -26,7 +26,7 @@ const requestShape = struct({
   region: optional(text()),
   /** Whether a caller waits for the response. Otherwise it is only for later traces. */
   isAwaited: flag,
-  /** What was invalidated; empty = it is not known. */
+  /** The invalidated namespace; empty = unknown. */
   namespace: omittable(since(3, text(), ""), ""),
 });
 export type ReachRequest = ValueOf<typeof requestShape> & {
@@ -37,14 +37,14 @@ export type ReachRequest = ValueOf<typeof requestShape> & {
 };
 export type InvalidationScope = Pick<ReachRequest, "namespace" | "isKeysOnly">;
 export const reachRequest = message(requestShape);
-/** Earlier ones begin with the number of their positions, which is never 0. */
+/** Older formats begin with the position count, which is never 0. */
 const newestRequest = message(
   requestShape,
   { what: "an invalidation progress request", format: 0 },
   3,
 );
 
-/** @param clusterVersion says what all nodes can read */
+/** @param clusterVersion selects a format that all nodes can read */
 export function encodeRequest(request: ReachRequest, clusterVersion: number): Uint8Array {
   const bytes = (clusterVersion < 3 ? reachRequest : newestRequest).encode(request);
   const flags = (request.isKeysOnly ? 1 : 0) | (request.isLocal ? 2 : 0);

@@ -23,12 +23,12 @@ type ObservedShard = {
 };
 type Near = { readonly listener: Listener; ms: number | undefined };
 
-/** The most open requests. Further ones are answered at once with what is known. */
+/** The maximum number of pending requests. Further ones are answered at once with what is known. */
 const openMax = 1024;
-/** The share of the asker's time that this node may use. */
+/** The fraction of the caller's timeout that this node may use. */
 const waitShare = 0.8;
 
-/** Answers for the shards that this node serves. */
+/** Reports on the shards that this node serves. */
 export class ReachObserver {
   readonly #node: DataNode;
   readonly #subscriptions: Subscriptions;
@@ -211,7 +211,10 @@ class Observation {
   }
 }
 
-/** Whether no node of a region takes part, as after a cut link. One alone has more likely died. */
+/**
+ * Whether all nodes of a region are out of the cluster, as in a partition. A single missing node
+ * has more likely crashed.
+ */
 function isShutOut({ state }: DataNode, region: string): boolean {
   return [...state.nodes.values()].every((one) => {
     return one.region !== region || one.state === "FENCED" || one.state === "GONE";

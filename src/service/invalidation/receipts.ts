@@ -43,7 +43,7 @@ export type Trace = ValueOf<typeof trace>;
 export const traceRequest = message(text());
 export const traceResponse = message(optional(trace));
 
-/** An invalidation to follow. */
+/** An invalidation to track. */
 export type Followed = {
   readonly namespace: string;
   readonly isKeysOnly: boolean;
@@ -59,19 +59,19 @@ export type Followed = {
   readonly deadline: Instant;
 };
 
-/** Called with the receipt's id, who has not confirmed in each shard, and the trace. */
+/** Called with the receipt's id, the missing confirmations in each shard, and the trace. */
 export type ReceiptListener = (
   id: string,
   missing: ReadonlyMap<ShardId, readonly string[]>,
   trace: Trace,
 ) => void;
 
-/** The most receipts that a node remembers, and the most that it follows at once. */
+/** The maximum numbers of receipts that a node retains, and that it tracks concurrently. */
 const receiptsMax = 1000;
 const followedMax = 256;
 /**
- * Milliseconds for one request to a primary, within which a silent near cache expires. And
- * milliseconds until a shard without a primary is asked again.
+ * The timeout of a request to a primary, long enough for an unresponsive near cache to expire, and
+ * the retry delay for a shard without a primary.
  */
 const requestMs = 2000;
 const againMs = 100;
@@ -97,7 +97,7 @@ export class Receipts {
   }
 
   /**
-   * Remembers and follows an invalidation, and returns its id. Calls `done` once, with the replicas
+   * Records and tracks an invalidation, and returns its id. Calls `done` once, with the replicas
    * and near caches of each shard that did not confirm by the deadline.
    */
   follow(followed: Followed, done: ReceiptListener): string {
@@ -161,7 +161,7 @@ export class Receipts {
     });
   }
 
-  /** Stops following one invalidation without a waiting caller, to make room for another. */
+  /** Stops tracking one invalidation without a waiting caller, to make room for another. */
   #giveUpTrace(now: Instant): void {
     for (const receipt of this.#open) {
       if (receipt.followed.isAwaited) continue;
@@ -173,7 +173,7 @@ export class Receipts {
 
   /** Asks the primaries about missing parts, and ends receipts that are complete or late. */
   #check(receipt: Receipt, now: Instant): void {
-    // A response may come after the end.
+    // A response may arrive after the receipt has finished.
     if (!this.#open.has(receipt)) return;
     // ⚑ receipt-follows-splits
     receipt.spread(this.#node.map(), now);
@@ -275,7 +275,7 @@ class Receipt {
   readonly #origins = new Map<ShardId, ShardId>();
   /** By name, then by node. A near cache must have confirmed to every node that it follows. */
   readonly #nearCaches = new Map<string, Map<NodeId, number | undefined>>();
-  /** The last merge that it has followed, and when. Responses to earlier requests do not count. */
+  /** The last merge that was handled, and when. Responses to earlier requests are ignored. */
   #renumbering = 0;
   #resubscribedAt: Instant = longAgo;
   #done: ReceiptListener | undefined;
@@ -306,7 +306,7 @@ class Receipt {
     }
   }
 
-  /** After a merge, ids stand for other slots and replicas. All parts are then followed again. */
+  /** A merge renumbers the shards, so all parts must be tracked again. */
   #followMerges({ shards, mapVersion }: ShardMap, now: Instant): void {
     const isOutdated = ([id, { epoch }]: [ShardId, Part]) =>
       epoch <= mapVersion && isReplaced(Math.max(epoch, this.#renumbering), shards[id]);
@@ -345,7 +345,7 @@ class Receipt {
     }));
   }
 
-  /** Adds a primary's response. Its times count from the request. */
+  /** Adds a primary's response. Its times are relative to the request. */
   take(from: NodeId, { shards, nearCaches }: Reach, requestedAt: Instant): void {
     if (requestedAt < this.#resubscribedAt) return;
     const late = Math.max(0, Math.ceil(requestedAt - this.followed.began));
@@ -376,7 +376,7 @@ class Receipt {
     if (existing.get(from) === undefined) existing.set(from, ms);
   }
 
-  /** Tells the caller once what is missing. */
+  /** Reports the missing confirmations to the caller, at most once. */
   end(now: Instant): void {
     const missing = new Map<ShardId, string[]>();
     for (const [shard, part] of this.#parts) {
@@ -403,7 +403,7 @@ class Receipt {
   }
 }
 
-/** When the last one confirmed; undefined when one has not. */
+/** The latest confirmation time; undefined if any is missing. */
 function latest(times: readonly (number | undefined)[]): number | undefined {
   const measured = times.filter((ms) => ms !== undefined);
   return measured.length === times.length ? Math.max(0, ...measured) : undefined;

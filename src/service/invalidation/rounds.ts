@@ -19,8 +19,8 @@ type Round<Request, Result> = {
 /** The longest wait for a running round, which may be stuck or wait for another region. */
 const delayMsMax = 15;
 /**
- * The callers of a round often return at once. If it and the next have this many in all, the next
- * waits briefly for them, or the two groups would take turns forever.
+ * Callers often call again as soon as their round ends. If two consecutive rounds total this many
+ * callers, the second waits briefly for them, or the two groups would alternate forever.
  */
 const gatheredMin = 4;
 const gatherMs = 1;
@@ -35,7 +35,7 @@ export class Rounds<Request extends Call, Result> {
   readonly #joinable = new Map<string, Round<Request, Result>>();
   /** The unfinished rounds among those that were started last. */
   #running = { count: 0 };
-  /** The calls that wait, and at how many their rounds start; 0 = not by their number. */
+  /** The number of waiting calls, and the count that starts their rounds; 0 = no such threshold. */
   #calls = 0;
   #expected = 0;
   #timer: Timer | undefined;

@@ -32,7 +32,7 @@ type Named = {
 export type ShardUpdate = {
   readonly shard: ShardId;
   readonly epoch: Epoch;
-  /** The subscriber now knows everything up to here. */
+  /** The subscriber is up to date through this sequence. */
   readonly sequence: Sequence;
   readonly events: readonly Forget[];
   /** Everything that the subscriber holds of the shard is stale. */
@@ -56,7 +56,7 @@ export type Part = {
   readonly update: ShardUpdate | undefined;
 };
 
-/** The most records read at once, and the most bytes of keys in one message. */
+/** The maximum records per read, and key bytes per message. */
 const recordsPerPartMax = 4096;
 const bytesPerPartMax = 64 * 1024;
 
@@ -123,7 +123,7 @@ export class ShardReader {
     }
   }
 
-  /** Reads on from an index of the log. Returns undefined when the window no longer has it. */
+  /** Reads from an index of the log. Returns undefined when the window no longer has it. */
   read(driver: ShardDriver, from: number, filter: NamespaceFilter): Part | undefined {
     const last = this.#last;
     const { records } = driver.replica;
@@ -157,13 +157,13 @@ export class ShardReader {
     return part;
   }
 
-  /** The invalidation in a record. Expirations are none: near caches know the TTL. */
+  /** The invalidation in a record. Expirations produce none: near caches know the TTL. */
   #forgetOf(
     { record, sequence, unnamed }: Pick<StreamEntry, "record" | "sequence" | "unnamed">,
     previous: () => Sequence,
   ): Forget | undefined {
     if (record.kind === "epoch") return { kind: "lost", after: previous(), sequence };
-    // Nothing that was read before counts any more.
+    // All values read earlier are now invalid.
     if (record.kind === "distrust") return { kind: "lost", after: 0 as Sequence, sequence };
     if (!("namespace" in record)) return undefined;
     if (record.kind === "config") {

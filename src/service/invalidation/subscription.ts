@@ -12,10 +12,10 @@ import { type LinkReader, linkUpdate } from "../link/link-updates.js";
 import type { InvalidationScope } from "./reach-message.js";
 import type { NamespaceFilter, ShardReader, ShardUpdate } from "./shard-updates.js";
 
-/** A message to a subscriber. An empty one is a sign of life. */
+/** A message to a subscriber. An empty one is a keepalive. */
 export type Notification = {
   readonly shards: readonly ShardUpdate[];
-  /** The last probe, if the subscriber now knows everything; otherwise 0. */
+  /** The last probe, if the subscriber is now up to date; otherwise 0. */
   readonly answers: number;
   /** The subscriber returns this once it has applied all earlier messages; otherwise 0. */
   readonly mark: number;
@@ -30,7 +30,7 @@ export type Subscriber = {
   readonly namespaces: NamespaceFilter;
   /** Namespaces whose receipts do not wait for it. */
   readonly unawaited?: ReadonlySet<string>;
-  /** Whether what it keeps is used however long it is silent. */
+  /** Whether its cached values stay in use no matter how long it is unresponsive. */
   readonly neverLapses?: boolean;
   /** Whether it acts only on tag and namespace events. */
   readonly ignoresKeys?: boolean;
@@ -70,7 +70,7 @@ const partsPerNotificationMax = 48;
 /** The most unconfirmed marks of one subscriber. */
 const awaitedMax = 1024;
 /**
- * The least milliseconds between marks that no caller waits for: each takes a message to the
+ * The minimum interval between marks that no caller waits for: each takes a message to the
  * subscriber and one back.
  */
 const marksApartMs = 200;
@@ -162,7 +162,7 @@ export class Subscription {
     return follower !== undefined;
   }
 
-  /** The subscriber asks for a proof that it knows everything. */
+  /** The subscriber requests confirmation that it is up to date. */
   probe(number: number): void {
     if (this.#subscriber.link === undefined) this.#probe = number;
     // Under steady writes, a link's probe would never be answered if the next one replaced it.
@@ -185,9 +185,9 @@ export class Subscription {
   }
 
   /**
-   * Calls back when the subscriber has applied everything logged so far. If it is silent, that
-   * never happens, and {@link lapsesAt} counts. Without a waiting caller, the request leaves with
-   * the next updates, or at a tick.
+   * Calls back when the subscriber has applied everything logged so far. If it is unresponsive,
+   * that never happens, and {@link lapsesAt} applies. Without a waiting caller, the request is sent
+   * with the next updates, or at a tick.
    */
   whenReached(done: () => void, isAwaited: boolean): void {
     if (this.#awaited.length >= awaitedMax) this.#awaited.shift();
@@ -204,13 +204,13 @@ export class Subscription {
     for (const { done } of ended) done();
   }
 
-  /** The subscriber has room again. */
+  /** Called when the subscriber's stream is writable again. */
   drained(): void {
     this.#isFull = false;
     this.flush();
   }
 
-  /** Call it every tick. Sends due marks, and a sign of life after a long silence. */
+  /** Call it every tick. Sends due marks, and a keepalive after a long silence. */
   beat(now: Instant, silenceMs: number): void {
     if (this.#isMarkDue(now)) this.flush();
     if (this.#isFull || now - this.#sentAt < silenceMs) return;
@@ -320,7 +320,7 @@ export class Subscription {
   #begin(follower: Follower, driver: ShardDriver): ShardUpdate {
     const { replica } = driver;
     const isNew = follower.epoch === 0;
-    // The subscriber may know this id for other slots, and have values of these by another id.
+    // After a merge, the subscriber may associate this shard ID with other slots, and vice versa.
     // ⚑ merge-is-a-gap
     const isOther = isReplaced(follower.epoch, driver.record);
     const shared =

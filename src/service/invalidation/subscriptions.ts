@@ -11,7 +11,7 @@ import type { InvalidationScope } from "./reach-message.js";
 import { type NamespaceFilter, ShardReader } from "./shard-updates.js";
 import { type ReadPosition, type Subscriber, Subscription } from "./subscription.js";
 
-/** Milliseconds of silence after which a subscriber gets a sign of life. */
+/** The idle time after which a subscriber is sent a keepalive. */
 const silenceMs = 400;
 
 /** The requests of one subscriber. */

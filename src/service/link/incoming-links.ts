@@ -163,7 +163,7 @@ export class IncomingLinks {
     const known = links.find((one) => one.clusterId === clusterId);
     const link = {
       clusterId,
-      // Two workers of one source may disagree, and must not rename it in turns.
+      // Two workers of one source may disagree, and must not keep renaming it.
       name: known?.name || name,
       address,
       namespaces: [...new Set([...(known?.namespaces ?? []), ...namespaces])],
@@ -261,7 +261,7 @@ export class IncomingLinks {
     return Array.from(linkedIn(this.#node.state.namespaces).values(), ({ name }) => name);
   }
 
-  /** The registered links. Afterwards, exactly these have a progress. */
+  /** The registered links. Afterwards, exactly these have a progress entry. */
   #links(): readonly IncomingLink[] {
     const links = this.#node.state.settings.incomingLinks;
     if (links === this.#followed) return links;

@@ -56,7 +56,7 @@ type Link = {
 
 /** Workers report five times a second. After this long, one counts as absent. */
 const silenceMsMax = 2000;
-/** A replacement repeats what was delivered in about this time before its predecessor ended. */
+/** A replacement worker redelivers about this much of its predecessor's most recent work. */
 const storeMs = 150;
 
 export class LinkProgress {
@@ -120,7 +120,7 @@ export class LinkProgress {
     return false;
   }
 
-  /** Each link by its best worker. Workers connect only to nodes with primaries. */
+  /** The status of each link's best worker. Workers connect only to nodes with primaries. */
   local(): LinkStatus[] {
     this.#follow();
     return [...this.#links].map(([name, { workers, last }]) => {

@@ -84,7 +84,7 @@ function refusalOf(
       .filter((node) => node.id !== leaving && node.state === "ACTIVE")
       .filter((node) => holdsItems(node) && isAt(site, node))
       .map(({ memoryBytes }) => memoryBytes);
-    // Too few nodes are the control plane's to reject.
+    // The control plane rejects a drain that leaves too few nodes.
     if (memory.length < site.copies) continue;
     // No node holds a shard twice, so memory beyond one whole copy is of no use.
     const usable = memory.reduce((sum, bytes) => sum + Math.min(bytes, withReserve(total, 1)), 0);

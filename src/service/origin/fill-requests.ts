@@ -5,7 +5,7 @@ import type { DataReply, FillRequest, LoadRequest, SetRequest } from "../../mode
 import { limits } from "../../model/limits.js";
 import type { OriginItem } from "./origin-workers.js";
 
-/** An item's place. */
+/** Identifies an item. */
 export type ItemName = { readonly namespace: string; readonly key: Uint8Array };
 
 /** Asks for the lease of a missing item, or waits as long for another caller's load. */

@@ -32,7 +32,7 @@ export type Inspection = {
   readonly wrongKeys: readonly Uint8Array[];
 };
 
-/** The end of a task. */
+/** The outcome of a task. */
 export type TaskEnd =
   | ({ readonly kind: "item" } & OriginItem)
   /** The origin has no such item. */
@@ -52,7 +52,7 @@ export type WorkerView = {
   readonly loadsFor: readonly string[];
   readonly writesFor: readonly string[];
   readonly flushesFor: readonly string[];
-  /** Namespaces whose requests it passes to an old Redis, with its term. */
+  /** Namespaces whose requests it relays to the source Redis, with its term. */
   readonly relaysFor?: Readonly<Record<string, number>>;
 };
 
@@ -89,7 +89,7 @@ type Worker<View extends WorkerView> = {
 
 /** A worker's connection. */
 export type WorkerLink<View extends WorkerView> = {
-  /** The worker describes itself. */
+  /** Updates the worker's self-reported status. */
   readonly show: (view: View) => void;
   readonly ended: (id: number, end: TaskEnd) => void;
   /** The connection has ended. */

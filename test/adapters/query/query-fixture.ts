@@ -91,7 +91,7 @@ export class QueryScene implements AsyncDisposable {
     };
   }
 
-  /** What became of the queries that `run` makes. */
+  /** The outcomes of the queries that `run` makes. */
   async outcomes(run: () => Promise<unknown>): Promise<string[]> {
     this.explanations.length = 0;
     await run();

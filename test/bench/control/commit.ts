@@ -24,21 +24,21 @@ export type CommitResult = {
   readonly change: CommitFigures & Verdict;
   /** The same through the SDK, which asks the leader for its position first. */
   readonly sdkChange: CommitFigures & Verdict;
-  /** And until it is in effect everywhere, as `cachectl namespace set --wait` does. */
+  /** Includes waiting until it is effective everywhere, as `cachectl namespace set --wait` does. */
   readonly effective: CommitFigures & Verdict;
   readonly etcdPut: CommitFigures | { readonly skipped: string };
-  /** By `bare`, which does what a put does. */
+  /** Based on `bare`, which is equivalent to a put. */
   readonly met: boolean | null;
 };
 
-/** Against etcd's put, by the medians of the runs; null = there was none. */
+/** The comparison with etcd's put, using the medians of the runs; null = not measured. */
 type Verdict = {
   readonly ratio: number | null;
   readonly targetRatio: number;
   readonly met: boolean | null;
 };
 
-/** One way to make a change; `turn` makes each differ from the last. */
+/** One way to make a change; `turn` makes each change distinct. */
 type Way = {
   readonly name: string;
   readonly runs: number[][];
@@ -46,7 +46,7 @@ type Way = {
 };
 
 const namespace = "bench-control";
-/** A commit alone against a put, and a change of settings with all that follows from it. */
+/** Targets relative to etcd's put: for a bare commit, and for a complete change of settings. */
 const targetRatios = { bare: 1.5, change: 3 };
 const warmUps = 100;
 const runMs = 15_000;
@@ -98,7 +98,7 @@ export async function measureCommits(
   return resultOf({ bare, direct, sdk, effective, put }, options.changes);
 }
 
-/** Changes one after the other; milliseconds of each. */
+/** Makes changes sequentially, and returns the latency of each in milliseconds. */
 async function run(way: Way, changes: number): Promise<number[]> {
   const times: number[] = [];
   for (let turn = 0; turn < changes; turn++) {
@@ -166,7 +166,7 @@ class LeaderClient {
     this.#basisIndex = index;
   }
 
-  /** Deletes what is not there: logged, synced by a quorum, applied, and refused. */
+  /** Deletes something that does not exist: logged, synced by a quorum, applied, and refused. */
   async commitNothing(): Promise<void> {
     const request = { name: `${namespace}-none` };
     try {

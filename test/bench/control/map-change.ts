@@ -20,10 +20,10 @@ export type MapChangeResult = {
    * the last node and client that had it; every version by itself.
    */
   readonly spread: Summary;
-  /** From the request of a hand-over, all its steps included, to the last that had its result. */
+  /** From the handover request until the last observer has its result. */
   readonly sinceRequest: Summary;
   readonly targetP99Ms: number;
-  /** By `spread`. */
+  /** Based on `spread`. */
   readonly met: boolean;
 };
 
@@ -57,7 +57,7 @@ class Observer {
   }
 }
 
-/** Hands shards over and times who learns of it when. */
+/** Hands shards over, and measures when each observer sees the change. */
 export async function measureMapChanges(
   cluster: BenchCluster,
   changesMax: number,

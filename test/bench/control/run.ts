@@ -1,5 +1,5 @@
-// `npm run bench:control`: what a change of the control plane costs beside etcd, and how long a
-// change of the shard map takes to reach every node and client. `--only commit,map`.
+// `npm run bench:control`: what a change of the control plane costs compared with etcd, and how
+// long a change of the shard map takes to reach every node and client. `--only commit,map`.
 
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";
@@ -17,7 +17,7 @@ import { type MapChangeResult, measureMapChanges } from "./map-change.js";
 
 const full = { runs: 7, changes: 200, handOvers: 128 };
 const quick = { runs: 5, changes: 100, handOvers: 48 };
-/** etcd's ports begin so far above the cluster's. */
+/** The offset of etcd's ports from the cluster's. */
 const etcdPortOffset = 150;
 
 async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchResult> {

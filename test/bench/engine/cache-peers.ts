@@ -12,14 +12,14 @@ import { keyLength, valueLength, writeKey } from "./workload.js";
 
 type Server = AsyncDisposable & { readonly pid: number };
 
-/** How one of them is run and spoken to. */
+/** How to start and query one of the comparison servers. */
 type Kind = {
   readonly program: string;
   readonly version: RegExp;
   readonly start: (port: number) => Promise<Server>;
-  /** One set with a TTL of a day, the key's place left free. */
+  /** A set command with a TTL of one day and a placeholder for the key. */
   readonly set: string;
-  /** Asks for the number of items, and how the answer says it. */
+  /** The command that counts items, and how to parse its reply. */
   readonly count: string;
   readonly counted: RegExp;
 };
@@ -81,7 +81,7 @@ export class CachePeer implements AsyncDisposable {
   readonly #server: Server;
   readonly #socket: Socket;
   #filled = 0;
-  /** The end of what it answered. */
+  /** The tail of its output. */
   #answer = "";
 
   private constructor(kind: Kind, server: Server, socket: Socket) {
@@ -118,7 +118,7 @@ export class CachePeer implements AsyncDisposable {
     return residentBytes(this.#server.pid);
   }
 
-  /** Sets items until there are so many, and resolves once they are counted. */
+  /** Sets items until the given count is reached, and resolves once they are counted. */
   async fill(items: number): Promise<void> {
     const { set, count, counted } = this.#kind;
     const index = set.indexOf(keyPart);

@@ -13,18 +13,18 @@ export type Load = {
   readonly tick: (now: number) => void;
 };
 
-/** Its result. */
+/** The result of a load run. */
 export type LoadResult = {
   readonly pause: Pause;
   readonly served: number;
-  /** Of all ticks, the longest, in milliseconds. */
+  /** The longest tick in milliseconds. */
   readonly tickMsMax: number;
 };
 
 const tickMs = 25;
 /** Requests taken before other events get their turn: about what one read of a socket brings. */
 const sliceMax = 64;
-/** Milliseconds of requests that wait; what arrives beyond is turned away. */
+/** The queue limit, in milliseconds of requests. Further requests are rejected. */
 const queueMs = 200;
 
 /** Runs a load to its end. */

@@ -10,7 +10,7 @@ export type Pause = {
   readonly max: number;
 };
 
-/** Milliseconds between the moments that are asked about. */
+/** The sampling interval. */
 const spacingMs = 1;
 
 /**

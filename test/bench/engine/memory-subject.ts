@@ -7,7 +7,7 @@ import type { SubjectApi } from "./subject.js";
 import { keyLength, keyText, valueFor, valueLength, writeKey } from "./workload.js";
 
 const ttlMs = 24 * 3_600_000;
-/** Far above what is filled in: nothing may be evicted. */
+/** Far above the size of the data, so that nothing is evicted. */
 const budgetBytes = 8 * 2 ** 30;
 
 type Holder = {

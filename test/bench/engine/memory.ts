@@ -6,16 +6,16 @@ import { say } from "../../support/command-line.js";
 import { CachePeer, type PeerName, peerVersion } from "./cache-peers.js";
 import { startSubject } from "./subject.js";
 
-/** One holder's figures. */
+/** One implementation's results. */
 export type MemoryFigures = {
   /** At the worst of the counts. */
   readonly bytesPerItem: number;
-  /** The count that gave it. */
+  /** The item count at which it was measured. */
   readonly atItems: number;
   readonly byCount: readonly { readonly items: number; readonly bytesPerItem: number }[];
 };
 
-/** Holders by their names in the report; undefined = not installed. */
+/** Implementations by their names in the report; undefined = not installed. */
 export type MemoryResult = {
   readonly items: number;
   readonly holdfast: MemoryFigures;
@@ -25,12 +25,12 @@ export type MemoryResult = {
   readonly lruCache: MemoryFigures;
 };
 
-/** Counts to an octave. */
+/** The number of item counts measured per doubling. */
 const steps = 8;
 /** Milliseconds in which a peer may finish what it does in the background. */
 const settleMs = 500;
 
-/** Measures all holders around so many items. */
+/** Measures all implementations at about this many items. */
 export async function measureMemory(items: number, basePort: number): Promise<MemoryResult> {
   const counts = Array.from({ length: steps + 1 }, (_, at) =>
     Math.round(items * 2 ** (at / steps - 0.5)),
@@ -39,7 +39,7 @@ export async function measureMemory(items: number, basePort: number): Promise<Me
     items,
     holdfast: await measureSubject("holdfast", counts),
     map: await measureSubject("map", counts),
-    // It reserves room for all it may ever hold, so only when it is full does it show its best.
+    // It preallocates its full capacity, so it is most efficient when full.
     lruCache: await measureSubject("lru-cache", [items]),
     redis: await measurePeer("redis", counts, basePort),
     memcached: await measurePeer("memcached", counts, basePort),

@@ -29,7 +29,7 @@ const dayMs = 24 * 3_600_000;
 /** The result of a run under load. */
 export type MixedResult = LoadResult & {
   readonly items: number;
-  /** Looks at the budget that found more in use than it allows; must be 0. */
+  /** Samples in which usage exceeded the budget; must be 0. */
   readonly overBudget: number;
   readonly evictions: number;
   readonly expirations: number;
@@ -53,7 +53,7 @@ export type SwitchResult = LoadResult & {
 
 const nothing = () => undefined;
 
-/** A process that does no work but to keep an eye on its event loop. */
+/** An idle process that only monitors its event loop. */
 export function idleSubject(): SubjectApi {
   return { run: (ms) => runLoad({ ms, perSecond: 0, request: nothing, tick: nothing }) };
 }
@@ -133,7 +133,7 @@ class MixedLoad {
       this.#set(this.#newest++);
       return;
     }
-    // Of the newer items, more are asked for.
+    // Newer items are requested more often.
     const age = Math.floor(this.#items * this.#random.float() * this.#random.float());
     const n = Math.max(0, this.#newest - 1 - age);
     if (draw < 25) {

@@ -8,7 +8,7 @@ import type { Pause } from "./lateness.js";
 import type { MixedResult, SurgeResult, SwitchResult } from "./pause-subject.js";
 import { startSubject } from "./subject.js";
 
-/** Something that was done once, and the pauses meanwhile. */
+/** The result of a one-time operation, and the pauses during it. */
 type Beside<Result> = Result & { readonly controlPause: Pause };
 
 export type PauseResult = {

@@ -10,12 +10,12 @@ import type { Rates, SpeedResult } from "./speed.js";
 /** The project's own targets. */
 const targets = {
   bytesPerItem: 128,
-  /** Of Map's gets a second. */
+  /** Relative to the get throughput of a Map. */
   getsOfMap: 1.5,
-  /** p99.9 may be so long, or so many times the control's. */
+  /** The p99.9 limit: absolute, or as a multiple of the control's. */
   p999Ms: 10,
   p999OfControl: 1.5,
-  /** The longest may be so long, or so much longer than the control's. */
+  /** The limit on the longest pause: absolute, or as a margin over the control's. */
   maxMs: 30,
   maxAboveControlMs: 30,
   reclaimedMs: 5000,
@@ -27,7 +27,7 @@ const targets = {
 const right = (head: string): Column => ({ head, align: "right" });
 const arg = (met: boolean) => (met ? "yes" : "NO");
 
-/** Memory of every holder. */
+/** Formats the memory use of every implementation. */
 export function memoryText(result: MemoryResult): string[] {
   const { holdfast, redis, memcached, map, lruCache } = result;
   const row = (name: string, figures: MemoryFigures | undefined, target = "", met = "") => {

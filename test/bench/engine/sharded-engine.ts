@@ -32,9 +32,9 @@ export const shardCount = 64;
 const namespace = namespaceId(1);
 const name = "bench";
 const slotsPerShard = slotCount / shardCount;
-/** As src/replication has it: how often time is logged. */
+/** How often time is logged, as in src/replication. */
 const timeRecordMs = 100;
-/** As src/driver has it: what one tick evicts after a budget shrank. */
+/** Evictions per tick after a budget shrinks, as in src/driver. */
 const overflowPerTick = 2000;
 
 /** Requests that the client of {@link ShardedEngine.set} has in flight. */

@@ -1,6 +1,6 @@
-// Holders of 2 M items that answer random requests, each in a process of its own. The requests of a
-// round are made before its clock starts; every value's first byte is read.
-// Hot path: this is the loop that bench:engine times.
+// Caches of 2 million items that serve random requests, each in a process of its own. The requests
+// of a round are made before its clock starts; every value's first byte is read. Hot path: this is
+// the loop that bench:engine times.
 
 import { readFileSync } from "node:fs";
 import { LRUCache } from "lru-cache";
@@ -151,8 +151,8 @@ function perSecond(count: number, begin: number, sum: number): number {
 }
 
 /**
- * Milliseconds that this thread has had a processor: what others do on a shared machine then counts
- * less than by the clock, which is all that is left where the kernel does not tell.
+ * This thread's CPU time in milliseconds, which other processes affect less than wall time. Falls
+ * back to wall time if the kernel does not report it.
  */
 function processorMs(): number {
   try {

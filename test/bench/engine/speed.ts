@@ -8,7 +8,7 @@ import { startSubject } from "./subject.js";
 /** Requests a second; medians of alternating runs. */
 export type Rates = {
   readonly holdfast: number;
-  /** At its best: the keys are the very strings that the map holds. */
+  /** The best case: keys are the same string instances that the map holds. */
   readonly map: number;
   readonly lruCache: number;
   /** With the keys as they come from a socket. For sets: with a copy of the value. */
@@ -30,7 +30,7 @@ export type SpeedOptions = {
   readonly requests: number;
 };
 
-/** Lets the holders take turns, as often as time allows. */
+/** Runs the implementations alternately, for as many rounds as time allows. */
 export async function measureSpeed(
   options: SpeedOptions,
   budget: TimeBudget,

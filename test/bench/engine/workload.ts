@@ -22,7 +22,7 @@ const scratch = Buffer.alloc(keyLength);
 /** A method of Node's buffers that its types leave out: the quickest way from bytes to text. */
 type Latin1 = { readonly latin1Slice: (from: number, to: number) => string };
 
-/** The key that begins at a place of a buffer, as a new text. */
+/** Decodes the key at an offset of a buffer into a new string. */
 export function textAt(bytes: Buffer, from: number): string {
   return (bytes as unknown as Latin1).latin1Slice(from, from + keyLength);
 }

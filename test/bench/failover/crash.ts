@@ -25,12 +25,12 @@ export type CrashOptions = {
   readonly targetP99Ms?: number;
 };
 
-/** Milliseconds between writes to a shard: how finely its return is seen. */
+/** The interval between writes to a shard, which is the resolution of the measurement. */
 const writePauseMs = 10;
 /** About how long a round takes. */
 const roundMs = 8000;
 
-/** Kills a node, again and again; the cluster is whole before and after. */
+/** Kills a node repeatedly. The cluster is healthy before and after. */
 export async function measureCrashes(
   cluster: BenchCluster,
   options: CrashOptions,

@@ -1,6 +1,6 @@
-// Half of the primaries at once: four nodes in two zones, the zone without the control plane's
-// leader killed whole. Beside it the same cluster with one node killed, in turns. Each round has a
-// cluster of its own: after a crash, copies are made again and no longer spread over the zones.
+// Measures the loss of half the primaries: of four nodes in two zones, the zone without the Raft
+// leader is killed. Alternate rounds kill a single node for comparison. Each round uses a new
+// cluster, since replicas rebuilt after a crash are no longer spread over the zones.
 
 import { BenchCluster } from "../../support/cluster.js";
 import { type BenchOptions, say, type TimeBudget } from "../../support/command-line.js";
@@ -71,8 +71,8 @@ async function measureCase(options: BenchOptions, one: Case): Promise<void> {
 }
 
 /**
- * The leader is chosen by chance: clusters are started until one has its leader where nobody is
- * killed, and shards everywhere.
+ * Leader election is random, so start clusters until the leader is in the surviving zone and every
+ * node has shards.
  */
 async function startLedFromFirstZone(spec: BenchOptions): Promise<BenchCluster> {
   const options = { nodes: zones.length, basePort: spec.basePort, zones };

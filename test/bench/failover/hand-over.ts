@@ -11,11 +11,11 @@ import { restart } from "./crash.js";
 
 /** The result of a series of hand-overs. */
 export type HandOverResult = {
-  /** Longest time that a write waited, of each shard that was handed over. */
+  /** The longest write latency of each shard that was handed over. */
   readonly pauseMs: Figures;
-  /** The same of the other shards meanwhile. */
+  /** The same for the other shards during that time. */
   readonly othersMs: Figures;
-  /** The same while nothing was handed over: what load and machine cost alone. */
+  /** The baseline without handovers: the cost of the load and the machine alone. */
   readonly restMs: Figures;
   readonly rounds: number;
   readonly samples: number;
@@ -32,7 +32,9 @@ type Figures = { readonly p50: number; readonly p99: number; readonly max: numbe
 type Window = { readonly from: number; readonly to: number };
 type Pauses = { readonly moved: number[]; readonly others: number[]; readonly rest: number[] };
 
-/** One shard of so many is written to, often: between two writes a pause would not be seen. */
+/**
+ * Only one in this many shards is written, but often, since a pause between writes is invisible.
+ */
 const writtenEvery = 4;
 /** Milliseconds between operations of one shard. */
 const writePauseMs = 5;
@@ -45,7 +47,7 @@ const sigtermRoundMs = 10_000;
 const targetP99Ms = 30;
 const handOverMsMax = 10_000;
 
-/** Ends one node after the other by SIGTERM, the leader in its turn, and starts it again. */
+/** Restarts each node in turn with SIGTERM, including the leader. */
 export async function measureSigterm(
   cluster: BenchCluster,
   roundsMax: number,
@@ -60,7 +62,7 @@ export async function measureSigterm(
     const inTurn = (index: number): string => nodes[(rounds + index) % nodes.length]?.id ?? "";
     const holds = (id: string): boolean => nodes.some((node) => node.id === id && mayLead(node));
     const victim = [0, 1, 2].map(inTurn).find(holds) ?? inTurn(0);
-    // Hand-overs pile up where nobody has left yet: everybody gets an equal share again.
+    // Primaries accumulate on nodes that have not left yet, so rebalance them.
     const share = Math.floor(shards.total / nodes.length);
     for (const { id } of nodes) if (id !== victim) await cluster.letLead(id, share);
     await cluster.letLead(victim, share);

@@ -1,7 +1,7 @@
 // `npm run bench:failover`: how long shards are without a primary, after crashes and during planned
 // hand-overs, on a cluster of real processes. `--only crash,lease300,leader,sigterm,shard,half`.
 
-// First: the client runs on the engine flags of a node.
+// Imported first, so that the client runs with a node's engine flags.
 import "../../../src/server/engine-flags.js";
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";

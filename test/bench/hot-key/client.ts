@@ -1,5 +1,5 @@
-// One application process of bench:hotkey and demo:hotkey. It reads as it is told: from Holdfast,
-// with or without its clients' help, or from Redis Cluster with ioredis.
+// One application process of bench:hotkey and demo:hotkey. It reads on command from Holdfast, with
+// or without its clients' help, or from Redis Cluster with ioredis.
 
 import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -7,17 +7,17 @@ import { Cluster } from "ioredis";
 import type { CacheClient, connect } from "../../../src/sdk/index.js";
 import { serve } from "../../support/subprocess.js";
 
-/** Whom to ask: `helping` and `plain` are Holdfast's client with hot keys on and off. */
+/** The client under test: `helping` and `plain` are Holdfast's client with hot keys on and off. */
 export type HotSubject = "helping" | "plain" | "redis";
 
 /** The keys to read, and for how long. */
 export type HotTask = {
   readonly subject: HotSubject;
-  /** Gets 90 of 100 reads; "" = nobody reads it, and the others go on as before. */
+  /** The key that gets 90% of reads; "" = no hot key, while other reads continue. */
   readonly hot: string;
-  /** Keys beside it in its shard, `${beside}0` and so on. */
+  /** Other keys in its shard, `${beside}0` and so on. */
   readonly beside: string;
-  /** Reads a second of this process; 0 = as many as 64 callers at once come to. */
+  /** This process's reads per second; 0 = unthrottled, with 64 concurrent callers. */
   readonly perSecond: number;
   readonly ms: number;
 };
@@ -49,7 +49,7 @@ const openMax = 4000;
 type Read = (key: string) => Promise<unknown>;
 
 async function holdfast(endpoints: string, hotKeys: boolean): Promise<CacheClient> {
-  // As it is published, like the peer.
+  // Use the built package, as for the peer.
   const sdk = (await import(resolve("dist/src/sdk/index.js"))) as { connect: typeof connect };
   return sdk.connect({ endpoints: endpoints.split(","), hotKeys, timeoutMs });
 }
@@ -99,7 +99,7 @@ async function run(task: HotTask): Promise<HotOutcome> {
   };
   if (task.perSecond === 0) {
     const caller = async (): Promise<void> => {
-      // A caller that is always answered near must let others work.
+      // A caller that always hits the near cache must yield to the others.
       for (let at = 1; performance.now() < endsAt; at++) {
         await one();
         if (at % 200 === 0) await new Promise(setImmediate);
@@ -133,7 +133,7 @@ async function run(task: HotTask): Promise<HotOutcome> {
 
 let areOthersThere = false;
 
-/** Writes these keys into all caches, and the others at the first time. */
+/** Writes these keys into all caches, and the others on the first call. */
 async function fill(keys: readonly string[]): Promise<undefined> {
   const items = plain.namespace("default");
   const others = areOthersThere ? 0 : otherKeys;
@@ -150,7 +150,7 @@ async function fill(keys: readonly string[]): Promise<undefined> {
   await Promise.all(all.map(write));
 }
 
-/** Tries again while it may: on an overloaded machine, nodes may lack a leader for a moment. */
+/** Retries while allowed: on an overloaded machine, nodes may lack a leader for a moment. */
 async function withRetries<T>(mayTry: () => boolean, act: () => Promise<T>): Promise<T> {
   for (;;) {
     try {

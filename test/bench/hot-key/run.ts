@@ -1,6 +1,6 @@
 // `npm run bench:hotkey`: eight application processes send 90 of 100 reads to one key, and accept
-// answers that are up to a second old. What does that cost the nodes, with and without their
-// clients' help and beside Redis Cluster, and what do readers of other keys notice?
+// answers that are up to a second old. Measures the cost to the nodes and the latency of other
+// keys, with and without client-side mitigation, and against Redis Cluster.
 
 import { table } from "../../../cli/output/table.js";
 import {
@@ -22,7 +22,9 @@ const targets = {
   neighboursP99Ratio: 1.5,
   detectedMs: 2000,
 };
-/** Reads a second for the times of other keys: the machine must not be busy by itself. */
+/**
+ * The read rate for measuring the latency of other keys, low enough not to saturate the machine.
+ */
 const calmPerSecond = 12_000;
 const hotShare = 0.9;
 /** Milliseconds in which clients learn of a new hot key. */

@@ -1,12 +1,12 @@
 // One of the bare processes of bench:idle. They exchange as many messages as idle nodes, and do
-// nothing else: what they cost, no program on this machine and runtime can save. Usage:
-// idle-bare.ts <own port> <all ports, the leader's first>
+// nothing else: their cost is the lower bound on this machine and runtime. Usage: idle-bare.ts <own
+// port> <all ports, the leader's first>
 
 import { connect, createServer, type Socket } from "node:net";
 
 /** Milliseconds between the leader's heartbeats. */
 const heartbeatMs = 200;
-/** Heartbeats between two questions of every process to every other. */
+/** The number of heartbeats between all-to-all probes. */
 const heartbeatsPerContact = 5;
 const messageBytes = 64;
 /** Each message begins with one of these. */
@@ -26,7 +26,7 @@ function tick(): void {
 }
 
 function serve(socket: Socket): Socket {
-  // A peer that has ended is the end of the benchmark.
+  // The benchmark ends when a peer exits.
   socket.setNoDelay().on("error", () => undefined);
   return socket.on("data", (bytes: Buffer) => {
     for (let at = 0; at < bytes.length; at += messageBytes) {

@@ -1,5 +1,5 @@
-// `npm run bench:idle`: what a cluster costs while nobody uses it: processor time and wake-ups,
-// beside bare processes with the same messages. Every timer and heartbeat shows here.
+// `npm run bench:idle`: the CPU time and wake-ups of an idle cluster, compared with bare processes
+// with the same messages. Every timer and heartbeat shows here.
 
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
@@ -27,11 +27,11 @@ const listenMsMax = 60_000;
 /** What one node used, on average. */
 type NodeCost = {
   readonly node: string;
-  /** Of one core, all threads together. */
+  /** Percent of one core, summed over all threads. */
   readonly percent: number;
-  /** The part of its main thread. The others mostly compile, for some minutes after a start. */
+  /** The share of its main thread. The others mostly compile, for some minutes after a start. */
   readonly mainPercent: number;
-  /** How often its main thread was given a processor. */
+  /** How often its main thread was scheduled. */
   readonly wakesPerSecond: number;
 };
 

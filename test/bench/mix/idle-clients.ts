@@ -5,7 +5,7 @@ import { connect, type Socket } from "node:net";
 /** Connections that are opened at the same time. */
 const atOnce = 100;
 
-/** A connection that has said hello, as clients do, and then is silent. */
+/** Opens a connection that completes the handshake and then stays idle. */
 function open(port: number): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, "127.0.0.1", () => {

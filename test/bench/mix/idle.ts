@@ -13,20 +13,20 @@ import { median, rounded } from "../../support/samples.js";
 export type IdleCost = {
   readonly connections: number;
   readonly bytesEach: number;
-  /** Requests a second of others with the connections, to those without them. */
+  /** The throughput of other clients with the idle connections, relative to that without them. */
   readonly othersRatio: number;
 };
 
-/** Most that one idle connection may cost. */
+/** The maximum memory of one idle connection. */
 export const idleBytesMax = 20 * 1024;
-/** Files that either end needs besides. */
+/** Additional file descriptors that each side needs. */
 const otherFiles = 3000;
-/** Milliseconds in which a node gives back memory that it needed for a moment. */
+/** The time allowed for a node to release temporary memory. */
 const pauseMs = 3000;
 
 /**
  * @param pid the node's process
- * @param perSecond measures what others get
+ * @param perSecond measures the throughput of other clients
  */
 export async function measureIdle(
   {
@@ -49,7 +49,7 @@ export async function measureIdle(
     const before = await restingBytes(pid);
     const clients = await openIdle(port, connections);
     const held = (await restingBytes(pid)) - before;
-    // The next rounds use the same memory again, so that only the first one tells.
+    // Later rounds reuse the memory, so only the first is meaningful.
     if (round === 0) bytes.push(held);
     ratios.push((await perSecond()) / without);
     say(`round ${round + 1} of ${rounds}: ${Math.round(held / connections)} bytes each`);
@@ -62,7 +62,7 @@ export async function measureIdle(
   };
 }
 
-/** The least that the process had over some time: garbage comes and goes. */
+/** The minimum memory use over an interval, to exclude garbage. */
 async function restingBytes(pid: number): Promise<number> {
   const until = performance.now() + pauseMs;
   let least = Number.POSITIVE_INFINITY;

@@ -1,4 +1,4 @@
-// Starts Redis or Valkey in Holdfast's topology: one server beside one node, and otherwise as many
+// Starts Redis or Valkey in Holdfast's topology: one server for one node, and otherwise as many
 // primaries as nodes, each with a replica, behind twemproxy.
 
 import { spawn, spawnSync } from "node:child_process";

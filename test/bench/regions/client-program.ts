@@ -1,6 +1,6 @@
 // The program of an application in one region. It does what its parent asks, and measures it.
 
-// First: the client runs on the engine flags of a node.
+// Imported first, so that the client runs with a node's engine flags.
 import "../../../src/server/engine-flags.js";
 import { setTimeout as delay } from "node:timers/promises";
 import { type CacheClient, connect, type NamespaceClient, text } from "../../../src/sdk/index.js";
@@ -14,7 +14,7 @@ type Location = {
   readonly dials: readonly (readonly [number, number])[];
 };
 
-/** The requests of a parent. All keys are in the namespace `bench`. */
+/** The requests that the parent process can send. All keys are in the namespace `bench`. */
 type Requests = {
   readonly begin: Location;
   readonly write: { readonly keys: readonly string[]; readonly value: string };

@@ -15,7 +15,7 @@ export type RegionClient = Subprocess<RegionApi> & { readonly region: string };
 /** Round trips between regions, in milliseconds. */
 const roundTrips: Readonly<Record<string, number>> = { "eu us": 80, "ap us": 110, "ap eu": 150 };
 
-/** The way from one region to another, in milliseconds. */
+/** The one-way latency between two regions, in milliseconds. */
 export function oneWayMs(from: string, to: string): number {
   return (roundTrips[[from, to].sort().join(" ")] ?? 0) / 2;
 }
@@ -32,7 +32,7 @@ const linksEach = 8;
 const wholeMsMax = 120_000;
 const pollMs = 100;
 
-/** A link across a border. */
+/** A link between two regions. */
 type Link = { readonly from: string; readonly to: string; readonly proxy: LinkProxy };
 
 export class RegionCluster implements AsyncDisposable {
@@ -107,7 +107,7 @@ export class RegionCluster implements AsyncDisposable {
     return new Set(members.map(({ node }) => this.regionOf(node))).size;
   }
 
-  /** Repeats a question until the answer is yes. @throws {Error} when it never is */
+  /** Polls until the condition holds. @throws {Error} on timeout */
   async until(what: string, holds: () => Promise<boolean>): Promise<void> {
     const deadline = performance.now() + wholeMsMax;
     while (!(await holds().catch(() => false))) {
@@ -158,7 +158,7 @@ export class RegionCluster implements AsyncDisposable {
     }
   }
 
-  /** Ends all processes of a region at once, by force. */
+  /** Kills all processes of a region. */
   kill(region: string): void {
     for (const program of this.#launcher.programs)
       if (this.regionOf(program.id) === region) program.kill();
@@ -179,7 +179,10 @@ export class RegionCluster implements AsyncDisposable {
   }
 }
 
-/** Opens a link for each border between two nodes, and between a region's clients and a node. */
+/**
+ * Opens a link for each pair of nodes in different regions, and between a region's clients and a
+ * node.
+ */
 async function openLinks(
   planned: readonly PlannedNode[],
   { regions, basePort }: RegionClusterOptions,

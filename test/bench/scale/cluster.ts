@@ -98,7 +98,7 @@ export class LargeCluster {
     return { ms: performance.now() - from, bytes };
   }
 
-  /** The leader's part of a turn, from bytes to bytes. */
+  /** The leader's work in one turn, including decoding and encoding. */
   #lead(heartbeats: readonly { readonly from: NodeId; readonly bytes: Uint8Array }[]) {
     const answers: { readonly to: NodeId; readonly bytes: Uint8Array }[] = [];
     const settle = (): void => {

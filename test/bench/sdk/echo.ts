@@ -1,4 +1,4 @@
-// The server of the bare gRPC stream echo: what a round trip costs when nothing is done with it.
+// A bare gRPC streaming echo server, the baseline for the cost of a round trip.
 
 import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
 import { serve } from "../../support/subprocess.js";

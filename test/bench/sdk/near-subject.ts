@@ -1,6 +1,6 @@
 // One application process of bench:sdk's near part: it holds 10,000 values, in a near cache or in
-// an lru-cache, and reads them as fast as it can when told to. Each in a process of its own, so
-// that none runs in code that the other has shaped.
+// an lru-cache, and reads them as fast as it can on command. Each runs in its own process, so that
+// JIT state is not shared.
 
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -12,7 +12,7 @@ import { serve } from "../../support/subprocess.js";
 /** The clients that a process holds. */
 export type NearSubjectKind = "near" | "lru-cache";
 
-/** The order to it. */
+/** The load that it is asked to run. */
 export type NearLoad = {
   readonly ms: number;
   /** Whether each answer is awaited, which costs both the same. */
@@ -33,7 +33,7 @@ const sliceMs = 20;
 const timeoutMs = 30_000;
 
 async function near(address: string): Promise<Subject> {
-  // As it is published, like the peer.
+  // Use the built package, as for the peer.
   const sdk = (await import(join(home, "dist/src/sdk/index.js"))) as { connect: typeof connect };
   const options = { endpoints: [address], timeoutMs, near: { maxBytes: "64mb" } };
   const client = await sdk.connect(options);

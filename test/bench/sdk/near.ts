@@ -1,4 +1,4 @@
-// The near part of bench:sdk: hits of the near cache beside lru-cache's get.
+// The near cache part of bench:sdk: compares its hits with lru-cache's get.
 
 import { BenchCluster } from "../../support/cluster.js";
 import { type BenchOptions, say, type TimeBudget } from "../../support/command-line.js";
@@ -47,7 +47,7 @@ export async function measureNear(
   return rows.map(([, row]) => row);
 }
 
-/** Hits of the near cache by those of lru-cache; null when it was not measured. */
+/** Near cache throughput relative to lru-cache; null if not measured. */
 export function nearRatio(rows: readonly NearRow[], awaited: boolean): number | null {
   const of = (kind: NearSubjectKind): number =>
     median(rows.find((row) => row.kind === kind && row.awaited === awaited)?.runs ?? []);

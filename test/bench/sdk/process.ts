@@ -14,11 +14,11 @@ export function startSubject(
   return Subprocess.start("test/bench/sdk/subject.ts", { args: [kind, address], env });
 }
 
-/** Things that end together, the last one first. */
+/** Resources that are disposed together, in reverse order. */
 export class Together implements AsyncDisposable {
   readonly #all: AsyncDisposable[] = [];
 
-  /** Adds one; gives it back. */
+  /** Adds a resource and returns it. */
   use<One extends AsyncDisposable>(one: One): One {
     this.#all.push(one);
     return one;

@@ -98,7 +98,7 @@ export async function benchProcesses(
   const rates = { one: [] as number[], several: [] as number[] };
   for (let round = 0; round <= runs && budget.fits(2 * ms); round++) {
     const load: Load = { operation: "get", inFlight, ms: round === 0 ? warmUpMs : ms };
-    // The order changes, so that neither gains from it.
+    // Alternate the order to avoid bias.
     const order = round % 2 === 0 ? (["one", "several"] as const) : (["several", "one"] as const);
     for (const side of order) {
       const ops = await (side === "one" ? one : several).run(load);

@@ -5,7 +5,7 @@ import { median, rounded } from "../../support/samples.js";
 import type { NearRow } from "./near.js";
 import type { Load, LoadResult, SubjectKind } from "./subject.js";
 
-/** A maker of load, and the result of each of its runs. */
+/** A load generator, and the result of each of its runs. */
 export type Row = {
   readonly kind: SubjectKind;
   readonly load: Load;
@@ -28,7 +28,7 @@ export const targets = {
   loads64: 0.9,
   nearVsLruCache: 0.5,
 };
-/** Of times less is better; of operations a second, more. */
+/** Lower is better for times, and higher for throughput. */
 const areTimes: ReadonlySet<string> = new Set(["p50At1", "p50At1VsEcho"]);
 
 const opsOf = ({ runs }: Row): number => median(runs.map((run) => run.opsPerSecond));
@@ -47,7 +47,9 @@ function measured(rows: readonly Row[], operation: string, inFlight: number): re
   );
 }
 
-/** Holdfast's processor time to that of the frugal peer; less is better, null = not measured. */
+/**
+ * Holdfast's CPU time relative to the most efficient peer; lower is better, null = not measured.
+ */
 export function cpuRatiosOf(rows: readonly Row[]): Record<string, number | null> {
   const ratio = (operation: string, inFlight: number): number | null => {
     const measurement = measured(rows, operation, inFlight);
@@ -65,7 +67,7 @@ export function cpuRatiosOf(rows: readonly Row[]): Record<string, number | null>
   };
 }
 
-/** Holdfast's figures by its peers' best; null = not measured, or the peer is missing. */
+/** Holdfast's figures relative to the best peer's; null = not measured, or the peer is missing. */
 export function ratiosOf(rows: readonly Row[]) {
   const find = (operation: string, inFlight: number, isPeer: (kind: SubjectKind) => boolean) =>
     measured(rows, operation, inFlight).filter(({ kind }) => isPeer(kind));
@@ -95,7 +97,7 @@ export function ratiosOf(rows: readonly Row[]) {
   };
 }
 
-/** The whole report: what the processors did first, since other work on them spoils it least. */
+/** The full report. CPU times come first, since other load distorts them least. */
 export function reportText(
   rows: readonly Row[],
   near: readonly NearRow[],

@@ -1,8 +1,8 @@
-// `npm run bench:sdk`: one application process at one server process, the SDK beside ioredis at
-// Redis and beside a bare gRPC stream. 16 B keys, 64 B values, no eviction on either side. The
-// processor time of an operation, servers and client together, is what a busy machine spoils least:
-// it comes first. `--only gets,sets,near`; `--tls` measures what TLS and credentials cost instead,
-// and `--processes N` what several nodes on one machine gain.
+// `npm run bench:sdk`: one application process and one server process. Compares the SDK with
+// ioredis on Redis, and with a bare gRPC stream. 16 B keys, 64 B values, no eviction on either
+// side. The processor time of an operation, servers and client together, is reported first, since a
+// busy machine distorts it least. `--only gets,sets,near`; `--tls` measures what TLS and
+// credentials cost instead, and `--processes N` what several nodes on one machine gain.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -141,14 +141,14 @@ const pidsOf = (cluster: BenchCluster, ids: readonly string[]): number[] =>
   ids.map((id) => cluster.program(id).pid ?? 0);
 
 /**
- * Redis evicts nothing unless told otherwise, and keeps no order for it: nor does the namespace.
+ * By default Redis neither evicts nor maintains an eviction order. Configure the namespace alike.
  */
 async function evictNothing({ client: { admin } }: BenchCluster): Promise<void> {
   const { index } = await admin.setNamespace("default", { eviction: "none" });
   await admin.waitEffective("default", index);
 }
 
-/** What is measured with a copy beside the primary, and how many operations are in flight. */
+/** The workloads measured with one backup, and how many operations are in flight. */
 const writes = [
   ["set", 64],
   ["set", 512],
@@ -156,7 +156,7 @@ const writes = [
   ["mixed", 64],
 ] as const;
 
-/** Everybody in turn, again and again; the first round warms up and does not count. */
+/** Runs all subjects alternately. The first round is a warm-up and is not counted. */
 async function alternate(
   rows: readonly [SubjectProcess, Row][],
   options: BenchOptions,

@@ -1,6 +1,6 @@
 // One application process of bench:sdk: it holds one client (Holdfast's, ioredis, or a bare gRPC
-// stream) and makes load with it when told to. Each client has a process of its own, so that none
-// runs in code that another one's load has shaped.
+// stream) and generates load on command. Each client has its own process, so that JIT state is not
+// shared.
 
 import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
@@ -19,22 +19,22 @@ export type SubjectKind = "holdfast" | "ioredis" | "ioredis-auto-pipelining" | "
  */
 export type Operation = "get" | "set" | "insync" | "mixed" | "load";
 
-/** The order to it. */
+/** The load that it is asked to run. */
 export type Load = {
   readonly operation: Operation;
-  /** Operations in progress at once: so many workers, each waiting for its own. */
+  /** The number of concurrent workers, each with one operation in flight. */
   readonly inFlight: number;
   readonly ms: number;
 };
 
-/** Its result. */
+/** The result of a load run. */
 export type LoadResult = {
   readonly opsPerSecond: number;
   /** With one in flight; 0 otherwise, where it would measure the queue. */
   readonly p50Us: number;
 };
 
-/** A client as the load sees it; reads tell how many bytes they got. */
+/** The client interface of the load generator. Reads return the number of bytes received. */
 type Subject = {
   readonly get: (key: string) => Promise<number>;
   readonly set: (key: string) => Promise<unknown>;
@@ -50,7 +50,7 @@ const value = Buffer.alloc(64, "v");
 const keys = Array.from({ length: keyCount }, (_, n) => `key:${n}`.padEnd(keyLength, "."));
 
 async function holdfast(address: string): Promise<Subject> {
-  // As it is published, like the peer.
+  // Use the built package, as for the peer.
   const sdk = (await import(join(home, "dist/src/sdk/index.js"))) as { connect: typeof connect };
   const client = await sdk.connect({ endpoints: [address], timeoutMs });
   const items = client.namespace("default");

@@ -27,7 +27,7 @@ const leaseMs = 10_000;
 type Side = { readonly client: SubjectProcess; readonly pids: readonly number[] };
 type Measurement = { readonly ops: number; readonly cpuUs: number };
 
-/** Makes load and tells operations a second, and the processor time of one at both ends. */
+/** Generates load, and returns the throughput and the CPU time per operation on both sides. */
 async function measured({ client, pids }: Side, load: Load): Promise<Measurement> {
   const before = pids.map((pid) => processorUsOfThreads(pid) ?? 0);
   const { opsPerSecond: ops } = await client.call("run", load);
@@ -58,7 +58,7 @@ export async function benchTls(
   for (let round = 0; round <= runs && budget.fits(2 * ms * rows.length); round++) {
     for (const { inFlight, ...row } of rows) {
       const load: Load = { operation: "get", inFlight, ms: round === 0 ? warmUpMs : ms };
-      // The order changes, so that neither gains from it.
+      // Alternate the order to avoid bias.
       const order = round % 2 === 0 ? [plain, secure] : [secure, plain];
       for (const one of order) {
         const measurement = await measured(one, load);

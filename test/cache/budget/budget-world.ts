@@ -20,7 +20,7 @@ const namespace = namespaceId(7);
 export class World {
   readonly engine = createCacheEngine();
   readonly stores: ShardStore[];
-  /** The keys that have left, in order. */
+  /** The evicted keys, in order. */
   readonly evicted: string[] = [];
   readonly roles: string[] = [];
   /** How often a set had to wait for room. */
@@ -55,7 +55,7 @@ export class World {
     return { lo: slot(end(shard)), hi: slot(end(shard + 1) - 1) };
   }
 
-  /** @param part what the node leads of all slots */
+  /** @param part the fraction of all slots that the node leads */
   configure(store: ShardStore, config: Partial<NamespaceConfig>, part = 1): void {
     const all = { ...defaultNamespaceConfig, ...config };
     const slots = this.slotsOf(store.shard, part);
@@ -72,7 +72,7 @@ export class World {
     store.apply(sequence(next), record, now);
   }
 
-  /** Sets as a node does: what waits for room is tried again once others have left. */
+  /** Sets an item as a node does: a write that waits for space is retried after evictions. */
   set(at: number, key: string, bytes: number): string {
     const store = this.#store(at);
     for (let tried = 0; ; tried++) {
@@ -163,7 +163,7 @@ export class World {
     this.configure(merged, config, 2);
   }
 
-  /** Moves the items of split and merged shards, and evicts what is too much then. */
+  /** Moves the items of split and merged shards, and evicts any excess. */
   moveItems(): void {
     while (this.engine.tidy());
     this.settle();

@@ -1,13 +1,13 @@
 // The reference model of eviction orders: arrays of scored keys, sorted on demand.
 import type { EvictionPolicy } from "../../../src/model/namespace-config.js";
 
-/** `uses` are those since it came; `priority` is what `lfu` sorts by. */
+/** `uses` counts accesses since insertion; `priority` is what `lfu` sorts by. */
 type Row = { readonly key: string; used: number; uses: number; priority: number };
 
 /** Uses that `lru` counts, and how far `lfu` lets a priority rise above the age. */
 const usesMax = 3;
 const aboveMax = 126;
-/** Keys that go over to a new policy with every change. */
+/** Keys migrated to a new policy on every change. */
 const movedAtOnce = 8;
 
 /** One policy's ranking: `lru`, `lfu` with aging, or `none` (as lru, for dead items). */
@@ -22,7 +22,7 @@ class Ranking {
     this.#isLfu = policy === "lfu";
   }
 
-  /** The keys, first to leave first. */
+  /** The keys in eviction order. */
   keys(): string[] {
     const byUse = (a: Row, b: Row) => a.used - b.used;
     const byPriority = (a: Row, b: Row) => a.priority - b.priority || byUse(a, b);
@@ -43,7 +43,7 @@ class Ranking {
     this.#put(key, ++this.#newest, { uses: 0, frequency });
   }
 
-  /** Behind all others, as far as the policy goes by time. */
+  /** Inserts the key as the least recently used. */
   addColdest(key: string, frequency: number): void {
     this.#put(key, --this.#oldest, { uses: Math.min(1, frequency), frequency });
   }
@@ -53,7 +53,7 @@ class Ranking {
     if (row === undefined) return;
     row.used = ++this.#newest;
     row.uses = Math.min(usesMax, row.uses + 1);
-    // One more than before, not than ever: what was hot long ago has cooled down.
+    // Increment the current priority, not the total count, so that formerly hot items age.
     row.priority = Math.min(row.priority + 1, this.#age + aboveMax);
   }
 
@@ -75,12 +75,12 @@ class Ranking {
   }
 }
 
-/** Which key leaves first, also while a namespace goes over to another policy. */
+/** A reference model of the eviction order, including during a change of policy. */
 export class NaiveOrder {
   #policy: EvictionPolicy;
   #reached: EvictionPolicy;
   #ranking: Ranking;
-  /** That of the policy before: what is left of it is colder than all that went over. */
+  /** The previous policy's ranking. Its remaining items are colder than all migrated ones. */
   #before: Ranking | undefined;
 
   constructor(policy: EvictionPolicy) {
@@ -110,7 +110,7 @@ export class NaiveOrder {
     this.#goOver();
   }
 
-  /** The keys, first to leave first. */
+  /** The keys in eviction order. */
   keys(): string[] {
     return [...(this.#before?.keys() ?? []), ...this.#ranking.keys()];
   }

@@ -2,7 +2,7 @@
 
 type Row = { key: number; used: number; priority: number };
 
-/** Which key leaves first: by last use, or by priority above an age that follows the victims. */
+/** The eviction order: by last use, or by priority above an age that follows the victims. */
 export class NaiveRanking {
   readonly #byPriority: boolean;
   #rows: Row[] = [];
@@ -40,7 +40,7 @@ export class NaiveRanking {
     return this.#left > Math.max(64, this.#rows.length) ? 1 : 0;
   }
 
-  /** The keys, first to leave first. */
+  /** The keys in eviction order. */
   keys(): number[] {
     const byUse = (a: Row, b: Row) => a.used - b.used;
     const byPriority = (a: Row, b: Row) => a.priority - b.priority || byUse(a, b);

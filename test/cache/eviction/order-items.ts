@@ -76,7 +76,7 @@ export class TestItems implements ItemAccess {
   }
 }
 
-/** All items of an order, first to leave first. */
+/** All items in eviction order. */
 export function ranking(order: EvictionOrder): Handle[] {
   const items: Handle[] = [];
   order.visit((item) => {

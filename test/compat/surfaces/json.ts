@@ -80,13 +80,13 @@ export async function linesOfJson(): Promise<string[]> {
 
 const nouns = ["node", "shard", "rebalance", "operation", "namespace", "invalidation", "raft"];
 
-/** Where a value is, and of which kind: `node list[].id string`; where there is none, no kind. */
+/** The path and type of each value, such as `node list[].id string`. Absent values have no type. */
 function fieldsOf(value: unknown, path: string): string[] {
   if (value === null || (Array.isArray(value) && value.length === 0)) return [path];
   if (Array.isArray(value)) return value.flatMap((one) => fieldsOf(one, `${path}[]`));
   if (typeof value !== "object") return [`${path} ${typeof value}`];
   return Object.entries(value).flatMap(([name, one]) => {
-    // Names of nodes are no fields.
+    // Node names are not fields.
     return fieldsOf(one, `${path}.${/^n\d$/.test(name) ? "*" : name}`);
   });
 }

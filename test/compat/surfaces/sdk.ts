@@ -131,13 +131,13 @@ class Surface {
     this.#typed(`${name}()`, signature.getReturnType());
   }
 
-  /** A line for each alternative of the type; what has no name is described in its place. */
+  /** A line for each alternative of the type; anonymous types are described inline. */
   #typed(name: string, type: ts.Type): void {
     const isNamed = type.aliasSymbol !== undefined;
     const element =
       this.#checker.isArrayType(type) && this.#checker.getTypeArguments(type as never)[0];
     if (!isNamed && type.isUnion() && !isBoolean(type)) {
-      // An optional field may be undefined: that goes without saying.
+      // An optional field is implicitly undefined, so that is not listed.
       const isUnsaid = /\?\)?$/.test(name);
       const isSaid = (one: ts.Type) => !isUnsaid || (one.flags & ts.TypeFlags.Undefined) === 0;
       for (const one of type.types.filter(isSaid)) this.#typed(name, one);
@@ -175,13 +175,13 @@ function isHidden(member: ts.Symbol): boolean {
   });
 }
 
-/** Whether programs see its members: not those of a number or text that has a name of its own. */
+/** Whether its members are part of the API, unlike those of a branded number or string. */
 function isShape(type: ts.Type): boolean {
   if (type.isIntersection()) return type.types.every(isShape);
   return (type.flags & ts.TypeFlags.Object) !== 0;
 }
 
-/** Whether it is an object that is described where it is used, and no function. */
+/** Whether it is an anonymous object type other than a function. */
 function isNameless(type: ts.Type): boolean {
   if (type.aliasSymbol !== undefined || !isShape(type)) return false;
   if (type.isIntersection()) return true;

@@ -9,14 +9,14 @@ import { PortBlock } from "../../support/port-block.js";
 /** For nodes whose items matter. */
 const pauseMsMax = 60_000;
 const nodes = 3;
-/** Long: nodes of a busy machine would lose a shorter one, and the verdict hang on its speed. */
+/** A long lease, so that the result does not depend on the machine's speed. */
 const leaseMs = 3000;
 
-/** The beginning of a cluster. */
+/** The initial configuration of a cluster. */
 export type MixedClusterOptions = {
   /** The folder of the build that all nodes run at first. */
   readonly build: string;
-  /** Of a new cluster. */
+  /** The shard count of a new cluster. */
   readonly shards: number;
   /** Puts data directories n1, n2 and n3 into a folder. Default: the cluster is a new one. */
   readonly furnish?: (folder: string) => void;
@@ -24,7 +24,7 @@ export type MixedClusterOptions = {
   readonly hasRedis?: boolean;
 };
 
-/** Three nodes, and a client of this checkout that looks after them. */
+/** Three nodes, and a client of this checkout that administers them. */
 export class MixedCluster implements AsyncDisposable {
   readonly endpoints: readonly string[];
   /** Where the first node serves clients of Redis, if it does. */
@@ -41,12 +41,12 @@ export class MixedCluster implements AsyncDisposable {
     this.#client = new CacheClient({ endpoints: this.endpoints, timeoutMs: 3000 });
   }
 
-  /** The keeper of the nodes. */
+  /** The client that administers the nodes. */
   get client(): CacheClient {
     return this.#client;
   }
 
-  /** Lets another client look after the nodes, with credentials that they demand by now. */
+  /** Switches to another admin client, with the credentials that the nodes now require. */
   async use(client: CacheClient): Promise<void> {
     await this.#client.close();
     this.#client = client;
@@ -75,7 +75,7 @@ export class MixedCluster implements AsyncDisposable {
     await this.untilWhole();
   }
 
-  /** Ends a node by force, and waits until others serve all that it led. */
+  /** Kills a node and waits until all its shards have failed over. */
   async crash(node: string): Promise<void> {
     const program = this.#launcher.program(node);
     program.kill();
@@ -95,8 +95,8 @@ export class MixedCluster implements AsyncDisposable {
   }
 
   /**
-   * Waits until all nodes have applied the same, and tells how far that is.
-   * @throws {Error} when it did not come to the same state everywhere
+   * Waits until all nodes have the same applied index, and returns it.
+   * @throws {Error} when the nodes' states differ
    */
   async untilAgreed(): Promise<{ readonly index: number; readonly stateHash: string }> {
     const hashes = new Map<string, string>();
@@ -114,7 +114,7 @@ export class MixedCluster implements AsyncDisposable {
     throw new Error(`the nodes came to different states: ${lines.join(", ")}`);
   }
 
-  /** Waits for the status to be as wanted. @throws {Error} with what it was instead */
+  /** Waits until the status matches. @throws {Error} with the last status on timeout */
   until(
     what: string,
     holds: (status: ClusterStatus) => boolean | Promise<boolean>,
@@ -128,7 +128,7 @@ export class MixedCluster implements AsyncDisposable {
     cpSync(this.#launcher.data, folder, { recursive: true });
   }
 
-  /** Stops all nodes, which write down what they hold, and copies their data directories. */
+  /** Stops all nodes, with a checkpoint, and copies their data directories. */
   async rest(folder: string): Promise<void> {
     await this.#launcher.stop(pauseMsMax);
     cpSync(this.#launcher.data, folder, { recursive: true });

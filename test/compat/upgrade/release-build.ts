@@ -44,7 +44,7 @@ function requireHistory(commit: string): void {
   throw new Error(`release ${commit.slice(0, 7)} cannot be built: ${where}`);
 }
 
-/** The types were checked when it was released; all that is left is to take them away. */
+/** The release was already type-checked, so only strip the types. */
 function compile(folder: string): void {
   const sources = ["src", "cli"].flatMap((part) => {
     const files = readdirSync(join(folder, part), { recursive: true, encoding: "utf8" });

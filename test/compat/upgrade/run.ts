@@ -12,7 +12,7 @@ import { MixedCluster } from "./mixed-cluster.js";
 import { buildOf } from "./release-build.js";
 import { namespaces, WatchfulLoad } from "./verifying-load.js";
 
-/** A step and whether it went as it should, for clients too. */
+/** A step and whether it succeeded, including for clients. */
 type Step = { readonly name: string; readonly ok: boolean; readonly seconds: number };
 
 const shards = 12;
@@ -25,7 +25,7 @@ class Report {
   readonly errors: string[] = [];
   readonly lost: string[] = [];
 
-  /** Takes a step; it went well when nothing was thrown and no client noticed it. */
+  /** Runs a step. It succeeds if nothing throws and no client is affected. */
   async step(name: string, loads: readonly WatchfulLoad[], work: () => Promise<unknown>) {
     const startedAt = performance.now();
     const before = findingsOf(loads);
@@ -54,7 +54,7 @@ function findingsOf(loads: readonly WatchfulLoad[]): number {
   return loads.reduce((sum, { errors, lost }) => sum + errors.length + lost.length, 0);
 }
 
-/** The tools of a course: how it takes steps, and the build that the cluster began with. */
+/** The context of a scenario: its step runner, and the cluster's initial build. */
 type Stage = {
   readonly cluster: MixedCluster;
   readonly loads: readonly WatchfulLoad[];
@@ -88,7 +88,7 @@ async function run(release: Release, report: Report): Promise<void> {
   }
 }
 
-/** All nodes are replaced; then the cluster does what only a whole one does. */
+/** Upgrades all nodes, then uses the features that require a fully upgraded cluster. */
 async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
   const { admin } = cluster.client;
   for (const node of ["n1", "n2", "n3"]) {
@@ -126,7 +126,7 @@ async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
   });
 }
 
-/** All nodes are replaced, keep the cluster version as it is, and go back. */
+/** Upgrades all nodes while holding the cluster version, then rolls back. */
 async function goBack({ cluster, old, step }: Stage): Promise<void> {
   const nodes = ["n1", "n2", "n3"];
   const hold = ["--auto-upgrade", "off"];

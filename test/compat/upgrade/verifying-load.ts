@@ -27,7 +27,7 @@ export const namespaces = {
 
 /** One application. */
 export class WatchfulLoad {
-  /** Errors that the library did not overcome, and things that were not as acknowledged. */
+  /** Errors that the client did not recover from, and reads that contradict an acknowledgement. */
   readonly errors: string[] = [];
   readonly lost: string[] = [];
   /** How many operations were done. */
@@ -106,7 +106,7 @@ export class WatchfulLoad {
     await this.#expect(namespace, key, value);
   }
 
-  /** Adds one: a retry that took effect twice would show, and so would one that did not at all. */
+  /** Increments a counter, which reveals both duplicated and lost writes. */
   async #count(key: string, wanted: number): Promise<void> {
     const counted = await this.#try("increment", () => this.#items("ledger").increment(key, 1));
     if (counted !== undefined && counted.value !== wanted) {

@@ -35,7 +35,7 @@ type Simulated =
 export type Step = {
   /** Policies have their own generator, in apply-policy.test.ts. */
   readonly kind: Exclude<Command["kind"], "apply-policy" | Simulated>;
-  /** Free choices, each taken modulo what there is to choose from. */
+  /** Random choices, each taken modulo the number of options. */
   readonly choices: readonly number[];
   /** Makes the expectation of every item stale. */
   readonly stale: boolean;
@@ -128,7 +128,7 @@ class Resolver {
     return values[this.#number(values.length)] as T;
   }
 
-  /** Mostly a node's present process, sometimes one that never was or is no more. */
+  /** Usually a node's current process; sometimes a nonexistent or former one. */
   #member(): Member {
     const node = this.#pick(nodeNames) as NodeId;
     const current = this.#state.nodes.get(node)?.incarnation ?? 1;
@@ -142,13 +142,13 @@ class Resolver {
     return { ...expectation, configVersion: (expectation.configVersion - 1) as never };
   }
 
-  /** Some shards, each at most once but for a rare repetition. */
+  /** Some shards, each at most once except for an occasional duplicate. */
   #shards(): Shard[] {
     const count = 1 + this.#number(3);
     return Array.from({ length: count }, () => this.#pick(this.#state.shards));
   }
 
-  /** One of these members, or, seldom or for want of any, somebody. */
+  /** One of these members or, rarely or if there are none, an arbitrary one. */
   #oneOf(members: readonly Member[]): Member {
     return members.length === 0 || this.#number(10) === 0 ? this.#member() : this.#pick(members);
   }
@@ -305,7 +305,7 @@ class Resolver {
     return { kind: "merge", items };
   }
 
-  /** One that is in progress, where there is any. */
+  /** An operation in progress, if there is one. */
   #operation(): number {
     const open = [...this.#state.operations.values()].filter((one) => one.endedAt === undefined);
     return open.length === 0 ? this.#number(9) : this.#pick(open).id;

@@ -37,7 +37,7 @@ export class FakeNode {
   readonly origins = new Origins(new Random(1));
   /** The process runs. */
   alive = true;
-  /** Its heartbeats leave; the leader's messages arrive. */
+  /** Whether its heartbeats are sent, and whether the leader's messages arrive. */
   speaks = true;
   hears = true;
   answersPositions = true;

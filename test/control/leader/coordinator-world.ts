@@ -221,7 +221,7 @@ export class World {
     }
   }
 
-  /** Does what the leader has ready, until it has nothing more. */
+  /** Processes the leader's pending effects until there are none. */
   pump(): void {
     for (;;) {
       const ready = this.coordinator.ready();
@@ -309,7 +309,7 @@ export class World {
     return { kind: "hearing-answer", term, round, incarnation: node.member.incarnation, heard };
   }
 
-  /** Primaries add replicas that caught up, and shrink out the silent and the superfluous. */
+  /** Primaries add replicas that caught up, and remove unresponsive and surplus ones. */
   #careForReplicas(): void {
     if (!this.catchesUp) return;
     for (const { id } of this.state.shards) {

@@ -18,7 +18,7 @@ import { type Settings, settingsForLease } from "../../../src/model/settings.js"
 import { expectationOf, hasMember } from "../../../src/model/shard-map.js";
 import { FakeNode } from "../leader/coordinator-fake-node.js";
 
-/** Far more than any clock has: it widens every gap in which two might serve. */
+/** Far more drift than any real clock, to widen every window in which two primaries might serve. */
 const driftPct = 30;
 export const stepMs = 2;
 const nodeNames = ["n1", "n2", "n3", "n4"];
@@ -42,7 +42,7 @@ type Process = {
   readonly rate: number;
   readonly offset: number;
   applied: number;
-  /** The term it believes to lead. */
+  /** The term in which it considers itself leader. */
   leads: number | undefined;
   pausedUntil: number;
   /** Until then nothing it sends arrives, and nothing reaches it. */
@@ -70,7 +70,7 @@ export class HostileWorld {
   /** Real time, which nobody in the world can read. */
   t = 0;
   processes: Process[] = [];
-  /** By index; the state after it. All committed. */
+  /** The committed state after each log index. */
   readonly #states: ControlState[] = [initialControlState];
   readonly #ended: Ended[] = [() => undefined];
   #pending: Entry[] = [];
@@ -140,7 +140,7 @@ export class HostileWorld {
     this.#commitPending();
   }
 
-  /** Something bad happens. */
+  /** Injects a random fault. */
   fault(): void {
     const { random } = this;
     const process = random.pick(this.processes);
@@ -167,7 +167,7 @@ export class HostileWorld {
     if (how !== 1) process.deafUntil = until;
   }
 
-  /** Ends what can be ended, so that everything should serve again. */
+  /** Heals the faults, so that everything should serve again. */
   heal(): void {
     for (const process of this.processes) {
       process.pausedUntil = 0;
@@ -179,9 +179,7 @@ export class HostileWorld {
     }
   }
 
-  /**
-   * A new leader; the old one learns of it late. Of what was not committed, any end may be lost.
-   */
+  /** Elects a leader, of which the old one learns late. Any uncommitted log suffix may be lost. */
   elect(): void {
     const present = this.processes.filter(
       (one) => this.#isPresent(one) && one.pausedUntil <= this.t,
@@ -216,7 +214,7 @@ export class HostileWorld {
     process.coordinator.stepDown();
   }
 
-  /** Whether the process is its node's present one: a replaced one lives on beside it. */
+  /** Whether the process is its node's current one. A replaced process keeps running. */
   #isPresent(process: Process): boolean {
     return this.processes.findLast(({ id }) => id === process.id) === process;
   }

@@ -1,16 +1,16 @@
-// The picture of demo:hotkey: for each cache a small chart of how busy its servers are.
+// The output page of demo:hotkey: for each cache a small chart of how busy its servers are.
 
 /** One cache before and after a key became hot. */
 export type Panel = {
   readonly name: string;
-  /** For each server its samples: the part of one processor that it used. */
+  /** Each server's CPU samples, as fractions of one core. */
   readonly busy: readonly (readonly number[])[];
   readonly sampleMs: number;
   readonly hotAtMs: number;
-  /** Of the servers together, once the key had been hot for a while. */
+  /** Summed over all servers, once the key has been hot for a while. */
   readonly usPerRead: number;
   readonly mostToMean: number;
-  /** When clients heard of the hot key; null = never. */
+  /** When clients were notified of the hot key; null = never. */
   readonly toldMs: number | null;
 };
 
@@ -18,7 +18,7 @@ const width = 360;
 const height = 180;
 const colours = ["#0b7285", "#e8590c", "#5f3dc4"];
 
-/** The page as HTML, without anything from elsewhere. */
+/** The page as self-contained HTML. */
 export function pageOf(panels: readonly Panel[], perSecond: number): string {
   const most = Math.max(0.1, ...panels.flatMap(({ busy }) => busy.flat()));
   const top = Math.ceil(most * 10) / 10;

@@ -19,7 +19,7 @@ const instanceCount = 4;
 /** Points by which the hit ratio may fall, and the factor by which loads may grow. */
 const dropMax = 2;
 const herdMax = 1.5;
-/** Reads of each stage at least: with fewer, chance alone would move its ratio by a point. */
+/** The minimum reads per stage. With fewer, noise would move the hit ratio by a point. */
 const readsMin = 3000;
 const copyMsMax = 600_000;
 

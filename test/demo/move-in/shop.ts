@@ -1,6 +1,6 @@
 // An application in several instances: it caches the rows of a database, deletes their keys when it
 // changes them, and counts in the cache. Every answer is checked against what was acknowledged
-// before its question.
+// before its request.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { Redis } from "ioredis";
@@ -16,7 +16,7 @@ export type Tally = {
   wrong: number;
 };
 
-/** Of all requests. The rest counts, and reads and changes profiles. */
+/** The fraction of all requests. The others increment counters, or read and change profiles. */
 const readShare = 0.75;
 const changeShare = 0.03;
 const counterCount = 20;
@@ -32,13 +32,13 @@ export class Shop {
   readonly tally: Tally = { reads: 0, hits: 0, loads: 0, writes: 0, errors: 0, wrong: 0 };
   /** The first of the wrong answers and of the errors. */
   readonly findings: string[] = [];
-  /** Milliseconds of the slowest request since somebody has reset it. */
+  /** The highest request latency since the last reset. */
   slowestMs = 0;
   /** The database: the version of each row. Those with low numbers are read most. */
   readonly #rows: Uint32Array;
-  /** The least that a reader may get for a key. */
+  /** The lowest version that a read of each key may return. */
   readonly #floors = new Map<string, number>();
-  /** The greatest that a counter may have: its increments, answered or not. */
+  /** The upper bound of each counter: all its increments, acknowledged or not. */
   readonly #ceilings = new Map<string, number>();
   /**
    * Keys that are being loaded or changed. A load never overlaps a change of its row: that race of

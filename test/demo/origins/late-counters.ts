@@ -28,7 +28,7 @@ async function each(count: number, work: (at: number) => Promise<void>): Promise
   await Promise.all(Array.from({ length: atOnce }, run));
 }
 
-/** Numbers are given to transactions that write, and to no others. */
+/** Only transactions that write are assigned IDs. */
 async function writtenSo(scene: Scene): Promise<number> {
   const [row] = await scene.postgres.sql<{ at: string }>(
     "SELECT pg_snapshot_xmax(pg_current_snapshot())::text AS at",
@@ -73,7 +73,7 @@ export async function lateCounters(scene: Scene): Promise<LateCounters> {
   const seconds = (performance.now() - startedAt) / 1000;
   const late = performance.now() + caughtUpMsMax;
   while ((await sumOf(scene)) < acknowledged && performance.now() < late) await delay(100);
-  // What was sent twice would arrive soon.
+  // Any duplicate would arrive within this time.
   await delay(1000);
   const sum = await sumOf(scene);
   const transactions = (await writtenSo(scene)) - before;

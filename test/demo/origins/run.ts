@@ -20,7 +20,7 @@ const readsAtOnce = 16;
 /** The longest time from an UPDATE until no reader gets the old row, at the 99th percentile. */
 const targetMs = 50;
 const parts = ["updates", "bulk", "chaos", "behind"];
-/** How many times fewer transactions the database must have if it gets counters later. */
+/** The required factor by which write-behind reduces the database's transactions. */
 const savedMin = 20;
 
 /** From when the UPDATE is done until no client gets the old row any more. */

@@ -105,7 +105,7 @@ export class Scene implements AsyncDisposable {
     }
   }
 
-  /** All workers do what nodes ask them. */
+  /** Waits until all workers serve requests from the nodes. */
   async untilAllWork(): Promise<void> {
     const { admin } = this.cluster.client;
     for (const startedAt = performance.now(); performance.now() - startedAt < caughtUpMsMax; ) {

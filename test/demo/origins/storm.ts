@@ -14,7 +14,7 @@ import { ThroughWriters, throughRows } from "./through-writers.js";
 /** Rows that pgbench changes, and how many of them a second. */
 export const busyRows = 5000;
 const changesPerSecond = 300;
-/** Milliseconds between two kills, with some chance added. */
+/** Milliseconds between two kills, plus jitter. */
 const killEveryMs = 4000;
 const examplesMax = 5;
 
@@ -95,7 +95,7 @@ function pgbench({ postgres }: Scene, seconds: number): Promise<void> {
   return new Promise((resolve) => program.once("close", () => resolve()));
 }
 
-/** Kills workers and nodes until `ended`, one after the other has returned. Returns how many. */
+/** Kills workers and nodes one at a time until `ended`. Returns the number of kills. */
 async function killAtRandom(scene: Scene, ended: Promise<void>): Promise<number> {
   const { cluster, workers } = scene;
   let isOver = false;

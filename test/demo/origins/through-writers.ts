@@ -1,5 +1,6 @@
 // Clients that write rows through the cache, and one that reads them. Each row has one writer,
-// which counts its turns, so that a reader knows whether it got an older row than was acknowledged.
+// which numbers its writes, so that a reader knows whether it got an older row than was
+// acknowledged.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type CacheClient, CacheError, json } from "../../../src/sdk/index.js";
@@ -10,13 +11,13 @@ type Account = { readonly id: number; readonly turn: number };
 /** The writer's knowledge of a row. */
 type Row = {
   turn: number;
-  /** The last turn that was acknowledged, and whether it deleted the row. */
+  /** The last write that was acknowledged, and whether it deleted the row. */
   acknowledged: number;
   /** Turns that deleted the row. */
   readonly deletes: Set<number>;
-  /** Turns that may have happened, at any time. */
+  /** Writes with an indeterminate outcome, which may take effect at any time. */
   readonly doubtful: Set<number>;
-  /** Turns that were refused, and so never happened. */
+  /** Writes that were rejected and had no effect. */
   readonly refused: Set<number>;
 };
 
@@ -32,7 +33,7 @@ export class ThroughWriters {
     return { turn: 0, acknowledged: 0, ...sets };
   });
   #isOver = false;
-  /** Acknowledged writes, those with an unknown end, and reads. */
+  /** Acknowledged writes, those with an unknown outcome, and reads. */
   readonly counts = { written: 0, doubtful: 0, refused: 0, read: 0 };
   /** How often writers received each error. */
   readonly errors = new Map<string, number>();
@@ -104,7 +105,7 @@ export class ThroughWriters {
     }
   }
 
-  /** @param acknowledged the last turn that was acknowledged when the read began */
+  /** @param acknowledged the last write that was acknowledged when the read began */
   #judge(id: number, acknowledged: number, turn: number | undefined, where: string): void {
     const row = this.#rows[id];
     if (row === undefined) return;

@@ -1,4 +1,4 @@
-// A worker of an origin in its own process, started again whenever it was killed.
+// Runs an origin worker in a child process, and restarts it whenever it is killed.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
@@ -8,7 +8,7 @@ export class WorkerProgram {
   readonly #log: string;
   #child: ChildProcess;
 
-  /** @param config its configuration file; its log stands beside it */
+  /** @param config its configuration file; its log is written next to it */
   constructor(config: string, name: string) {
     this.#config = config;
     this.#log = `${config}.${name}.log`;
@@ -25,7 +25,7 @@ export class WorkerProgram {
     this.#child.kill("SIGKILL");
   }
 
-  /** The most memory that the current process has used, in MB; 0 where the system does not tell. */
+  /** The current process's peak memory in MB; 0 if the system does not report it. */
   get memoryMbMost(): number {
     return memoryMbMostOf(this.#child.pid);
   }
@@ -39,7 +39,7 @@ export class WorkerProgram {
   }
 }
 
-/** The most memory that a process has used, in MB; 0 where the system does not tell. */
+/** A process's peak memory in MB; 0 if the system does not report it. */
 export function memoryMbMostOf(pid: number | undefined): number {
   try {
     const [, kb = "0"] = /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8")) ?? [];

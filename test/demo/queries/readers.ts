@@ -15,7 +15,7 @@ const calmPauseMs = 200;
 
 const smallChange = "UPDATE notes SET page = page WHERE id = 2000";
 
-/** The turns that readers must at least see, by table. */
+/** The minimum version (`turn`) that readers must see, by table. */
 class Floors {
   readonly #turns = new Map<string, number>();
   readonly #shop: Shop;
@@ -29,12 +29,12 @@ class Floors {
     return this.#turns.get(table) ?? 0;
   }
 
-  /** Looks again and again what the database shows, and waits until that is invalidated. */
+  /** Repeatedly reads the database's state, and waits until it is invalidated that far. */
   async follow(): Promise<void> {
     const each = allTables.map((table) => {
       return `(SELECT COALESCE(min(turn), 0) FROM ${table} WHERE id <= ${pages}) AS ${table}`;
     });
-    // The end of the log is asked for last, so it is behind all that the snapshot shows.
+    // The end of the WAL is read last, so it covers everything in the snapshot.
     const look = `WITH seen AS MATERIALIZED (SELECT ${each.join(", ")})
       SELECT *, pg_current_wal_insert_lsn()::text AS at FROM seen`;
     while (!this.isOver) {
@@ -95,7 +95,7 @@ export async function delayP99(shop: Shop, samples: number): Promise<number> {
   return p99;
 }
 
-/** Lets all readers ask with pauses, and returns how often they did. */
+/** Runs all readers at a fixed pace, and returns the number of reads. */
 async function readAtPace(shop: Shop, everyMs: number, isOver: () => boolean): Promise<number> {
   let reads = 0;
   const read = async (): Promise<void> => {
@@ -144,7 +144,7 @@ export async function judge(shop: Shop, readsMin: number): Promise<Judged> {
   return { reads, wrong };
 }
 
-/** The part of the queries that reach the database while a table changes every second. */
+/** The fraction of the queries that reach the database while a table changes every second. */
 export async function databaseShare(shop: Shop, seconds: number): Promise<number> {
   const endsAt = performance.now() + seconds * 1000;
   const isOver = () => performance.now() > endsAt;
@@ -164,7 +164,7 @@ export async function databaseShare(shop: Shop, seconds: number): Promise<number
   return Number(share.toFixed(4));
 }
 
-/** The median time of a cached query, by that of the same query at the database. */
+/** The median time of a cached query, relative to the same query at the database. */
 export async function p50Ratio(shop: Shop, times: number): Promise<number> {
   const [cached, direct]: [number[], number[]] = [[], []];
   const timed = async (into: number[], run: () => Promise<unknown>): Promise<void> => {

@@ -22,13 +22,13 @@ import { BenchCluster } from "../../support/cluster.js";
 import { removeOnExit, say } from "../../support/command-line.js";
 import { WorkerProgram } from "../origins/worker-program.js";
 
-/** Rows of each kind have a turn, which only grows. */
+/** Every row has a version, `turn`, which only increases. */
 type Rows = { readonly id: number; readonly turn: number; readonly page: number };
 export type ShopTables = Readonly<Record<string, Rows>>;
 
 /** Tables that are changed by UPDATE. */
 export const plainTables = "users posts comments tags votes products stores notes".split(" ");
-/** Rows of `lines` go with their order. */
+/** Rows of `lines` are deleted with their order. */
 export const allTables = [...plainTables, "orders", "lines"];
 export const pages = 20;
 const rows = 2000;

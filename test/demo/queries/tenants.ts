@@ -55,7 +55,7 @@ async function writeFigures(
 ): Promise<Pick<TenantFigures, "writeExtraMs" | "unreadWriteRatio">> {
   await using cached = shop.open<Tables>({});
   await using uncached = shop.open<Tables>(undefined);
-  /** Alternates between both, so that they meet the same load. */
+  /** Alternates between both, so that they see the same load. */
   const mediansOf = async (write: () => RawBuilder<unknown>): Promise<[number, number]> => {
     const times: [number[], number[]] = [[], []];
     await atRate(2 * writesPerSecond, seconds, async (turn) => {

@@ -148,7 +148,7 @@ export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
 export function primary() {
   const answers: Executed[] = [];
   const lease = { held: true };
-  /** How often the driver has said that there is something to do. */
+  /** How often the driver has signaled pending work. */
   const marks = { count: 0 };
   const driver = loneDriver({ hasLease: () => lease.held, dirty: () => void marks.count++ });
   driver.configure(shard(5, [self, backup]), state, instant(0));

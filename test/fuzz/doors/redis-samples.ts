@@ -28,7 +28,7 @@ const argv = [
   "[".repeat(20_000),
   ...scripts,
 ];
-/** Heads that announce more than will come. */
+/** Headers that declare more data than follows. */
 const heads = [
   "*1\r\n$536870912\r\n",
   "*1048576\r\n",

@@ -107,7 +107,7 @@ export const httpRequest = (random: Random): Buffer =>
       "Host: localhost\r\nAuthorization: Bearer wrong\r\nContent-Length: 4\r\n\r\nabcd",
   );
 
-/** The same with up to a few mistakes: changed, lost, repeated and invented bytes. */
+/** A copy with a few mutations: changed, deleted, repeated and inserted bytes. */
 export function mistaken(random: Random, bytes: Buffer): Buffer {
   let made = Buffer.from(bytes);
   for (let left = random.between(0, 6); left > 0 && made.length > 0; left--) {

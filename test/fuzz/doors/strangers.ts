@@ -7,9 +7,9 @@ import { Random } from "../../../src/base/random.js";
 import { redisPipeline } from "./redis-samples.js";
 import { frameStream, grpcCall, httpRequest, mistaken } from "./samples.js";
 
-/** Milliseconds that a node has for an answer; most mistakes get none. */
+/** The response timeout. Most malformed requests get no response. */
 const timeoutMs = 15;
-/** Callers at the same time. */
+/** The number of concurrent callers. */
 const atOnce = 16;
 
 type Visit = {
@@ -20,7 +20,7 @@ type Visit = {
   readonly isDeaf?: boolean;
 };
 
-/** A node to visit. */
+/** The node under test. */
 export type Target = {
   readonly address: string;
   readonly httpAddress: string;
@@ -47,7 +47,7 @@ export class Strangers {
     this.#node = { cert: readFileSync(cert), key: readFileSync(key) };
   }
 
-  /** So many of them, one after the other and some at once. */
+  /** Runs this many clients, some of them concurrently. */
   async visit(count: number): Promise<void> {
     const visits = Array.from({ length: count }, () => this.#next());
     const come = async (): Promise<void> => {

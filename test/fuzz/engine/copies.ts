@@ -67,7 +67,7 @@ export class Copies {
     return this.#primary.node.isStarved;
   }
 
-  /** All replicas, the third as far as it has come. */
+  /** All replicas, including the third, which may be incomplete. */
   stores(): ShardStore[] {
     const whole = [this.primary, this.backup];
     return this.#joining === undefined ? whole : [...whole, this.#joining.store];

@@ -48,7 +48,7 @@ export class Episode {
     });
   }
 
-  /** Does steps until there were so many, and looks at everything after each `every` of them. */
+  /** Runs this many steps, checking all invariants after each `every` steps. */
   run(steps: number, every: number): Failure | undefined {
     let shard = this.#shards[0];
     try {
@@ -71,7 +71,7 @@ export class Episode {
     }
   }
 
-  /** First the dead items go, then all shards: they must leave nothing behind. */
+  /** Frees the dead items, then all shards, and checks that nothing leaks. */
   #end(): void {
     for (const shard of this.#shards) shard.sweepAll();
     for (const { engine } of this.#nodes) while (engine.tidy());
@@ -92,8 +92,8 @@ export class Episode {
 }
 
 /**
- * The least number of steps after which the failure is there to be seen, found by halving: what
- * broke an invariant is often long past when the next check finds it.
+ * Finds the first failing step by bisection, since a check often detects a violation long after its
+ * cause.
  */
 export function shrink(seed: number, failure: Failure, every: number): Failure {
   let least = failure;

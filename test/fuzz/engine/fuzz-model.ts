@@ -1,6 +1,6 @@
 // The right contents of a shard, for millions of steps: the naive model's rules with a map in place
-// of lists. A record kills the items that are there when it is applied, and a dead item may be
-// freed at any time after, so only the living are known for sure.
+// of lists. A record invalidates the items present when it is applied. Dead items may be freed at
+// any later time, so only live ones are known exactly.
 
 import { NaiveDedupe } from "../../cache/naive-dedupe.js";
 import type { RuledModel } from "../../cache/naive-evaluate.js";
@@ -38,7 +38,7 @@ export class FuzzModel implements RuledModel {
   readonly namespaces = new Map<string, FuzzNamespace>();
   readonly dedupe: NaiveDedupe;
   readonly alive = new Map<string, NaiveItem>();
-  /** Killed, and perhaps not yet freed. */
+  /** Invalidated items that may not be freed yet. */
   readonly dead = new Map<string, DeadItem>();
   readonly #deletes: Float64Array;
   readonly #hashOf: HashOf;
@@ -75,7 +75,7 @@ export class FuzzModel implements RuledModel {
     return this.#sum(this.alive, namespace, () => 1);
   }
 
-  /** Σ footprint of the living, and of those that may still be there. */
+  /** The total footprint of live items, and of those that may not be freed yet. */
   bytesOf(namespace: number): { readonly alive: number; readonly dead: number } {
     return {
       alive: this.#sum(this.alive, namespace, naiveFootprint),
@@ -101,7 +101,7 @@ export class FuzzModel implements RuledModel {
     this.alive.set(name, item);
   }
 
-  /** An eviction, of a dead item perhaps. */
+  /** Evicts an item, which may be dead. */
   remove(namespace: number, key: string): void {
     const name = nameOf(namespace, key);
     this.alive.delete(name);
@@ -120,13 +120,13 @@ export class FuzzModel implements RuledModel {
       this.#kill(at, (item) => item.namespace === id);
       return;
     }
-    // Taken out first: the map stays in the order of stamps.
+    // Delete first, so that the map stays in stamp order.
     namespace.tags.delete(tag);
     namespace.tags.set(tag, at);
     this.#kill(at, (item) => item.namespace === id && item.tags.includes(tag));
   }
 
-  /** Kills more than the tag did, never less. */
+  /** May invalidate more items than the tag did, but never fewer. */
   forgetTag(id: number, tag: string, at: number): void {
     const namespace = this.byId(id);
     namespace.floor = Math.max(namespace.floor, namespace.tags.get(tag) ?? 0);
@@ -152,7 +152,7 @@ export class FuzzModel implements RuledModel {
     this.namespaces.delete(name);
   }
 
-  /** The dead that may be freed once everything up to here is acknowledged. */
+  /** The dead items that may be freed once everything up to here is acknowledged. */
   deadBy(acked: number): number {
     let count = 0;
     for (const item of this.dead.values()) if (item.killedAt <= acked) count++;

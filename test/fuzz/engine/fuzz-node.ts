@@ -11,7 +11,7 @@ export class FuzzNode {
   readonly clusterVersion: ClusterVersion;
   isStarved = false;
 
-  /** @param pageBytes small pages are asked for, filled and given back more often */
+  /** @param pageBytes small pages are allocated, filled and freed more often */
   constructor(limits: FuzzLimits, pageBytes: number, clusterVersion: ClusterVersion) {
     const allocate = (bytes: number) => (this.isStarved ? undefined : new ArrayBuffer(bytes));
     this.engine = createCacheEngine({ limits, memory: { pageBytes, allocate } });
@@ -19,7 +19,7 @@ export class FuzzNode {
     this.engine.speak(clusterVersion);
   }
 
-  /** Does what a replica has to do to follow: when memory runs out, once more with memory. */
+  /** Applies a change to a replica, retrying with more memory if it runs out. */
   follow(change: () => void): void {
     try {
       change();

@@ -88,7 +88,7 @@ export class FuzzShard {
     this.#steps[kind](this.#random.pick(this.#swarm.namespaces));
   }
 
-  /** Everything that must hold between steps, however long it takes. */
+  /** Checks all invariants between steps, including the expensive ones. */
   check(): void {
     const { copies, model } = this;
     copies.compare();
@@ -210,7 +210,7 @@ export class FuzzShard {
     }
   }
 
-  /** Everything is acknowledged, and everything dead goes. */
+  /** Acknowledges everything and frees all dead items. */
   sweepAll(): void {
     const { copies, model } = this;
     this.#acked = copies.last;

@@ -42,7 +42,7 @@ export class Judge {
     check("a namespace that refuses is full", isFull);
   }
 
-  /** Victims are there, are not what is being replaced, and none is too many. */
+  /** Checks that victims exist, exclude the item being replaced, and are all necessary. */
   victims(put: Put, victims: readonly DataRecord[]): void {
     const model = this.#model;
     const namespace = model.byId(put.namespace);
@@ -97,7 +97,7 @@ export class Judge {
   }
 }
 
-/** Compares an evaluation with what the rules ask for, but for the victims. */
+/** Compares an evaluation with the model, except for eviction victims. */
 export function judgeEvaluation(
   request: MutationRequest,
   evaluation: Evaluation,

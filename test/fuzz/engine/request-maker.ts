@@ -1,5 +1,5 @@
-// Random requests for one shard. Keys and values lie in buffers that the next request overwrites,
-// so that a store which keeps a reference instead of a replica is found out.
+// Random requests for one shard. Keys and values are in buffers that the next request overwrites,
+// so that a store which keeps a reference instead of a copy is detected.
 
 import type { Random } from "../../../src/base/random.js";
 import type { RequestIdentity, SetCondition } from "../../../src/model/data-request.js";
@@ -76,12 +76,12 @@ export class RequestMaker {
     return { ...incrementRequest("", rest), key: this.#anyKey() };
   }
 
-  /** Without tags, of the whole namespace. */
+  /** Without tags, invalidates the whole namespace. */
   invalidate(namespace: string, tagsMax: number): MutationRequest {
     return invalidateRequest(this.tags(tagsMax), namespace);
   }
 
-  /** Different tags, as many as there are but at most `max`. */
+  /** Up to `max` distinct tags. */
   tags(max: number): string[] {
     const { tags } = this.#swarm;
     if (tags.length === 0 || max === 0) return [];
@@ -100,7 +100,7 @@ export class RequestMaker {
       const length = this.#value.write(String(random.between(-1000, 1000)), "latin1");
       return this.#value.subarray(0, length);
     }
-    // Small values are the rule: a power makes few of them long.
+    // The exponent skews the distribution toward small values.
     const length = Math.floor(this.#swarm.valueBytesMax * random.float() ** 4);
     const from = random.between(0, noiseLength - length - 1);
     noise.copy(this.#value, 0, from, from + length);

@@ -8,7 +8,7 @@ import {
 } from "../../../src/model/namespace-config.js";
 import { checkNamespaceConfig } from "../../../src/model/namespace-schema.js";
 
-/** How often each kind of step comes, beside the others. */
+/** The relative frequency of each kind of step. */
 const weights = {
   set: 400,
   get: 300,

@@ -51,7 +51,7 @@ export function stopAll(): void {
   for (const node of running.splice(0)) node.stop();
 }
 
-/** What a node's port takes. Earlier releases take only gRPC. */
+/** The transport that a node's port accepts. Earlier releases accept only gRPC. */
 type Carrier = "socket" | "grpc";
 export const carriers: readonly Carrier[] = ["socket", "grpc"];
 

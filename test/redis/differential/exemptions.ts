@@ -10,7 +10,7 @@ import type { Command, Reply } from "./messages.js";
  */
 export type ListedDifference = Case &
   Partial<Exemptions> & {
-    /** A pattern for the reply of Holdfast, as JSON, so that no other difference passes for it. */
+    /** A pattern for the reply of Holdfast, as JSON, so that no other difference matches. */
     readonly holdfast: RegExp;
     /** Removes the part that differs from the replies of both servers. */
     readonly mask?: (reply: Reply, command: Command) => Reply;

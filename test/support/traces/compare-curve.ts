@@ -1,5 +1,5 @@
-// The curve that a node estimates while it serves a trace, beside the truth: the same trace through
-// real stores of each size.
+// The curve that a node estimates while it serves a trace, compared with the actual one: the same
+// trace through real stores of each size.
 
 import { plainFootprint } from "../../../src/cache/footprint.js";
 import type { EvictionPolicy } from "../../../src/model/namespace-config.js";
@@ -22,7 +22,7 @@ export type Comparison = {
   readonly real: readonly number[];
   /** The largest difference, in points. */
   readonly error: number;
-  /** The part of the reads that was sampled. */
+  /** The fraction of the reads that was sampled. */
   readonly sampled: number;
   readonly tableBytes: number;
 };

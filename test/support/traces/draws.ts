@@ -29,7 +29,7 @@ export function zipf(random: Random, keys: number, skew: number): Draw {
   };
 }
 
-/** Keys from `first` on, again and again. */
+/** Cycles through the keys from `first` on. */
 export function loop(first: number, keys: number): Draw {
   let at = -1;
   return () => {
@@ -38,7 +38,7 @@ export function loop(first: number, keys: number): Draw {
   };
 }
 
-/** Keys that never come again. */
+/** Keys that are requested only once. */
 export function fresh(first: number): Draw {
   let next = first;
   return () => next++;
@@ -59,7 +59,7 @@ export function byRecency(random: Random, keys: number, skew: number, newShare: 
   };
 }
 
-/** A zipf whose ranks wander: every `every` requests the ranks move on by `by` keys. */
+/** A drifting Zipf distribution: every `every` requests, the ranks shift by `by` keys. */
 export function drifting(random: Random, skew: number, every: number, by: number): Draw {
   const rank = zipf(random, popularKeys, skew);
   let count = 0;
@@ -98,12 +98,12 @@ export function spaced(random: Random, times: number, distance: number): Draw {
   };
 }
 
-/** Another draw with each request, `share` of them from the second. */
+/** Mixes two sources, taking `share` of the requests from the second. */
 export function mixed(random: Random, one: Draw, two: Draw, share: number): Draw {
   return () => (random.chance(share) ? two() : one());
 }
 
-/** Stretches of the draws in turn. */
+/** Alternates between the sources, `length` requests at a time. */
 export function inTurn(length: number, ...draws: Draw[]): Draw {
   let count = 0;
   return () => (draws[Math.floor(count++ / length) % draws.length] as Draw)();
@@ -118,7 +118,7 @@ export function bursts(random: Random, draw: Draw, again: number): Draw {
   };
 }
 
-/** Blocks of so many keys, each read from end to end so many times: a job over all rows. */
+/** Scans blocks of `keys` keys, `times` times each, like a batch job over all rows. */
 export function passes(first: number, keys: number, times: number): Draw {
   let count = 0;
   return () => {
@@ -127,7 +127,7 @@ export function passes(first: number, keys: number, times: number): Draw {
   };
 }
 
-/** Users at work at the same time, each for two to seven requests; they seldom come back. */
+/** Concurrent user sessions of two to seven requests each. Users rarely return. */
 export function sessions(random: Random, atOnce: number): Draw {
   const user = zipf(random, 200_000, 0.5);
   const open: { readonly key: number; left: number }[] = [];

@@ -35,7 +35,7 @@ export class KeyLists {
     return this.#coldest[list] as number;
   }
 
-  /** Takes the key to the hot end of a list, out of the one it is in. */
+  /** Moves the key from its current list to the hot end of a list. */
   put(key: number, list: number): void {
     if (this.of(key) !== nowhere) this.drop(key);
     const last = this.#hottest[list] as number;

@@ -20,10 +20,10 @@ import {
 } from "./draws.js";
 import { type Trace, traceOf } from "./trace.js";
 
-/** Keys of different sources never meet. */
+/** Different sources have disjoint keys. */
 const sourcesMax = 8;
 
-/** A whole number, small ones as likely as large ones by order of magnitude. */
+/** A log-uniformly distributed integer. */
 function scaled(random: Random, least: number, most: number): number {
   return Math.round(least * (most / least) ** random.float());
 }

@@ -3,13 +3,13 @@
 
 import type { Trace } from "./trace.js";
 
-/** Hits of a cache of so many items that knows the future. */
+/** The hits of an optimal (clairvoyant) cache of this capacity. */
 export function optimalHits(trace: Trace, capacity: number): number {
   const { requests, distinct } = trace;
   const length = requests.length;
   const next = nextUses(trace);
   const resident = new Uint8Array(distinct);
-  // Next uses of what is resident, and stale ones, which lie in the past and so never on top.
+  // The next uses of resident keys. Stale entries are in the past, so they never reach the top.
   const heap = new MaxHeap(length);
   let held = 0;
   let hits = 0;
@@ -45,7 +45,7 @@ function keyAt(requests: Int32Array, use: number, length: number): number {
   return requests[use < length ? use : use - length] as number;
 }
 
-/** The greatest of some integers first. */
+/** A max-heap of integers. */
 class MaxHeap {
   readonly #values: Int32Array;
   #size = 0;

@@ -1,5 +1,5 @@
-// A cache of key numbers that evicts by one of the project's orders, as a shard does: first the
-// victims leave, then the item that needs their room comes.
+// A cache of key numbers that evicts by one of the project's orders, as a shard does: victims are
+// evicted before the new item is inserted.
 
 import { mix32 } from "../../../src/base/hash.js";
 import type { EvictionOrder } from "../../../src/cache/eviction/eviction-order.js";
@@ -88,7 +88,7 @@ export class OrderCache {
     return false;
   }
 
-  /** Begins with what another one holds, as the copy of a shard does. */
+  /** Starts with another cache's contents, like a new replica of a shard. */
   copy(other: OrderCache): void {
     const held: [Handle, number][] = [];
     other.#order.visitHottest((item) => held.push([item, other.#order.frequency(item)]) > 0);

@@ -1,5 +1,5 @@
-// The policies that the project's own are measured against, as their papers have them: items of one
-// size, exact ghosts, no thought for memory.
+// The reference eviction policies, as published: equal item sizes, exact ghost lists and no memory
+// optimization.
 
 import { mix32 } from "../../../src/base/hash.js";
 import { KeyLists } from "./key-lists.js";

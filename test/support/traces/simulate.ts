@@ -8,10 +8,10 @@ import { ItemArrays, OrderCache } from "./order-cache.js";
 import { Arc, S3Fifo, type Simulated, WTinyLfu } from "./references.js";
 import type { Trace } from "./trace.js";
 
-/** The project's own, as a namespace's config names them. */
+/** Holdfast's policies, by their names in a namespace's config. */
 export const ownPolicies = ["lru", "lfu", "tinylfu", "s3fifo", "adaptive"] as const;
 
-/** Those that they are measured against; items of one size only. */
+/** The reference policies for comparison. They support only items of equal size. */
 export const referencePolicies = ["ref-arc", "ref-s3fifo", "ref-tinylfu", "optimum"] as const;
 
 export type PolicyName = (typeof ownPolicies)[number] | (typeof referencePolicies)[number];
@@ -21,7 +21,7 @@ export type Outcome = {
   readonly hits: number;
   readonly hitBytes: number;
   readonly bytes: number;
-  /** Of the policy's own tables at the end, on top of links and marks. */
+  /** The final size of the policy's own tables, excluding links and marks. */
   readonly tableBytes: number;
 };
 

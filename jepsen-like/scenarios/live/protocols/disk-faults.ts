@@ -101,7 +101,7 @@ function impair(node: LiveNode, fault: DiskFault, lastsMs: number): Installed {
   return installed(whom, [node], lastsMs, () => node.setDiskFault({}));
 }
 
-/** @param damage changes a data directory, and says how */
+/** @param damage changes a data directory, and returns a description */
 async function crashAndDamage(
   context: FaultContext,
   node: LiveNode,

@@ -41,7 +41,7 @@ export const processFaults = {
   },
   "slow-node": async (context) => {
     const node = someReplica(context);
-    // As under a CPU quota of a tenth.
+    // Simulates a CPU quota of 10%.
     for (let period = 0; period < 50; period++) {
       await stall(node, 90);
       await delay(10);

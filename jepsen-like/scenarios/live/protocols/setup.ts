@@ -1,4 +1,4 @@
-// Configures a live cluster for the protocol workloads, as a seed's settings say.
+// Configures a live cluster for the protocol workloads, according to a seed's settings.
 
 import { queueSettings } from "../../../../cli/commands/queue-preset.js";
 import type { NamespaceId } from "../../../../src/model/ids.js";

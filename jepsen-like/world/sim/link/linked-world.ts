@@ -42,7 +42,7 @@ export class LinkedWorld {
     return a === b || !(a.isPartitioned || b.isPartitioned);
   }
 
-  /** Sends a question to any running node of a region, from within it. */
+  /** Sends a request to any running node of a region, from within it. */
   ask(at: LinkedRegion, request: Question, timeoutMs: number, done: (end: Attempt) => void): void {
     const nodes = [...at.cluster.nodes.values()];
     const running = nodes.filter((node) => node.running !== undefined);

@@ -180,8 +180,8 @@ export class RequestStream {
   }
 
   /**
-   * Reads on in the current frame, while there is room for responses and the turn's time share
-   * lasts. The first writes of a process take a hundred times as long as later ones.
+   * Continues reading the current frame, while there is room for responses and the turn's time
+   * share lasts. The first writes of a process take a hundred times as long as later ones.
    */
   #read(): void {
     const reader = this.#reader;

@@ -99,7 +99,7 @@ async function pubsub(client: Client, args: Args): Promise<Reply> {
     .filter((one) => pattern === undefined || matchesGlob(pattern, one));
 }
 
-// Messages leave in their order. Only the number of receivers has to be awaited.
+// Messages are sent in order. Only the number of receivers has to be awaited.
 const sends = { writes: true, isOvertaken: true } as const;
 const parts = { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, numpat: 2 };
 

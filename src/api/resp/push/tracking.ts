@@ -26,7 +26,7 @@ export type Tracker = {
   readonly own: OwnChanges;
   /** Keys changed by the client's last command, pending {@link Tracking.notifyOwnChanges}. */
   changed: { readonly namespace: string; readonly keys: readonly Uint8Array[] }[];
-  /** The response to the next command: CLIENT CACHING. */
+  /** The CLIENT CACHING setting for the next command. */
   caching: boolean | undefined;
   /** Whether the client caches what its current command reads. */
   cachesReads: boolean;

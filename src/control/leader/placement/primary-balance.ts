@@ -13,8 +13,8 @@ import { type PlannedMove, planRoles } from "./rebalance.js";
 /** The first cluster version that records whether a shard's primary was chosen explicitly. */
 const versionNeeded = 3;
 /**
- * How long a node must have been there before it leads more. Doubled for each outage within the
- * window, since a flapping node would interrupt its clients each time.
+ * How long a node must have been up before it gets more primaries. Doubled for each outage within
+ * the window, since a flapping node would interrupt its clients each time.
  */
 const backoffMs: { readonly first: Duration; readonly most: Duration } = {
   first: 5000,

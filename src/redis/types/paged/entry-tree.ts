@@ -37,7 +37,7 @@ export interface EntryTree<S extends Spot = Spot> {
   seek(key: Uint8Array): S;
   /** Finds the entry at a zero-based index. */
   seekIndex(index: number): S;
-  /** The index behind the last entry. */
+  /** The index after the last entry. */
   end(): S;
   /** The entry that was found. */
   at(spot: S): Entry;

@@ -26,7 +26,7 @@ export const treeOf = { facts: 0, log: 1, pending: 2 } as const;
 
 export type StreamEntry = {
   readonly id: StreamId;
-  /** Fields and their values in turn. */
+  /** Alternating fields and values. */
   readonly fields: readonly Uint8Array[];
 };
 
