@@ -338,7 +338,7 @@ export class CommandPipeline {
     }
     if (isAborted) return this.#start(queue.shift() as SlotCommand);
     if (isUnorderedRead(first, client, facts)) {
-      const end = queue.findIndex((one) => !isUnorderedRead(one, client, facts));
+      const end = queue.findIndex((one) => one.isPaused || !isUnorderedRead(one, client, facts));
       return Promise.all(
         queue.splice(0, end < 0 ? queue.length : end).map((one) => this.#start(one)),
       );

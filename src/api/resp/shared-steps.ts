@@ -78,7 +78,7 @@ export function sharedLength(queue: readonly SlotCommand[], client: Client, fact
     for (const arg of args) bytes += arg.length;
     if (at === (isWrite ? writesMax : readsMax) || bytes > stepBytesMax || at === first.sharedMax)
       return true;
-    if (one.repeats || isServedElsewhere(command, client, facts)) return true;
+    if (one.repeats || one.isPaused || isServedElsewhere(command, client, facts)) return true;
     if (isWrite) return !mayShareStep(command, args);
     return command.writes === true || isTracked !== first.isTracked;
   });
