@@ -124,7 +124,7 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
       state.links.store(record.positions);
       return;
     case "link-gap":
-      applyGap(state, record, sequence);
+      applyGap(state, record, context);
       return;
     case "group":
     case "paged-group":
@@ -173,10 +173,11 @@ function applyDistrust(
 function applyGap(
   state: ShardState,
   record: Extract<DataRecord, { kind: "link-gap" }>,
-  sequence: Sequence,
+  { sequence, now }: ApplyContext,
 ): void {
-  const { stamps, counts } = running(state, record.namespace, record.kind);
-  stamps.applyGap(sequence, record.isVolatile);
+  const { stamps, soft, counts } = running(state, record.namespace, record.kind);
+  if (record.isSoft) soft.noteGap({ sequence, time: now });
+  else stamps.applyGap(sequence, record.isVolatile);
   if (state.counts) counts.invalidations++;
 }
 

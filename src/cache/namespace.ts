@@ -285,7 +285,8 @@ export class Namespace {
     const items = this.#items;
     const isLoaded =
       soft.loadedDistrusted !== undefined && items.optionalFields(item).isLoaded === true;
-    const mark = soft.of(stamp, items.isTagged(item) ? items.tags(item) : [], isLoaded);
+    const isCached = soft.gap === undefined || !this.#survivesGap(item);
+    const mark = soft.of(stamp, items.isTagged(item) ? items.tags(item) : [], isLoaded, isCached);
     return mark !== undefined && this.#survivesFlush(item) ? undefined : mark;
   }
 

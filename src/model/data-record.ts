@@ -334,7 +334,7 @@ export const dataRecord = union({
    * Like `invalidate-namespace`, but spares rate limit counters and, if `isVolatile`, items without
    * a TTL. Used since cluster version 5.
    */
-  "link-gap": struct({ namespace, isVolatile: flag }),
+  "link-gap": struct({ namespace, isVolatile: flag, isSoft: flag }),
 });
 
 export type DataRecord = ValueOf<typeof dataRecord>;
@@ -379,8 +379,10 @@ export function recordsIn(record: DataRecord): readonly DataRecord[] {
       const kind = isDropped ? "delete" : "evict";
       return items.map(({ key }) => ({ kind, namespace: id, key }));
     }
-    case "fence":
     case "link-gap":
+      if (record.isSoft) return [{ kind: "soften", namespace: record.namespace, tag: "" }];
+      return [{ kind: "invalidate-namespace", namespace: record.namespace }];
+    case "fence":
       return [{ kind: "invalidate-namespace", namespace: record.namespace }];
     default:
       return [record];

@@ -60,6 +60,7 @@ export function isStillMissing(
 }
 
 function identityOf(record: DataRecord): string {
+  if (record.kind === "link-gap") return JSON.stringify(record);
   const namespace = "namespace" in record ? record.namespace : 0;
   const key = "key" in record ? toHex(record.key) : "";
   return JSON.stringify([record.kind, namespace, key, "tag" in record ? record.tag : ""]);

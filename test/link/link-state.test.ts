@@ -74,24 +74,25 @@ it("spares items without a TTL in a gap, even if they get one later", async () =
   expect(await redis.exists(...carts)).toBe(0);
 });
 
-it.each(["pages", "carts"])(
-  "keeps rate limits in %s through gaps, not flushes",
-  async (namespace) => {
-    const items = cache.namespace(namespace);
-    const remainingAfter = async (...gaps: boolean[]) => {
-      await items.set("page", Buffer.from("old"), { ttl: "1m" });
-      for (const gap of gaps) {
-        await node.call("CacheService.Invalidate", { namespace, local: true, gap });
-      }
-      expect(await items.get("page")).toBeUndefined();
-      return (await items.limit("login", { max: 10, per: "30m" })).remaining;
-    };
-    expect(await remainingAfter(true)).toBe(9);
-    expect(await remainingAfter(true, true)).toBe(8);
-    expect(await remainingAfter(false, true)).toBe(9);
-    expect(await remainingAfter(true, false)).toBe(9);
-  },
-);
+it.each([
+  ["pages", "HARD"],
+  ["pages", "SOFT"],
+  ["carts", "HARD"],
+])("keeps rate limits in %s through %s gaps, not flushes", async (namespace, mode) => {
+  const items = cache.namespace(namespace);
+  const remainingAfter = async (...gaps: boolean[]) => {
+    await items.set("page", Buffer.from("old"), { ttl: "1m" });
+    for (const gap of gaps) {
+      await node.call("CacheService.Invalidate", { namespace, local: true, gap, mode });
+    }
+    expect(await items.get("page")).toBeUndefined();
+    return (await items.limit(mode, { max: 10, per: "30m" })).remaining;
+  };
+  expect(await remainingAfter(true)).toBe(9);
+  expect(await remainingAfter(true, true)).toBe(8);
+  expect(await remainingAfter(false, true)).toBe(9);
+  expect(await remainingAfter(true, false)).toBe(9);
+});
 
 it("keeps what CONFIG SET chose until a policy changes that setting", async () => {
   const { out: policy } = await run("export");

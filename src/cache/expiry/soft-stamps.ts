@@ -33,6 +33,8 @@ export const softMarks = struct({
   distrusted: since(2, optional(softMark), undefined),
   /** The mark for an outage after which only tagged and loaded items were distrusted. */
   loadedDistrusted: since(4, optional(softMark), undefined),
+  /** The latest soft gap of a link, which spares rate limits. */
+  gap: since(5, optional(softMark), undefined),
 });
 type SoftMarks = ValueOf<typeof softMarks>;
 
@@ -56,6 +58,7 @@ export class SoftStamps implements SoftMarks {
   forgotten: SoftMark | undefined;
   distrusted: SoftMark | undefined;
   loadedDistrusted: SoftMark | undefined;
+  gap: SoftMark | undefined;
   readonly #tags = new Map<string, SoftMark>();
 
   /** The latest soft invalidation that affects every load in the namespace; 0 if none. */
@@ -64,7 +67,7 @@ export class SoftStamps implements SoftMarks {
       this.distrusted?.sequence ?? 0,
       this.loadedDistrusted?.sequence ?? 0,
     );
-    return Math.max(this.whole?.sequence ?? 0, distrusted) as Sequence;
+    return Math.max(this.whole?.sequence ?? 0, this.gap?.sequence ?? 0, distrusted) as Sequence;
   }
 
   /** Makes everything stale, since invalidations may be missing. */
@@ -77,6 +80,11 @@ export class SoftStamps implements SoftMarks {
   distrustLoaded({ sequence, time }: SoftMark): void {
     this.newest = sequence;
     this.loadedDistrusted = { sequence, time, graceMs: outageGraceMs };
+  }
+
+  noteGap(mark: SoftMark): void {
+    this.newest = mark.sequence;
+    this.gap = mark;
   }
 
   /** Records a soft invalidation of a tag, or with an empty tag of the whole namespace. */
@@ -98,13 +106,19 @@ export class SoftStamps implements SoftMarks {
   }
 
   /** The last mark that affects a value with these tags whose load began at `stamp`. */
-  of(stamp: number, tags: readonly string[], isLoaded = true): SoftMark | undefined {
+  of(
+    stamp: number,
+    tags: readonly string[],
+    isLoaded = true,
+    isCached = true,
+  ): SoftMark | undefined {
     if (stamp >= this.newest) return undefined;
     let last = this.whole;
     const consider = (mark: SoftMark | undefined): void => {
       if (mark !== undefined && mark.sequence > (last?.sequence ?? 0)) last = mark;
     };
     consider(this.distrusted);
+    if (isCached) consider(this.gap);
     if (isLoaded || tags.length > 0) consider(this.loadedDistrusted);
     if (tags.length > 0) consider(this.forgotten);
     for (const tag of tags) consider(this.#tags.get(tag));
@@ -116,14 +130,15 @@ export class SoftStamps implements SoftMarks {
   }
 
   /** Replaces everything by another replica's state. */
-  load({ whole, forgotten, tags, distrusted, loadedDistrusted }: SoftMarks): void {
+  load({ whole, forgotten, tags, distrusted, loadedDistrusted, gap }: SoftMarks): void {
+    this.gap = gap;
     this.whole = whole;
     this.forgotten = forgotten;
     this.#tags.clear();
     for (const [tag, mark] of tags) this.#tags.set(tag, mark);
     this.distrusted = distrusted && { ...distrusted, graceMs: outageGraceMs };
     this.loadedDistrusted = loadedDistrusted && { ...loadedDistrusted, graceMs: outageGraceMs };
-    const marks = [whole, forgotten, distrusted, loadedDistrusted, ...this.#tags.values()];
+    const marks = [whole, gap, forgotten, distrusted, loadedDistrusted, ...this.#tags.values()];
     this.newest = Math.max(0, ...marks.map((mark) => mark?.sequence ?? 0)) as Sequence;
   }
 }

@@ -61,7 +61,7 @@ export class InvalidationStamps implements NamespaceStamps {
   }
 
   invalidateAll(sequence: Sequence): void {
-    this.#allBefore = this.all;
+    this.#allBefore = this.lastFlush;
     this.all = sequence;
     this.expiring = alive;
     this.beforeGaps = alive;
@@ -76,7 +76,8 @@ export class InvalidationStamps implements NamespaceStamps {
     }
     const { lastFlush } = this;
     this.invalidateAll(sequence);
-    this.beforeGaps = lastFlush;
+    // After a merge `all` is 0, which here would mean that there was no gap.
+    this.beforeGaps = Math.max(lastFlush, 1) as Sequence;
   }
 
   /** The last invalidation of the whole namespace that was not a link's gap. */

@@ -60,7 +60,7 @@ function recordsOf(
   const { id: namespace, isVolatile } = decision.namespace;
   const isGap = local === "gap" && decision.state.rules.clusterVersion >= gapRecordsSince;
   // ⚑ gap-spares-unevictable
-  if (isGap && (isVolatile || !soft)) return [{ kind: "link-gap", namespace, isVolatile }];
+  if (isGap) return [{ kind: "link-gap", namespace, isVolatile, isSoft: !!soft && !isVolatile }];
   return soft ? softRecords(decision, tags) : hardRecords(decision, tags);
 }
 
