@@ -13,17 +13,17 @@ const waitedPart = 1 / 4;
 
 export class LoadShedder {
   #firstMissAt = Number.NEGATIVE_INFINITY;
-  #calmAt = Number.NEGATIVE_INFINITY;
+  #overloadEndsAt = Number.NEGATIVE_INFINITY;
   /** The longest timeout that is known to be too short; 0 means none. */
   #timeoutMs: Duration = 0;
 
   /** Records that a request missed its deadline while earlier requests were being served. */
   missed(timeoutMs: Duration, now: number): void {
-    if (now >= this.#calmAt) {
+    if (now >= this.#overloadEndsAt) {
       this.#firstMissAt = now;
       this.#timeoutMs = 0;
     }
-    this.#calmAt = now + calmMs;
+    this.#overloadEndsAt = now + calmMs;
     if (now - this.#firstMissAt < confirmMs) return;
     // Equal timeouts differ by rounding.
     this.#timeoutMs = Math.max(this.#timeoutMs, timeoutMs + 1);
@@ -31,14 +31,14 @@ export class LoadShedder {
 
   /** How long a request may wait. Missed short deadlines do not affect callers with longer ones. */
   waitMsMax(timeoutMs: Duration, now: number): Duration {
-    const isAtRisk = now < this.#calmAt && timeoutMs <= this.#timeoutMs;
+    const isAtRisk = now < this.#overloadEndsAt && timeoutMs <= this.#timeoutMs;
     return isAtRisk ? timeoutMs * waitedPart : Number.POSITIVE_INFINITY;
   }
 
   /** Whether to reject a request that has waited for `waitedMs`. */
   sheds(waitedMs: Duration, timeoutMs: Duration, now: number): boolean {
     if (waitedMs <= this.waitMsMax(timeoutMs, now)) return false;
-    this.#calmAt = now + calmMs;
+    this.#overloadEndsAt = now + calmMs;
     return true;
   }
 }

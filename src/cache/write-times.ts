@@ -59,7 +59,8 @@ export class WriteTimes {
     this.#sequences[at] = sequence;
     this.#times[at] = time;
     if (++this.#count < entriesMax) return;
-    for (let error = errorMin; this.#count > entriesRetained; error *= 1.25) this.#thin(error);
+    for (let error = errorMin; this.#count > entriesRetained; error *= 1.25)
+      this.#downsample(error);
   }
 
   #grow(): void {
@@ -71,7 +72,7 @@ export class WriteTimes {
   }
 
   /** Drops entries whose records may take the time of the one before. Keeps the first and last. */
-  #thin(error: number): void {
+  #downsample(error: number): void {
     const [sequences, times] = [this.#sequences, this.#times];
     const last = this.#count - 1;
     let retained = last;

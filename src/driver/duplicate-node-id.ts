@@ -59,7 +59,7 @@ export class DuplicateNodeIds {
   /** Keyed by the connecting process, oldest first. */
   readonly #conflicts = new Map<string, Conflict>();
   /** Peers that know another process of this name, and when they last reported it. */
-  readonly #doubts = new Map<NodeId, Instant>();
+  readonly #conflictReports = new Map<NodeId, Instant>();
   /** The processes that this node has reached and their addresses, most recent last. */
   readonly #observations = new Map<
     NodeId,
@@ -85,10 +85,12 @@ export class DuplicateNodeIds {
    * copied voter could vote a second time ⚑.
    */
   get isSuspected(): boolean {
-    if (this.#doubts.size === 0) return false;
+    if (this.#conflictReports.size === 0) return false;
     const now = this.#now();
     // ⚑ doubted-voter-is-silent
-    return [...this.#doubts.values()].some((reportedAt) => now < after(reportedAt, doubtMs));
+    return [...this.#conflictReports.values()].some(
+      (reportedAt) => now < after(reportedAt, doubtMs),
+    );
   }
 
   /** Whether this node itself reached that process, at an address that it examined. */
@@ -207,14 +209,14 @@ export class DuplicateNodeIds {
   /** Handles a peer's decision to admit or reject this process. */
   #received(by: NodeId, admission: Admission): void {
     if (admission === "later") {
-      this.#doubts.set(by, this.#now());
+      this.#conflictReports.set(by, this.#now());
       return;
     }
     if (typeof admission === "object") {
       this.#end(admission.refusal);
       return;
     }
-    this.#doubts.delete(by);
+    this.#conflictReports.delete(by);
     const { process = "", address } = this.#options.node.ports.transport.factsOf(by) ?? {};
     if (address === undefined) return;
     const observations = this.#observations.get(by) ?? [];

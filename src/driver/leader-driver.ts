@@ -50,7 +50,7 @@ export class LeaderDriver {
   /** The term in which the coordinator leads. */
   #term: Term | undefined;
   #bootstrapping = false;
-  #noting = false;
+  #isRecording = false;
   #raising = false;
   /** The last state and membership that the history and the Raft group fully reflect. */
   #noted: Seen | undefined;
@@ -81,7 +81,7 @@ export class LeaderDriver {
     this.#leading = leading;
     this.#term = leading ? term : undefined;
     this.#bootstrapping = false;
-    this.#noting = false;
+    this.#isRecording = false;
     this.#raising = false;
     this.#noted = undefined;
   }
@@ -198,15 +198,15 @@ export class LeaderDriver {
     if (isSame(this.#noted, seen)) return;
     const { leader, term } = raft.status();
     const { voters, votersOutgoing } = seen.membership;
-    if (this.#noting || leader === undefined || votersOutgoing !== undefined) return;
+    if (this.#isRecording || leader === undefined || votersOutgoing !== undefined) return;
     const note = missingNote(machine.state, { leader, term, voters: voters.map(({ id }) => id) });
     if (note === undefined) {
       this.#noted = seen;
       return;
     }
-    this.#noting = true;
+    this.#isRecording = true;
     this.#propose(note, now, () => {
-      this.#noting = false;
+      this.#isRecording = false;
     });
   }
 

@@ -74,7 +74,7 @@ export class RdbExport implements Disposable {
   readonly #file: ExportFile;
   readonly #targets = new Map<string, Target>();
   readonly #itemOptions = { random: new Random(1) };
-  readonly #nowhere = new RdbOutput(() => undefined);
+  readonly #nullOutput = new RdbOutput(() => undefined);
   #hasFieldExpiry = false;
 
   constructor(path: string, options: ExportOptions) {
@@ -156,7 +156,7 @@ export class RdbExport implements Disposable {
   #addKey(place: Place, key: Uint8Array): void {
     try {
       if (place.image.isSalvaged)
-        read(place, key, (view) => this.#write(this.#nowhere, place, view));
+        read(place, key, (view) => this.#write(this.#nullOutput, place, view));
     } catch {
       place.report.damaged++;
       return;

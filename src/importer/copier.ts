@@ -71,7 +71,7 @@ export class Copier {
   readonly #pausedUntil = new Map<string, number>();
   #watch: ChangeWatch | undefined;
   /** Counts the events that require a full pass, and how many are covered. Startup is the first. */
-  #doubts = 1;
+  #passesRequested = 1;
   #covered = 0;
   #drains = 0;
   #failure: { readonly reason: string; readonly at: number } | undefined;
@@ -85,7 +85,7 @@ export class Copier {
 
   /** Whether a pass has covered all missed changes. */
   get isComplete(): boolean {
-    return this.#covered === this.#doubts;
+    return this.#covered === this.#passesRequested;
   }
 
   /** The reason for a recent failure. */
@@ -155,7 +155,7 @@ export class Copier {
   /** Call this when any key may have changed. */
   doubt(): void {
     this.#options.onChange?.(undefined);
-    this.#doubts++;
+    this.#passesRequested++;
     this.#targetDisconnects = this.#options.to.disconnects;
     for (const names of this.#unchanged) names.clear();
   }
@@ -310,7 +310,7 @@ export class Copier {
     this.passes++;
     // Later changes are either reported or trigger another pass.
     await this.caughtUp();
-    const doubts = this.#doubts;
+    const doubts = this.#passesRequested;
     this.scanned = 0;
     this.skipped.clear();
     await this.#eachKey(this.#options.from, async (key) => {

@@ -86,7 +86,7 @@ export class CertificateSecrets {
     const changes: Record<string, string> = {};
     if (secret.files["ca.pem"] !== authority.bundle) changes["ca.pem"] = authority.bundle;
     for (const [file, subject] of subjects) {
-      if (this.#isGood(secret.files, file, subject, authority)) continue;
+      if (this.#isValid(secret.files, file, subject, authority)) continue;
       const { cert, key } = await this.#options.issue(authority, subject);
       changes[`${file}.pem`] = cert;
       changes[`${file}.key`] = key;
@@ -96,7 +96,7 @@ export class CertificateSecrets {
     this.#options.onWritten(secret.name, Object.keys(changes));
   }
 
-  #isGood(
+  #isValid(
     files: SecretFiles,
     file: string,
     subject: Subject,

@@ -87,7 +87,7 @@ export const limits = {
   respRequestBytesMax: 32 * mib,
   respLineBytesMax: 64 * kib,
   /** The limit for unauthenticated clients: the arguments of HELLO and AUTH are short. */
-  respWordsOfStrangersMax: 10,
+  respUnauthenticatedArgsMax: 10,
   respBulkBytesOfStrangersMax: 16 * kib,
   /** Bytes of one reply of a step: it must fit into a message to the node that asked. */
   respReplyBytesMax: 15 * mib,

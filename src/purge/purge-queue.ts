@@ -35,7 +35,7 @@ type Entry = {
 
 export class PurgeQueue {
   readonly #target: PurgeTarget;
-  readonly #againMs: number;
+  readonly #repeatDelayMs: number;
   readonly #reports: QueueReports;
   readonly #closed = new AbortController();
   readonly #requests: RateBucket | undefined;
@@ -56,7 +56,7 @@ export class PurgeQueue {
   /** @param againMs the delay before each purge is repeated; 0 means never */
   constructor(target: PurgeTarget, againMs: number, reports: QueueReports) {
     this.#target = target;
-    this.#againMs = againMs;
+    this.#repeatDelayMs = againMs;
     this.#reports = reports;
     this.#requests = target.rate && bucketOf(target.rate);
     this.#fullPurges = target.fullPurgeRate && bucketOf(target.fullPurgeRate);
@@ -151,9 +151,9 @@ export class PurgeQueue {
   #succeeded(): void {
     this.error = undefined;
     this.#backoffMs = backoffMsMin;
-    const dueAt = now() + this.#againMs;
+    const dueAt = now() + this.#repeatDelayMs;
     for (const [key, { needsRepeat }] of this.#inFlight) {
-      if (!needsRepeat || this.#againMs === 0) continue;
+      if (!needsRepeat || this.#repeatDelayMs === 0) continue;
       this.#repeats.delete(key);
       this.#repeats.set(key, dueAt);
     }

@@ -72,7 +72,7 @@ export class ClusterBootstrap {
   /** The last response of each other initial voter. */
   readonly #statuses = new Map<NodeId, BootstrapStatus>();
   /** The value of `known` when each request was sent. */
-  readonly #knew = new Map<NodeId, readonly GroupMember[]>();
+  readonly #knownAtRequest = new Map<NodeId, readonly GroupMember[]>();
   /**
    * The nodes that each other initial voter has met; undefined means its release does not report
    * them.
@@ -146,7 +146,7 @@ export class ClusterBootstrap {
    */
   receive(from: NodeId, status: BootstrapStatus, knew: readonly GroupMember[] = []): void {
     this.#statuses.set(from, status);
-    this.#knew.set(from, knew);
+    this.#knownAtRequest.set(from, knew);
   }
 
   /**
@@ -228,7 +228,7 @@ export class ClusterBootstrap {
       const status = freshOf(this.#statuses.get(member.id));
       if (status === undefined || status.self.storeId === member.storeId) return false;
       // ⚑ late-answer-shows-no-loss
-      return has(this.#knew.get(member.id) ?? [], member);
+      return has(this.#knownAtRequest.get(member.id) ?? [], member);
     };
     const lost = this.members.filter(isLost);
     const reportedGone = statuses.flatMap((status) => freshOf(status)?.gone ?? []);

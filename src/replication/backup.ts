@@ -166,10 +166,10 @@ export class Backup {
         return;
       case "diverged":
         if (this.#needsFull !== undefined) return;
-        this.#conduct(this.#rewind.begin(message, now), message, now);
+        this.#runRewindStep(this.#rewind.begin(message, now), message, now);
         return;
       case "rewind-answer":
-        this.#conduct(this.#rewind.takeAnswer(owned(message), now), message, now);
+        this.#runRewindStep(this.#rewind.takeAnswer(owned(message), now), message, now);
         return;
       case "relay":
         this.#forward(message);
@@ -251,7 +251,7 @@ export class Backup {
   #receiveAppend(message: Append, now: Instant): void {
     if (this.#needsFull !== undefined || this.#assembly?.begun) return;
     if (this.staged) {
-      this.#conduct(this.#rewind.takeRecords(owned(message), now), message, now);
+      this.#runRewindStep(this.#rewind.takeRecords(owned(message), now), message, now);
       return;
     }
     assertUnderEpoch(message.epoch, this.#shard.epoch);
@@ -391,7 +391,7 @@ export class Backup {
   #receiveTables(message: Tables, now: Instant): void {
     this.#data.clock.receive(message.time, now);
     if (!message.full) {
-      this.#conduct(this.#rewind.takeTables(message, now), message, now);
+      this.#runRewindStep(this.#rewind.takeTables(message, now), message, now);
       return;
     }
     if (this.#resumedAt === undefined) {
@@ -449,7 +449,7 @@ export class Backup {
     }
   }
 
-  #conduct(step: RewindStep, message: ReplicationMessage, now: Instant): void {
+  #runRewindStep(step: RewindStep, message: ReplicationMessage, now: Instant): void {
     switch (step) {
       case "goes-on":
         this.#served();

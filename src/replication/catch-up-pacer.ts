@@ -31,7 +31,7 @@ export class CatchUpPacer {
   /** The current refill. */
   #bytes: number;
   /** The slow-start threshold for resynchronization: the rate after the last backoff. */
-  #harmless: number;
+  #slowStartThreshold: number;
   #isUsed = false;
   /** Whether a node has no room yet for its replica of a shard. */
   isPaused: (node: NodeId, shard: ShardId) => boolean = () => false;
@@ -40,7 +40,7 @@ export class CatchUpPacer {
     this.#pace = pace;
     this.#bytes = pace.first;
     this.#allowance = pace.first;
-    this.#harmless = pace.most;
+    this.#slowStartThreshold = pace.most;
   }
 
   /** Whether another chunk may be sent; the last one may overdraw. */
@@ -63,13 +63,14 @@ export class CatchUpPacer {
     const change = step * first;
     if (overloaded) {
       this.#bytes = Math.max(least, this.#bytes / 2);
-      this.#harmless = this.#bytes;
+      this.#slowStartThreshold = this.#bytes;
     } else if (this.#isUsed || this.#bytes < first) {
-      const next = this.#bytes < this.#harmless ? this.#bytes * growth : this.#bytes + change;
+      const next =
+        this.#bytes < this.#slowStartThreshold ? this.#bytes * growth : this.#bytes + change;
       this.#bytes = Math.min(most, next);
     } else {
       this.#bytes = Math.max(first, this.#bytes - change);
-      if (this.#bytes === first) this.#harmless = most;
+      if (this.#bytes === first) this.#slowStartThreshold = most;
     }
     this.#isUsed = false;
     this.#allowance = Math.min(this.#allowance + this.#bytes, this.#bytes);

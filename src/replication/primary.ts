@@ -68,7 +68,7 @@ export class Primary {
   readonly #start: Sequence;
   readonly #early = new EarlyResumes();
   /** Replicas that were dropped as too slow, with the last sequence at some time since. */
-  readonly #outrun = new WeakMap<ReplicaProgress, { last: Sequence; at: Instant }>();
+  readonly #droppedAsSlow = new WeakMap<ReplicaProgress, { last: Sequence; at: Instant }>();
   #shard: Shard;
   #acked: Sequence = noSequence;
   #releasing: number | undefined;
@@ -223,7 +223,7 @@ export class Primary {
   dropSlowest(now: Instant): void {
     for (const progress of this.#feeder.all()) {
       if (!this.#inSync.needs(progress.member) || progress.acked >= this.lag.awaited) continue;
-      this.#outrun.set(progress, { last: this.#data.last, at: now });
+      this.#droppedAsSlow.set(progress, { last: this.#data.last, at: now });
       this.shrink(progress.member, now);
     }
   }
@@ -453,13 +453,13 @@ export class Primary {
 
   /** On a slow link, even a few records take seconds, so a dropped replica is judged by time. */
   #keepsUp(progress: ReplicaProgress): boolean {
-    const goal = this.#outrun.get(progress);
+    const goal = this.#droppedAsSlow.get(progress);
     if (goal === undefined) return true;
     if (progress.acked < goal.last) return false;
     const { last } = this.#data;
     const keepsUp = progress.acked >= last || this.#tickedAt - goal.at < slowFromMs;
-    if (keepsUp) this.#outrun.delete(progress);
-    else this.#outrun.set(progress, { last, at: this.#tickedAt });
+    if (keepsUp) this.#droppedAsSlow.delete(progress);
+    else this.#droppedAsSlow.set(progress, { last, at: this.#tickedAt });
     return keepsUp;
   }
 

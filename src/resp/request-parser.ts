@@ -215,7 +215,7 @@ export class RequestParser {
     const args = this.#number(star, "invalid multibulk length", "too big mbulk count string");
     if (args === undefined) return false;
     if (args > limits.respWordsMax) throw new ProtocolError("invalid multibulk length");
-    if (args > limits.respWordsOfStrangersMax && !this.isTrusted) {
+    if (args > limits.respUnauthenticatedArgsMax && !this.isTrusted) {
       throw new ProtocolError("unauthenticated multibulk length");
     }
     this.#missing = Math.max(0, args);

@@ -164,7 +164,7 @@ class Page {
   #mark: number;
   /** Replies by starting slot; undefined while the request is in flight. */
   readonly #replies = new Map<number, MarkedReply | CacheError | undefined>();
-  #looked = 0;
+  #scanned = 0;
   /** Shards that were read to their end, and how many to ask at once. */
   #ended = 0;
   #width = 1;
@@ -200,7 +200,7 @@ class Page {
     const reply = this.#replies.get(slot);
     const isLong =
       reply === undefined &&
-      this.#looked >= request.count &&
+      this.#scanned >= request.count &&
       this.#options.clock.now() - this.#begun > scanMs;
     if (this.#entries.length >= request.count || isLong) {
       return this.#end({ entries: this.#entries, cursor: this.#cursor() });
@@ -214,7 +214,7 @@ class Page {
     this.#replies.delete(this.#slot);
     if (reply instanceof CacheError) return this.#end(reply);
     for (const one of reply.entries) this.#entries.push(one);
-    this.#looked += this.#visits;
+    this.#scanned += this.#visits;
     if (reply.cursor < walkEnd) {
       this.#hash = reply.cursor;
       this.#mark = reply.mark;

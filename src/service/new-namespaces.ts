@@ -19,7 +19,7 @@ export class NewNamespaces {
   /** Requests from before the running query, and later ones. */
   #requested = new Parking();
   #next = new Parking();
-  #isAsking = false;
+  #isQuerying = false;
   /** At most one query per tick, since a client may use a wrong name all the time. */
   #hasRequested = false;
 
@@ -31,7 +31,7 @@ export class NewNamespaces {
 
   /** Whether a tick is needed soon. */
   get isWaiting(): boolean {
-    return this.#hasRequested || this.#isAsking;
+    return this.#hasRequested || this.#isQuerying;
   }
 
   /** Continues a request later. Returns false when too many wait. */
@@ -56,13 +56,13 @@ export class NewNamespaces {
   }
 
   #ask(): void {
-    if (this.#isAsking) return;
-    this.#isAsking = true;
+    if (this.#isQuerying) return;
+    this.#isQuerying = true;
     this.#hasRequested = true;
     [this.#requested, this.#next] = [this.#next, this.#requested];
     const deadline = after(this.#clock.now(), limits.ownerWaitMs);
     this.#control.read(deadline, (_state, { confirmed }) => {
-      this.#isAsking = false;
+      this.#isQuerying = false;
       for (const context of this.#requested.take()) this.#resume(context, confirmed);
     });
   }

@@ -82,13 +82,13 @@ export class DatabaseSession {
   #facts: SessionFacts | undefined;
   /** Earlier results, and when each was replaced. */
   readonly #history = new Map<string, number>();
-  #asking: Promise<void> | undefined;
+  #pendingQuery: Promise<void> | undefined;
   #nextAt = 0;
   readonly #called = new CalledFunctions();
   /** Functions of the database that change the settings of their connection. */
   #setters: readonly string[] = [];
   /** The reason why caching was disabled. */
-  #spoiled: string | undefined;
+  #disabledReason: string | undefined;
   #problem: { readonly text: string; readonly until: number } | undefined;
 
   constructor(ask: Ask, decoders: () => Decoders = () => ({})) {
@@ -99,18 +99,18 @@ export class DatabaseSession {
   /** Returns the facts or a failure reason. Asynchronous only if it must query the database. */
   get(): SessionFacts | string | Promise<SessionFacts | string> {
     const now = performance.now();
-    if (now >= this.#nextAt) this.#asking ??= this.#refresh(now);
+    if (now >= this.#nextAt) this.#pendingQuery ??= this.#refresh(now);
     const facts = this.#factsAt(now);
-    if (facts !== undefined || this.#asking === undefined)
+    if (facts !== undefined || this.#pendingQuery === undefined)
       return facts ?? "the database session's settings are not known yet";
-    return this.#asking.then(
+    return this.#pendingQuery.then(
       () => this.#factsAt(performance.now()) ?? "the database session's settings are not known yet",
     );
   }
 
   /** Disables caching: one connection's settings have changed, and any caller may get it next. */
   spoil(text: string): void {
-    this.#spoiled = text;
+    this.#disabledReason = text;
   }
 
   /** Records that these functions were called on some connection. */
@@ -124,7 +124,7 @@ export class DatabaseSession {
   }
 
   #factsAt(now: number): SessionFacts | string | undefined {
-    if (this.#spoiled !== undefined) return this.#spoiled;
+    if (this.#disabledReason !== undefined) return this.#disabledReason;
     if (this.#problem !== undefined && now < this.#problem.until) return this.#problem.text;
     return this.#facts;
   }
@@ -160,7 +160,7 @@ export class DatabaseSession {
         };
       }
     } finally {
-      this.#asking = undefined;
+      this.#pendingQuery = undefined;
     }
   }
 

@@ -107,7 +107,7 @@ export class QueryCache {
   readonly #analyses: AnalysisCache | undefined;
   readonly #records: TextMap<StatementRecord>;
   readonly #warned = new Set<string>();
-  readonly #unkeepable = new Map<string, string>();
+  readonly #uncacheable = new Map<string, string>();
   #items: NamespaceClient<Uint8Array> | undefined;
 
   /** @throws {CacheError} INVALID_ARGUMENT when `cache` or an option is invalid */
@@ -223,7 +223,7 @@ export class QueryCache {
     // `grace` asks for a fallback during outages, however rarely the statement hits.
     if (record.hitsRarely(startedAt) && options.grace === undefined)
       return "the query's cache hit ratio is too low";
-    return this.#unkeepable.get(query.name);
+    return this.#uncacheable.get(query.name);
   }
 
   async #planOf(read: Read): Promise<Plan | string> {
@@ -306,7 +306,7 @@ export class QueryCache {
       this.#worker.warnIfDenied(error);
       // The origin's load limit is reached, so do not query the database directly.
       if (!own && error instanceof CacheError && error.code === "ORIGIN_BUSY") throw error;
-      if (error instanceof Uncacheable) this.#forgo(query, error);
+      if (error instanceof Uncacheable) this.#markUncacheable(query, error);
     }
     if (own === undefined && stored !== undefined) return this.#hit(read, plan, stored);
     // Another caller's error is not passed on: that caller may have cancelled its query.
@@ -365,10 +365,10 @@ export class QueryCache {
     }
   }
 
-  #forgo({ name }: ReadQuery, { message }: Uncacheable): void {
-    if (this.#unkeepable.size >= reportedMax) this.#unkeepable.clear();
+  #markUncacheable({ name }: ReadQuery, { message }: Uncacheable): void {
+    if (this.#uncacheable.size >= reportedMax) this.#uncacheable.clear();
     const reason = `the result cannot be serialized: ${message}`;
-    this.#unkeepable.set(name, reason);
+    this.#uncacheable.set(name, reason);
     this.warn(`${name}: ${reason}`);
   }
 

@@ -114,7 +114,7 @@ export class NodeConsole implements ConsoleSource {
     const deadline = after(clock.now(), actionMs);
     const { requestId } = action;
     const terms = { requestId, basisIndex: 0, deadline, by: viewer.name };
-    this.#do(action, terms, (changed) => respond(changed.ok ? undefined : changed.error));
+    this.#perform(action, terms, (changed) => respond(changed.ok ? undefined : changed.error));
   }
 
   memory(question: MemoryRequest, respond: (report: MemoryReport | CacheError) => void): void {
@@ -126,7 +126,7 @@ export class NodeConsole implements ConsoleSource {
     return this.#parts.activity.view(viewer);
   }
 
-  #do(
+  #perform(
     action: Exclude<Action, ItemAction>,
     terms: ChangeTerms,
     respond: (changed: Changed) => void,

@@ -51,7 +51,7 @@ export class CommandResponse extends EventEmitter implements Wire {
   readonly #fields: string[] = [];
   /** The first command error in a transaction. */
   #refusal: string | undefined;
-  #signs: NodeJS.Timeout | undefined;
+  #keepaliveTimer: NodeJS.Timeout | undefined;
 
   constructor(options: ResponseOptions) {
     super();
@@ -105,7 +105,7 @@ export class CommandResponse extends EventEmitter implements Wire {
 
   destroy(): void {
     if (this.destroyed) return;
-    clearInterval(this.#signs);
+    clearInterval(this.#keepaliveTimer);
     if (!this.#options.response.writableEnded) this.#options.response.destroy();
     this.#close();
   }
@@ -179,7 +179,7 @@ export class CommandResponse extends EventEmitter implements Wire {
   #openStream(): void {
     const { response } = this.#options;
     this.#writeHead(200, { "content-type": "text/event-stream" });
-    this.#signs = setInterval(() => {
+    this.#keepaliveTimer = setInterval(() => {
       if (!response.writableNeedDrain) response.write(": here\n\n");
     }, signMs);
   }

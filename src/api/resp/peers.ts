@@ -134,7 +134,7 @@ export class Peers {
    */
   readonly #silent = new Set<NodeId>();
   #requestedAt: Instant = longAgo;
-  #lookedAt: Instant = longAgo;
+  #checkedAt: Instant = longAgo;
   /** A map whose nodes have all announced their addresses. */
   #lastMap: ShardMap | undefined;
 
@@ -187,8 +187,8 @@ export class Peers {
 
   /** Queries nodes that have not announced their address. Call this every tick. */
   tick(now: Instant): void {
-    if (!isSameBeat(this.#lookedAt, now, pollMs)) {
-      this.#lookedAt = now;
+    if (!isSameBeat(this.#checkedAt, now, pollMs)) {
+      this.#checkedAt = now;
       for (const node of this.#addresses.keys()) this.#isMissed(node);
     }
     const map = this.#options.map();

@@ -44,7 +44,7 @@ export class ReadSamples {
   }
 
   #add(shard: ShardId, hash: number): void {
-    if (this.#count === sampledReadsMax) this.#thin();
+    if (this.#count === sampledReadsMax) this.#downsample();
     this.#shards[this.#count] = shard;
     this.#hashes[this.#count++] = hash;
     // Use random gaps, so that a periodic access pattern cannot hide a key.
@@ -52,7 +52,7 @@ export class ReadSamples {
   }
 
   /** Keeps every second read. */
-  #thin(): void {
+  #downsample(): void {
     this.#count /= 2;
     for (let at = 0; at < this.#count; at++) {
       const from = 2 * at + Math.floor(2 * this.#random());

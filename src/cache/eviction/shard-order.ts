@@ -34,9 +34,9 @@ export class ShardOrder {
   /** Whether items that are written or used go to the node's order. */
   #shares = false;
   /** Whether writes of other shards may evict its items. */
-  #gives = false;
+  #isEvictableByOthers = false;
   /** Whether its own order chooses victims, and not only keeps a backup's items. */
-  #chooses = false;
+  #choosesVictims = false;
   /** Whether the replica has been dropped, in which case its own order is discarded whole. */
   #isRetired = false;
   /** How many of its items are in the node's order. */
@@ -64,7 +64,7 @@ export class ShardOrder {
   }
 
   get gives(): boolean {
-    return this.#gives;
+    return this.#isEvictableByOthers;
   }
 
   /** The node's order. Only for a replica that has had an item. */
@@ -87,9 +87,9 @@ export class ShardOrder {
   }
 
   setRole(shares: boolean, gives: boolean): void {
-    if (shares !== this.#shares) this.#chooses = false;
+    if (shares !== this.#shares) this.#choosesVictims = false;
     this.#shares = shares && !this.#isRetired;
-    this.#gives = gives && !this.#isRetired;
+    this.#isEvictableByOthers = gives && !this.#isRetired;
     this.#follow();
   }
 
@@ -126,7 +126,7 @@ export class ShardOrder {
       this.shared--;
       this.#items.setShared(item, false);
       // Another primary's choice of victims carries no information about this order.
-      const isChosen = evicted && this.#gives;
+      const isChosen = evicted && this.#isEvictableByOthers;
       this.node.order.remove(item, isChosen);
       if (isChosen) this.node.evictions++;
     } else if (!this.#isRetired) {
@@ -189,8 +189,8 @@ export class ShardOrder {
 
   /** Visits the items of its own order, to choose victims. */
   visitOwn(visit: Visit): void {
-    if (!this.#chooses && !this.#shares) {
-      this.#chooses = true;
+    if (!this.#choosesVictims && !this.#shares) {
+      this.#choosesVictims = true;
       this.#follow();
     }
     this.#own.visit(visit);
@@ -248,7 +248,7 @@ export class ShardOrder {
     assert(this.size === items.length, "the policy counts its items");
     const shared = items.filter((item) => this.#items.isShared(item));
     assert(shared.length === this.shared, "an item knows which order it is in");
-    const isLate = this.#gives && this.#own.size > 0;
+    const isLate = this.#isEvictableByOthers && this.#own.size > 0;
     assert(
       !isLate || this.node.latecomers.has(this.#owner),
       "the node's order knows who has more items",
@@ -264,14 +264,14 @@ export class ShardOrder {
 
   /** The default policy's trials are expensive, and useless where nothing is evicted. */
   #ownPolicy(): EvictionPolicy {
-    return this.#policy === "adaptive" && !this.#chooses ? "tinylfu" : this.#policy;
+    return this.#policy === "adaptive" && !this.#choosesVictims ? "tinylfu" : this.#policy;
   }
 
   #follow(): void {
     if (this.#isRetired) return;
     this.#own.switchTo(this.#ownPolicy());
-    if (this.#shares || this.#gives) this.#node?.follow(this.#version, this.#policy);
-    if (this.#gives && this.#own.size > 0) this.node.latecomers.add(this.#owner);
+    if (this.#shares || this.#isEvictableByOthers) this.#node?.follow(this.#version, this.#policy);
+    if (this.#isEvictableByOthers && this.#own.size > 0) this.node.latecomers.add(this.#owner);
     else this.#node?.latecomers.delete(this.#owner);
   }
 
@@ -293,7 +293,7 @@ export class ShardOrder {
   }
 
   #enterOwn(): LiveOrder {
-    if (this.#gives) this.node.latecomers.add(this.#owner);
+    if (this.#isEvictableByOthers) this.node.latecomers.add(this.#owner);
     return this.#own;
   }
 

@@ -31,12 +31,12 @@ export class VotedOrder implements EvictionOrder {
   #size = 0;
   #bytes = 0;
   /** The number of processed departures from the shadows. */
-  #heard: number;
+  #departuresSeen: number;
 
   constructor(items: ItemAccess, trials: RuleTrials) {
     this.#items = items;
     this.#trials = trials;
-    this.#heard = trials.departures;
+    this.#departuresSeen = trials.departures;
   }
 
   get size(): number {
@@ -95,7 +95,7 @@ export class VotedOrder implements EvictionOrder {
     const items: Handle[] = [];
     this.visitHottest((item) => items.push(item) > 0);
     for (const item of items.reverse()) this.#sort(item);
-    this.#heard = this.#trials.departures;
+    this.#departuresSeen = this.#trials.departures;
   }
 
   visit(visit: Visit): void {
@@ -176,12 +176,12 @@ export class VotedOrder implements EvictionOrder {
   /** Processes the keys that have left any shadow cache since the last call. */
   #follow(): void {
     const trials = this.#trials;
-    if (trials.departures - this.#heard > departuresRetained) {
+    if (trials.departures - this.#departuresSeen > departuresRetained) {
       this.recount();
       return;
     }
-    for (; this.#heard < trials.departures; this.#heard++) {
-      const hash = trials.departed(this.#heard);
+    for (; this.#departuresSeen < trials.departures; this.#departuresSeen++) {
+      const hash = trials.departed(this.#departuresSeen);
       const item = this.#byHash.get(hash);
       if (item === undefined) continue;
       if (this.#votersOf(item) !== trials.votersFor(hash)) this.#sort(item);

@@ -212,7 +212,7 @@ export class TagNames {
   /** Appends a text and returns its start. */
   #write(text: Uint8Array): number {
     const bytes = lengthBytes + text.length;
-    if (this.#textsEnd + bytes > this.#texts.length) this.#gather(bytes);
+    if (this.#textsEnd + bytes > this.#texts.length) this.#compact(bytes);
     const start = this.#textsEnd;
     this.#texts[start] = text.length;
     this.#texts[start + 1] = text.length >>> 8;
@@ -223,7 +223,7 @@ export class TagNames {
   }
 
   /** Moves the texts in use to a new buffer with the same amount of free space. */
-  #gather(more: number): void {
+  #compact(more: number): void {
     const before = this.#texts;
     const texts = new Uint8Array(Math.max(textsMin, 2 * (this.#textsUsed + more)));
     let end = 0;

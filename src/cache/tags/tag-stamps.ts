@@ -90,7 +90,7 @@ export class TagStamps {
       const number = this.#names.find(owner, bytes, at, at + length);
       at += length;
       const last = this.at(number);
-      if (last > stamp) kill = Math.min(kill, this.#killBy(number, last, stamp));
+      if (last > stamp) kill = Math.min(kill, this.#invalidatingStamp(number, last, stamp));
     }
     return kill;
   }
@@ -276,7 +276,7 @@ export class TagStamps {
   }
 
   /** The stamp of this tag that invalidated an item, preferring an acknowledged one. */
-  #killBy(number: number, last: Sequence, stamp: Sequence): Sequence {
+  #invalidatingStamp(number: number, last: Sequence, stamp: Sequence): Sequence {
     if (last <= this.#acked) return last;
     const settled = this.#settled.get(number) ?? none;
     return settled > stamp ? settled : last;

@@ -77,7 +77,7 @@ export class Coordinator {
   #plansLeft = plansPerTickMax;
   #shardsLeft = shardsPerTick;
   /** The time of the last check for planning work. */
-  #lookedAt: Instant = longAgo;
+  #checkedAt: Instant = longAgo;
   /** The time of the last event that may have changed the plan. */
   #planDueAt: Instant | undefined;
   #messages: Addressed[] = [];
@@ -200,7 +200,7 @@ export class Coordinator {
     }
     this.#beginRound(leadership, now);
     const apartMs = Math.max(plansApartMs, this.#state.shards.length / shardsPerMs);
-    if (now - this.#lookedAt >= apartMs) this.#planDueAt = now;
+    if (now - this.#checkedAt >= apartMs) this.#planDueAt = now;
   }
 
   /** When a tick is needed to begin the round that a heartbeat waits for; `never` if none waits. */
@@ -247,7 +247,7 @@ export class Coordinator {
     if (this.#leadership === undefined || this.#state.clusterId === undefined) return;
     if (this.#plansLeft === 0 || this.#shardsLeft <= 0) return;
     this.#planDueAt = undefined;
-    this.#lookedAt = now;
+    this.#checkedAt = now;
     const messages = this.#leadership.plan(this.#state, now, this.#proposals);
     if (messages === undefined) return;
     this.#plansLeft--;

@@ -61,7 +61,7 @@ export class Leadership {
   readonly detector: Detector;
   readonly #times: ServeTimes;
   readonly #failovers: Failovers;
-  readonly #colds: ColdStarts;
+  readonly #coldStarts: ColdStarts;
   readonly #promotions: Promotions;
   readonly #handOvers = new HandOvers();
   readonly #merging = new Merging();
@@ -93,7 +93,7 @@ export class Leadership {
     this.detector = new Detector(detectorLimits(state.settings), electedAt);
     this.#times = new ServeTimes(state, electedAt);
     this.#failovers = new Failovers(term, this.grantor);
-    this.#colds = new ColdStarts(expectedNodes, electedAt);
+    this.#coldStarts = new ColdStarts(expectedNodes, electedAt);
     this.#promotions = new Promotions(term);
     this.#probe = new IndirectProbe(term);
     this.#followers = new FollowerPlan(term);
@@ -159,7 +159,7 @@ export class Leadership {
     if (before.nodes === state.nodes) return;
     this.#recordFences(before, state);
     this.#nodes.applied(before, state);
-    this.#colds.applied(before, state, now);
+    this.#coldStarts.applied(before, state, now);
     this.#primaryBalance.applied(before, state, now);
     this.#watch(state);
     this.grantor.prune(state, now);
@@ -206,7 +206,7 @@ export class Leadership {
     messages.push(...this.#listen(cluster, proposals));
     const absent = this.#absences.at(cluster);
     const { awaited } = absent;
-    const followed = this.#colds.plan(cluster, proposals, { quiet, probe, awaited });
+    const followed = this.#coldStarts.plan(cluster, proposals, { quiet, probe, awaited });
     messages.push(...this.#promotions.plan(followed, cluster, proposals));
     this.#nodes.plan(cluster, proposals);
     messages.push(...this.#handOvers.plan(cluster, proposals));

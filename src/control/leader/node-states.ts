@@ -26,7 +26,7 @@ type GivenUp = { through: number; times: Instant[] };
 export class NodeStates {
   readonly #givenUp = new Map<string, GivenUp>();
   /** When this leader first saw a process drained for relinquishing its lease too often. */
-  readonly #resting = new Map<string, Instant>();
+  readonly #drainedSince = new Map<string, Instant>();
   /** Shards whose primary was unfenced at this epoch: they resume at a new one. */
   readonly #resume = new Map<ShardId, Epoch>();
 
@@ -83,29 +83,29 @@ export class NodeStates {
     const returns = cluster.state.clusterVersion >= announcingVersion;
     const isAnnounced = record.leftAt !== undefined || record.drained || !returns;
     if (heartbeat?.leaving && (record.state === "ACTIVE" || !isAnnounced)) {
-      this.#resting.delete(memberText(member));
+      this.#drainedSince.delete(memberText(member));
       propose({ state: "DRAINING", resting: false, reason: "the node is shutting down", returns });
       return;
     }
     const flapping = this.#gaveUpTwice(member, cluster.time);
     if (record.state === "DRAINING") {
-      const isOver = record.resting && this.#hasRested(member, cluster.time);
+      const isOver = record.resting && this.#isDrainOver(member, cluster.time);
       if (!isOver || flapping || heartbeat?.leaving !== false) return;
       propose({ state: "ACTIVE", resting: false, reason: "the node held its lease for a minute" });
       return;
     }
-    this.#resting.delete(memberText(member));
-    if (flapping && this.#canRest(view, cluster, proposals)) {
+    this.#drainedSince.delete(memberText(member));
+    if (flapping && this.#canDrain(view, cluster, proposals)) {
       const reason = "the node relinquished its lease twice within a minute";
       propose({ state: "DRAINING", resting: true, reason });
     }
   }
 
   /** Whether its temporary drain has lasted long enough under this leader. */
-  #hasRested(member: Member, time: PlanTime): boolean {
+  #isDrainOver(member: Member, time: PlanTime): boolean {
     const name = memberText(member);
-    const since = this.#resting.get(name) ?? time.now;
-    this.#resting.set(name, since);
+    const since = this.#drainedSince.get(name) ?? time.now;
+    this.#drainedSince.set(name, since);
     return time.hasCome(after(since, giveUpWindowMs));
   }
 
@@ -117,7 +117,7 @@ export class NodeStates {
   }
 
   /** Whether enough others can hold all replicas: a busy machine must not drain itself. */
-  #canRest(view: RosterEntry, { roster, state }: LeaderView, proposals: ProposalTracker): boolean {
+  #canDrain(view: RosterEntry, { roster, state }: LeaderView, proposals: ProposalTracker): boolean {
     const others = roster.active.filter(({ member, record }) => {
       // A node that is about to be drained does not count.
       return !proposals.isNodeBusy(record.id) && !sameMember(member, view.member);

@@ -53,7 +53,7 @@ export class Breaker {
   }
 
   worked(now: Instant): void {
-    this.#turnOver(now);
+    this.#rotateWindow(now);
     this.#present.worked++;
     if (this.#backoffUntil === undefined || ++this.#worked < workingMin) return;
     this.#backoffUntil = undefined;
@@ -71,7 +71,7 @@ export class Breaker {
     { pct, restMs }: { readonly pct: number; readonly restMs: Duration },
     now: Instant,
   ): void {
-    this.#turnOver(now);
+    this.#rotateWindow(now);
     const { failedKeys } = this.#present;
     this.#present.failed++;
     if (failedKeys.size < failedKeysMin) failedKeys.add(address);
@@ -91,7 +91,7 @@ export class Breaker {
     this.#backoffUntil = after(now, backoffMs * (0.75 + this.#random.float() / 2));
   }
 
-  #turnOver(now: Instant): void {
+  #rotateWindow(now: Instant): void {
     if (now < after(this.#since, windowMs)) return;
     const isNext = now < after(this.#since, 2 * windowMs);
     this.#last = isNext ? this.#present : noCounts();

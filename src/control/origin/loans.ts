@@ -70,7 +70,7 @@ export class Loans {
 
   /** @param nodes how many nodes the cluster has */
   onReport(member: string, { report, heardSeq, lost }: ReceivedReport, nodes: number): void {
-    const loan = this.#loans.get(member) ?? this.#meet(member, report, lost);
+    const loan = this.#loans.get(member) ?? this.#addMember(member, report, lost);
     loan.report = report;
     loan.knows = loan.sent.findLast(({ seq }) => seq <= heardSeq)?.lost ?? loan.knows;
     loan.sent = loan.sent.filter(({ seq }) => seq >= heardSeq);
@@ -115,7 +115,7 @@ export class Loans {
     return { permits, lost };
   }
 
-  #meet(member: string, report: Loan["report"], lost: LostPermits): Loan {
+  #addMember(member: string, report: Loan["report"], lost: LostPermits): Loan {
     const returned = this.#ended.get(member)?.loan;
     const loan = returned ?? { report, sent: [], held: 0, knows: 0, turn: 0 };
     this.#ended.delete(member);

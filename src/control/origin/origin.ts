@@ -32,7 +32,7 @@ export class Origin {
   readonly #loads = new Map<string, Load>();
   /** Keys with waiting callers, in arrival order, and keys that are backing off. */
   readonly #queue = new Set<KeyAddress>();
-  readonly #resting = new Set<KeyAddress>();
+  readonly #backingOff = new Set<KeyAddress>();
   /** Keys admitted to load. */
   readonly #admitted = new Set<KeyAddress>();
   readonly #failedKeys: FailedKeys;
@@ -75,7 +75,7 @@ export class Origin {
   }
 
   get waiting(): number {
-    return this.#queue.size + this.#resting.size;
+    return this.#queue.size + this.#backingOff.size;
   }
 
   get isOpen(): boolean {
@@ -147,18 +147,18 @@ export class Origin {
   /** Queues a key whose callers are waiting to load it. */
   await(address: KeyAddress, now: Instant): void {
     this.#admitted.delete(address);
-    if (this.#failedKeys.backoffUntil(address) > now) this.#resting.add(address);
+    if (this.#failedKeys.backoffUntil(address) > now) this.#backingOff.add(address);
     else this.#queue.add(address);
   }
 
   isAwaited(address: KeyAddress): boolean {
-    return this.#queue.has(address) || this.#resting.has(address) || this.#admitted.has(address);
+    return this.#queue.has(address) || this.#backingOff.has(address) || this.#admitted.has(address);
   }
 
   /** Call this when a key has no more waiters. */
   forget(address: KeyAddress): void {
     this.#queue.delete(address);
-    this.#resting.delete(address);
+    this.#backingOff.delete(address);
     this.#admitted.delete(address);
   }
 
@@ -168,7 +168,7 @@ export class Origin {
     for (const address of this.#queue) {
       if (!this.#hasRoom(now)) break;
       this.#queue.delete(address);
-      if (this.#failedKeys.backoffUntil(address) > now) this.#resting.add(address);
+      if (this.#failedKeys.backoffUntil(address) > now) this.#backingOff.add(address);
       else this.#admitted.add(address);
     }
     return this.#admitted;
@@ -177,9 +177,9 @@ export class Origin {
   /** Expires overdue loads and per-key backoffs. */
   tick(now: Instant): void {
     for (const [load, { until }] of this.#loads) if (until <= now) this.end(load, "failed", now);
-    for (const address of this.#resting) {
+    for (const address of this.#backingOff) {
       if (this.#failedKeys.backoffUntil(address) > now) continue;
-      this.#resting.delete(address);
+      this.#backingOff.delete(address);
       this.#queue.add(address);
     }
   }

@@ -53,11 +53,11 @@ export class HotKeys {
   readonly #busyShare: () => number;
   #hot: readonly Treated[] = [];
   /** The node's capacity, in request cost per second. */
-  #ability: number;
+  #capacity: number;
   #windowFrom: Instant | undefined;
   #busy = 0;
 
-  readonly #abilityMin: number;
+  readonly #capacityMin: number;
 
   /**
    * @param busyShare returns the process's utilization since its last call
@@ -66,8 +66,8 @@ export class HotKeys {
   constructor(busyShare: () => number, min = abilityMin) {
     this.#busyShare = busyShare;
     // Weights are divided by the capacity, and must stay finite to be reported.
-    this.#abilityMin = Math.max(min, 0.001);
-    this.#ability = min;
+    this.#capacityMin = Math.max(min, 0.001);
+    this.#capacity = min;
   }
 
   /** The keys that are hot now, the heaviest first. */
@@ -100,7 +100,7 @@ export class HotKeys {
     if (from === undefined) return;
     const seconds = (now - from) / 1000;
     const measured = busy > 0 ? cost / seconds / busy : 0;
-    this.#ability = Math.max(this.#abilityMin, this.#ability * fade, measured);
+    this.#capacity = Math.max(this.#capacityMin, this.#capacity * fade, measured);
     this.#evaluate(uses, seconds, now);
   }
 
@@ -112,12 +112,12 @@ export class HotKeys {
       // A key that clients keep near looks cold here, would be given up, and be hot again ⚑.
       // ⚑ near-reads-count
       const demand = use.cost + use.nearReads;
-      const weight = demand / seconds / this.#ability;
+      const weight = demand / seconds / this.#capacity;
       if (previous !== undefined) before.delete(previous);
       const isHot = weight >= (previous === undefined ? hotFrom : staysFrom);
       const until = isHot ? after(now, hintMs) : (previous?.until ?? now);
       if (until > now) {
-        const load = use.cost / seconds / this.#ability;
+        const load = use.cost / seconds / this.#capacity;
         hot.push(treated(use, { previous, weight, load, seconds, now, until }));
       }
     }

@@ -37,7 +37,7 @@ export class Replay {
   readonly #parts: ReplayParts;
   readonly #scans: ReadonlyMap<number, Scan>;
   readonly #stores = new Map<ShardId, ShardStore>();
-  #isPatient = true;
+  #waitsForMemory = true;
 
   constructor(parts: ReplayParts, scans: ReadonlyMap<number, Scan>) {
     this.#parts = parts;
@@ -60,7 +60,7 @@ export class Replay {
       bytesMax: bytes,
       take: (frame, end) => {
         read = end;
-        if (this.#isPatient && this.#parts.isFull())
+        if (this.#waitsForMemory && this.#parts.isFull())
           return this.#applyLater(store, frame, usesBase);
         applyFrame(store, frame, usesBase);
         return undefined;
@@ -91,7 +91,7 @@ export class Replay {
     for (let looks = 0; looks < roomWait.looksMax && isFull(); looks++) {
       yield (resume) => timers.after(roomWait.everyMs, resume);
     }
-    this.#isPatient = !isFull();
+    this.#waitsForMemory = !isFull();
     applyFrame(store, frame, usesBase);
   }
 

@@ -43,7 +43,7 @@ export class BootstrapDriver {
   readonly #options: BootstrapDriverOptions;
   readonly #bootstrap: ClusterBootstrap | undefined;
   #isOpen: boolean;
-  #askAt: Instant = longAgo;
+  #nextQueryAt: Instant = longAgo;
   #storing = false;
 
   constructor(options: BootstrapDriverOptions) {
@@ -76,8 +76,8 @@ export class BootstrapDriver {
   /** Polls the other voters and advances the bootstrap. */
   tick(now: Instant): void {
     this.#act();
-    if (!this.#isOpen || now < this.#askAt) return;
-    this.#askAt = after(now, pollMs);
+    if (!this.#isOpen || now < this.#nextQueryAt) return;
+    this.#nextQueryAt = after(now, pollMs);
     const { calls } = this.#options;
     if (this.#bootstrap === undefined) return;
     const { members } = this.#bootstrap;

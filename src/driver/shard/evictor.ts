@@ -30,7 +30,7 @@ export class Evictor {
   readonly #replicate: () => void;
   readonly #drivers: ReadonlyMap<ShardId, ShardDriver>;
   /** Whether waiting writes may be retried, because items were evicted or some time has passed. */
-  #isRoomMade = false;
+  #mayRetryWrites = false;
   #futileRetries = 0;
   /** Undefined means that there is no overdraft. */
   #overdraftsEnd: Instant | undefined;
@@ -71,8 +71,8 @@ export class Evictor {
     this.trims.left = trimsPerTick;
     this.#futileRetries = 0;
     this.waits.expire(now);
-    this.#isRoomMade = this.waits.length > 0;
-    if (!this.#isRoomMade) this.#memory.accounts.forgetRequests();
+    this.#mayRetryWrites = this.waits.length > 0;
+    if (!this.#mayRetryWrites) this.#memory.accounts.forgetRequests();
   }
 
   /** Call this at the end of a turn, when all shards have logged their configs. */
@@ -80,7 +80,7 @@ export class Evictor {
     const memory = this.#memory;
     memory.settle(now);
     const mayRetry = this.waits.length > 0 && this.#futileRetries < futileRetriesMax;
-    this.#isRoomMade ||= memory.isRoomGranted && mayRetry;
+    this.#mayRetryWrites ||= memory.isRoomGranted && mayRetry;
     memory.isRoomGranted = false;
     if (!this.#mustEvict() && this.waits.length === 0) return;
     this.#makeRoom(now);
@@ -95,12 +95,12 @@ export class Evictor {
     for (let hasLeft = true; hasLeft && this.#mustEvict() && this.trims.left > 0; ) {
       hasLeft = false;
       for (const driver of this.#drivers.values()) if (driver.trim(now)) hasLeft = true;
-      this.#isRoomMade ||= hasLeft;
+      this.#mayRetryWrites ||= hasLeft;
     }
     if (this.trims.left <= 0) return;
     this.#engine.endCrowding();
-    if (!this.#isRoomMade) return;
-    this.#isRoomMade = false;
+    if (!this.#mayRetryWrites) return;
+    this.#mayRetryWrites = false;
     this.#memory.accounts.forgetRequests();
     const waiting = this.waits.length;
     // A backup needs the evictions of other shards before the write that takes their memory.

@@ -36,7 +36,7 @@ export type LoadEndsOptions = {
 
 export class LoadEnds {
   readonly #options: LoadEndsOptions;
-  readonly #formers = new FormerPrimaries();
+  readonly #formerPrimaries = new FormerPrimaries();
 
   constructor(options: LoadEndsOptions) {
     this.#options = options;
@@ -44,7 +44,7 @@ export class LoadEnds {
 
   /** Remembers each slot's former primaries for as long as a load may run with their permits. */
   follow(next: readonly Shard[], before: readonly Shard[], now: Instant): void {
-    this.#formers.follow(next, before, after(now, 2 * limits.loadLeaseMsMax));
+    this.#formerPrimaries.follow(next, before, after(now, 2 * limits.loadLeaseMsMax));
   }
 
   /** Frees a load's permit here, or else at the nodes that have recently led its key's slot. */
@@ -53,7 +53,7 @@ export class LoadEnds {
     const { self, calls, clock } = this.#options;
     const now = clock.now();
     const request = { method: "end-load", deadline: after(now, callMs), decode: ignore } as const;
-    for (const to of this.#formers.of(slot, now)) {
+    for (const to of this.#formerPrimaries.of(slot, now)) {
       if (to === self) continue;
       // ⚑ permit-returns-after-hand-over
       calls.call({ to, payload: endedLoad.encode(ended), ...request }, ignore);

@@ -52,11 +52,11 @@ export class Reclaimer {
    */
   #left = 0;
   #isResting = false;
-  #isUntidy = false;
+  #needsMaintenance = false;
   #isUrgent = false;
   #ticks = 0;
   /** Items that the current step has checked, and freed. */
-  #looked = 0;
+  #scanned = 0;
   #freed = 0;
 
   constructor(options: ReclaimerOptions) {
@@ -65,7 +65,7 @@ export class Reclaimer {
 
   /** Whether there was more to free or compact than fits in one tick. */
   get isBusy(): boolean {
-    return this.#isResting || this.#isUntidy;
+    return this.#isResting || this.#needsMaintenance;
   }
 
   /**
@@ -79,23 +79,27 @@ export class Reclaimer {
     this.#ticks %= ticksPerStep;
     if (steps > 0) this.#step(steps * lookedAtOnce);
     const until = after(clock.now(), tidyMs);
-    this.#isUntidy = tidy();
-    for (let done = 1; done < tidyStepsMax && this.#isUntidy && clock.now() < until; done++) {
-      this.#isUntidy = tidy();
+    this.#needsMaintenance = tidy();
+    for (
+      let done = 1;
+      done < tidyStepsMax && this.#needsMaintenance && clock.now() < until;
+      done++
+    ) {
+      this.#needsMaintenance = tidy();
     }
   }
 
   /** Checks some replicas until one has much to free, and continues soon if one had recently. */
   #step(visitsMax = lookedAtOnce): void {
     const until = after(this.#options.clock.now(), stepMs);
-    this.#looked = 0;
+    this.#scanned = 0;
     this.#freed = 0;
     this.#isUrgent = this.#options.isUrgent?.() === true;
     const shards = [...this.#options.shards()];
     for (let visits = 0; visits < visitsMax && !this.#check(shards, until); visits++);
     if (this.#left <= 0 && !this.#isUrgent) return;
     this.#isResting = true;
-    const lookedPerFreed = this.#isUrgent ? 1 : this.#looked / Math.max(1, this.#freed);
+    const lookedPerFreed = this.#isUrgent ? 1 : this.#scanned / Math.max(1, this.#freed);
     const rest = Math.min(pauseMsMax, pauseMs * Math.max(1, lookedPerFreed) ** 2);
     this.#options.timers.after(rest, () => {
       this.#isResting = false;
@@ -112,7 +116,7 @@ export class Reclaimer {
     let isRich = false;
     for (let items = 0; shard !== undefined && items < itemsPerCheck; items += itemsPerQuickScan) {
       const freed = reclaim(shard, itemsPerQuickScan);
-      this.#looked += itemsPerQuickScan;
+      this.#scanned += itemsPerQuickScan;
       this.#freed += freed;
       isRich = freed >= itemsPerQuickScan * richShare;
       if (clock.now() >= until || !(isRich || this.#isUrgent)) break;

@@ -373,7 +373,7 @@ export class ShardLoads {
    * How many callers may load without the lease. If loads fail, or their values cannot be kept, the
    * number doubles each time. Otherwise the last caller would wait forever.
    */
-  #besides(hash: number): number {
+  #extraLoadersMax(hash: number): number {
     const unfilled = this.#unfilled.get(hash) ?? 0;
     return unfilled < unfilledMin
       ? 0
@@ -388,7 +388,7 @@ export class ShardLoads {
   #serve(hash: number, now: Instant): void {
     const queue = this.#queues.get(hash);
     if (queue !== undefined) this.#remove(hash, queue, queue.filter(isGone));
-    let besides = this.#besides(hash);
+    let besides = this.#extraLoadersMax(hash);
     for (let first = queue?.[0]; queue && first !== undefined; first = queue[0]) {
       const { request } = first;
       const mayWait = besides === 0;

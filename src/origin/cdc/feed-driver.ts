@@ -48,7 +48,7 @@ export class FeedDriver {
   readonly #end = new AbortController();
   /** Targets in flight. */
   #sending = 0;
-  #isLooking = false;
+  #isPolling = false;
   /** Replicas with a position query in flight. */
   readonly #requested = new Set<number>();
   #isCounting = false;
@@ -138,7 +138,7 @@ export class FeedDriver {
   }
 
   #begin(what: "look" | "count" | "ask"): void {
-    const works = { look: this.#check, count: this.#count, ask: this.#askIfServed };
+    const works = { look: this.#check, count: this.#count, ask: this.#checkLiveness };
     works[what].call(this).catch((error: unknown) => this.fail(error));
   }
 
@@ -146,7 +146,7 @@ export class FeedDriver {
    * While the database reads a large transaction that concerns no published table, it sends nothing
    * and ignores pings. A new connection would begin with the same transaction again.
    */
-  async #askIfServed(): Promise<void> {
+  async #checkLiveness(): Promise<void> {
     const late = this.#pause(responseMsMax).then(() => false);
     const isServed = await Promise.race([this.#ports.isServed(), late]);
     if (!isServed) throw new Error("the database dropped the replication stream");
@@ -163,8 +163,8 @@ export class FeedDriver {
   }
 
   async #check(): Promise<void> {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
+    if (this.#isPolling) return;
+    this.#isPolling = true;
     for (let pauseMs = pollMsMin; this.#feed.awaitsSnapshot; ) {
       this.#feed.seen(await this.#ports.snapshot());
       this.#work();
@@ -172,7 +172,7 @@ export class FeedDriver {
       await this.#pause(pauseMs);
       pauseMs = Math.min(2 * pauseMs, pollMsMax);
     }
-    this.#isLooking = false;
+    this.#isPolling = false;
   }
 
   async #awaitReplica(replica: number): Promise<void> {

@@ -122,7 +122,7 @@ export class Invalidations {
         job.open++;
         lane.waiting.push({ job, namespace, kind, names: all.slice(at, at + namesMin) });
       }
-      this.#go(lane);
+      this.#dispatch(lane);
     }
   }
 
@@ -131,14 +131,14 @@ export class Invalidations {
     return shards[slotTable[slotOfText(key)] ?? -1]?.primary?.node ?? everywhere;
   }
 
-  #go(lane: Lane): void {
+  #dispatch(lane: Lane): void {
     while (lane.running < requestsAtOnce) {
       const [first] = lane.waiting;
       if (first === undefined) return;
       lane.running++;
       void this.#request(lane, taken(lane, first)).then(() => {
         lane.running--;
-        this.#go(lane);
+        this.#dispatch(lane);
       });
     }
   }

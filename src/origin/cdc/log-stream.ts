@@ -198,7 +198,7 @@ class LogStream {
     const slot = await openSlot({ ...this.#parts, client, followed, renamed, onWaiting });
     this.#parts.onSlot();
     const catalogue = await inspect(database, settings);
-    this.#go(catalogue);
+    this.#useSchema(catalogue);
     signal.throwIfAborted();
     const hasSuccessors = slot.nameFor(catalogue.text) !== undefined;
     const feed = new ChangeFeed({ from: slot.from, replicas: replicas.length, hasSuccessors });
@@ -240,7 +240,7 @@ class LogStream {
     this.#watcher = new TableWatcher({
       ...{ database, settings, slot, catalogue, signal },
       before: this.#former?.catalogue,
-      read: (present) => this.#go(present),
+      read: (present) => this.#useSchema(present),
       isReplayed: async (position) => {
         const positions = await Promise.all(replicas.map((_one, at) => this.#replayedBy(at)));
         return positions.every((one) => one !== undefined && one >= position);
@@ -258,7 +258,7 @@ class LogStream {
   }
 
   /** Decodes the log with a new schema snapshot from now on. */
-  #go(catalogue: Catalogue): void {
+  #useSchema(catalogue: Catalogue): void {
     const { settings, queries } = this.#parts;
     queries?.board.decodesWith(catalogue);
     this.#tables = loggedTables(settings.tables, catalogue.tables, queries?.board.queriedOf);

@@ -25,7 +25,7 @@ export class BulkWindow {
   #uncountedBytes = 0;
   readonly #dueSince: number[] = [];
   /** The round-trip time without queueing. */
-  #quickestMs: Duration = Number.POSITIVE_INFINITY;
+  #minRttMs: Duration = Number.POSITIVE_INFINITY;
   /** Bytes that the window has delayed, which allow it to grow. */
   #neededBytes = 0;
   #confirmedAt = Number.NEGATIVE_INFINITY;
@@ -63,9 +63,9 @@ export class BulkWindow {
   }
 
   #resize(bytes: number, tookMs: Duration): void {
-    const quickestMs = Math.min(this.#quickestMs, tookMs);
+    const quickestMs = Math.min(this.#minRttMs, tookMs);
     const growth = Math.min(bytes, this.#neededBytes);
-    this.#quickestMs = quickestMs;
+    this.#minRttMs = quickestMs;
     this.#neededBytes -= growth;
     if (tookMs <= quickestMs + Math.max(queueMsMax, quickestMs / 2)) {
       this.#size = Math.min(windowBytes.max, this.#size + growth);
@@ -73,7 +73,7 @@ export class BulkWindow {
       this.#size = Math.max(windowBytes.min, this.#size - bytes / 2);
     } else {
       // Almost nothing is queued, so the latency of the path itself has increased.
-      this.#quickestMs = tookMs;
+      this.#minRttMs = tookMs;
     }
   }
 }

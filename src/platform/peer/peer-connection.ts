@@ -152,7 +152,7 @@ export class PeerConnection implements FrameListener {
     const frame = this.#decode(bytes);
     if (frame === undefined) return;
     if (frame.messages.length > 0 || frame.compressed.length > 0) this.#deliver(frame);
-    else this.#obey(frame);
+    else this.#handleControlFrame(frame);
     if (!this.takesParts) return;
     this.#unconfirmedBytes += bytes.length;
     if (this.#unconfirmedBytes < this.#receiptBytes || this.#isEnded || this.isRetiring) return;
@@ -170,7 +170,7 @@ export class PeerConnection implements FrameListener {
     if (this.admission !== undefined) this.#events.received(this, frame);
   }
 
-  #obey(frame: cache.v1.PeerFrame): void {
+  #handleControlFrame(frame: cache.v1.PeerFrame): void {
     const { part, wholeBytes, receipt, listens, retires } = frame;
     if (part.length > 0) this.#takePart(part, wholeBytes);
     else if (frame.receiptBytes > 0) this.#receiptBytes = frame.receiptBytes;

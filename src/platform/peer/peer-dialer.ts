@@ -155,7 +155,7 @@ export class PeerDialer {
     awaitHello(
       stream,
       (response) => {
-        if (this.#stream !== stream || !this.#isSound(response)) return undefined;
+        if (this.#stream !== stream || !this.#validateHello(response)) return undefined;
         this.#options.logger.debug("peer connected", { peer, carrier });
         const isFit = carrier === "socket" && (tls !== undefined || !hasTls);
         const parts = { stream, peer, hello: response, isDialed: true, isFit };
@@ -170,7 +170,7 @@ export class PeerDialer {
   }
 
   /** Validates the peer's hello, and aborts the attempt if it is unacceptable. */
-  #isSound(response: cache.v1.PeerHello | undefined): response is cache.v1.PeerHello {
+  #validateHello(response: cache.v1.PeerHello | undefined): response is cache.v1.PeerHello {
     const { hello, peer } = this.#options;
     const blocker =
       response?.from === peer

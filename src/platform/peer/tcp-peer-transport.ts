@@ -258,7 +258,7 @@ export class TcpPeerTransport implements PeerTransport {
       return undefined;
     }
     const { from: peer, process, address, lane } = hello;
-    const admission = this.#meet({ node: peer, process, address });
+    const admission = this.#admit({ node: peer, process, address });
     if (typeof admission === "object") {
       stream.end({ code: status.ALREADY_EXISTS, details: admission.refusal });
       return undefined;
@@ -283,7 +283,7 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   #receiveDialed(connection: PeerConnection): Admission {
-    const admission = this.#meet(connection.guest);
+    const admission = this.#admit(connection.guest);
     if (admission === "welcome" || admission === "beside") connection.admission = admission;
     return admission;
   }
@@ -292,7 +292,7 @@ export class TcpPeerTransport implements PeerTransport {
    * Asks the host whether to admit a process. An accepted process displaces others with the same
    * node ID.
    */
-  #meet(guest: PeerProcess): Admission {
+  #admit(guest: PeerProcess): Admission {
     const others = this.#inboundFrom(guest.node).filter(
       (one) => one.guest.process !== guest.process,
     );

@@ -58,23 +58,23 @@ export class HeldCall implements RawCall {
   start(metadata: Metadata, listener: Listener): void {
     this.#listener = listener;
     this.#headers = metadata;
-    this.#do((call) => call.start(metadata, listener));
+    this.#runOrQueue((call) => call.start(metadata, listener));
   }
 
   sendMessageWithContext(...given: Parameters<RawCall["sendMessageWithContext"]>): void {
-    this.#do((call) => call.sendMessageWithContext(...given));
+    this.#runOrQueue((call) => call.sendMessageWithContext(...given));
   }
 
   startRead(): void {
-    this.#do((call) => call.startRead());
+    this.#runOrQueue((call) => call.startRead());
   }
 
   halfClose(): void {
-    this.#do((call) => call.halfClose());
+    this.#runOrQueue((call) => call.halfClose());
   }
 
   setCredentials(...given: Parameters<RawCall["setCredentials"]>): void {
-    this.#do((call) => call.setCredentials(...given));
+    this.#runOrQueue((call) => call.setCredentials(...given));
   }
 
   getPeer(): string {
@@ -89,7 +89,7 @@ export class HeldCall implements RawCall {
     return this.#call?.getAuthContext() ?? null;
   }
 
-  #do(step: (call: RawCall) => void): void {
+  #runOrQueue(step: (call: RawCall) => void): void {
     if (this.#call !== undefined) step(this.#call);
     else if (!this.#isOver) this.#queued.push(step);
   }
@@ -133,15 +133,15 @@ export class HeldStream implements FrameStream {
 
   write(frame: Buffer, taken: () => void): void {
     if (this.#stream !== undefined) this.#stream.write(frame, taken);
-    else this.#do((stream) => stream.write(frame, taken));
+    else this.#runOrQueue((stream) => stream.write(frame, taken));
   }
 
   pause(): void {
-    this.#do((stream) => stream.pause());
+    this.#runOrQueue((stream) => stream.pause());
   }
 
   resume(): void {
-    this.#do((stream) => stream.resume());
+    this.#runOrQueue((stream) => stream.resume());
   }
 
   end(): void {
@@ -153,7 +153,7 @@ export class HeldStream implements FrameStream {
     }
   }
 
-  #do(step: (stream: FrameStream) => void): void {
+  #runOrQueue(step: (stream: FrameStream) => void): void {
     if (this.#stream !== undefined) step(this.#stream);
     else if (!this.#isOver) this.#queued.push(step);
   }

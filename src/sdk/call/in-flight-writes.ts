@@ -6,7 +6,7 @@ const endMsMax = 3000;
 
 export class InFlightWrites {
   #count = 0;
-  #whenNone: (() => void) | undefined;
+  #onDrained: (() => void) | undefined;
   #ending: Promise<void> | undefined;
 
   /** Tracks a write until it completes, and returns the same promise. */
@@ -26,7 +26,7 @@ export class InFlightWrites {
     if (this.#count === 0) return undefined;
     this.#ending ??= new Promise((resolve) => {
       const timer = setTimeout(resolve, endMsMax);
-      this.#whenNone = () => {
+      this.#onDrained = () => {
         clearTimeout(timer);
         resolve();
       };
@@ -35,6 +35,6 @@ export class InFlightWrites {
   }
 
   readonly ended = (): void => {
-    if (--this.#count === 0) this.#whenNone?.();
+    if (--this.#count === 0) this.#onDrained?.();
   };
 }

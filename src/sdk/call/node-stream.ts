@@ -117,7 +117,7 @@ export class NodeStream {
   #scheduled = false;
   /** The recent maximum of operations in flight, and the frame size that follows from it. */
   #peak = 0;
-  #enough = frameOperationsMax;
+  #flushThreshold = frameOperationsMax;
   /** Indexed by tag. */
   #attempts: (Attempt | undefined)[] = [];
   readonly #freeTags: number[] = [];
@@ -376,7 +376,8 @@ export class NodeStream {
     this.#openBytes += attempt.bytes;
     attempt.overdueAt += this.#openBytes / bytesPerMs;
     this.#frameOperations++;
-    const isFull = this.#frameOperations >= this.#enough || this.#frame.length >= frameBytesMax;
+    const isFull =
+      this.#frameOperations >= this.#flushThreshold || this.#frame.length >= frameBytesMax;
     // While operations come one at a time, waiting for the end of the turn gains nothing. If more
     // follow in this turn after all, they go into a frame of their own.
     const isLone = this.#open === 1 && this.#peak > 0 && this.#peak < 2;
@@ -396,7 +397,10 @@ export class NodeStream {
   readonly #flush = (): void => {
     this.#scheduled = false;
     this.#peak = Math.max(this.#open, this.#peak * peakDecay);
-    this.#enough = Math.min(frameOperationsMax, Math.max(frameOperationsMin, this.#peak / 2));
+    this.#flushThreshold = Math.min(
+      frameOperationsMax,
+      Math.max(frameOperationsMin, this.#peak / 2),
+    );
     this.#send();
   };
 

@@ -118,7 +118,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
   readonly #hot: HotNamespace | undefined;
   readonly spreads: boolean;
   /** The session sequence that the first attempt sent. */
-  #saidSeen: number | undefined;
+  #sentSequence: number | undefined;
 
   constructor(
     fields: ReadFields,
@@ -143,14 +143,15 @@ export class GetOperation<Value, Result> implements Operation<Result> {
 
   write(to: FrameWriter, attempt: AttemptFields): void {
     const seen = this.#replicaRead?.seen;
-    this.#saidSeen ??= seen?.last(this.slot);
+    this.#sentSequence ??= seen?.last(this.slot);
     writeGet(to, attempt, this.#fields, seen?.tokenOf(this.slot));
   }
 
   read(from: FrameReader, result: ResultFrame, node: string): Result {
     expectField(result, resultField.get, this.kind);
     from.at = result.at;
-    if (this.#saidSeen !== undefined) this.#replicaRead?.seen?.confirm(this.slot, this.#saidSeen);
+    if (this.#sentSequence !== undefined)
+      this.#replicaRead?.seen?.confirm(this.slot, this.#sentSequence);
     if (!reply.readGet(from, result.end)) return this.#readWhole(from, result, node);
     if (reply.status !== GetResponse.Status.HIT) return this.#result(reply, undefined, node);
     if (reply.hotMs !== 0) this.#hot?.learn(this.#fields.key, this.slot, reply);

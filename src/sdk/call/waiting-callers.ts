@@ -6,7 +6,7 @@ import type { Attempt } from "./attempt.js";
 
 export class WaitingCallers {
   /** Attempts that the node has not yet accepted, in send order. */
-  readonly #untaken = new RingBuffer<Attempt>();
+  readonly #unaccepted = new RingBuffer<Attempt>();
   #parked = 0;
 
   /** The number of operations that the node is known to have accepted but not completed. */
@@ -16,19 +16,19 @@ export class WaitingCallers {
 
   /** Whether some may not be accepted yet. */
   get anyUntaken(): boolean {
-    return this.#untaken.length > 0;
+    return this.#unaccepted.length > 0;
   }
 
   add(attempt: Attempt): void {
-    this.#untaken.push(attempt);
+    this.#unaccepted.push(attempt);
   }
 
   /** The node has read everything up to this place in the stream. */
   reached(ticket: number): void {
     for (;;) {
-      const attempt = this.#untaken.at(0);
+      const attempt = this.#unaccepted.at(0);
       if (attempt === undefined || attempt.ticket > ticket) return;
-      this.#untaken.shift();
+      this.#unaccepted.shift();
       if (attempt.tag < 0) continue;
       attempt.isParked = true;
       this.#parked++;
@@ -41,7 +41,7 @@ export class WaitingCallers {
   }
 
   clear(): void {
-    this.#untaken.clear();
+    this.#unaccepted.clear();
     this.#parked = 0;
   }
 }

@@ -243,7 +243,7 @@ export class LoadCalls<Value> {
     const isForgotten = loaded.value?.given === null && negativeMs() === 0;
     const value = isForgotten ? undefined : loaded.value;
     const { ttlJitterPct, writeConcern } = settings;
-    const { ttlMs, graceMs } = value?.given === null ? this.#livesOfNull(settings) : settings;
+    const { ttlMs, graceMs } = value?.given === null ? this.#ttlsForNull(settings) : settings;
     const grace = graceMs === undefined ? {} : { graceMs };
     try {
       if (denial !== undefined) throw denial;
@@ -279,7 +279,7 @@ export class LoadCalls<Value> {
    * The TTL and grace period for `null`, by which most loaders mean "not found". Readers get it as
    * a value, but it is cached no longer than the negative caching TTL.
    */
-  #livesOfNull({
+  #ttlsForNull({
     ttlMs,
     graceMs,
   }: LoadSettings<Value>): Pick<LoadSettings<Value>, "ttlMs" | "graceMs"> {

@@ -126,11 +126,11 @@ export class Loads<Value> {
     };
     const answered = (claim: Claim<Value> | undefined) => {
       if (claim?.status === "HIT" && claim.token === undefined) {
-        return this.#landed(question, flight, claim.value);
+        return this.#endFlight(question, flight, claim.value);
       }
       const startedAt = flight.sentAt ?? performance.now();
       const going = this.#resume({ question, claim, startedAt }, loader, flight);
-      return going.then((value) => this.#landed(question, flight, value), failed);
+      return going.then((value) => this.#endFlight(question, flight, value), failed);
     };
     flight.result = this.#claims.first(question, answered, failed);
     flight.join();
@@ -141,7 +141,7 @@ export class Loads<Value> {
   }
 
   /** Ends a flight before any of its callers receives the value. */
-  #landed(
+  #endFlight(
     request: LoadQuery<Value>,
     flight: Flight<Value | undefined>,
     value: Value | undefined,

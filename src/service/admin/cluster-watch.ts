@@ -48,7 +48,7 @@ export class ClusterWatch {
   #watched: Watched = unseen();
   #statusAt: Instant = longAgo;
   #trafficAt: Instant = longAgo;
-  #isAsking = false;
+  #isQuerying = false;
 
   constructor(parts: ClusterWatchParts) {
     this.#parts = parts;
@@ -75,11 +75,11 @@ export class ClusterWatch {
   }
 
   #check(now: Instant): void {
-    if (now >= this.#statusAt && !this.#isAsking) {
+    if (now >= this.#statusAt && !this.#isQuerying) {
       this.#statusAt = after(now, statusMs);
-      this.#isAsking = true;
+      this.#isQuerying = true;
       this.#parts.admin.status((status) => {
-        this.#isAsking = false;
+        this.#isQuerying = false;
         this.#learn({ status });
       });
       if (this.#parts.node.state.underWay.size > 0) this.#requestProgress(now);

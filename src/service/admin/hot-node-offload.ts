@@ -81,7 +81,7 @@ export class HotNodeOffload {
   readonly #options: HotNodeOffloadOptions;
   #nextAt: Instant = longAgo;
   /** The number of consecutive checks at which each node was overloaded. */
-  readonly #looks = new Map<NodeId, number>();
+  readonly #overloadedChecks = new Map<NodeId, number>();
   /** Shards that were handed over, the epoch since then, and where they belong. */
   readonly #offloaded = new Map<ShardId, { readonly home: NodeId; readonly epoch: Epoch }>();
 
@@ -95,7 +95,7 @@ export class HotNodeOffload {
     if (now < this.#nextAt) return;
     this.#nextAt = after(now, everyMs);
     if (node.leader !== node.self) {
-      this.#looks.clear();
+      this.#overloadedChecks.clear();
       this.#offloaded.clear();
       return;
     }
@@ -112,8 +112,8 @@ export class HotNodeOffload {
     const work = workOf(response);
     let inNeed: NodeId | undefined;
     for (const [id, one] of work) {
-      const looks = needsOffload(one) ? (this.#looks.get(id) ?? 0) + 1 : 0;
-      this.#looks.set(id, looks);
+      const looks = needsOffload(one) ? (this.#overloadedChecks.get(id) ?? 0) + 1 : 0;
+      this.#overloadedChecks.set(id, looks);
       if (looks >= checksNeeded) inNeed ??= id;
     }
     const { state } = this.#options.node;

@@ -56,7 +56,7 @@ type Need = SplitChoice & { readonly excess: number };
 export class SplitPolicy {
   readonly #above: number | undefined;
   readonly #floor: Load;
-  #looks: ReadonlyMap<ShardId, number> = new Map();
+  #consecutiveChecks: ReadonlyMap<ShardId, number> = new Map();
   /** Halves of shards split for their requests, with the request rate before the split. */
   readonly #rateBefore = new Map<ShardId, number>();
   #shards = 0;
@@ -77,11 +77,15 @@ export class SplitPolicy {
     ]
       .filter((need) => this.#canHelp(need, sample))
       .sort((a, b) => b.excess - a.excess);
-    this.#looks = new Map(needs.map(({ shard }) => [shard, (this.#looks.get(shard) ?? 0) + 1]));
-    const due = needs.find(({ shard }) => (this.#looks.get(shard) ?? 0) >= checksNeeded);
+    this.#consecutiveChecks = new Map(
+      needs.map(({ shard }) => [shard, (this.#consecutiveChecks.get(shard) ?? 0) + 1]),
+    );
+    const due = needs.find(
+      ({ shard }) => (this.#consecutiveChecks.get(shard) ?? 0) >= checksNeeded,
+    );
     if (due === undefined) return undefined;
     const { shard, measure, reason } = due;
-    this.#looks = new Map([...this.#looks].filter(([id]) => id !== shard));
+    this.#consecutiveChecks = new Map([...this.#consecutiveChecks].filter(([id]) => id !== shard));
     if (measure === "requestsPerSecond") {
       const rate = sample.loads[shard]?.requestsPerSecond ?? 0;
       for (const half of [shard, sample.loads.length as ShardId]) this.#rateBefore.set(half, rate);
@@ -94,7 +98,7 @@ export class SplitPolicy {
     const isMerged = loads.length < this.#shards;
     this.#shards = loads.length;
     if (!isMerged) return;
-    this.#looks = new Map();
+    this.#consecutiveChecks = new Map();
     this.#rateBefore.clear();
   }
 

@@ -47,7 +47,7 @@ export class WriteThrough {
 
   #begin(write: Write): void {
     const { options, respond } = write;
-    this.#kill(write, options.epoch, (killed) => {
+    this.#invalidate(write, options.epoch, (killed) => {
       if (killed instanceof CacheError) respond({ ok: false, error: untouched(killed) });
       else this.#mark(write, killed);
     });
@@ -96,7 +96,7 @@ export class WriteThrough {
         // If the write happened anyway, change data capture invalidates the item.
         if (lease !== undefined) this.#execute(fillRequest(request, lease, "unused"));
         respond({ ok: false, error: end.error });
-      } else if (lease === undefined) this.#killAgain(write);
+      } else if (lease === undefined) this.#invalidateAgain(write);
       else this.#fill(write, killed, lease, end);
     });
   }
@@ -112,7 +112,7 @@ export class WriteThrough {
       // The lease has ended, so another caller may have loaded and stored the row from before ⚑.
       // ⚑ refused-fill-kills
       if (reply === undefined || reply.status === "SUPERSEDED") {
-        this.#killAgain(write);
+        this.#invalidateAgain(write);
         return;
       }
       const { fence, achieved, version } = reply;
@@ -129,9 +129,9 @@ export class WriteThrough {
   /**
    * Invalidates the item again, since the origin has changed and the old value must not be served.
    */
-  #killAgain(write: Write): void {
+  #invalidateAgain(write: Write): void {
     const { request, respond } = write;
-    this.#kill(write, 0, (killed) => {
+    this.#invalidate(write, 0, (killed) => {
       if (killed instanceof CacheError) {
         const text = `the origin was updated, but the invalidation failed: ${killed.message}`;
         respond({ ok: false, error: new CacheError("INDETERMINATE", text) });
@@ -144,7 +144,7 @@ export class WriteThrough {
     });
   }
 
-  #kill(
+  #invalidate(
     { request, options }: Write,
     epoch: number,
     done: (killed: DeleteReply | CacheError) => void,

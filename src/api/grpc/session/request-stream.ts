@@ -308,7 +308,7 @@ export class RequestStream {
   }
 
   /** Whether the operation has no rare field and none out of range. */
-  #readsPlainly(): boolean {
+  #fitsFastPath(): boolean {
     const { field, at, end } = this.#operation;
     const reader = this.#reader;
     reader.at = at;
@@ -327,7 +327,7 @@ export class RequestStream {
   #get(tag: number): boolean {
     const reader = this.#reader;
     const item = this.#item;
-    if (!this.#readsPlainly()) return false;
+    if (!this.#fitsFastPath()) return false;
     if (item.epoch === 0 || item.readMode > readModes.any) return false;
     if (item.maxStalenessMs !== 0 && item.readMode !== readModes.bounded) return false;
     const length = item.keyEnd - item.keyAt;
@@ -356,7 +356,7 @@ export class RequestStream {
   #set(tag: number): boolean {
     const reader = this.#reader;
     const item = this.#item;
-    if (this.#operation.traceEnd !== 0 || !this.#readsPlainly()) return false;
+    if (this.#operation.traceEnd !== 0 || !this.#fitsFastPath()) return false;
     const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);
     if (this.#context.guard.mayDo(this.#caller, "write", namespace) !== undefined) return false;
     return this.#plain.set(tag, namespace, this.#unanswered() < limits.sessionOperationsMax);
@@ -425,7 +425,7 @@ export class RequestStream {
   #deleteOrFill(): DataRequest | undefined {
     const { field } = this.#operation;
     if (field !== operationField.delete && field !== operationField.fill) return undefined;
-    if (!this.#readsPlainly()) return undefined;
+    if (!this.#fitsFastPath()) return undefined;
     const reader = this.#reader;
     const item = this.#item;
     const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);

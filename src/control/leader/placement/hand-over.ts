@@ -69,14 +69,14 @@ export class HandOvers {
   readonly #requestedAt = new Map<number, Instant>();
   readonly #pausedUntil = new Map<ShardId, Instant>();
   /** Nodes that are still handing shards over, by the last plan. */
-  #giving: ReadonlySet<NodeId> = new Set();
+  #handingOver: ReadonlySet<NodeId> = new Set();
 
   /**
    * Whether the node is still handing over shards. Its other shutdown work comes afterwards, since
    * only handovers make clients wait.
    */
   isGiving(node: NodeId): boolean {
-    return this.#giving.has(node);
+    return this.#handingOver.has(node);
   }
 
   /** Proposes any due changes, and returns the requests to send. */
@@ -113,7 +113,7 @@ export class HandOvers {
       }
     }
     this.#forgetEnded(cluster);
-    this.#giving = new Set(
+    this.#handingOver = new Set(
       cluster.roster.all
         .filter(({ member }) => cluster.roster.isLeaving(member))
         .filter(({ record }) => (releasing.get(record.id) ?? 0) > 0 || isAsked(record, led))

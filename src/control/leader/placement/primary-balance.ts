@@ -33,7 +33,7 @@ export class PrimaryBalance {
   /** The inputs of the last pass that found nothing to do. */
   #level: readonly unknown[] = [];
   /** Whether handovers have begun, which then continue until all nodes have their exact share. */
-  #isAtWork = false;
+  #isBalancing = false;
 
   constructor(electedAt: Instant) {
     this.#quietUntil = after(electedAt, backoffMs.first);
@@ -88,9 +88,9 @@ export class PrimaryBalance {
     const seen = [state.shards, state.nodes, able.join()];
     if (seen.every((one, at) => one === this.#level[at])) return [];
     const mayLead = (node: NodeId): boolean => able.includes(node);
-    const moves = planRoles(state, { mayLead, isExact: this.#isAtWork });
-    this.#isAtWork = moves.length > 0;
-    this.#level = this.#isAtWork ? [] : seen;
+    const moves = planRoles(state, { mayLead, isExact: this.#isBalancing });
+    this.#isBalancing = moves.length > 0;
+    this.#level = this.#isBalancing ? [] : seen;
     return moves;
   }
 
