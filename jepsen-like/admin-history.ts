@@ -38,7 +38,7 @@ export type AdminOperation = {
   ending: "ok" | "fail" | "info";
   /** The code of the refusal; empty = none. */
   code: string;
-  /** The answer of each attempt that succeeded, even after another had succeeded. */
+  /** The response of each attempt that succeeded, even after another had succeeded. */
   readonly replies: { readonly index: number; readonly value: number }[];
   /** read: the result; undefined = no such namespace. */
   seen: SeenNamespace | undefined;

@@ -31,7 +31,7 @@ type RankedLine = { readonly line: Line; readonly rank: number };
 
 /**
  * The text of a history's file.
- * @param implied written as operations of separate processes, with an unknown end
+ * @param implied written as operations of separate processes, with an unknown outcome
  */
 export function historyText(history: History, implied: readonly ImpliedOperation[] = []): string {
   const processes = new Processes(history.operations);
@@ -112,7 +112,7 @@ function beginLine(process: number, operation: Operation): Line {
 function endLine(at: { process: number; time: number }, operation: Operation): Line {
   const { action, answer, ending, namespace, client, id, attempts, error } = operation;
   const { value, ...details } = answer ?? { value: undefined };
-  // An unmet condition surely changed nothing: other checkers call that a failure.
+  // An unmet condition definitely changed nothing: other checkers call that a failure.
   const type = ending === "ok" && answer?.stored === false ? "fail" : ending;
   return {
     process: at.process,

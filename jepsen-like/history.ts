@@ -41,7 +41,7 @@ export type Result = {
   readonly stored?: boolean;
   /** The item's version: of the write, or of the value read; 0 on a miss. */
   readonly version: number;
-  /** The greatest sequence that the answer reveals. */
+  /** The greatest sequence that the response reveals. */
   readonly sequence: number;
   readonly shard: number;
   readonly epoch: number;
@@ -60,7 +60,7 @@ export type Operation = {
   readonly namespace: string;
   readonly key: string;
   readonly action: Action;
-  /** Whether the reply waited until every in-sync copy had the effect. */
+  /** Whether the reply waited until every in-sync replica had the effect. */
   readonly insync: boolean;
   /** Reads: whether the primary answered (linearizable) or any copy. */
   readonly linearizable: boolean;
@@ -103,7 +103,7 @@ export class History {
     return operation;
   }
 
-  /** The operations on each key of a namespace, without those that surely did nothing. */
+  /** The operations on each key of a namespace, without those that definitely did nothing. */
   byKey(namespace: string): Map<string, Operation[]> {
     const keys = new Map<string, Operation[]>();
     for (const operation of this.#operations) {

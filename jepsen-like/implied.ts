@@ -7,7 +7,7 @@ import type { History } from "./history.js";
 import { type Implied, impliedBy } from "./invariants/object-models.js";
 import { coldStartsIn, type RunEvent } from "./run-events.js";
 
-/** An operation of unknown end that no client requested, or not a second time. */
+/** An operation of unknown outcome that no client requested, or not a second time. */
 export type ImpliedOperation = Implied & { readonly namespace: string; readonly key: string };
 
 /** Changes that may have happened to the keys of linearizable namespaces. */

@@ -16,7 +16,7 @@ export type LoadRead = {
   readonly invokedAt: number;
   readonly endedAt: number;
   readonly status: string;
-  /** The row in the answer; undefined = none. */
+  /** The row in the response; undefined = none. */
   readonly row: number | undefined;
   /** The stamp of the lease that came with it. */
   readonly lease: number | undefined;

@@ -7,7 +7,7 @@ import { workedMs } from "./worked-time.js";
 
 export type ShrinkLimits = {
   readonly runsMax: number;
-  /** Processor time, without waiting for cores that others use. */
+  /** CPU time, without waiting for cores that others use. */
   readonly millisecondsMax: number;
   /** Runs a plan; default: the suite's own run. */
   readonly run?: (plan: Plan) => Pick<SeedReport, "failure">;
@@ -81,7 +81,7 @@ class Shrinker {
     let size = Math.ceil(this.#plan.faults.length / 2);
     while (size >= 1 && this.#plan.faults.length > 0) {
       let dropped = false;
-      // The last ones first: faults after the failure are surely not needed.
+      // The last ones first: faults after the failure are definitely not needed.
       for (let end = this.#plan.faults.length; end > 0; end -= size) {
         const begin = Math.max(0, end - size);
         const faults = this.#plan.faults.filter((_, index) => index < begin || index >= end);

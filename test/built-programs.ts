@@ -35,7 +35,7 @@ export function build(): void {
   isBuilt = true;
 }
 
-/** Runs a program. The starter is the head of a process group, like a shell's job. */
+/** Runs a program. The launcher leads a process group, like a shell's job. */
 export function launch(program: string, args: readonly string[], folder = home): Said {
   build();
   const child = spawn(process.execPath, [program, ...args], {

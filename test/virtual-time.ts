@@ -6,7 +6,7 @@ import { afterEach, beforeEach, vi } from "vitest";
 
 /**
  * Turns of the event loop for each millisecond. What is written to a socket of this process can be
- * read in the next turn; a request and its answer take a few.
+ * read in the next turn; a request and its response take a few.
  */
 const turnsPerMs = 6;
 

@@ -36,7 +36,7 @@ export function checkCommand({ file, json, report: page }: Options): number {
   return failure === undefined ? 0 : 1;
 }
 
-/** The first fault of a history, if any. */
+/** The first violation of a history, if any. */
 function judge(
   history: History,
   events: readonly RunEvent[],
@@ -68,7 +68,7 @@ function kindOf(operations: readonly Operation[]): CheckedNamespace["kind"] {
   return operations.some(({ action }) => "ttlMs" in action) ? "mortal" : "register";
 }
 
-/** Facts that clients could not see: shards that started empty, and how long nodes stood still. */
+/** Facts that clients could not see: shards that started empty, and how long nodes paused. */
 function factsOf(events: readonly RunEvent[]): WorldFacts {
   const still = events.filter((event) => {
     return event.kind === "fault" && /suspend|pause|stall/.test(event.name);

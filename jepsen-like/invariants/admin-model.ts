@@ -13,7 +13,9 @@ import {
 import { checkLinearizable, type Model, type Timed } from "./linearizability.js";
 import { countCheck, demand, Violation } from "./violation.js";
 
-/** Version 0 = it does not exist. A version that no answer contained is named after its request. */
+/**
+ * Version 0 = it does not exist. A version that no response contained is named after its request.
+ */
 type NamespaceState = Omit<SeenNamespace, "version"> & { readonly version: number | string };
 
 /** An event for a namespace's model: an operation, or the final state. */
@@ -70,7 +72,7 @@ function atEnd(state: NamespaceState, seen: SeenNamespace | undefined): Namespac
 /** The final control state, as far as operators can change it. */
 export type AdminEnd = {
   namespace(name: string): SeenNamespace | undefined;
-  /** Hand-overs that are remembered, by id. */
+  /** Handovers that are remembered, by id. */
   readonly handOvers: ReadonlyMap<number, Pick<HandOverRecord, "shard" | "phase">>;
 };
 
@@ -89,7 +91,7 @@ export function checkAdminHistory(history: AdminHistory, end: AdminEnd): void {
   for (const [name, operations] of names) checkNamespace(operations, end.namespace(name));
 }
 
-/** If an operator was told that a hand-over is done, it was done, and to the requested shard. */
+/** If an operator was told that a handover is done, it was done, and to the requested shard. */
 function checkHandOver(operation: AdminOperation, { handOvers }: AdminEnd): void {
   const { action, replies } = operation;
   if (action.f !== "hand-over") return;

@@ -53,8 +53,8 @@ export function checkAsyncLosses(operations: readonly Operation[], losses: reado
     for (const write of writes) {
       if (write.operation.endedAt >= operation.invokedAt || write.sequence <= read.sequence)
         continue;
-      // A miss shows no version. Any delete that is not surely older explains it, and so does any
-      // loss of the key, since the new primary then drops the rest (§6.6).
+      // A miss shows no version. Any delete that is not definitely older explains it, and so does
+      // any loss of the key, since the new primary then drops the rest (§6.6).
       if (read.sequence === 0) {
         if (mayHaveDeleted(deletes, write, read)) continue;
         if (unknowns.some((one) => one.invokedAt < read.operation.endedAt)) continue;
@@ -107,9 +107,9 @@ const unknownState = "?";
 
 /**
  * Checks one key epoch by epoch. Its state at the beginning of an epoch is unknown; operations that
- * ended in another epoch, or of unknown end, may have taken effect in this one. For each earlier
- * loss the key may be dropped once: a deposed primary returned and named it.
- * @param stoodStillMs how long an attempt may have waited at a process that stood still
+ * ended in another epoch, or of unknown outcome, may have taken effect in this one. For each
+ * earlier loss the key may be dropped once: a deposed primary returned and named it.
+ * @param stoodStillMs how long an attempt may have waited at a process that paused
  */
 export function checkEpochs(
   operations: readonly Operation[],

@@ -25,7 +25,7 @@ const drift = 1.02;
 const noticedMs = 50;
 
 /**
- * Checks every operation that began after the lease of a cut-off primary was surely over.
+ * Checks every operation that began after the lease of a cut-off primary was definitely over.
  * @returns how many such operations there were: a run without any proves nothing
  */
 export function checkCutOff(history: History, cutOffs: readonly CutOff[]): CutOffCounts {

@@ -17,7 +17,7 @@ type Write = { readonly operation: Operation; readonly ttlMs: number };
 /**
  * Checks the operations on one key that is only set (with TTLs) and read.
  * @param coldStarts when its shard started empty
- * @param clockSlackMs how long nodes stood still: shard time may be behind by as much
+ * @param clockSlackMs how long nodes paused: shard time may be behind by as much
  * @param shiftedMs how far it may have jumped, in either direction
  */
 export function checkExpiry(
@@ -53,7 +53,7 @@ function checkHit(read: Operation, write: Write | undefined, clockSlackMs: numbe
   });
 }
 
-/** A miss is wrong if every write that could be the last one is surely still alive. */
+/** A miss is wrong if every write that could be the last one is definitely still alive. */
 function checkMiss(
   read: Operation,
   writes: readonly Write[],

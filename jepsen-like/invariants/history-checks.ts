@@ -28,7 +28,7 @@ export type CheckedNamespace = {
 export type WorldFacts = {
   /** True times at which the shard of a key started empty. */
   coldStarts(namespace: string, key: string): readonly number[];
-  /** How long clocks may have stood still or messages been delayed, in true milliseconds. */
+  /** How long clocks may have stopped or messages been delayed, in true milliseconds. */
   readonly clockSlackMs: number;
   /** How far the time of shards may have jumped, in either direction. */
   readonly shiftedMs?: number;

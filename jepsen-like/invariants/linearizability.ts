@@ -4,9 +4,9 @@
 //
 // - A read that the current state explains is taken at once: moving it to the front of any order
 //   keeps that order legal.
-// - An operation of unknown end is taken only if the next one depends on it, that is, would be
-//   illegal without it or lead to another state. Otherwise the order is legal without it.
-//   Without this shortcut, each such operation would double the search.
+// - An operation of unknown outcome is taken only if the next one depends on it, that is, would be
+//   illegal without it or lead to another state. Otherwise the order is legal without it. Without
+//   this shortcut, each such operation would double the search.
 // - Among identical indeterminate operations, the earliest is linearized first.
 
 import { workedMs } from "../worked-time.js";
@@ -70,11 +70,11 @@ type Frame<State, Op> = {
 
 type SearchState<State> = {
   readonly state: State;
-  /** Set if an operation of unknown end was taken last: the state before it. */
+  /** Set if an operation of unknown outcome was taken last: the state before it. */
   readonly unnoticed: { readonly before: State } | undefined;
   /** The greatest index taken. */
   readonly high: number;
-  /** Identifies the set of operations of unknown end that were taken. */
+  /** Identifies the set of operations of unknown outcome that were taken. */
   readonly unknowns: number;
   readonly ended: number;
 };
@@ -82,7 +82,7 @@ type SearchState<State> = {
 /**
  * Searches for an order.
  * @param stepsMax moves to try before giving up
- * @param millisecondsMax processor time before giving up
+ * @param millisecondsMax CPU time before giving up
  */
 export function checkLinearizable<State, Op>(
   model: Model<State, Op>,
@@ -139,7 +139,7 @@ class Search<State, Op> {
   /** All possible next steps, the likeliest first. */
   #moves(): readonly Move<State, Op>[] {
     const moves: (Move<State, Op> & { readonly until: number })[] = [];
-    /** The operations whose results might depend on one of unknown end. */
+    /** The operations whose results might depend on one of unknown outcome. */
     const attentive: Op[] = [];
     let entry = this.#head.next;
     for (; entry?.end !== undefined; entry = entry.next) {
@@ -263,7 +263,7 @@ class Search<State, Op> {
   }
 }
 
-/** Numbers for sets of operations of unknown end, independent of the order of taking them. */
+/** Numbers for sets of operations of unknown outcome, independent of the order of taking them. */
 class TakenSets {
   readonly #byName = new Map<string, number>([["", 0]]);
   readonly #members: (readonly number[])[] = [[]];

@@ -8,7 +8,7 @@ import type { NodeId } from "../../src/model/ids.js";
 import { followersOf, holdersOf, type Shard } from "../../src/model/shard-map.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 
-/** The first condition that is not met; undefined when the cluster is whole. */
+/** The first condition that is not met; undefined when the cluster is healthy. */
 export function missingForLiveness(cluster: SimCluster): string | undefined {
   return missingLeader(cluster) ?? missingNode(cluster) ?? missingShard(cluster);
 }

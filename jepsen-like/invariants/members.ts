@@ -14,7 +14,7 @@ export type MemberFacts = {
   readonly losses: readonly Loss[] | undefined;
 };
 
-/** Checks all operations on one member: one add, even one that surely failed, and any reads. */
+/** Checks all operations on one member: one add, even one that definitely failed, and any reads. */
 export function checkMember(operations: readonly Operation[], facts: MemberFacts): void {
   const add = operations.find(({ action }) => action.f === "increment");
   for (const operation of operations) {

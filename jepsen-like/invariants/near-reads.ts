@@ -6,7 +6,7 @@ import { type History, type Operation, operationText } from "../history.js";
 import { isKilled } from "./invalidations.js";
 import { demand } from "./violation.js";
 
-/** An answer that a near cache gave without asking a node. */
+/** A response that a near cache gave without asking a node. */
 export type NearAnswer = {
   readonly client: number;
   readonly namespace: string;
@@ -20,7 +20,7 @@ export type NearAnswer = {
 
 /** Facts that the checker needs besides the history. */
 export type NearFacts = {
-  /** The maximum age of an answer, true milliseconds. */
+  /** The maximum age of a response, in true milliseconds. */
   readonly stalenessMs: number;
   readonly shardOf: (key: string) => number;
 };

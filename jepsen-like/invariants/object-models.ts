@@ -13,7 +13,8 @@ type RegisterState = string;
 const absent = "";
 
 /**
- * A register: get, set, add, cas, delete. An operation of unknown end took effect if it is used.
+ * A register: get, set, add, cas, delete. An operation of unknown outcome took effect if it is
+ * used.
  */
 export const registerModel: Model<RegisterState, KeyEvent> = {
   initial: absent,
@@ -100,24 +101,24 @@ const repeatedAfterMs = 550;
 const operationMsMax = 4000;
 
 /**
- * When the last attempt of an operation may still arrive. The answer does not end other attempts,
- * only their deadline does, and that stops while they wait at a process that stands still.
+ * When the last attempt of an operation may still arrive. The response does not end other attempts,
+ * only their deadline does, and that stops while they wait at a process that is paused.
  */
 export function lastAttemptAt({ invokedAt, endedAt, attempts }: Operation, stoodStillMs: number) {
   return attempts > 1 ? invokedAt + operationMsMax + stoodStillMs : endedAt;
 }
 
-/** An effect on a key that no client's answer shows; possible at any time from `since` on. */
+/** An effect on a key that no client's response shows; possible at any time from `since` on. */
 export type Implied = { readonly action: Action; readonly since: number };
 
 /**
  * Effects that the operations on a key and cold starts of its shard leave possible. A delete that
- * was or may have been sent twice may take effect after its answer, since deletes are exempt from
+ * was or may have been sent twice may take effect after its response, since deletes are exempt from
  * at-most-once (PROTOCOL §5). After a cold start, a later attempt may repeat what an earlier one
  * did.
  *
  * @param coldStarts when the key's shard started empty
- * @param stoodStillMs how long an attempt may have waited at a process that stood still
+ * @param stoodStillMs how long an attempt may have waited at a process that paused
  */
 export function impliedBy(
   operations: readonly Operation[],
@@ -138,8 +139,8 @@ export function impliedBy(
 }
 
 /**
- * Prepares a key's operations for the search, with their {@link impliedBy} events. Reads without an
- * answer are left out.
+ * Prepares a key's operations for the search, with their {@link impliedBy} events. Reads without a
+ * response are left out.
  */
 export function timedEvents(
   operations: readonly Operation[],
@@ -159,7 +160,7 @@ export function timedEvents(
   return events;
 }
 
-/** Whether a delete was or may have been sent twice, and so may take effect after its answer. */
+/** Whether a delete was or may have been sent twice, and so may take effect after its response. */
 export function mayComeAgain({ action, attempts, invokedAt, endedAt }: Operation): boolean {
   return action.f === "delete" && (attempts > 1 || endedAt - invokedAt > repeatedAfterMs);
 }

@@ -247,7 +247,7 @@ function lifeOf(life: ShardLife): { readonly id: number; readonly idSince: numbe
   return { id: life.id, idSince: life.idSince ?? 0 };
 }
 
-/** The copy of a new primary: the last sequence of each epoch in its lineage. */
+/** The replica of a new primary: the last sequence of each epoch in its lineage. */
 function boundsOf(epochs: readonly EpochStart[], start: EpochStart): Map<number, number> {
   const bounds = new Map<number, number>();
   let child: EpochStart | undefined = start;

@@ -46,7 +46,7 @@ export class ReplyWatch {
     }
   }
 
-  /** Checks an answer as it leaves a node. */
+  /** Checks a response as it leaves a node. */
   answered(node: RunningNode, query: Question, attempt: Attempt): void {
     if (attempt.kind === "receipt" && attempt.complete) {
       for (const { shard, epoch, sequence } of attempt.parts) {
@@ -113,7 +113,7 @@ export class ReplyWatch {
     const record: Shard | undefined = replica?.record;
     if (replica === undefined || record?.primary?.node !== node.driver.self) return;
     if (replica.replica.epoch() !== epoch) return;
-    // A process that stood still after it checked its lease may answer late: that is unavoidable.
+    // A process that paused after it checked its lease may answer late: that is unavoidable.
     const late = node.process.stoodStill;
     demand(late || node.process.observe(() => replica.hasLease()), "I7", () => {
       return `${node.driver.self} answers for shard ${shard} at epoch ${epoch} without a lease`;

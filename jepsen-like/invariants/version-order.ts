@@ -4,7 +4,7 @@
 import type { Operation } from "../history.js";
 import { operationText } from "../history.js";
 
-/** An answer that is too early, too late, or too old. */
+/** A response that is too early, too late, or too old. */
 export type OrderViolation = { readonly message: string };
 
 type Effect = {

@@ -34,7 +34,7 @@ export type PoolOptions = {
 };
 
 const seedMsMaxDefault = 900_000;
-/** How long a new process may take to be ready for its first seed, milliseconds. */
+/** How long a new process may take to be ready for its first seed, in milliseconds. */
 const startMsMax = 60_000;
 const deadlineParts = 30;
 /** A seed makes much garbage, and every core runs a seed: extra collector threads only compete. */
@@ -122,7 +122,7 @@ function ask(child: ChildProcess, job: SeedJob, seedMsMax: number): Promise<Fini
 /** The next message of a process, or the reason why there will be none. */
 function answer(child: ChildProcess, msMax: number): Promise<FinishedJob | string> {
   return new Promise((resolve) => {
-    // In parts, so that time in which the whole run stood still hardly counts.
+    // In parts, so that time in which the whole run paused hardly counts.
     let partsLeft = deadlineParts;
     const timeout = setInterval(() => {
       if (--partsLeft === 0) finish(`did not end within ${msMax} ms`);

@@ -7,7 +7,7 @@ import { slotOf } from "../../src/model/slot.js";
 import type { Operation } from "../history.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 
-/** When a nemesis was active; `name` of the fault, virtual milliseconds. */
+/** When a nemesis was active; `name` of the fault, in virtual milliseconds. */
 export type FaultSpan = { readonly name: string; readonly from: number; until: number };
 
 /** The results of one seed, or of many together; milliseconds. */
@@ -20,7 +20,7 @@ export type SeedAvailability = {
   readonly failoverMs: readonly number[];
   /** Those during which one killed process was the only fault, with the default lease. */
   readonly crashFailoverMs: readonly number[];
-  /** The same for epochs that a planned hand-over began. */
+  /** The same for epochs that a planned handover began. */
   readonly handOverMs: readonly number[];
   /** Refusals that sent a client to another node. */
   readonly redirects: number;

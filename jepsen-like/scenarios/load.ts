@@ -22,7 +22,7 @@ export type LoadOptions = {
   readonly clients: number;
   /** The id of the first of them; default: 1. Equal ids would share their requests' outcomes. */
   readonly firstClient?: number;
-  /** Longest pause between two operations of a client, true milliseconds. */
+  /** Longest pause between two operations of a client, in true milliseconds. */
   readonly thinkMsMax: number;
   readonly operators: number;
   /** Clients that follow the stream of topology changes. */
@@ -37,9 +37,9 @@ const firstCaller = 100;
 const firstNearCaller = 200;
 /** The fraction of a near cache's reads that also cause an invalidation with `wait: all`. */
 const nearInvalidationShare = 0.02;
-/** Longest pause between two commands of an operator, true milliseconds. */
+/** Longest pause between two commands of an operator, in true milliseconds. */
 const operatorThinkMsMax = 1500;
-/** How long a change of policies may take, milliseconds. */
+/** How long a change of policies may take, in milliseconds. */
 const flipMs = 2000;
 
 /** The load of one run. */
@@ -97,7 +97,7 @@ export class Load {
     for (const one of [...this.#nearCaches, ...this.#loaders]) one.stop();
   }
 
-  /** How many clients still wait for an answer, as text; undefined = none. */
+  /** How many clients still wait for a response, as text; undefined = none. */
   busy(): string | undefined {
     const all = [...this.#clients, ...this.#callers, ...this.#operators, ...this.#loaders];
     const busy = all.filter((one) => one.busy).length;

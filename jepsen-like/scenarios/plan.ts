@@ -27,7 +27,7 @@ export type Plan = {
   readonly workload: WorkloadKnobs;
   readonly clients: number;
   readonly thinkMsMax: number;
-  /** Length of the phase with faults, true milliseconds. */
+  /** Length of the phase with faults, in true milliseconds. */
   readonly faultsMs: number;
   readonly faults: readonly PlannedFault[];
   /** Operators, and clients that follow the map; none when absent. */

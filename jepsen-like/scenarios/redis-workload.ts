@@ -31,7 +31,7 @@ export const redisVersionNeeded = 3;
 const tags = ["a", "b"];
 /** A dozen such elements are kept in pages, and a page holds about thirty. */
 const elementLength = 120;
-/** Collections grow for so many true milliseconds, and then shrink for as long. */
+/** Collections grow for this many true milliseconds, and then shrink for as long. */
 const seasonMs = 4000;
 const blockMs = 300;
 const attemptMs = 1500;
@@ -179,7 +179,7 @@ export class RedisLoad {
     done: () => void,
   ): void {
     const slot = slotOf(utf8(tag));
-    // A shard that starts empty may forget anything, so its clients go on with new keys.
+    // A shard that starts empty may forget anything, so its clients continue with new keys.
     const generation = this.#cluster.coldStartsOf(slot, redisNamespace.name).length;
     const group = `{${tag}}${generation}:`;
     const f = actions[0]?.f;

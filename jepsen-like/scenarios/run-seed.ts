@@ -53,7 +53,7 @@ export type RunWatch = {
   readonly recording?: Recording | undefined;
 };
 
-/** Virtual milliseconds within which a new cluster serves, and a healed one is whole again. */
+/** Virtual milliseconds within which a new cluster serves, and a healed one is healthy again. */
 const bootMsMax = 15_000;
 const healMsMax = 25_000;
 /** Regions wait for each other longer before anything moves. */
@@ -97,7 +97,7 @@ class Run {
   readonly #counts: Record<string, number> = {};
   readonly #spans: FaultSpan[] = [];
   readonly #undo = new Set<() => void>();
-  /** Total time for which processes and machines stood still: their knowledge of time grew old. */
+  /** Total time for which processes and machines paused: their knowledge of time grew old. */
   #stoodStillMs = 0;
   /** Total time for which the network held messages back, to deliver them late. */
   #heldMs = 0;
@@ -147,7 +147,7 @@ class Run {
     cluster.runFor(this.#plan.faultsMs);
     this.#heal();
     cluster.runFor(calmMs);
-    // A process that stood still learns only now that its disk was full, and stops.
+    // A process that paused learns only now that its disk was full, and stops.
     cluster.bootAll();
     this.#load.stop();
     this.#memory?.stop();

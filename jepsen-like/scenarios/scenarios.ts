@@ -160,7 +160,7 @@ export const protocolScenario = {
   summary: "Redis, HTTP, gRPC and SDK clients under slow and partial failures",
 } as const;
 
-/** Its seeds 1 to 8, 9 to 16, … share out all faults. The last of each has a single node. */
+/** Its seeds 1 to 8, 9 to 16, … together cover all faults. The last of each has a single node. */
 export const seedsPerCycle = 8;
 
 /** `all` is another name for the swarm, for runs that use every fault in turn. */

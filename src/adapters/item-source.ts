@@ -33,7 +33,7 @@ export class ItemSource<Value> {
   #failure: unknown;
   #failedAt = Number.NEGATIVE_INFINITY;
 
-  /** @throws {CacheError} INVALID_ARGUMENT when the source or the name cannot be one */
+  /** @throws {CacheError} INVALID_ARGUMENT when the source or the name is invalid */
   constructor(source: CacheSource, target: ItemNamespace<Value>) {
     this.#source = source;
     this.#target = target;

@@ -51,7 +51,7 @@ export class AgeDriver {
   #usedAt: Instant = longAgo;
   /** Nodes to poll ahead of schedule. */
   readonly #expedited = new Set<NodeId>();
-  /** Facts derived from the shards' records, and the records. */
+  /** The shard records from which the cached values were derived. */
   #shards: ControlState["shards"] = [];
   /** The primaries of the shards that have a replica on this node. */
   #primaries: ReadonlySet<NodeId> = new Set();

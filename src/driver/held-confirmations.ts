@@ -36,8 +36,8 @@ export class HeldConfirmations {
       return;
     }
     const isSteady = heardSeq > 0 && heardSeq === heartbeatSeq - 1;
-    const isPatient = isSteady && now - holder.lastContactAt <= lateShare * heartbeatMs;
-    holder.patientSeq = isPatient ? heartbeatSeq : 0;
+    const canWait = isSteady && now - holder.lastContactAt <= lateShare * heartbeatMs;
+    holder.patientSeq = canWait ? heartbeatSeq : 0;
     holder.lastContactAt = now;
   }
 

@@ -72,7 +72,9 @@ const boardConfig = {
   near_allowed: "false",
   trusted_outage: "none",
 };
-/** Milliseconds after which a silent importer is replaced. Requests wait longer than that. */
+/**
+ * Milliseconds after which an unresponsive importer is replaced. Requests wait longer than that.
+ */
 const claimMs = 3000;
 const claimTriesMax = 3;
 /** Milliseconds for which a request is valid unless it is renewed. */
@@ -100,7 +102,8 @@ export class Board {
   async claim(status: ImportStatus): Promise<number | undefined> {
     const key = `status:${status.namespace}`;
     const items = this.#items<ImportStatus>();
-    // A refused write may only mean that the claim has expired, or that an earlier one came late.
+    // A rejected write may only mean that the claim has expired, or that an earlier one was
+    // delayed.
     for (let tries = 0; tries < claimTriesMax; tries++) {
       const present = await items.lookup(key);
       const isHeld = present.status === "HIT";
@@ -154,7 +157,7 @@ export class Board {
     await this.#items().set(`unused:${address}`, databases, { ttl: "none" });
   }
 
-  /** Why a relayed script would fail after the cutover, with the way to dismiss the finding. */
+  /** Why a relayed script would fail after the cutover, and how to dismiss the finding. */
   async scriptProblem(namespace: string): Promise<string | undefined> {
     const key = noteKey("script", namespace);
     const problem = await this.#get<string>(key);

@@ -23,7 +23,7 @@ export type CopierOptions = Sides & {
   readonly onChange?: (key: Uint8Array | undefined) => void;
 };
 
-/** Keys that are copied at the same time. */
+/** The number of keys copied concurrently. */
 const atOnce = 128;
 /** The limit on tracked changed keys. Beyond it, a full pass is cheaper. */
 const changedMax = 500_000;
@@ -39,7 +39,7 @@ const problemMs = 6000;
  */
 const slowMs = 250;
 const largeLength = 1000;
-/** Milliseconds for which a key is updated by members alone. */
+/** The longest time for which only a key's changed members are copied. */
 const memberwiseMsMax = 60_000;
 /** Commands that may write keys which they do not declare. */
 const opaqueCommands = /^(?:eval|sort|georadius(?:bymember)?)$/i;
@@ -106,7 +106,9 @@ export class Copier {
       .map(([name, reason]) => `${shownKey(Buffer.from(name, "latin1"))}: ${reason}`);
   }
 
-  /** Listens for changes. If that fails, a pass follows when it works. Never rejects. */
+  /**
+   * Subscribes to changes. After a failure, a full pass follows the next success. Never rejects.
+   */
   async listen(): Promise<void> {
     await this.#check();
   }
@@ -137,7 +139,7 @@ export class Copier {
     this.doubt();
   }
 
-  /** Call before relayed commands run, and call the result when they have ended. */
+  /** Call before relayed commands run, and call the returned function when they finish. */
   beginWrite({ commands, written }: RelayedWrite): (mayHaveChanged: boolean) => void {
     const members = written.length > 0 ? membersOf(commands) : undefined;
     const ends = new Map(
@@ -177,7 +179,7 @@ export class Copier {
     }
   }
 
-  /** Resolves once all earlier changes have been received. @throws {Error} when they cannot be */
+  /** Resolves once all earlier changes have been received. @throws {Error} on failure */
   async caughtUp(): Promise<void> {
     const watch = this.#watch;
     if (watch === undefined && this.deafness !== undefined) return;
@@ -196,7 +198,7 @@ export class Copier {
 
   /**
    * Resolves once every change that was acknowledged before this call is copied.
-   * @throws {Error} when one cannot be, or a pass is needed
+   * @throws {Error} if a change cannot be copied, or a full pass is needed
    */
   async drain(): Promise<void> {
     this.#drains++;
@@ -394,7 +396,7 @@ export class Copier {
       if (isPassing(error)) throw error;
       if (this.skipped.size < skippedMax) this.skipped.set(name, messageOf(error));
     }
-    // A miss is better than the value from before.
+    // A miss is better than a stale value.
     await to.call(key, "UNLINK", key).catch((error: unknown) => {
       if (isPassing(error)) throw error;
     });

@@ -180,7 +180,7 @@ export const dataRequest = union({
     /** The sequence when the load of this value began, from a MISS reply; undefined means now. */
     loadStamp: optional(counter()),
     identity: optional(identity),
-    /** Whether deletes after `loadStamp` do not count. Dropping it only refuses more values. */
+    /** Whether to ignore deletes after `loadStamp`. Omitting it only rejects more values. */
     ignoreDeletes: omittable(since(4, optional(flag), undefined), undefined),
   }),
   delete: struct({
@@ -436,7 +436,7 @@ export const dataReply = union({
         key: bytes,
         /** The origin's response. */
         message: text(),
-        /** Milliseconds since the first change that it lacks. */
+        /** The age in milliseconds of the oldest change not yet written to the origin. */
         ageMs: counter(),
       }),
     ),

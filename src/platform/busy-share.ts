@@ -2,7 +2,7 @@
 
 import { performance } from "node:perf_hooks";
 
-/** Creates a function that returns the busy part of the time since its last call, 0 to 1. */
+/** Creates a function that returns the busy fraction of the time since its last call, 0 to 1. */
 export function busyShare(): () => number {
   let before = performance.eventLoopUtilization();
   return () => {

@@ -82,8 +82,8 @@ export function isLost(lineage: Lineage, sequence: Sequence): boolean {
 }
 
 /**
- * The sequences that {@link isLost} is true for, where any of them can have been given out. After a
- * handover there are none.
+ * The sequence ranges for which {@link isLost} holds and that may have been assigned. A handover
+ * leaves none.
  */
 export function lostRanges(
   lineage: Lineage,

@@ -165,7 +165,7 @@ function ratio(part: number, whole: number): number {
   return whole === 0 ? 0 : Math.round((1e6 * part) / whole) / 1e6;
 }
 
-/** Whose best the default is held to. */
+/** The default policy is compared with the best of these. */
 const rivals: readonly PolicyName[] = [
   "lru",
   "s3fifo",

@@ -1,5 +1,5 @@
-// `npm run bench:http`: a node's processor time for a command over HTTP, compared with a bare
-// Node.js HTTP server. The two are measured alternately.
+// `npm run bench:http`: a node's CPU time for a command over HTTP, compared with a bare Node.js
+// HTTP server. The two are measured alternately.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";

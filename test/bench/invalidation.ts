@@ -36,15 +36,15 @@ const nearCaches = 8;
 const measuringMs = 30_000;
 /** The time allowed to subscribe to all shards. */
 const gatherMsMax = 30_000;
-/** Each invalidation kills this share of all items. */
+/** Each invalidation affects this share of all items. */
 const tags = 1000;
 const namespace = "tagged";
 const targets = { nearP99Ms: 10, tenfold: 1.5 };
 
-/** The result of invalidations with so many items. */
+/** The result of invalidations with this many items. */
 type Part = {
   readonly items: number;
-  /** Until the receipt, with every in-sync copy. */
+  /** Until the receipt, with every in-sync replica. */
   readonly receipt: Summary;
   /** Until the last near cache has applied it for all shards. */
   readonly near: Summary;

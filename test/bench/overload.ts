@@ -20,7 +20,7 @@ const normal = { load: 0.5, seconds: 7, successRate: 0.99, stepMs: 250 };
 type Figures = Record<string, number>;
 type Send = (turn: number) => Promise<unknown>;
 
-/** Replies a second while so many requests are in flight. */
+/** Replies per second while this many requests are in flight. */
 async function capacityOf(send: Send, inFlight: number, seconds: number): Promise<number> {
   const from = performance.now();
   let turn = 0;
@@ -57,7 +57,9 @@ async function offer(
   }
 }
 
-/** Timely replies a second over the whole overload, and the time until success rates are normal. */
+/**
+ * Timely replies per second over the whole overload, and the time until success rates are normal.
+ */
 async function overload(
   send: Send,
   capacity: number,

@@ -65,7 +65,7 @@ function bytesReadBy(pid: number | undefined): number {
 
 /**
  * The same, once it reads no more: copies that others replaced meanwhile are read to their end
- * after the cluster is whole.
+ * after the cluster is healthy.
  */
 async function bytesReadAtRest(pid: number | undefined): Promise<number> {
   for (let before = 0; ; ) {

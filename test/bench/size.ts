@@ -1,6 +1,6 @@
 // `npm run bench:size`: compares the predictions of `cachectl size` with clusters sized
-// accordingly. They must keep all items, stay within their containers, and take about that
-// processor time.
+// accordingly. They must keep all items, stay within their containers, and take about that CPU
+// time.
 
 import { type LoadPlan, SteadyLoad } from "../../cli/load/steady-load.js";
 import { table } from "../../cli/output/table.js";

@@ -66,7 +66,7 @@ export class LedShards {
     }
   }
 
-  /** Lets time pass, and does what a node does once a second. */
+  /** Advances time, and does what a node does once a second. */
   wait(ms: number): void {
     this.now += ms;
     if (this.now - this.#passedAt < 1000) return;

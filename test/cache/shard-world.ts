@@ -1,5 +1,5 @@
-// A primary's store, a backup's store and the naive model, driven by the same steps: every answer,
-// every record, every item and every budget is compared after each step.
+// A primary's store, a backup's store and the naive model, driven by the same steps: every
+// response, every record, every item and every budget is compared after each step.
 import { expect } from "vitest";
 import { Reader, Writer } from "../../src/base/binary.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";

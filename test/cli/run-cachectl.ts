@@ -16,7 +16,7 @@ export type TerminalOptions = {
   /** Receives stdout while the command runs. */
   readonly onOutput?: (text: string) => void;
   readonly commandLine?: Buffer;
-  /** The user's answer to any prompt; undefined = not interactive. */
+  /** The user's response to any prompt; undefined = not interactive. */
   readonly agrees?: boolean;
 };
 

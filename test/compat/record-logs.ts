@@ -20,7 +20,7 @@ const [folder = "."] = process.argv.slice(2);
 const written: Written[] = [];
 const hex = (hash: number): string => hash.toString(16).padStart(8, "0");
 
-/** A state machine whose log is written down. */
+/** A state machine whose log is recorded. */
 class RecordedMachine extends Machine {
   override apply(command: Command, fields = {}): CommandResult {
     const { clusterVersion } = this.state;

@@ -42,7 +42,7 @@ export class SimulatedSource implements ConsoleSource {
   readonly shards: ShardView[];
   problems: readonly string[] = [];
   #listeners = new Set<() => void>();
-  /** The answer to actions. */
+  /** The response to actions. */
   refusal: CacheError | undefined;
 
   constructor(nodes: number, shards: number) {

@@ -62,7 +62,7 @@ runMain("demo:memory", async () => {
     return 1 - misses / reads;
   }
 
-  /** Milliseconds of processor time that each node takes meanwhile. */
+  /** Milliseconds of CPU time that each node takes meanwhile. */
   async function costOf(work: () => Promise<unknown>): Promise<number[]> {
     const used = () =>
       ["n1", "n2", "n3"].map((id) => processorUsOfThreads(cluster.program(id).pid ?? 0));

@@ -66,7 +66,7 @@ async function changedStorm(
   return { ...report, stale: later.stale, staleAfterwards };
 }
 
-/** How often a shard was taken over without a hand-over. */
+/** How often a shard was taken over without a handover. */
 async function failoversOf({ admin }: CacheClient, shard: number | undefined): Promise<number> {
   const rows = await admin.history();
   return rows.filter(({ kind, shards }) => {

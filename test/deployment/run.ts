@@ -29,8 +29,8 @@ const reversed = [2, 1, 0];
 const stopMsMax = 35_000;
 const { positionals: only, values } = parseArgs({
   allowPositionals: true,
-  // Nodes of a busy machine would lose the lease of a second that they have by default, and the
-  // verdict hang on its speed.
+  // On a busy machine, nodes would lose the default one-second lease, and the result would depend
+  // on the machine's speed.
   options: { "lease-ms": { type: "string", default: "10000" } },
 });
 const leaseMs = Number(values["lease-ms"]);
@@ -45,7 +45,7 @@ type Cluster = {
   stop(node: number): Promise<void>;
 };
 
-/** An application on a machine of its own. */
+/** An application on its own machine. */
 class Application {
   readonly #machine: Machine;
   readonly #program: Program;

@@ -72,7 +72,7 @@ export async function scale(scene: Scene): Promise<void> {
   await (await scene.application()).stop(false);
 }
 
-/** Waits until exactly so many pods exist, and all are ready. */
+/** Waits until exactly this many pods exist, and all are ready. */
 function untilPods(release: Release, count: number, selector?: string): Promise<void> {
   return untilNothing(`there are not ${count} ready pods`, async () => {
     const pods = await release.pods(selector);

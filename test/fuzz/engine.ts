@@ -1,5 +1,5 @@
 // `npm run fuzz:engine -- --steps 10000000 --seed 1`: random operations of all kinds on the cache
-// engine against a naive model. Ends with 1 and a line that replays the failure, shrunk, if one is
+// engine against a naive model. Exits with 1 and a line that replays the failure, shrunk, if one is
 // found.
 
 import { inspect, parseArgs } from "node:util";

@@ -106,7 +106,7 @@ it("keeps the old dist when it is killed in the middle, and cleans up on the nex
 
 it("restores dist and cleans up after a kill between the two renames", () => {
   using tree = makeTree();
-  // A process id that no kernel gives out, so that the run it names is surely dead.
+  // A process id that no kernel gives out, so that the run it names is definitely dead.
   tree.write({ "dist.old-99999999-00ff/a.js": "", "dist.tmp-99999999-00ff/a.js": "" });
   expect(prepare(tree).status).toBe(0);
   expect(output(tree)).toBe("1 2");

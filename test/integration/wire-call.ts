@@ -35,7 +35,7 @@ export class Wire implements Disposable {
   readonly #client: Client;
 
   constructor(address: string) {
-    // Large messages shall meet the server's limit, not the client's.
+    // Large messages must hit the server's limit, not the client's.
     const options = { "grpc.max_send_message_length": -1, "grpc.use_local_subchannel_pool": 1 };
     this.#client = new Client(address, credentials.createInsecure(), options);
   }

@@ -1,5 +1,5 @@
-// BullMQ adds and processes jobs while all nodes of a real cluster are killed at once, again and
-// again. Every acknowledged job must be done in the end.
+// BullMQ adds and processes jobs while all nodes of a real cluster are killed at once, repeatedly.
+// Every acknowledged job must be done in the end.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { Queue, Worker } from "bullmq";

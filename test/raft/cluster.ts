@@ -139,7 +139,7 @@ export class Cluster {
     return this.nodes.get(message.to)?.isUp !== true || this.lost(message);
   }
 
-  /** Lets time pass in ticks for all nodes (or those named), delivering everything. */
+  /** Advances time in ticks for all nodes (or those named), delivering everything. */
   pass(ms: number, names?: readonly string[]): void {
     const end = after(this.now, ms);
     while (this.now < end) {
@@ -151,7 +151,7 @@ export class Cluster {
     }
   }
 
-  /** Lets time pass for the named nodes; what they send stays in progress. */
+  /** Advances time for the named nodes; what they send stays in progress. */
   lapse(ms: number, names: readonly string[]): void {
     const end = after(this.now, ms);
     while (this.now < end) {
@@ -161,7 +161,7 @@ export class Cluster {
     }
   }
 
-  /** Lets time pass for one node until it leads. */
+  /** Advances time for one node until it leads. */
   elect(name: string): void {
     for (let ms = 0; this.status(name).role !== "leader"; ms += tickMs) {
       if (ms > 5000) throw new Error(`${name} is not elected`);

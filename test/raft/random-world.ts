@@ -92,7 +92,7 @@ export class RandomWorld {
     this.#look(node);
   }
 
-  /** Heals everything and lets time pass until the group is idle. */
+  /** Heals everything and advances time until the group is idle. */
   heal(ms: number): void {
     this.#cut.clear();
     for (const node of this.nodes) if (!node.isUp) this.#restart(node);
@@ -197,7 +197,7 @@ export class RandomWorld {
     } else if (chance < 0.93) {
       node.raft.transferLeadership(random.pick(this.nodes).id, this.now);
     } else if (chance < 0.955) {
-      // A new leader goes on with a change that another began.
+      // A new leader continues with a change that another began.
       node.raft.proposeMembership({ kind: "leaveJoint" }, this.now);
     } else if (chance < 0.98) {
       // Never n8, which may be bound to a store that nobody has.

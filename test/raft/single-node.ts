@@ -112,7 +112,7 @@ export class LoneNode {
     return sent;
   }
 
-  /** Lets time pass until the node asks for pre-votes, or leads a group of one. */
+  /** Advances time until the node asks for pre-votes, or leads a group of one. */
   timeOut(): RaftMessage[] {
     for (let i = 0; i < 200; i++) {
       const sent = this.pass(25);

@@ -64,7 +64,7 @@ export class World {
   /** Nodes that get no new records of the shard. */
   readonly deaf = new Set<string>();
   readonly cut = new Set<string>();
-  /** The cluster's, which nodes learn of with the shard's record. */
+  /** The cluster version, which nodes learn of with the shard's record. */
   clusterVersion = 2;
   now = 1000;
   #index = 10;
@@ -189,7 +189,7 @@ export class World {
     return this;
   }
 
-  /** Lets time pass in steps of 5 ms. */
+  /** Advances time in steps of 5 ms. */
   run(milliseconds: number): void {
     const end = this.now + milliseconds;
     while (this.now < end) this.step();

@@ -40,7 +40,7 @@ export class VirtualTime {
     if (timer !== undefined) timer.run = undefined;
   };
 
-  /** Lets time pass until `end`. */
+  /** Advances time until `end`. */
   passUntil(end: number): void {
     for (let next = this.#timers.peek(); next && next.at <= end; next = this.#timers.peek()) {
       this.#timers.pop();

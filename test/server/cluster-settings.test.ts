@@ -111,7 +111,7 @@ describe("a backup", () => {
     expect((await cachectl([...at, "backup", pipe])).code).toBe(0);
     const piped = (await reader).stdout;
     // On a busy machine the leader may change the lease between two backups, so only their
-    // beginnings are surely equal.
+    // beginnings are definitely equal.
     expect(piped.subarray(0, 8)).toEqual(readFileSync(file).subarray(0, 8));
     writeFileSync(file, piped);
     await recoverStore(file, join(folder, "from-the-pipe"), nodeId("n1"));

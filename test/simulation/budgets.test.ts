@@ -89,7 +89,7 @@ it.each([[shards], [shards.toReversed()]])(
     expect(left()).toBe(25);
     handOver(stage, 1, from);
     handOver(stage, 2, stage.node(1));
-    // Writes meanwhile have room for an eighth more, which are three items.
+    // Meanwhile, writes may add another eighth, which is three items.
     for (const at of [1, 2, 3, 4]) stage.set(stage.keyIn(0, `more${at}`));
     expect(left()).toBe(24);
     stage.runFor(32_000);

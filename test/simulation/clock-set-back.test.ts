@@ -21,7 +21,7 @@ function filled(): Stage {
   return stage;
 }
 
-/** The shards whose value is missed once the cluster is whole. */
+/** The shards whose value is missed once the cluster is healthy. */
 function missed(stage: Stage): number[] {
   stage.eventually("a whole cluster", () => stage.isWhole());
   for (const shard of shards) stage.get(stage.keyIn(shard), mortal);

@@ -72,7 +72,7 @@ export const families = {
   load: ["hot-key", "memory-pressure", "flip-policies", "kill-primary", "hand-over"],
 } as const satisfies Record<string, readonly FaultName[]>;
 
-/** How long faults go on in a test, virtual milliseconds. */
+/** How long faults continue in a test, in virtual milliseconds. */
 const faultsMs = 9000;
 
 /** Runs one seed. */
@@ -80,7 +80,7 @@ function runSeed(seed: number, overrides: PlanOverrides = {}): SeedReport {
   return runPlan(planOf(seed, { faultsMs, ...overrides }));
 }
 
-/** Runs seeds and demands that none fails; returns their reports. */
+/** Runs seeds and asserts that none fails; returns their reports. */
 export function requireClean(
   first: number,
   count: number,

@@ -111,7 +111,7 @@ export class BenchCluster implements AsyncDisposable {
       .map(({ record }) => Number(record.id));
   }
 
-  /** Hands shards over until the node leads `count`, or all that it has an in-sync copy of. */
+  /** Hands shards over until the node leads `count`, or all that it has an in-sync replica of. */
   async letLead(id: string, count: number): Promise<void> {
     const deadline = performance.now() + wholeMsMax;
     for (;;) {

@@ -18,9 +18,9 @@ export type BenchOptions = {
   readonly only: ReadonlySet<string> | undefined;
   /** bench:sdk only: measure what TLS costs, and nothing else. */
   readonly tls: boolean;
-  /** bench:sdk only: measure `holdfast --processes` with so many; 1 = the usual benchmark. */
+  /** bench:sdk only: measure `holdfast --processes` with this many; 1 = the usual benchmark. */
   readonly processes: number;
-  /** bench:mix only: measure what so many idle connections cost, and nothing else. */
+  /** bench:mix only: measure what this many idle connections cost, and nothing else. */
   readonly idle: number;
   /** bench:reshard only: the megabytes of values that move; 0 = by the length of the run. */
   readonly megabytes: number;
@@ -41,7 +41,7 @@ export class TimeBudget {
     this.#endsAt = performance.now() + ms;
   }
 
-  /** Whether another round of about so many milliseconds still fits. */
+  /** Whether another round of about this many milliseconds still fits. */
   fits(ms: number): boolean {
     return performance.now() + ms < this.#endsAt;
   }

@@ -20,7 +20,7 @@ export class PortBlock implements AsyncDisposable {
     this.#guard = guard;
   }
 
-  /** Reserves a block in which the ports of so many nodes are free. */
+  /** Reserves a block in which the ports of this many nodes are free. */
   static async reserve(nodes: number): Promise<PortBlock> {
     for (let turn = 0; turn < 4 * blocks; turn++) {
       const base = firstPort + ((process.pid * 7 + turn) % blocks) * blockPorts;

@@ -38,7 +38,7 @@ export class RealCluster implements AsyncDisposable {
     this.#starter = launch(programs.starter, this.#flags);
   }
 
-  /** Starts a cluster and waits until it is whole. */
+  /** Starts a cluster and waits until it is healthy. */
   static async start(options: ClusterOptions = {}): Promise<RealCluster> {
     const { nodes = 3, flags = [] } = options;
     build();
@@ -101,7 +101,7 @@ export class RealCluster implements AsyncDisposable {
     return status;
   }
 
-  /** The process of a node as it was when the cluster was last whole, or since `restart`. */
+  /** The process of a node as it was when the cluster was last healthy, or since `restart`. */
   pidOf(node: string): number {
     const pid = this.#pids.get(node);
     if (pid === undefined) throw new Error(`no process of ${node} is known`);
@@ -114,7 +114,7 @@ export class RealCluster implements AsyncDisposable {
     if (signal === "SIGKILL") this.#pids.delete(node);
   }
 
-  /** Starts a node that has ended, with the command that the starter prints, from any folder. */
+  /** Starts a node that has ended, with the command that the launcher prints, from any folder. */
   restart(node: string, folder = tmpdir(), flags: readonly string[] = []): Said {
     return this.#launchNode(node, ["--config", this.configOf(node), ...flags], folder);
   }
@@ -135,7 +135,7 @@ export class RealCluster implements AsyncDisposable {
     return output;
   }
 
-  /** Starts the starter again on the same data, once all its processes have ended. */
+  /** Starts the launcher again on the same data, once all its processes have ended. */
   async startAgain(): Promise<ClusterStatus> {
     await this.#client?.close();
     this.#client = undefined;
@@ -183,7 +183,7 @@ export function clusterOfFile(options: ClusterOptions = {}): () => RealCluster {
   };
 }
 
-/** Lets a stopped process go on, so that it can end. */
+/** Lets a stopped process continue, so that it can end. */
 function wake(pid: number): void {
   try {
     process.kill(pid, "SIGCONT");

@@ -1,6 +1,6 @@
 // Order statistics of measured times.
 
-/** The figures of a table about a set of times, in milliseconds. */
+/** Summary statistics of a set of times, in milliseconds. */
 export type Summary = {
   readonly p50Ms: number;
   readonly p99Ms: number;

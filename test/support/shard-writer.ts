@@ -17,7 +17,7 @@ export type ShardLoadOptions = {
   readonly slots: { readonly lo: number; readonly hi: number };
   /** Milliseconds between an acknowledgement and the next write. */
   readonly writePauseMs: number;
-  /** Milliseconds between an answer and the next read. Default: no reads. */
+  /** Milliseconds between a response and the next read. Default: no reads. */
   readonly readPauseMs?: number | undefined;
 };
 

@@ -52,7 +52,7 @@ const awaited: Directed = {
     const roles = rolesOf(stage, node);
     stage.assume(roles.length > 0, "the node has copies");
     leave(stage, node);
-    // A new leader goes on with the same wait.
+    // A new leader continues with the same wait.
     stage.runFor(waitMs / 2);
     stage.demand(`${rolesOf(stage, node)}` === `${roles}`, "I22", "its places were given away");
     const { shards } = stage.cluster.control.newest;

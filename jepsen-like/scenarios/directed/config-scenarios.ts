@@ -45,7 +45,7 @@ function effectiveTooSoon(stage: Stage): void {
   stage.mend([primary], [leader]);
 }
 
-/** Sends a command under a request id through a node, and waits for the answer. */
+/** Sends a command under a request id through a node, and waits for the response. */
 function request(stage: Stage, node: SimNode, requestId: string, command: Command): Changed {
   let changed: Changed | undefined;
   const { process, clock, admin, driver } = stage.running(node);
@@ -61,7 +61,7 @@ function request(stage: Stage, node: SimNode, requestId: string, command: Comman
   return changed;
 }
 
-/** An operator's answer is lost, and the request is repeated through another node. */
+/** An operator's response is lost, and the request is repeated through another node. */
 function requestRepeated(stage: Stage): void {
   const before = strict(stage).generation;
   const flush = { kind: "flush-namespace", name: "strict" } as const;
@@ -151,7 +151,7 @@ function bitFlips(stage: Stage): void {
   }
 }
 
-/** Clients follow the map through hand-overs and a failover. */
+/** Clients follow the map through handovers and a failover. */
 function mapFollowed(stage: Stage): void {
   const { scheduler, door, nodes, random, mapStreams: streams } = stage.cluster;
   const watchers = [1, 2].map((id) => {

@@ -56,8 +56,8 @@ export function directedKnobs(seed: number): ClusterKnobs {
 }
 
 /**
- * Runs a directed scenario to its end or to the first violation. A failure by "stage" is no verdict
- * on the protocol: the script could not reach its goal.
+ * Runs a directed scenario to its end or to the first violation. A failure by "stage" says nothing
+ * about the protocol: the script could not reach its goal.
  */
 export function runDirected(
   directed: Directed,

@@ -22,7 +22,7 @@ import type { Stage } from "./stage.js";
 
 /**
  * Starts an invalidation through a node, of a whole namespace unless `more` says otherwise; the
- * caller's answer is added to the list.
+ * caller's response is added to the list.
  */
 export function beginInvalidation(
   stage: Stage,
@@ -41,7 +41,7 @@ export function beginInvalidation(
   return results;
 }
 
-/** Invalidates a whole namespace through a node, and returns the caller's answer. */
+/** Invalidates a whole namespace through a node, and returns the caller's response. */
 function invalidate(stage: Stage, at: SimNode, timeoutMs: number): Invalidated {
   const results = beginInvalidation(stage, at, timeoutMs);
   stage.eventually("an answer to an invalidation", () => results.length > 0, 2 * timeoutMs);

@@ -10,7 +10,7 @@ import type { Directed } from "./directed.js";
 import { call, successor } from "./parts.js";
 import type { Stage } from "./stage.js";
 
-/** Nodes that can answer 500 requests a second, and shards that not all of them have. */
+/** Nodes that can answer 500 requests per second, and shards that not all of them have. */
 const knobs = {
   nodes: 4,
   voters: 3,

@@ -19,8 +19,8 @@ function changeLease(stage: Stage, leaseMs: number): void {
 const present = (stage: Stage) => stage.cluster.control.newest.settings;
 
 /**
- * Another process takes the primary's name on another machine, while the primary lives on with its
- * lease. The successor must wait for the end of that lease, however short leases are now.
+ * Another process takes the primary's name on another machine, while the primary keeps running with
+ * its lease. The successor must wait for the end of that lease, however short leases are now.
  */
 function replacePrimary(stage: Stage): void {
   const { shard, primary } = castOf(stage);

@@ -52,7 +52,7 @@ function heldReply(stage: Stage): void {
   stage.runFor(50);
 }
 
-/** The machine sleeps: its monotonic clock stands still, so by that clock the lease lasts. */
+/** The machine sleeps: its monotonic clock stops, so by that clock the lease lasts. */
 function suspended(stage: Stage): void {
   const { shard, primary } = castShard(stage);
   untilGranted(stage, primary);

@@ -19,7 +19,7 @@ function unload(stage: Stage, node: SimNode): void {
   }
 }
 
-/** A primary lives on, but another process with an empty disk registers under its name. */
+/** A primary keeps running, but another process with an empty disk registers under its name. */
 function replaced(stage: Stage): void {
   const { shard, primary } = castShard(stage);
   untilGranted(stage, primary);

@@ -14,7 +14,7 @@ import type { Directed } from "./directed.js";
 import { castOf, castWithoutLeader, settle } from "./parts.js";
 import type { Stage } from "./stage.js";
 
-/** How often the probe asks the node that was cut off, virtual milliseconds. */
+/** How often the probe asks the node that was cut off, in virtual milliseconds. */
 const probeEveryMs = 10;
 
 /**

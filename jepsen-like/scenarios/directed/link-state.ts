@@ -27,7 +27,7 @@ function loseAllData(stage: Stage): void {
   stage.eventually("a whole cluster", () => stage.isWhole());
 }
 
-/** Renews an item's TTL again and again. Returns whether it still exists afterwards. */
+/** Renews an item's TTL repeatedly. Returns whether it still exists afterwards. */
 function survives(links: LinkStage, at: Region, key: string, forMs: number): boolean {
   const { stage } = links.region(0);
   for (const end = stage.now + forMs; stage.now < end; stage.runFor(250)) {

@@ -157,7 +157,7 @@ const namespaceFreed: Directed = {
   },
 };
 
-/** A clean hand-over to a replica that caught up from nothing, while a load is in progress. */
+/** A clean handover to a replica that caught up from nothing, while a load is in progress. */
 const handedOver: Directed = {
   name: "load-during-hand-over",
   rule: "PROTOCOL §C4 a clean hand-over carries the leases, and what ended them",
@@ -209,7 +209,7 @@ const unacked: Directed = {
     const request = loadRequest(item, { waitMs: 1500 });
     const waiting = send(stage, primary, { kind: "data", request, epoch: 0 });
     stage.runFor(20);
-    // All frames: an answer that a later one has overtaken would count as lost.
+    // All frames: a response that a later one has overtaken would count as lost.
     const acks = stage.hold({ to: primary, kind: "replication" });
     send(stage, primary, { kind: "data", request: fillRequest(item, stamp), epoch: 0 });
     stage.runFor(60);

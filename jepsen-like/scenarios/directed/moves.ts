@@ -114,7 +114,7 @@ function struck({ name: phase, hold, isReached }: Phase, { name, on }: Strike): 
   };
 }
 
-/** Writes some items and returns a demand that they are all still there. */
+/** Writes some items and returns a function that asserts that they all still exist. */
 function writeItems(stage: Stage, { shard }: MoveCast): () => void {
   const values = Array.from({ length: 20 }, (_, at) => {
     const key = stage.keyIn(shard, `item-${at}`);

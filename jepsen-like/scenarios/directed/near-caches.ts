@@ -95,7 +95,7 @@ const late: Directed = {
     const old = stage.set(key);
     const near = nearClient(stage);
     keep(stage, near, ["strict", key, old]);
-    // The proof is in progress when the client stands still, and the change follows it.
+    // The proof is in progress when the client is paused, and the change follows it.
     near.probe();
     near.setStill(true);
     stage.runFor(5);
@@ -165,7 +165,7 @@ const tagged: Directed = {
   },
 };
 
-/** Invalidates by tag and waits for all near caches; the answer has arrived when this returns. */
+/** Invalidates by tag and waits for all near caches; the response has arrived when this returns. */
 function invalidateEverywhere(stage: Stage, at: readonly SimNode[] = stage.others()): void {
   const action = { f: "invalidate", tag: "red", everywhere: true } as const;
   const { ending, error } = stage.ask({ namespace: "tagged", key: "", action, at });

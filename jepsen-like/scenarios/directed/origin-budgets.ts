@@ -57,7 +57,7 @@ class Crowd {
     });
   }
 
-  /** Every caller asks for one of so many keys. */
+  /** Every caller asks for one of this many keys. */
   ask(keys: number, prefix: string, timeoutMs = 5000): void {
     for (const [at, caller] of this.callers.entries()) {
       this.open++;

@@ -166,7 +166,7 @@ class WriteListener {
     return this.#node.running?.process !== this.#process;
   }
 
-  /** Begins a write; the result has its answer once there is one. */
+  /** Begins a write; the result has its response once there is one. */
   begin(request: SetRequest): { answer: Executed | undefined } {
     const asked: { answer: Executed | undefined } = { answer: undefined };
     const { cache, clock, process } = this.#stage.running(this.#node);
@@ -266,7 +266,7 @@ const repeatedWrite: Directed = {
     const first = setRequest(key, "first", { namespace, identity });
     stage.demand(listener.write(first)?.ok === true, "I22", "the first write fails");
     listener.write(setRequest(key, "second", { namespace, identity: identityOf("another", 1) }));
-    // The first writer did not get its answer.
+    // The first writer did not get its response.
     listener.write(first);
     const row = town.database.read(key);
     stage.demand(row === "second", "I16", `the row is ${row} after a repetition`);

@@ -124,7 +124,7 @@ export function aboutShard(
     message.shard === shard && (kinds.length === 0 || kinds.includes(message.kind));
 }
 
-/** A bare request, and its answer. */
+/** A bare request, and its response. */
 export type Asking = { answer: Attempt | undefined };
 
 /** Sends a bare request that is not in the history. */
@@ -143,7 +143,7 @@ export function call(stage: Stage, to: SimNode, request: DataRequest, epoch = 0)
   return asking.answer ?? { kind: "lost" };
 }
 
-/** An attempt's answer in one word: a reply's status, or the error's code. */
+/** An attempt's response in one word: a reply's status, or the error's code. */
 export function answerText(attempt: Attempt | undefined): string {
   if (attempt?.kind === "error") return attempt.error.code;
   if (attempt?.kind !== "reply") return attempt?.kind ?? "nothing";

@@ -11,7 +11,7 @@ function ledBy(stage: Stage, node: SimNode): number {
   return shards.filter(({ primary }) => primary?.node === node.id).length;
 }
 
-/** A machine stands still for longer than a lease, keeps all replicas, and goes on. */
+/** A machine is paused for longer than a lease, keeps all replicas, and continues. */
 const stoodStill: Directed = {
   name: "leadership-returns",
   rule: "§7 a node that was away for a moment leads its share again",

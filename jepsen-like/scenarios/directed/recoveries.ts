@@ -23,7 +23,7 @@ function leaveBehind(stage: Stage, behind: SimNode): void {
   stage.until("another leader", () => ![undefined, behind].includes(stage.cluster.leader()));
 }
 
-/** Creates a namespace by a request that its caller may repeat; returns the answer. */
+/** Creates a namespace by a request that its caller may repeat; returns the response. */
 function create(
   stage: Stage,
   at: SimNode,
@@ -82,7 +82,7 @@ const oldVoter: Directed = {
   },
 };
 
-/** The old leader stood still all the while, and continues as if nothing had happened. */
+/** The old leader paused all the while, and continues as if nothing had happened. */
 const oldLeader: Directed = {
   name: "recovery-old-leader",
   rule: "§11 a new generation lies above all terms of the lost one: no leader of then is heard",

@@ -54,7 +54,7 @@ function isServedAbroad(stage: Stage, shard: number): boolean {
   return sides(stage).abroad.some((node) => stage.serves(node, shard));
 }
 
-/** The answer to a caller that loads the value itself but takes a stale one meanwhile. */
+/** The response to a caller that loads the value itself but takes a stale one meanwhile. */
 export function takeStale(stage: Stage, shard: number, key: string): string {
   const node = stage.primary(shard);
   const how = { lease: "none", leaseMs: 0, waitMs: 0, acceptStale: true, near: false } as const;
@@ -107,7 +107,7 @@ const refused: Directed = {
     const { home, abroad } = sides(stage);
     const { shard, primary, backups } = castOf(stage);
     const [backup] = backups;
-    // The leader is at home: it must go on, so that the primary keeps its lease.
+    // The leader is at home: it must continue, so that the primary keeps its lease.
     stage.assume(home.includes(stage.leader()), "the leader is at home");
     for (const from of abroad) stage.drop({ from, to: primary, replication: aboutShard(shard) });
     const write = () =>

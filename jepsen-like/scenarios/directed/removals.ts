@@ -22,7 +22,7 @@ export function remove(stage: Stage, node: SimNode): void {
   }
 }
 
-/** Starts the node's process again and demands that it becomes a member once more. */
+/** Starts the node's process again and asserts that it becomes a member once more. */
 export function comeBack(stage: Stage, node: SimNode): void {
   stage.eventually(`the end of ${node.id}'s process`, () => node.running === undefined);
   // Wait until the others have forgotten it.

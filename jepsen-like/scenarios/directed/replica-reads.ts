@@ -33,7 +33,7 @@ function sessionGet(key: string, ...seen: readonly Sequence[]): GetRequest {
   return { kind: "get", namespace: "strict", key: utf8(key), readMode: "session", seen };
 }
 
-/** The value in an attempt's answer; undefined = none. */
+/** The value in an attempt's response; undefined = none. */
 function valueIn(attempt: Attempt): string | undefined {
   const reply = attempt.kind === "reply" ? attempt.reply : undefined;
   return reply?.kind === "get" && reply.status === "HIT" ? fromUtf8(reply.value) : undefined;
@@ -54,7 +54,7 @@ function untilItAnswers(stage: Stage, replica: SimNode, key: string): void {
   stage.assume(false, `${replica.id} answers a bounded read by itself`);
 }
 
-/** Demands that a bounded read after `maxStalenessMs` does not return the old value. */
+/** Asserts that a bounded read after `maxStalenessMs` does not return the old value. */
 function requireNew(stage: Stage, replica: SimNode, key: string, old: string): void {
   const value = valueIn(call(stage, replica, boundedGet(key)));
   stage.demand(value !== old, "I19", `${replica.id} still says ${old}, which is too old`);

@@ -54,7 +54,7 @@ const lostFrame: Directed = {
     const { primary: from, backup: to, shard, beside } = pair;
     const lost = stage.drop({ from, to, replication: aboutShard(shard) });
     const arriving = stage.watch({ from, to, replication: recordsOf(beside) });
-    // The answer to the first frame may wait for the next tick, so try several times.
+    // The response to the first frame may wait for the next tick, so try several times.
     for (let round = 1; round <= 3; round++) {
       beginSet(stage, pair, beside, "loose");
       stage.until("a frame that nobody waits for", () => arriving.seen === 2 * round - 1);

@@ -23,7 +23,7 @@ import {
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
-/** Whether the answer says that the request surely did nothing. */
+/** Whether the response says that the request definitely did nothing. */
 function isRefused(attempt: Attempt | undefined): boolean {
   return attempt?.kind === "error" && attempt.error.outcome === "refused";
 }
@@ -202,8 +202,7 @@ const heldAcrossEpochs: Directed = {
     stage.drop({ from: primary, to: behind, replication: aboutShard(shard) });
     stage.begin({ key: stage.keyIn(shard), action: { f: "set", value: stage.value() } });
     stage.runFor(300);
-    // The next write is not acked yet when the lagging replica leaves the set, ending the
-    // hand-over.
+    // The next write is not acked yet when the lagging replica leaves the set, ending the handover.
     const acks = { from: leader, to: primary, replication: aboutShard(shard, "ack") };
     const late = stage.drop(acks);
     const request = setRequest(stage.keyIn(shard, "bare"), "x");

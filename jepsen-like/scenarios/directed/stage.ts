@@ -81,7 +81,7 @@ export class Stage {
     this.#wire = new Wire(this.cluster.network);
   }
 
-  /** True virtual time, milliseconds. */
+  /** True virtual time, in milliseconds. */
   get now(): number {
     return this.cluster.now;
   }
@@ -91,7 +91,7 @@ export class Stage {
     return fullLease(this.cluster.control.newest.settings);
   }
 
-  /** Boots a cluster led by n1, waits until it is whole, and creates the namespaces. */
+  /** Boots a cluster led by n1, waits until it is healthy, and creates the namespaces. */
   boot(): void {
     const { nodes } = this.cluster;
     const others = [...nodes.values()].slice(1);
@@ -183,7 +183,7 @@ export class Stage {
     while (this.#step(end));
   }
 
-  /** Runs event by event until the condition holds; if it never does, that is no verdict. */
+  /** Runs event by event until the condition holds; if it never does, the run is inconclusive. */
   until(what: string, holds: () => boolean, withinMs = limitMs): void {
     if (!this.#reaches(holds, withinMs)) throw new NotReached(`never came: ${what}`);
   }
@@ -253,7 +253,7 @@ export class Stage {
     return begun.operation;
   }
 
-  /** Writes a value and demands that it succeeds. */
+  /** Writes a value and asserts that it succeeds. */
   set(key: string, asked: Partial<Ask> = {}): string {
     const value = this.value();
     const { ending, error } = this.ask({ key, action: { f: "set", value }, ...asked });
@@ -261,7 +261,7 @@ export class Stage {
     return value;
   }
 
-  /** Reads a key's value and demands that it succeeds. */
+  /** Reads a key's value and asserts that it succeeds. */
   get(key: string, asked: Partial<Ask> = {}): string | undefined {
     const { ending, error, answer } = this.ask({ key, action: { f: "get" }, ...asked });
     this.demand(ending === "ok", "I22", `the get of ${key} ended ${ending} ${error}`);
@@ -418,7 +418,7 @@ export class Stage {
     this.note(`${node.id} is killed`);
   }
 
-  /** Heals everything, demands that the cluster becomes whole (I22), and runs all checks. */
+  /** Heals everything, asserts that the cluster becomes healthy (I22), and runs all checks. */
   finish(): void {
     const { cluster } = this;
     this.note("heal");
@@ -435,7 +435,7 @@ export class Stage {
     cluster.checkNearAnswers();
   }
 
-  /** Whether the cluster is whole and quiet, as it must be without faults. */
+  /** Whether the cluster is healthy and quiet, as it must be without faults. */
   isWhole(): boolean {
     return missingForLiveness(this.cluster) === undefined;
   }

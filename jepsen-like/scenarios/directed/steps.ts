@@ -158,7 +158,7 @@ const pagesKept = pagesReturn(
   (key) => `SET ${key} lost`,
 );
 
-/** Reads what only the primary has; no answer may reveal it. */
+/** Reads what only the primary has; no response may reveal it. */
 function readUnacked(stage: Stage, requestOf: (a: string, b: string) => DataRequest): void {
   const { shard, primary } = castOf(stage);
   const [a, b] = pairIn(stage, shard);

@@ -45,7 +45,7 @@ function invalidateOthers(stage: Stage, shard: number, node: SimNode): void {
   }
 }
 
-/** Begins the load of a key; returns the primary's answer. */
+/** Begins the load of a key; returns the primary's response. */
 function beginLoad(stage: Stage, node: SimNode, key: string): number {
   const miss = call(stage, node, getRequest(key, "linearizable", namespace));
   return miss.kind === "reply" && miss.reply.kind === "get" ? miss.reply.loadStamp : 0;

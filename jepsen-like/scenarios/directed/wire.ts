@@ -22,7 +22,7 @@ export type Match = {
   readonly raft?: (message: RaftMessage) => boolean;
   /** Matches lease messages. */
   readonly lease?: (message: LeaseMessage) => boolean;
-  /** Matches frames that contain such a replication message, or an answer that stands for one. */
+  /** Matches frames that contain such a replication message, or a response that stands for one. */
   readonly replication?: (message: ReplicationMessage) => boolean;
 };
 
@@ -112,7 +112,7 @@ export class Wire {
     return false;
   }
 
-  /** The frame's messages, after the acks that its answer stands for. */
+  /** The frame's messages, after the acks that its response stands for. */
   #messagesIn({ from, to, number, answer, messages }: ReplicationFrame): ReplicationMessage[] {
     const appends = messages.filter((message) => message.kind === "append");
     if (number) this.#appends.set(`${from} ${to} ${number}`, appends);

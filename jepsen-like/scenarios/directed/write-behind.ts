@@ -23,7 +23,7 @@ class Shop {
   readonly table: SimTable;
   /** Whether workers take tasks at all. */
   isOpen = true;
-  /** How often an answer of a worker is lost with its connection. */
+  /** How often a response of a worker is lost with its connection. */
   lossChance = 0;
   readonly #stage: Stage;
   readonly #connected = new Set<RunningNode["process"]>();
@@ -48,7 +48,7 @@ class Shop {
     }
   }
 
-  /** Begins a request at a node; the result has its answer once there is one. */
+  /** Begins a request at a node; the result has its response once there is one. */
   begin(request: DataRequest, at: SimNode): { answer: Executed | undefined } {
     const asked: { answer: Executed | undefined } = { answer: undefined };
     const { cache, clock, process } = this.#stage.running(at);
@@ -62,7 +62,7 @@ class Shop {
     return asked;
   }
 
-  /** Runs a request to its end; undefined = its node died, or gave no answer in time. */
+  /** Runs a request to its end; undefined = its node died, or gave no response in time. */
   ask(request: DataRequest, at?: SimNode): Executed | undefined {
     const stage = this.#stage;
     const running = stage.others().filter((node) => node.running !== undefined);

@@ -8,7 +8,7 @@ import type { Load } from "../load.js";
 export type FaultContext = {
   readonly cluster: SimCluster;
   readonly random: Random;
-  /** How long it will last, true milliseconds. */
+  /** How long it will last, in true milliseconds. */
   readonly duration: number;
   /** The clients and their workload. */
   readonly load: Load;

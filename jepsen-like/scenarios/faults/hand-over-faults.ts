@@ -8,10 +8,10 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import { anyNode, type Begun, type FaultContext, nothingToUndo, somePrimary } from "./fault.js";
 import { pause } from "./process-faults.js";
 
-/** The phases of a hand-over, in order, as an observer can distinguish them. */
+/** The phases of a handover, in order, as an observer can distinguish them. */
 export type HandOverPhase = "begun" | "draining" | "released" | "transferred";
 
-/** Asks for a hand-over of a shard. */
+/** Asks for a handover of a shard. */
 export function handOver(context: FaultContext): Begun {
   const shard = context.random.between(0, context.cluster.shardCount - 1);
   return ask(context, shard) ? { whom: `shard ${shard}`, undo: nothingToUndo } : undefined;
@@ -32,7 +32,7 @@ function ask(context: FaultContext, shard: number): boolean {
   return true;
 }
 
-/** Begins a hand-over, and a few steps later a fault hits one of the nodes involved. */
+/** Begins a handover, and a few steps later a fault hits one of the nodes involved. */
 export function soonAfterHandOver(
   context: FaultContext,
   strike: (node: SimNode | undefined) => Begun,
@@ -52,12 +52,12 @@ export function soonAfterHandOver(
   return { whom: begun.whom, undo: () => striker.end() };
 }
 
-/** How often the phase of a hand-over is checked, true milliseconds. */
+/** How often the phase of a handover is checked, in true milliseconds. */
 const pollMs = 0.5;
 /** How long to wait for a phase. */
 const phaseAwaitedMs = 1200;
 
-/** Begins a hand-over and pauses one of its nodes exactly in a given phase. */
+/** Begins a handover and pauses one of its nodes exactly in a given phase. */
 export function pauseInPhase(context: FaultContext, phase: HandOverPhase): Begun {
   const { cluster, random } = context;
   const shard = random.between(0, cluster.shardCount - 1);

@@ -14,7 +14,7 @@ export function memoryPressure({ load }: FaultContext): Begun {
   return { whom: "small and full", undo: load.workload.press() };
 }
 
-/** Pauses between two flips, true milliseconds. */
+/** Pauses between two flips, in true milliseconds. */
 const flipEveryMs = [40, 150, 400];
 
 /** The eviction policies and other limits of the workload's namespaces change repeatedly. */

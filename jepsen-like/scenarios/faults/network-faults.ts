@@ -60,7 +60,7 @@ export function cutPair(
   return cutGroups(context, [a], [b]);
 }
 
-/** How often the probe asks, true milliseconds. */
+/** How often the probe asks, in true milliseconds. */
 const probeEveryMs = 15;
 
 /** A primary is cut off from the leader but not from clients, which ask it all the time. */

@@ -122,7 +122,7 @@ export function stopCluster({ cluster, random }: FaultContext): Begun {
   };
 }
 
-/** How often a rolling restart checks whether the next step may come, true milliseconds. */
+/** How often a rolling restart checks whether the next step may come, in true milliseconds. */
 const rollPollMs = 50;
 /** The longest that one node may take to end, and to serve again. */
 const rollStepMsMax = 6000;

@@ -9,14 +9,14 @@ import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
 import { anyNode, type Begun, type FaultContext, nothingToUndo } from "./fault.js";
 
-/** How long an operator waits for an answer, milliseconds. */
+/** How long an operator waits for a response, in milliseconds. */
 const timeoutMs = 3000;
-/** Pauses between two commands of a storm, true milliseconds. */
+/** Pauses between two commands of a storm, in true milliseconds. */
 const stormEveryMs = [30, 100, 300, 1000];
-/** Pause between two attempts to cancel a drain, true milliseconds. */
+/** Pause between two attempts to cancel a drain, in true milliseconds. */
 const retryMs = 300;
 
-/** Sends a request to a node and does not wait for the answer. */
+/** Sends a request to a node and does not wait for the response. */
 function ask(node: SimNode, work: (running: RunningNode, options: ChangeTerms) => void): boolean {
   const { running } = node;
   if (running === undefined) return false;
@@ -128,7 +128,7 @@ function revoke(
       admin.change({ kind: "set-node-state", node: member, ...change }, options, () => undefined);
     });
   }
-  // A process that stands still handles the request only when it continues.
+  // A process that is paused handles the request only when it continues.
   const isHeld = [...cluster.nodes.values()].some(({ running }) => running?.process.paused);
   const last = isHeld ? cluster.now + 2 * timeoutMs : until;
   if (!isDraining && cluster.now >= last && isLogSettled(cluster)) return;

@@ -5,7 +5,7 @@ import type { NodeId } from "../../../src/model/ids.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { type Begun, type FaultContext, nothingToUndo } from "./fault.js";
 
-/** How long an operator waits for an answer, milliseconds. */
+/** How long an operator waits for a response, in milliseconds. */
 const timeoutMs = 2000;
 
 /** Adds a voter, removes one, or both. */

@@ -7,7 +7,9 @@ import type { Operation } from "../../history.js";
 export type Episode = {
   readonly name: string;
   readonly whom: string;
-  /** Milliseconds of the run: when it took effect, was undone, and the cluster was whole again. */
+  /**
+   * Milliseconds of the run: when it took effect, was undone, and the cluster was healthy again.
+   */
   readonly from: number;
   readonly undoneAt: number;
   readonly wholeAt: number;
@@ -19,7 +21,7 @@ export type Episode = {
 export type NemesisAvailability = {
   readonly name: string;
   readonly episodes: number;
-  /** The longest time without an ok in any shard during it, milliseconds. */
+  /** The longest time without an ok in any shard during it, in milliseconds. */
   readonly longestGapMs: number;
   /** From its beginning to the first ok of a later epoch, by affected shards. */
   readonly failovers: Quantiles | undefined;

@@ -27,7 +27,7 @@ export const controlNemeses = {
     }),
 } as const satisfies Record<string, Nemesis>;
 
-/** Hand-overs that are requested at once. */
+/** Handovers that are requested at once. */
 const shardsAtOnce = 4;
 
 /** Asks a node to hand over some shards; returns how many it did. */
@@ -62,7 +62,7 @@ export async function handOver(
   };
 }
 
-/** Begins hand-overs, and a few milliseconds later a fault hits the node. */
+/** Begins handovers, and a few milliseconds later a fault hits the node. */
 async function strike(
   context: NemesisContext,
   node: LiveNode | undefined,

@@ -29,7 +29,7 @@ async function diskFull(
   if (!node.limitFiles(1)) {
     return { kind: "skipped", why: "this system cannot limit the files of a running process" };
   }
-  // Only writes can fail, so all nodes get hand-overs to write.
+  // Only writes can fail, so all nodes get handovers to write.
   for (const shard of [0, 1]) await cluster.operator.handOver(shard).catch(() => undefined);
   await node.ended(2 * leaseMs);
   return {

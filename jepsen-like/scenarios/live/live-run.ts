@@ -26,7 +26,7 @@ import { type Installed, type Probes, type RegisterContext, shuffled } from "./n
 const generationMs = 4000;
 const keysPerNamespace = 3;
 const clientCount = 6;
-/** How often a shard's own client asks, and how long it waits for an answer, milliseconds. */
+/** How often a shard's own client asks, and how long it waits for a response, in milliseconds. */
 const probePaceMs = 120;
 const probeAttemptMs = [250, 350] as const;
 const attemptMs = [200, 1700] as const;

@@ -43,7 +43,7 @@ export type Installed = {
   readonly undo: () => Promise<void>;
 };
 
-/** The outcome of a nemesis; anything else is a failure of the suite and no verdict. */
+/** The outcome of a nemesis; anything else is a failure of the suite and is inconclusive. */
 export type Outcome =
   | Installed
   /** Nothing was done, because this machine or this cluster does not support it. */

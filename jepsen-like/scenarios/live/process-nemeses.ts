@@ -12,7 +12,7 @@ import {
   somePrimary,
 } from "./nemesis.js";
 
-/** Milliseconds that a node may take to leave, including its hand-over on a slow machine. */
+/** Milliseconds that a node may take to leave, including its handover on a slow machine. */
 const leaveMsMax = 20_000;
 /** The time allowed for the cluster to recover fully after a node restarts. */
 const backMsMax = 60_000;

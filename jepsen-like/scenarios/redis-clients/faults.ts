@@ -1,4 +1,4 @@
-// The faults that Redis clients meet in the simulator, and what each may cost them. The runner
+// The faults that Redis clients encounter in the simulator, and what each may cost them. The runner
 // heals links and starts missing nodes afterwards.
 
 import type { Random } from "../../../src/base/random.js";

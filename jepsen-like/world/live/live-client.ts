@@ -35,9 +35,9 @@ export type LiveClientOptions = {
   readonly random: Random;
   readonly workload: Workload;
   readonly routing: Routing;
-  /** Longest pause between two operations, milliseconds. */
+  /** Longest pause between two operations, in milliseconds. */
   readonly thinkMsMax: number;
-  /** Shortest and longest time for one attempt, milliseconds. */
+  /** Shortest and longest time for one attempt, in milliseconds. */
   readonly attemptMs: readonly [number, number];
   /** Milliseconds after which an operation is given up. Default as in the simulated world. */
   readonly operationMs?: number;

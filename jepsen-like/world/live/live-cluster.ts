@@ -121,7 +121,7 @@ export class LiveCluster implements AsyncDisposable {
   }
 
   /**
-   * Waits until the cluster is whole; returns what is still missing at the end, or undefined.
+   * Waits until the cluster is healthy; returns what is still missing at the end, or undefined.
    * @param receive called with what is missing, whenever that changes
    */
   async untilWhole(

@@ -19,7 +19,7 @@ import { shardViewOf } from "../../../src/sdk/map/wire-records.js";
 const requestMsMax = 1500;
 const changeMsMax = 3000;
 
-/** Uses AdminService of whichever node answers. */
+/** Uses AdminService of whichever node responds. */
 export class Operator implements Disposable {
   readonly #pool = new ChannelPool();
   readonly #addresses: ReadonlyMap<string, string>;
@@ -30,17 +30,17 @@ export class Operator implements Disposable {
     this.#addresses = addresses;
   }
 
-  /** The cluster as one node sees it. @throws {CacheError} when the node does not answer */
+  /** The cluster as one node sees it. @throws {CacheError} when the node does not respond */
   async statusOf(node: string): Promise<ClusterStatus> {
     return clusterStatusOf(await this.#call(node, admin.getStatus, {}, requestMsMax));
   }
 
-  /** Raft as one node sees it. @throws {CacheError} when the node does not answer */
+  /** Raft as one node sees it. @throws {CacheError} when the node does not respond */
   async raftOf(node: string): Promise<RaftView> {
     return raftViewOf(await this.#call(node, admin.raftStatus, {}, requestMsMax));
   }
 
-  /** The cluster as seen by a node that knows a leader; undefined when no such node answers. */
+  /** The cluster as seen by a node that knows a leader; undefined when no such node responds. */
   async status(): Promise<ClusterStatus | undefined> {
     const seen = await Promise.all(
       [...this.#addresses.keys()].map((node) => this.statusOf(node).catch(() => undefined)),
@@ -49,26 +49,26 @@ export class Operator implements Disposable {
     return led.sort((a, b) => (b?.appliedIndex ?? 0) - (a?.appliedIndex ?? 0))[0];
   }
 
-  /** The current lease, which a slow machine lengthens; undefined when no node answers. */
+  /** The current lease, which a slow machine lengthens; undefined when no node responds. */
   async leaseMs(): Promise<number | undefined> {
     const settings = await this.#ask(admin.getCluster, {});
     return settings && Number(settings.lease);
   }
 
-  /** All shards as of now; undefined when no node answers. */
+  /** All shards as of now; undefined when no node responds. */
   async shards(): Promise<readonly ShardView[] | undefined> {
     const reply = await this.#ask(admin.listShards, { ids: [] });
     const views = reply?.shards.map((shard) => shardViewOf(shard.record ?? {}));
     return views?.sort((a, b) => a.id - b.id);
   }
 
-  /** Rows of the cluster's history beyond an index; undefined when no node answers. */
+  /** Rows of the cluster's history beyond an index; undefined when no node responds. */
   async historyAfter(index: number): Promise<readonly cache.v1.HistoryRow.$Shape[] | undefined> {
     const reply = await this.#ask(admin.listHistory, { limit: 0, afterIndex: index });
     return reply?.rows;
   }
 
-  /** All loss records; undefined when no node answers. */
+  /** All loss records; undefined when no node responds. */
   async losses(): Promise<readonly cache.v1.Loss.$Shape[] | undefined> {
     return (await this.#ask(admin.listLosses, {}))?.losses;
   }

@@ -102,7 +102,7 @@ export class SdkClient implements AsyncDisposable {
   }
 }
 
-/** Runs an intent through the SDK, and returns its answer in the terms of a history. */
+/** Runs an intent through the SDK, and returns its response in the terms of a history. */
 async function responseOf(
   client: CacheClient,
   { namespace, key, action, linearizable, tags, fromVersion, concern }: Intent,

@@ -19,7 +19,7 @@ export type Facts = {
   removals: number;
   /** Processes that exited because of a duplicate node ID. */
   namesakesEnded: number;
-  /** Processes that were paused exactly inside a phase of a hand-over. */
+  /** Processes that were paused exactly inside a phase of a handover. */
   phasePauses: number;
   /** Calls that waited for a paused process, which answered them when it continued. */
   callsBehindPause: number;

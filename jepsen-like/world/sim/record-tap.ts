@@ -15,7 +15,7 @@ import { checkEviction } from "../../invariants/eviction.js";
 /** The driver of the engine, once there is one. */
 export type TappedDriver = () => NodeDriver | undefined;
 
-/** Receives every record that a copy applies, and every shard that an engine drops. */
+/** Receives every record that a replica applies, and every shard that an engine drops. */
 export type TapListener = {
   applied(at: {
     readonly of: TappedDriver;

@@ -6,7 +6,7 @@ import { History } from "../../history.js";
 import type { FaultEvent, RunEvent, ServingEvent } from "../../run-events.js";
 import type { SimCluster } from "./sim-cluster.js";
 
-/** How often the serving nodes are sampled, virtual milliseconds. */
+/** How often the serving nodes are sampled, in virtual milliseconds. */
 export const sampleMs = 50;
 
 export class Recording {

@@ -45,7 +45,7 @@ export type SimClientOptions = {
   readonly nodes: readonly NodeId[];
   readonly history: History;
   readonly workload: Workload;
-  /** Longest pause between two operations, true milliseconds. */
+  /** Longest pause between two operations, in true milliseconds. */
   readonly thinkMsMax: number;
   /** Whether it asks shards' primaries directly, by its own map, which may be old. */
   readonly routes: boolean;
@@ -64,7 +64,7 @@ export class SimClient {
   #ackedUpTo = 0;
   #stopped = false;
   #busy = false;
-  /** The first node to ask; the next ones follow in turn when one does not answer. */
+  /** The first node to ask; the next ones follow in turn when one does not respond. */
   #favourite = 0;
   #map: ShardMap | undefined;
   /** The first map that it ever had. */

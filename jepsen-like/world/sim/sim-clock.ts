@@ -17,7 +17,7 @@ export class SimClock implements Clock {
   readonly #rate: number;
   readonly #offset: number;
   #wallOffset: number;
-  /** True milliseconds for which the machine was suspended: its monotonic clock stood still. */
+  /** True milliseconds for which the machine was suspended: its monotonic clock stopped. */
   #suspendedMs = 0;
   #suspendedSince: number | undefined;
 

@@ -106,7 +106,7 @@ const wakeNumbers: Record<WakeReason, number> = {
   memory: 10,
 };
 
-/** How often the checks of the whole cluster run, virtual milliseconds. */
+/** How often the checks of the whole cluster run, in virtual milliseconds. */
 const wholeCheckMs = 2000;
 
 /** Kinds of work that may change a node's Raft core or control state. */
@@ -204,7 +204,7 @@ export class SimCluster {
     });
   }
 
-  /** True virtual time, milliseconds. */
+  /** True virtual time, in milliseconds. */
   get now(): number {
     return this.scheduler.now;
   }
@@ -518,7 +518,7 @@ export class SimCluster {
     this.#distrusted.push({ shard, toEpoch, keptThrough: 0 });
   }
 
-  /** I14: data is dropped only after the entry that removes the copy was applied here. */
+  /** I14: data is dropped only after the entry that removes the replica was applied here. */
   #checkDrop(driver: NodeDriver | undefined, shard: ShardId): void {
     const record = driver?.state.shards[shard];
     const member = driver?.member;

@@ -32,7 +32,7 @@ export class SimDatabase {
   timeline = 1;
   /** Whether the table has another name for now. Nobody can read its rows then. */
   isAway = false;
-  /** How long the replica takes to replay a change, milliseconds. */
+  /** How long the replica takes to replay a change, in milliseconds. */
   replicaLagMs = 0;
   /** Persistent slots and their confirmed positions. */
   readonly slots = new Map<string, LogPosition>();
@@ -124,7 +124,7 @@ export class SimDatabase {
     return { oldest: BigInt(Math.min(this.#next, ...this.#running)), next, running };
   }
 
-  /** Committed changes behind a position. */
+  /** Committed changes after a position. */
   since(position: LogPosition): readonly LogEntry[] {
     return this.#log.filter(({ end }) => end > position);
   }

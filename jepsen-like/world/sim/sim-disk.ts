@@ -41,7 +41,7 @@ type PendingWrite = {
   overdue: boolean;
 };
 
-/** A rotten record in its original state. */
+/** The original contents of a corrupted record. */
 type Rot = {
   readonly record: "hard state" | "snapshot" | number;
   readonly bytes: Uint8Array;

@@ -34,7 +34,7 @@ const maxStalenessMs = 1000;
 const { GetResponse, NearReads } = cache.v1;
 
 export class SimHot {
-  /** Whether its process stands still: it receives nothing. */
+  /** Whether its process is paused: it receives nothing. */
   isStill = false;
   /** Reads served by the near cache, and by a node. */
   nearReads = 0;
@@ -88,7 +88,7 @@ export class SimHot {
 
   /**
    * Reads the key once.
-   * @param age how old the answer may be; undefined = it must be the latest value
+   * @param age how old the response may be; undefined = it must be the latest value
    */
   read(age: number | undefined, done: (value: string) => void = () => undefined): void {
     const { scheduler, random, door, answers, namespace, id } = this.#options;

@@ -23,12 +23,12 @@ export type Attempt =
   /** A flush is effective on every shard. */
   | { readonly kind: "flushed" }
   | { readonly kind: "replied"; readonly reply: OperatorReply }
-  /** No connection: it surely did not happen. */
+  /** No connection: it definitely did not happen. */
   | { readonly kind: "unreachable" }
   /** The connection broke, or nothing came in time: it may have happened. */
   | { readonly kind: "lost" };
 
-/** The answer to an operator: of a change, or the result of a read. */
+/** The response to an operator: of a change, or the result of a read. */
 export type OperatorReply =
   | { readonly kind: "changed"; readonly index: number; readonly value: number }
   | { readonly kind: "seen"; readonly namespace: SeenNamespace | undefined };
@@ -61,7 +61,7 @@ export type Question =
       readonly region?: string;
     };
 
-/** Gets every answer at the moment it leaves a node, before the client does. */
+/** Gets every response at the moment it leaves a node, before the client does. */
 export type AnswerObserver = (node: RunningNode, request: Question, attempt: Attempt) => void;
 
 /** The links between clients and nodes. */

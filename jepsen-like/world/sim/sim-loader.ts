@@ -20,7 +20,7 @@ export type SimLoaderOptions = {
   readonly history: LoadHistory;
   readonly facts: Facts;
   readonly origin: LimitedOrigin;
-  /** Longest pause between two loads, true milliseconds. */
+  /** Longest pause between two loads, in true milliseconds. */
   readonly thinkMsMax: number;
 };
 
@@ -41,7 +41,7 @@ export class SimLoader {
     this.#options = options;
   }
 
-  /** Whether it loads, or waits for an answer. */
+  /** Whether it loads, or waits for a response. */
   get busy(): boolean {
     return this.#busy;
   }

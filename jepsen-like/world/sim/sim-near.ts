@@ -37,7 +37,7 @@ const mapMs = 250;
 const thinkMsMax = 60;
 /** How long it waits for the cluster. */
 const timeoutMs = 800;
-/** How often, and for how long at most, the client stands still. */
+/** How often, and for how long at most, the client is paused. */
 const stillChance = 0.002;
 const stillMsMax = 3000;
 const { GetResponse } = cache.v1;
@@ -119,7 +119,7 @@ export class SimNear {
 
   /**
    * Reads a key from the cluster and keeps the value. `done` learns whether it answered.
-   * @param lateMs how long the answer is in progress
+   * @param lateMs how long the response is in progress
    */
   read(namespace: string, key: string, done: () => void = () => undefined, lateMs = 0): void {
     if (this.near(namespace, key) !== undefined) {

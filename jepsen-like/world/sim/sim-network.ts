@@ -413,7 +413,7 @@ export class SimNetwork {
     const arrival = Math.max(this.#scheduler.now + delay, link.lastArrival[queue]);
     link.lastArrival[queue] = arrival;
     this.#scheduler.at(arrival, () => {
-      // Lost if the target process has died; one that only stands still gets it later.
+      // Lost if the target process has died; one that only is paused gets it later.
       if (!target.process.alive || !this.#processesOf(target.node).includes(target)) {
         if (isCall(message)) this.#reportLoss(source, target.node, resetMs);
         return;

@@ -185,7 +185,7 @@ export class SimNode {
     return this.#disk;
   }
 
-  /** The process that runs here, even if it stands still; undefined = none. */
+  /** The process that runs here, even if it is paused; undefined = none. */
   get running(): RunningNode | undefined {
     return this.#running;
   }
@@ -195,7 +195,7 @@ export class SimNode {
     return [this.#running, this.#ghost, this.#twin?.running].filter((one) => one !== undefined);
   }
 
-  /** Whether the process was asked to stop, even if it stands still and does not know yet. */
+  /** Whether the process was asked to stop, even if it is paused and does not know yet. */
   get leaving(): boolean {
     const running = this.#running;
     return running !== undefined && (running.driver.leaving || this.#askedToStop === running);
@@ -321,7 +321,7 @@ export class SimNode {
 
   /**
    * Starts a process under the same name on another machine, with an empty disk or a copy of this
-   * one, while the present one lives on. No message reaches the old one any more, but its own
+   * one, while the present one keeps running. No message reaches the old one any more, but its own
    * messages still arrive.
    */
   replace(disk: "empty" | "copied" = "empty"): boolean {

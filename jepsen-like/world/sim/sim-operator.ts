@@ -19,7 +19,7 @@ export type SimOperatorOptions = {
   /** Chooses its next command. */
   readonly next: (random: Random) => AdminAction;
   readonly ended: (operation: AdminOperation) => void;
-  /** Longest pause between two commands, true milliseconds. */
+  /** Longest pause between two commands, in true milliseconds. */
   readonly thinkMsMax: number;
 };
 

@@ -10,7 +10,7 @@ import type { Scheduler } from "./scheduler.js";
 /** The cause of a piece of work: a peer's message by its kind, or another event. */
 export type WakeReason = PeerMessageKind | "timer" | "disk" | "client" | "signal";
 
-/** The order in which a process handles what queued up while it stood still. */
+/** The order in which a process handles what queued up while it paused. */
 type Backlog = "by-time" | "timers-first" | "messages-first";
 
 /** How long a process takes, in virtual milliseconds, for each piece of a backlog. */
@@ -30,7 +30,7 @@ type Stall = {
   left: number;
 };
 
-/** Unwinds the frames of a process that was killed while it stood still in the middle of work. */
+/** Unwinds the frames of a process that was killed while it paused in the middle of work. */
 class ProcessDied extends Error {
   override readonly name = "ProcessDied";
 }
@@ -94,12 +94,12 @@ export class SimProcess {
     this.#doomed = true;
   }
 
-  /** Whether it stands still, by SIGSTOP or in the middle of work. */
+  /** Whether it is paused, by SIGSTOP or in the middle of work. */
   get paused(): boolean {
     return this.#stops > 0;
   }
 
-  /** Whether it stood still in the middle of the current piece of work. */
+  /** Whether it paused in the middle of the current piece of work. */
   get stoodStill(): boolean {
     return this.#stoodStill;
   }
@@ -149,8 +149,8 @@ export class SimProcess {
   }
 
   /**
-   * Plans a stop in the middle of work: at the n-th reading of the clock from now, the process
-   * stands still for a while, as after a SIGSTOP.
+   * Plans a stop in the middle of work: at the n-th reading of the clock from now, the process is
+   * paused for a while, as after a SIGSTOP.
    */
   stallAtReading(stall: Omit<Stall, "left"> & { readonly nth: number }): void {
     this.#stall = { ...stall, left: stall.nth };
@@ -161,7 +161,7 @@ export class SimProcess {
     return this.#stall !== undefined;
   }
 
-  /** The process reads its clock: it may have to stand still before or after it gets the time. */
+  /** The process reads its clock: it may have to pause before or after it gets the time. */
   readClock<T>(read: () => T): T {
     const stall = this.#stall;
     if (stall === undefined || !this.#running || this.#observed || --stall.left > 0) return read();
@@ -193,7 +193,7 @@ export class SimProcess {
     this.#scheduler.runUntil(this.#scheduler.now + milliseconds);
     this.#stops--;
     this.#awakeSince = this.#scheduler.now;
-    // It was stopped from outside meanwhile: stand still until that ends too.
+    // It was stopped from outside meanwhile: pause until that ends too.
     while (this.#alive && this.#stops > 0) this.#scheduler.runUntil(this.#scheduler.now + 10);
     if (!this.#alive) throw new ProcessDied();
   }

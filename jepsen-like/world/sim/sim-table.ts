@@ -8,7 +8,7 @@ import { slotOf } from "../../../src/model/slot.js";
 import type { Scheduler } from "./scheduler.js";
 
 export class SimTable {
-  /** How long a transaction takes until it commits, milliseconds. */
+  /** How long a transaction takes until it commits, in milliseconds. */
   lateMs = 1;
   /** Transactions that have begun and not ended. */
   running = 0;

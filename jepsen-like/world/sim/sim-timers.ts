@@ -41,7 +41,7 @@ export class SimTimers implements Timers {
     const { process, clock } = { process: this.#process, clock: this.#clock };
     function fire(): void {
       if (cancelled || !process.alive) return;
-      // A suspended machine's clock stood still: this timer is not due yet.
+      // A suspended machine's clock stopped: this timer is not due yet.
       if (clock.peek() < due) {
         rearm();
         return;

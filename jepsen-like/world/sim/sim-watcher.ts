@@ -94,7 +94,7 @@ export class SimWatcher {
     });
   }
 
-  /** A process that stands still answers later, or dies first: then another one is asked. */
+  /** A process that is paused answers later, or dies first: then another one is asked. */
   #ask(id: NodeId, node: RunningNode): void {
     const { scheduler } = this.#options;
     const { process } = node;

@@ -27,7 +27,7 @@ export type SessionFacts = {
   readonly isReplica: boolean;
   readonly role: string;
   readonly bypassesRowSecurity: boolean;
-  /** All of it as text. */
+  /** The serialized session state, for comparison. It excludes `decoding`. */
   readonly text: string;
   /** Identifies how this process encodes dates and decodes rows. */
   readonly decoding: string;
@@ -40,7 +40,7 @@ const settings = [
   ...["transform_null_equals", "xmlbinary", "xmloption", "timezone_abbreviations", "row_security"],
 ];
 
-/** Source code by which a function may change a setting, in PostgreSQL's syntax for patterns. */
+/** A PostgreSQL regular expression that matches function code that may change a setting. */
 const mayChangeSetting = `set_config|${setCommand.replaceAll("\\b", "\\y")}`;
 /**
  * The body of a function. One in standard SQL (RETURN, BEGIN ATOMIC) has no `prosrc`. The SET

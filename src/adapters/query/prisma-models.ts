@@ -94,7 +94,7 @@ export class PrismaTables {
     return uses;
   }
 
-  /** The needs of all computed fields. Prisma fetches them even if they are omitted. */
+  /** The dependencies of all computed fields. Prisma fetches them even if they are omitted. */
   needsOf(computedOf: ComputedFields): readonly unknown[] {
     return Object.keys(this.#models).flatMap((model) =>
       Object.entries(computedOf(model) ?? {}).map(([name, { needs }]) => [model, name, needs]),

@@ -111,7 +111,7 @@ export type Client = Subscriber & {
   slotsGeneration: number;
   /** The last command, for CLIENT LIST. */
   lastCommand: string;
-  /** Records a completed write, for WAIT and read-your-writes. @param map its version */
+  /** Records a completed write, for WAIT and read-your-writes. @param map the map's version */
   noteWrite(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
   /** Signs in. Returns the error, if any. */
   signIn(user: string | undefined, token: string): ErrorReply | undefined;

@@ -3,7 +3,7 @@
 // unchanged.
 //
 // Invariant: the source is deleted only at a version that the destination has received. So no write
-// to it is lost, one rename of it succeeds, and a failure never leaves neither key.
+// to it is lost, one rename of it succeeds, and a failure never loses both keys.
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
 import { errorTable } from "../../model/cache-error.js";

@@ -64,7 +64,7 @@ export type DataClient = {
   received?(bytes: number): void;
   /** The client's read and write history; undefined if it reads only from primaries. */
   readonly readYourWrites?: ReadYourWrites;
-  /** Records a completed write, for WAIT and read-your-writes. @param map its version */
+  /** Records a completed write, for WAIT and read-your-writes. @param map the map's version */
   noteWrite?(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
   /** The read mode outside transactions and scripts. Defaults to the namespace's mode. */
   readonly readMode?: ReadMode | undefined;

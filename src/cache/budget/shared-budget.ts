@@ -94,7 +94,7 @@ export class Budget {
 
   /**
    * The amount to evict to meet the budget and fit a waiting write.
-   * @param isLimited whether the number of items is
+   * @param isLimited whether the number of items is limited
    */
   surplus(isLimited: boolean): Amount {
     const { held, bytesMax, shortBy } = this;
@@ -285,7 +285,7 @@ export class CommonBudgets {
   /**
    * Call this after removing a shard's share, since the remaining shards may now exceed the budget.
    * An unused budget is discarded.
-   * @param isLimited whether the number of items is
+   * @param isLimited whether the number of items is limited
    */
   release(budget: Budget, isLimited: boolean): void {
     if (!budget.isUnused) {

@@ -80,7 +80,7 @@ export class RuleTrials {
   #items = 0;
   readonly #shadows: readonly ShadowCache[];
   readonly #sketch = new FrequencySketch();
-  /** Hits of each shadow. Only differences count. */
+  /** Hits of each shadow cache. Only differences count. */
   readonly #scores = new Float64Array(experts.length);
   /** The rule with the highest score. */
   #leader = 0;

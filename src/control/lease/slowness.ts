@@ -25,7 +25,7 @@ export type WantedLease = {
   readonly leaseUsualMs: Duration | undefined;
 };
 
-/** The delays of one process, and the lease that they demand. */
+/** The delays of one process, and the lease that they require. */
 export class Slowness {
   /** The longest delay of each second, the latest last. */
   #seconds: Second[] = [];

@@ -84,7 +84,10 @@ export class ControlMachine implements StateMachine {
     this.#results.set(entry.index, result);
   }
 
-  /** The result of `read`. If this release cannot read the entry, the machine stops; undefined. */
+  /**
+   * The result of `read`. If this release cannot read the entry, stops the state machine and
+   * returns undefined.
+   */
   #readable<T>(index: number, read: () => T): T | undefined {
     try {
       return read();

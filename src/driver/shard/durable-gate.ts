@@ -23,7 +23,7 @@ export class DurableGate {
     this.#parts = { store, journal, state };
   }
 
-  /** Whether no request has an {@link blocker}, or needs the check for a full disk. */
+  /** Whether no request has a {@link blocker}, or needs the check for a full disk. */
   isOpen(shard: Shard | undefined): boolean {
     const { isReady, isShortOfSpace } = this.#parts.journal;
     return shard?.recovery === undefined && isReady && !isShortOfSpace;

@@ -60,13 +60,13 @@ export class LoadEnds {
     }
   }
 
-  /** Serves the call of a later primary. */
+  /** Handles a later primary's report that a load has ended. */
   readonly onLoadEnded: CallServer = ({ payload, reply }) => {
     if (this.#free(endedLoad.decode(payload))) this.#options.wake();
     reply(emptyBytes);
   };
 
-  /** Whether this node had the permit. */
+  /** Frees the load's permit. Returns whether this node held it. */
   #free({ namespace, load, how }: EndedLoad): boolean {
     const { origins, clock } = this.#options;
     return origins.of(namespace)?.end(load, how, clock.now()) ?? false;

@@ -18,7 +18,7 @@ type Index = {
   /** The nullable columns. */
   readonly loose: readonly string[];
   /** Whether the constraint can be deferred to the end of the transaction. */
-  readonly isPatient: boolean;
+  readonly isDeferrable: boolean;
 };
 
 /** A uniqueness conflict with another row that is also being written. */
@@ -87,7 +87,7 @@ async function writeCircle(
   try {
     // Otherwise the last row would find its value taken. A deferrable index does not need this.
     const spare = last.its.loose.find((column) => first.row.fields.has(column));
-    if (!last.its.isPatient && spare !== undefined) await rows.blank(client, first.row, spare);
+    if (!last.its.isDeferrable && spare !== undefined) await rows.blank(client, first.row, spare);
     // In reverse order, each row frees the value that the next one needs.
     for (const { row } of circle.toReversed()) {
       const [written] = await rows.upsert(client, [row]);
@@ -114,7 +114,7 @@ async function indexOf(
   { schema, name }: IndexName,
 ): Promise<Index | undefined> {
   const { rows } = await client.query<Index>(
-    `SELECT array_agg(attname::text) AS columns, NOT bool_and(indimmediate) AS "isPatient",
+    `SELECT array_agg(attname::text) AS columns, NOT bool_and(indimmediate) AS "isDeferrable",
        COALESCE(array_agg(attname::text) FILTER (WHERE NOT attnotnull), '{}') AS loose
      FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
        JOIN pg_index i ON indexrelid = c.oid AND indexprs IS NULL

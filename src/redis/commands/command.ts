@@ -47,7 +47,7 @@ export type SlotOf = (key: Uint8Array) => Slot;
 export type Described = {
   /** In lower case. */
   readonly name: string;
-  /** The number of arguments; a negative one is the least. */
+  /** The number of arguments; a negative value gives the minimum. */
   readonly arity: number;
   readonly group: CommandGroup;
   readonly summary: string;

@@ -63,7 +63,7 @@ export class QueryScene implements AsyncDisposable {
       : undefined;
   }
 
-  /** Runs SQL past the adapters, and waits until it is invalidated. */
+  /** Runs SQL without the adapters, and waits until it is invalidated. */
   async change(sql: string): Promise<void> {
     await this.postgres.sql(sql);
     const [end] = await this.postgres.sql<{ at: string }>("SELECT pg_current_wal_lsn() AS at");

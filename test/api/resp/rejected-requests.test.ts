@@ -32,7 +32,7 @@ const writes: Record<string, Request[]> = {
   "two scripts": [script("return 1", "{a}data"), script(remove, "{a}data")],
   "commands around others": [["PING"], ["TIME"], ["SELECT", 0], ["DEL", "{a}data"], ["TIME"]],
 };
-/** These cannot share a step, so they are kept from running but cannot be undone. */
+/** These cannot share a step, so they can be prevented but not rolled back. */
 const separateWrites: Record<string, Request[]> = {
   FLUSHDB: [["FLUSHDB"]],
   "a script without keys": [script("return redis.call('DEL', '{a}data')")],
@@ -146,12 +146,12 @@ describe("a transaction", () => {
     }
   });
 
-  it("runs scripts one by one that only together exceed the limits", async () => {
+  it("runs scripts separately if together they exceed the limits", async () => {
     const busy = script("for i = 1, 150000 do end return redis.call('INCR', KEYS[1])", "{a}runs");
     expect(await client.transaction([busy, busy, busy, busy, busy])).toEqual([1, 2, 3, 4, 5]);
   });
 
-  it("runs parts one by one that only together have too many keys", async () => {
+  it("runs parts separately if together they have too many keys", async () => {
     const [first, second] = [keysOf("{a}x", 33_000), keysOf("{a}y", 33_000)];
     for (const requests of [
       [["DEL", ...first], script("return 0", "{a}x"), ["DEL", ...second]],
@@ -178,7 +178,7 @@ describe("a transaction", () => {
     expect(replies).toEqual([2, 1]);
   });
 
-  it("decides by the data that its earlier commands leave", async () => {
+  it("evaluates against the data left by its earlier commands", async () => {
     const heavy = script(
       "local s = 'x' for i = 1, tonumber(redis.call('GET', KEYS[1]) or 0) do s = s .. s end",
       "{a}n",

@@ -52,7 +52,7 @@ const warmUps = 100;
 const runMs = 15_000;
 const changeMsMax = 10_000;
 
-/** Measures all ways in turns, after a warm-up of each. */
+/** Measures all methods alternately, after a warm-up of each. */
 export async function measureCommits(
   cluster: BenchCluster,
   options: { readonly runs: number; readonly changes: number; readonly etcdPort: number },

@@ -1,5 +1,5 @@
-// How long a change of the shard map takes to reach everybody: shards are handed over one by one
-// while every node's own topology and a number of connected SDK clients are watched.
+// How long a change of the shard map takes to reach every observer: shards are handed over one by
+// one while every node's own topology and a number of connected SDK clients are watched.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { Client, type ClientReadableStream, credentials } from "@grpc/grpc-js";
@@ -29,7 +29,7 @@ export type MapChangeResult = {
 
 const clientCount = 16;
 const targetP99Ms = 100;
-/** Milliseconds between hand-overs. */
+/** Milliseconds between handovers. */
 const pauseMs = 50;
 const seenMsMax = 10_000;
 

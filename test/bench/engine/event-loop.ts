@@ -6,7 +6,7 @@ import { Lateness, type Pause } from "./lateness.js";
 /** The work of a run. */
 export type Load = {
   readonly ms: number;
-  /** Requests a second; 0 = a process that does no work. */
+  /** Requests per second; 0 = a process that does no work. */
   readonly perSecond: number;
   readonly request: () => void;
   /** Called 40 times a second, as src/driver ticks. */

@@ -14,7 +14,7 @@ export type Pause = {
 const spacingMs = 1;
 
 /**
- * Supposes an event at every millisecond. The event loop reports each iteration, and each event
+ * Assumes an event at every millisecond. The event loop reports each iteration, and each event
  * since the last time was late by the time that passed since it arrived: a pause of 50 ms counts
  * for all that arrive during it, not once.
  */

@@ -15,7 +15,7 @@ type Holder = {
   readonly size: () => number;
 };
 
-/** The commands of the holder `kind`: `baseline`, then `fill` up to a number of items. */
+/** The commands of the store `kind`: `baseline`, then `fill` up to a number of items. */
 export function memorySubject(kind: string, itemsMax: number): SubjectApi {
   let holder: Holder | undefined;
   let filled = 0;

@@ -16,7 +16,7 @@ import {
 import type { SubjectApi } from "./subject.js";
 import { keyLength, valueLength, writeKey } from "./workload.js";
 
-/** Requests a second of the mixed load. */
+/** Requests per second of the mixed load. */
 const requestsPerSecond = 50_000;
 /** Every twentieth item has one of these tags. */
 const tagCount = 10_000;

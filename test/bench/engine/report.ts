@@ -52,7 +52,7 @@ export function memoryText(result: MemoryResult): string[] {
   ];
 }
 
-/** Gets and sets a second. */
+/** Gets and sets per second. */
 export function speedText({ items, runs, gets, sets }: SpeedResult): string[] {
   const ofMap = (rates: Rates, rate: number) => (rate / rates.map).toFixed(2);
   const row = (name: string, at: keyof Rates) => [

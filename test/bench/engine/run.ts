@@ -1,4 +1,4 @@
-// `npm run bench:engine`: memory, speed and pauses of the cache engine alone, beside Map,
+// `npm run bench:engine`: memory, speed and pauses of the cache engine alone, compared with Map,
 // lru-cache, Redis and memcached. `--only memory,speed,pause,surge`.
 
 import { readFileSync } from "node:fs";

@@ -1,6 +1,6 @@
-// Caches of 2 million items that serve random requests, each in a process of its own. The requests
-// of a round are made before its clock starts; every value's first byte is read. Hot path: this is
-// the loop that bench:engine times.
+// Caches of 2 million items that serve random requests, each in its own process. The requests of a
+// round are made before its clock starts; every value's first byte is read. Hot path: this is the
+// loop that bench:engine times.
 
 import { readFileSync } from "node:fs";
 import { LRUCache } from "lru-cache";
@@ -12,7 +12,8 @@ import { keyLength, keyText, textAt, valueFor, valueLength, writeKey } from "./w
 const ttlMs = 3_600_000;
 const budgetBytes = 4 * 2 ** 30;
 /**
- * The commands of the holder `kind`: rounds of so many requests, answered with requests a second.
+ * The commands of the holder `kind`: rounds of this many requests, answered with requests per
+ * second.
  */
 export function speedSubject(kind: string, items: number): SubjectApi {
   const random = new Random(1);

@@ -5,7 +5,7 @@ import { say, type TimeBudget } from "../../support/command-line.js";
 import { median } from "../../support/samples.js";
 import { startSubject } from "./subject.js";
 
-/** Requests a second; medians of alternating runs. */
+/** Requests per second; medians of alternating runs. */
 export type Rates = {
   readonly holdfast: number;
   /** The best case: keys are the same string instances that the map holds. */

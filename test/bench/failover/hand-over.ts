@@ -1,5 +1,5 @@
-// Planned hand-overs under a steady load of gets and insync sets: SIGTERM of a node,
-// and shards handed over one by one. Besides the pauses: what clients saw, and what was lost.
+// Planned handovers under a steady load of gets and insync sets: SIGTERM of a node, and shards
+// handed over one by one. Besides the pauses: what clients saw, and what was lost.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { BenchCluster } from "../../support/cluster.js";
@@ -9,7 +9,7 @@ import { errorCount, type LoadVerdict, ShardLoad } from "../../support/shard-loa
 import type { ShardWriter } from "../../support/shard-writer.js";
 import { restart } from "./crash.js";
 
-/** The result of a series of hand-overs. */
+/** The result of a series of handovers. */
 export type HandOverResult = {
   /** The longest write latency of each shard that was handed over. */
   readonly pauseMs: Figures;
@@ -41,7 +41,7 @@ const writePauseMs = 5;
 const readPauseMs = 50;
 /** Milliseconds of load before anything counts: new processes still compile their code. */
 const warmUpMs = 10_000;
-/** Milliseconds after a hand-over that still belong to it. */
+/** Milliseconds after a handover that still belong to it. */
 const afterMs = 300;
 const sigtermRoundMs = 10_000;
 const targetP99Ms = 30;

@@ -1,5 +1,5 @@
 // `npm run bench:failover`: how long shards are without a primary, after crashes and during planned
-// hand-overs, on a cluster of real processes. `--only crash,lease300,leader,sigterm,shard,half`.
+// handovers, on a cluster of real processes. `--only crash,lease300,leader,sigterm,shard,half`.
 
 // Imported first, so that the client runs with a node's engine flags.
 import "../../../src/server/engine-flags.js";

@@ -16,7 +16,7 @@ const nodes = 3;
 /** The nodes use some ports from the first one on, and from 100 above it. */
 const redisOffset = 150;
 
-/** The result of all processes together, and the processor time of each server meanwhile. */
+/** The result of all processes together, and the CPU time of each server meanwhile. */
 export type FleetOutcome = Omit<HotOutcome, "toldMs"> & {
   readonly serverUs: readonly number[];
   /** When the first client learned that the key is hot; null = none did. */

@@ -43,7 +43,7 @@ function sum(values: readonly number[]): number {
   return values.reduce((all, one) => all + one, 0);
 }
 
-/** Microseconds of the servers' processor time for each read. */
+/** Microseconds of the servers' CPU time for each read. */
 function usPerRead({ serverUs, reads }: FleetOutcome): number {
   return sum(serverUs) / reads;
 }

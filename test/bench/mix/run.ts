@@ -1,6 +1,6 @@
 // `npm run bench:mix`: the server CPU time of what applications send, and the latency at a fixed
-// request rate, beside Redis and Valkey in the same topology. `--only` takes parts and single
-// workloads; `--idle N` measures the cost of N idle connections instead.
+// request rate, compared with Redis and Valkey in the same topology. `--only` takes parts and
+// single workloads; `--idle N` measures the cost of N idle connections instead.
 
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";

@@ -50,7 +50,7 @@ export class LargeCluster {
   readonly #nodes = new Map<NodeId, Node>();
   #state: ControlState = initialControlState;
   #now: Instant = instant(10_000);
-  /** Microseconds of processor time that the leader took. */
+  /** Microseconds of CPU time that the leader took. */
   #spent = 0;
 
   constructor({ nodes, shards, regions }: ClusterSize) {
@@ -64,7 +64,7 @@ export class LargeCluster {
     this.#coordinator.becomeLeader(1 as Term, this.#now);
   }
 
-  /** Lets time pass. Returns the milliseconds of processor time that the leader took. */
+  /** Advances time. Returns the milliseconds of CPU time that the leader took. */
   run(milliseconds: number): number {
     const [end, before] = [this.#now + milliseconds, this.#spent];
     while (this.#now < end) {

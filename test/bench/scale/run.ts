@@ -12,7 +12,7 @@ import { LargeCluster } from "./cluster.js";
 type Row = {
   readonly nodes: number;
   readonly shards: number;
-  /** The leader's processor time for a second of heartbeats. */
+  /** The leader's CPU time for a second of heartbeats. */
   readonly heartbeatMs: number;
   /** Microseconds to apply a change of one shard, find what is new to a client, and encode it. */
   readonly deltaUs: number;

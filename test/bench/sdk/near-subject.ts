@@ -19,7 +19,7 @@ export type NearLoad = {
   readonly awaited: boolean;
 };
 
-/** Its result: reads a second. */
+/** Its result: reads per second. */
 export type NearResult = { readonly opsPerSecond: number };
 
 type Subject = { readonly get: (key: string) => unknown; readonly hits: () => number };

@@ -56,7 +56,7 @@ class Side implements AsyncDisposable {
     return side;
   }
 
-  /** Operations a second of all applications together. */
+  /** Operations per second of all applications together. */
   async run(load: Load): Promise<number> {
     const results = await Promise.all(this.applications.map((one) => one.call("run", load)));
     return results.reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0);

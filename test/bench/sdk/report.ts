@@ -12,7 +12,7 @@ export type Row = {
   readonly runs: LoadResult[];
   /** The servers' processes. */
   readonly servers: readonly number[];
-  /** For each run: microseconds of processor time per operation, at each server and the client. */
+  /** For each run: microseconds of CPU time per operation, at each server and the client. */
   readonly processorUs: number[][];
 };
 
@@ -33,7 +33,7 @@ const areTimes: ReadonlySet<string> = new Set(["p50At1", "p50At1VsEcho"]);
 
 const opsOf = ({ runs }: Row): number => median(runs.map((run) => run.opsPerSecond));
 const p50Of = ({ runs }: Row): number => median(runs.map((run) => run.p50Us));
-/** Processor time of an operation at servers and client together. */
+/** CPU time of an operation at servers and client together. */
 const cpuOf = ({ processorUs }: Row): number =>
   median(processorUs.map((parts) => parts.reduce((sum, us) => sum + us, 0)));
 
@@ -126,7 +126,7 @@ function rowLines(rows: readonly Row[]): string[] {
   return [table([{ head: "CLIENT" }, { head: "WHAT" }, ...heads], cells)];
 }
 
-/** The primary's, the backup's and the client's processor time of an operation. */
+/** The primary's, the backup's and the client's CPU time of an operation. */
 function processorText({ processorUs: times }: Row): string {
   const parts = (times[0] ?? []).map((_, at) => median(times.map((run) => run[at] ?? 0)));
   return parts.map((us) => us.toFixed(1)).join(" + ");

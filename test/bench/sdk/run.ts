@@ -1,8 +1,8 @@
 // `npm run bench:sdk`: one application process and one server process. Compares the SDK with
 // ioredis on Redis, and with a bare gRPC stream. 16 B keys, 64 B values, no eviction on either
-// side. The processor time of an operation, servers and client together, is reported first, since a
-// busy machine distorts it least. `--only gets,sets,near`; `--tls` measures what TLS and
-// credentials cost instead, and `--processes N` what several nodes on one machine gain.
+// side. The CPU time of an operation, servers and client together, is reported first, since a busy
+// machine distorts it least. `--only gets,sets,near`; `--tls` measures what TLS and credentials
+// cost instead, and `--processes N` what several nodes on one machine gain.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

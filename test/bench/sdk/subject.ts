@@ -14,7 +14,7 @@ import { serve } from "../../support/subprocess.js";
 export type SubjectKind = "holdfast" | "ioredis" | "ioredis-auto-pipelining" | "echo";
 
 /**
- * `insync` = sets that are answered once all in-sync copies have them, or at Redis one replica;
+ * `insync` = sets that are answered once all in-sync replicas have them, or at Redis one replica;
  * `mixed` = nine gets to one set; `load` = `getOrLoad` of items that are there.
  */
 export type Operation = "get" | "set" | "insync" | "mixed" | "load";
@@ -42,7 +42,7 @@ type Subject = {
   readonly load?: (key: string) => Promise<number>;
 };
 
-/** A busy machine may make an operation wait; the load is late then, but goes on. */
+/** A busy machine may make an operation wait; the load is late then, but continues. */
 const timeoutMs = 30_000;
 const keyCount = 10_000;
 const keyLength = 16;

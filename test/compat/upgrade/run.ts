@@ -1,6 +1,6 @@
 // `npm run check:upgrade`: a cluster of each release is upgraded to this checkout, rolled back
 // before its cluster version is raised, and upgraded again, while clients of both versions use it.
-// Exits with 0 only when no client saw an error that it did not overcome, and nothing was lost.
+// Exits with 0 only when no client saw an error that it did not recover from, and nothing was lost.
 import { parseArgs } from "node:util";
 import { spokenVersions } from "../../../src/model/cluster-version.js";
 import * as sdk from "../../../src/sdk/index.js";

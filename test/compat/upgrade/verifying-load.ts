@@ -17,9 +17,9 @@ const findingsMax = 20;
 
 /** The namespaces that it uses. */
 export const namespaces = {
-  /** Every acknowledged write outlives a crash. */
+  /** Every acknowledged write survives a crash. */
   ledger: { write_concern: "insync", eviction: "none", max_bytes: "16mb" },
-  /** Acknowledged writes outlive every planned change. */
+  /** Acknowledged writes survive every planned change. */
   notes: { write_concern: "async", max_bytes: "16mb" },
   /** Read from near caches. */
   catalogue: { max_bytes: "16mb" },

@@ -382,7 +382,7 @@ class Resolver {
     }
   }
 
-  /** A shard with a hand-over in progress, where there is one. */
+  /** A shard with a handover in progress, where there is one. */
   #handedOver(otherwise: Shard[]): Shard[] {
     const pending = this.#state.shards.filter((shard) => shard.pendingOp !== undefined);
     return pending.length === 0 ? otherwise : [this.#pick(pending)];

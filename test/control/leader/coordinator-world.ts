@@ -73,7 +73,7 @@ export class World {
   heldReads: number[] = [];
   /** Whether a message of the leader is lost. */
   loses: (to: NodeId, message: LeaseMessage) => boolean = () => false;
-  /** Whether a node's answer arrives a step later. */
+  /** Whether a node's response arrives a step later. */
   isLate: () => boolean = () => false;
   #late: (() => void)[] = [];
   /** Whether a node reaches another one, which the leader may not; by default none does. */
@@ -195,7 +195,7 @@ export class World {
     return result;
   }
 
-  /** Lets time pass in steps; every step ticks the leader and lets the nodes act. */
+  /** Advances time in steps; every step ticks the leader and lets the nodes act. */
   run(milliseconds: number, until: () => boolean = () => false): void {
     const end = this.now + milliseconds;
     while (this.now < end && !until()) {

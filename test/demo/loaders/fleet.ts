@@ -50,7 +50,7 @@ export class LoaderFleet implements AsyncDisposable {
     return fleet;
   }
 
-  /** Resolves when so many more loads have begun. */
+  /** Resolves when this many more loads have begun. */
   async untilLoads(count: number): Promise<void> {
     const goal = this.#loads + count;
     const signal = AbortSignal.timeout(120_000);

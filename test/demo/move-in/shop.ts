@@ -1,5 +1,5 @@
 // An application in several instances: it caches the rows of a database, deletes their keys when it
-// changes them, and counts in the cache. Every answer is checked against what was acknowledged
+// changes them, and counts in the cache. Every response is checked against what was acknowledged
 // before its request.
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -177,7 +177,7 @@ function rowText(version: number): string {
 /** Where an instance finds its cache. With `endpoints` it reads rows by the SDK. */
 export type Address = { readonly port: number; readonly endpoints?: readonly string[] };
 
-/** One process of the shop. Each of its callers has a connection of its own. */
+/** One process of the shop. Each of its callers has its own connection. */
 export class Instance {
   readonly #cache: CacheClient | undefined;
   readonly #callers: Promise<unknown>;

@@ -1,5 +1,5 @@
-// `npm run demo:origins`: a PostgreSQL of its own, a cluster and workers. How long do readers get
-// an old row after an UPDATE, near caches included? What does a million changed rows in one
+// `npm run demo:origins`: a private PostgreSQL instance, a cluster and workers. How long do readers
+// get an old row after an UPDATE, near caches included? What does a million changed rows in one
 // transaction do to the cluster? And does an old row stay anywhere while pgbench writes, and
 // workers and nodes are killed at random? And how many transactions does the database save if it
 // gets counters later?

@@ -1,5 +1,5 @@
-// The scene of `npm run demo:origins`: a PostgreSQL of its own, a cluster, two workers and a few
-// clients with near caches.
+// The environment of `npm run demo:origins`: a private PostgreSQL instance, a cluster, two workers
+// and a few clients with near caches.
 
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,7 +18,7 @@ export type User = { readonly id: number; readonly org_id: number; readonly name
 /** The namespace of table users, which clients fill, and of table accounts, which workers fill. */
 export const usersName = "users";
 export const accountsName = "accounts";
-/** The namespace of table counters, which gets its writes later. */
+/** The write-behind namespace of the table `counters`. */
 export const countersName = "counters";
 
 const clientCount = 4;

@@ -1,5 +1,5 @@
-// The scene of `npm run demo:queries`: a PostgreSQL of its own with ten tables, a cluster, a
-// worker, and an application whose queries go through Kysely.
+// The environment of `npm run demo:queries`: a private PostgreSQL instance with ten tables, a
+// cluster, a worker, and an application whose queries go through Kysely.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
@@ -164,7 +164,7 @@ export class Shop implements AsyncDisposable {
   }
 }
 
-/** A person in `psql`: a process of its own that runs a statement occasionally. */
+/** A person in `psql`: its own process that runs a statement occasionally. */
 export class Psql {
   readonly #child: ChildProcess;
 

@@ -1,5 +1,5 @@
-// A multi-tenant application with write traffic and no manual tags: 200 reads a second, spread over
-// a list and a count query for each of 100 tenants.
+// A multi-tenant application with write traffic and no manual tags: 200 reads per second, spread
+// over a list and a count query for each of 100 tenants.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type Kysely, type RawBuilder, sql } from "kysely";
@@ -127,7 +127,7 @@ async function timedRead(db: Kysely<Tables>): Promise<number> {
   return performance.now() - startedAt;
 }
 
-/** The CPU of all nodes for 200 inserts a second that nobody reads, in % of a core above idle. */
+/** The CPU of all nodes for 200 inserts per second that nobody reads, in % of a core above idle. */
 async function unreadTableCpu(shop: Shop, seconds: number): Promise<number> {
   const pids = ["n1", "n2", "n3"].map((id) => Number(shop.cluster.program(id).pid));
   const usedUs = () => pids.reduce((sum, pid) => sum + processorUsOfThreads(pid), 0);

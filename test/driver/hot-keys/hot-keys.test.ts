@@ -20,7 +20,7 @@ const namespace = {
 };
 const viral = utf8("viral");
 
-/** A node that can serve 10,000 small requests a second, and its clock. */
+/** A node that can serve 10,000 small requests per second, and its clock. */
 function node() {
   let worked = 0;
   let now = 0;

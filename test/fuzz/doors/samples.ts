@@ -33,7 +33,7 @@ function field(name: string, value: string): Buffer {
   return Buffer.concat([Buffer.of(0, a.length), a, Buffer.of(b.length), b]);
 }
 
-/** A gRPC call on a connection of its own. */
+/** A gRPC call on its own connection. */
 function call(path: string, message: Uint8Array): Buffer {
   const block = Buffer.concat([
     field(":method", "POST"),
@@ -84,7 +84,7 @@ const streamPaths = [
   ours.peerServiceDefinition.exchange.path,
 ];
 
-/** A stream of plain frames on a connection of its own. */
+/** A stream of plain frames on its own connection. */
 export function frameStream(random: Random): Buffer {
   const path = random.pick(random.chance(0.9) ? streamPaths : paths);
   const authorization = random.chance(0.3) ? "Bearer hf_000000000000_wrong" : undefined;

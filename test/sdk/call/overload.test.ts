@@ -1,4 +1,4 @@
-// A request stream to a node that serves 200 requests a second, in virtual time.
+// A request stream to a node that serves 200 requests per second, in virtual time.
 import { expect, it } from "vitest";
 import { cache } from "../../../src/gen/messages.js";
 import { slot } from "../../../src/model/ids.js";

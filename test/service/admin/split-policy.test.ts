@@ -46,7 +46,7 @@ function evenly(bytes: number): Situation["load"] {
   return (lo, hi) => ({ bytes: (bytes * (hi - lo + 1)) / slots });
 }
 
-/** Ten requests a second for every slot, and 400 for each of the first 256. */
+/** Ten requests per second for every slot, and 400 for each of the first 256. */
 const hotRange: Situation["load"] = (lo, hi) => ({
   requestsPerSecond: (hi - lo + 1) * (lo < 256 ? 400 : 10),
 });

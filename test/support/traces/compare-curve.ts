@@ -12,7 +12,7 @@ export type Setting = {
   /** The items that fit at the current size. */
   readonly items: number;
   readonly shards: number;
-  /** Requests a second. The more there are, the smaller the sample becomes. */
+  /** Requests per second. The more there are, the smaller the sample becomes. */
   readonly rate: number;
 };
 

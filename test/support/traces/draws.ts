@@ -160,7 +160,7 @@ export function tokens(random: Random, distance: number): Draw {
   };
 }
 
-/** Keys up and down again and again, as a scan in both directions. */
+/** Keys up and down repeatedly, as a scan in both directions. */
 export function backAndForth(keys: number): Draw {
   let at = -1;
   return () => {

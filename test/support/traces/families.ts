@@ -65,7 +65,7 @@ export const familyNames: readonly string[] = Object.keys(families);
 
 /**
  * The trace of a family; undefined when there is none of that name. `scale` families with keys of
- * their own take turns, so that keys, distances and requests are so many times as many.
+ * their own take turns, so that keys, distances and requests are this many times as many.
  */
 export function familyTrace(name: string, scale = 1): Trace | undefined {
   const family = families[name];

@@ -7,7 +7,7 @@ import { slotOf } from "../../../src/model/slot.js";
 /** The requests of a trace. */
 export type Trace = {
   readonly name: string;
-  /** One number of a key a request, 0 to `distinct` − 1. */
+  /** The key number of each request, from 0 to `distinct` − 1. */
   readonly requests: Int32Array;
   readonly distinct: number;
   /** The slot of every key. */
