@@ -60,6 +60,14 @@ export const redisMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "handover-drops-results",
+    rule: "§16 a handover transfers the results that are too large to log",
+    at: "handover-transfers-results",
+    change: dropped,
+    scenarios: ["forward-lost-across-handover"],
+    seedsMax: 3,
+  },
+  {
     name: "lost-call-unreported",
     rule: "§C1 a lost call is resent",
     at: "lost-call-is-reported",

@@ -79,6 +79,7 @@ const methods = [
   "link-heartbeat",
   "invalidate-5",
   "runs",
+  "retained-result",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -19,6 +19,7 @@ import { RegionWatch } from "./region-watch.js";
 import { LeaderRequests } from "./shard/leader-requests.js";
 import { LoadEnds } from "./shard/load-ends.js";
 import { LockGuard } from "./shard/lock-guard.js";
+import { ResultTransfer } from "./shard/result-transfer.js";
 import { ShardTable } from "./shard/shard-table.js";
 
 export type RegisteredProcess = {
@@ -96,7 +97,9 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     raftTerm,
     send,
   });
+  const results = new ResultTransfer(shards.retained, calls, clock);
   const requests = new LeaderRequests({
+    onRelease: (shard) => results.send(shard, state().clusterVersion),
     shard: (id) => shards.get(id),
     isTakeoverWaitOver: (shard, epoch) => leases.isTakeoverWaitOver(shard, epoch),
   });

@@ -100,7 +100,10 @@ const slowOlderPeer: Directed = {
 const slowAcrossHandover: Directed = {
   name: "forward-slow-across-handover",
   rule: "§C1 the former primary's late reply replaces one that the new primary cannot replay",
+  // Later versions transfer the results, which would hide this rule.
+  knobs: { release: fourthRelease },
   script(stage) {
+    stage.eventually("version 4", () => stage.cluster.control.newest.clusterVersion === 4);
     for (const path of paths) {
       popDuring(stage, path, {
         action: "hold",
@@ -110,6 +113,21 @@ const slowAcrossHandover: Directed = {
         handsOver: true,
       });
     }
+  },
+};
+
+const lostAcrossHandover: Directed = {
+  name: "forward-lost-across-handover",
+  rule: "§16 a handover transfers the results that are too large to log",
+  script(stage) {
+    const fault = {
+      action: "drop",
+      kind: "answer",
+      ms: 200,
+      jobBytes: large,
+      handsOver: true,
+    } as const;
+    for (const path of paths) popDuring(stage, path, fault);
   },
 };
 
@@ -202,6 +220,7 @@ export const resendScenarios: readonly Directed[] = [
   slow,
   slowOlderPeer,
   slowAcrossHandover,
+  lostAcrossHandover,
   stillBlocked,
   replyHeld,
   lost("call"),

@@ -4,6 +4,7 @@
 import type { Instant } from "../../base/time.js";
 import type { DropRequest, ReleaseRequest } from "../../control/lease/message.js";
 import type { Epoch, ShardId } from "../../model/ids.js";
+import type { Shard } from "../../model/shard-map.js";
 import type { ShardDriver } from "./shard-driver.js";
 
 export type LeaderRequestsOptions = {
@@ -11,6 +12,7 @@ export type LeaderRequestsOptions = {
   readonly shard: (id: ShardId) => ShardDriver | undefined;
   /** Whether this process, as primary at the epoch, need not wait for its predecessor's lease. */
   readonly isTakeoverWaitOver: (shard: ShardId, epoch: Epoch) => boolean;
+  readonly onRelease: (shard: Shard) => void;
 };
 
 /** The latest request of each kind for each shard, until it is done or outdated. */
@@ -43,10 +45,12 @@ export class LeaderRequests {
     if (record === undefined || record.epoch > epoch) this.#releases.delete(shard);
     if (record?.epoch !== epoch || record.pendingOp !== operation) return;
     this.#releases.delete(shard);
+    const wasReleasing = replica?.replica.releasing();
     // The successor does not wait for earlier leases, so this primary must not release the shard
     // while it still waits itself (§6.4). The leader asks again.
     // ⚑ release-after-wait
     if (this.#options.isTakeoverWaitOver(shard, epoch)) replica?.beginRelease(operation, now);
+    if (!wasReleasing && replica?.replica.releasing()) this.#options.onRelease(record);
   }
 
   #drop({ shard, configVersion, member }: DropRequest["items"][number], now: Instant): void {

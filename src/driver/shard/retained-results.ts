@@ -6,14 +6,15 @@
 
 import type { Instant } from "../../base/time.js";
 import type { RequestIdentity } from "../../model/data-request.js";
-import type { Sequence } from "../../model/ids.js";
+import type { ClientId, Sequence, ShardId } from "../../model/ids.js";
 
-type Retained = {
-  readonly requestSeq: number;
+type Result = {
+  readonly shard: ShardId;
   readonly record: Sequence;
   readonly result: Uint8Array;
   readonly deadline: Instant;
 };
+type Retained = Result & { readonly clientId: ClientId; readonly requestSeq: number };
 
 const bytesMax = 32 * 1024 * 1024;
 
@@ -24,7 +25,7 @@ export class RetainedResults {
   #bytes = 0;
   #expiredAt: Instant | undefined;
 
-  add(identity: RequestIdentity, record: Sequence, result: Uint8Array, deadline: Instant): void {
+  add(identity: RequestIdentity, { shard, record, result, deadline }: Result): void {
     const { clientId, requestSeq, ackedUpTo } = identity;
     this.#drop(clientId, (one) => one.requestSeq <= ackedUpTo);
     const isFull = (): boolean => this.#bytes + result.length > bytesMax;
@@ -33,7 +34,7 @@ export class RetainedResults {
       this.#drop(client, isFull);
     }
     const results = this.#results.get(clientId) ?? [];
-    results.push({ requestSeq, record, result, deadline });
+    results.push({ clientId, shard, requestSeq, record, result, deadline });
     this.#results.set(clientId, results);
     this.#bytes += result.length;
   }
@@ -41,6 +42,12 @@ export class RetainedResults {
   find({ clientId, requestSeq }: RequestIdentity, record: Sequence): Uint8Array | undefined {
     const results = this.#results.get(clientId);
     return results?.find((one) => one.requestSeq === requestSeq && one.record === record)?.result;
+  }
+
+  /** Newest first, since older ones have probably been delivered. */
+  ofShard(shard: ShardId): Retained[] {
+    const all = [...this.#results.values()].flat();
+    return all.filter((one) => one.shard === shard).sort((a, b) => b.record - a.record);
   }
 
   expire(now: Instant): void {

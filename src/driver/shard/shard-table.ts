@@ -95,7 +95,7 @@ export type SealedShard = {
 };
 
 export class ShardTable {
-  readonly #retained = new RetainedResults();
+  readonly retained = new RetainedResults();
   readonly #options: ShardTableOptions;
   readonly #drivers = new Map<ShardId, ShardDriver>();
   /** Fast paths, indexed by shard. */
@@ -619,7 +619,7 @@ export class ShardTable {
       longSteps: this.longSteps,
       throttles: this.throttles,
       roomWaits: this.room.waits,
-      retained: this.#retained,
+      retained: this.retained,
       loadWaiters: this.#loadWaiters,
       hotKeys: this.#options.hotKeys,
       locks: this.#options.locks,

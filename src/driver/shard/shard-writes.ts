@@ -210,7 +210,13 @@ export class ShardWrites {
     const sequence = this.commit(records, elsewhere, minInSync, call.now, source);
     if (typeof sequence !== "number" || request.kind !== "step") return sequence;
     if (request.identity && step && hasLargeResult(evaluation)) {
-      this.#parts.node.retained.add(request.identity, sequence, step.result, call.deadline);
+      const { driver, node } = this.#parts;
+      node.retained.add(request.identity, {
+        shard: driver.store.shard,
+        record: sequence,
+        result: step.result,
+        deadline: call.deadline,
+      });
     }
     return sequence;
   }

@@ -16,10 +16,12 @@ function primary(isTakeoverWaitOver = true) {
   const done: unknown[] = [];
   const replica = {
     record,
+    replica: { releasing: () => false },
     beginRelease: (operation: number) => done.push(["release", operation]),
     doWithout: (one: unknown) => done.push(["drop", one]),
   } as unknown as ShardDriver;
   const requests = new LeaderRequests({
+    onRelease: () => undefined,
     shard: (id) => (id === shard ? replica : undefined),
     isTakeoverWaitOver: () => isTakeoverWaitOver,
   });
