@@ -10,6 +10,7 @@ import { RepliesDue } from "../../src/api/resp/replies-due.js";
 import { SlotQueues } from "../../src/api/resp/slot-queues.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
+import { PrimaryBalance } from "../../src/control/leader/placement/primary-balance.js";
 import { limits } from "../../src/model/limits.js";
 import { slotOf } from "../../src/model/slot.js";
 import { connect } from "../../src/sdk/index.js";
@@ -22,8 +23,11 @@ let proxy: RedisNode;
 /** Keys of different slots, by where their primary is. */
 let local: string[];
 let remote: string[];
+const { plan } = PrimaryBalance.prototype;
 
 beforeAll(async () => {
+  // The leader would move primaries during a test. A spy would be restored between tests.
+  PrimaryBalance.prototype.plan = () => undefined;
   first = await startRedisNode();
   await using cache = await connect({ endpoints: [first.endpoint] });
   await cache.admin.setCluster({ auto_balance: "off" });
@@ -46,6 +50,7 @@ beforeEach(() => {
 });
 afterEach(() => void vi.restoreAllMocks());
 afterAll(async () => {
+  PrimaryBalance.prototype.plan = plan;
   await proxy[Symbol.asyncDispose]();
   await first[Symbol.asyncDispose]();
 });
