@@ -232,9 +232,11 @@ const replyLost: Directed = {
     const lost = stage.drop({ from: primary, to: proxy, kind: "answer" });
     const replies = start(stage, proxy, [step(`INCR ${key}; GET ${other}`)]);
     stage.runFor(100);
-    // Only the node that ran the write has its result.
+    // Without the handover's transfer, only the node that ran the write has its result.
+    const transfer = stage.drop({ from: primary, to: proxy, kind: "call" });
     stage.handOver(shard, proxy);
     stage.runFor(400);
+    transfer.release();
     lost.release();
     const seen = `${replies()} ${run(stage, primary, `GET ${key}`)}`;
     stage.demand(seen === "INDETERMINATE 1", "I16", `a retried write gave ${seen}`);
