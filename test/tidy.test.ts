@@ -1,4 +1,4 @@
-// The repository keeps its own house rules: one test per rule, over every file it applies to.
+// Repository conventions: one test per rule, over every file that it applies to.
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";

@@ -7,7 +7,7 @@ import { simulator } from "../pool/bundled-simulator.js";
 import type { Plan } from "../scenarios/plan.js";
 
 type Golden = {
-  /** The fault that it showed, in a sentence or two. */
+  /** The bug that the plan exposed, in a sentence or two. */
   readonly fault: string;
   /** The checker that found it. */
   readonly by: string;
@@ -25,7 +25,7 @@ describe("plans that once failed", () => {
     // A stored plan lacks the settings that were added later.
     const knobs = { ...plan.knobs, settings: { ...defaultSettings, ...plan.knobs.settings } };
     const { failure, lastEvents } = simulator.runPlan({ ...plan, knobs });
-    const story = [`once by ${by}: ${fault}`, failure?.message, ...lastEvents.slice(-40)];
-    expect(failure, story.join("\n")).toBeUndefined();
+    const trace = [`once by ${by}: ${fault}`, failure?.message, ...lastEvents.slice(-40)];
+    expect(failure, trace.join("\n")).toBeUndefined();
   });
 });

@@ -64,23 +64,23 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
   });
 
   it("queries the database after its own write and inside transactions", async () => {
-    const own = (from: Pick<Db, "select">) =>
+    const ownPosts = (from: Pick<Db, "select">) =>
       from.select({ content: posts.content }).from(posts).where(eq(posts.ownerId, 3));
-    await own(db);
+    await ownPosts(db);
     for (let turn = 0; turn < 20; turn++) {
       const content = `turn ${turn}`;
       await db.update(posts).set({ content }).where(eq(posts.id, 3));
-      expect(await own(db)).toEqual([{ content }]);
+      expect(await ownPosts(db)).toEqual([{ content }]);
     }
     await eventually(async () =>
-      expect(await scene.outcomes(() => own(db).execute())).toEqual(["hit"]),
+      expect(await scene.outcomes(() => ownPosts(db).execute())).toEqual(["hit"]),
     );
     await db.transaction(async (tx) => {
       await tx.update(posts).set({ content: "inside" }).where(eq(posts.id, 3));
-      expect(await own(tx)).toEqual([{ content: "inside" }]);
-      expect(await own(db)).toEqual([{ content: "turn 19" }]);
+      expect(await ownPosts(tx)).toEqual([{ content: "inside" }]);
+      expect(await ownPosts(db)).toEqual([{ content: "turn 19" }]);
     });
-    expect(await own(db)).toEqual([{ content: "inside" }]);
+    expect(await ownPosts(db)).toEqual([{ content: "inside" }]);
   });
 
   it.each([
@@ -121,14 +121,18 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
   });
 
   it("reports why a query is not cached", async () => {
-    const why = async (query: () => PromiseLike<unknown>) => {
+    const cacheOutcome = async (query: () => PromiseLike<unknown>) => {
       await query();
       return (await scene.outcomes(async () => await query())).join();
     };
-    expect(await why(() => db.select({ at: sql`now()` }).from(users))).toContain("it calls now");
-    expect(await why(() => db.select().from(users).for("update"))).toContain("it locks rows");
-    const off = () => db.select().from(users).$withCache(false);
-    expect(await why(off)).toContain("the option fresh is set");
+    expect(await cacheOutcome(() => db.select({ at: sql`now()` }).from(users))).toContain(
+      "it calls now",
+    );
+    expect(await cacheOutcome(() => db.select().from(users).for("update"))).toContain(
+      "it locks rows",
+    );
+    const uncached = () => db.select().from(users).$withCache(false);
+    expect(await cacheOutcome(uncached)).toContain("the option fresh is set");
   });
 
   it("accepts per-query options and preserves result types", async () => {

@@ -15,12 +15,12 @@ it("connects at the first use, once for all callers", async () => {
 });
 
 it("fails fast while the cluster is down, and connects when it is back", async () => {
-  const away = new CacheError("NO_PRIMARY", "nobody is there");
-  let cluster: Promise<Cache> = Promise.reject(away);
+  const unavailable = new CacheError("NO_PRIMARY", "nobody is there");
+  let cluster: Promise<Cache> = Promise.reject(unavailable);
   const connect = vi.fn(() => cluster);
   const source = new ItemSource(connect, { namespace: "default", codec: text });
-  await expect(source.items()).rejects.toBe(away);
-  await expect(source.items()).rejects.toBe(away);
+  await expect(source.items()).rejects.toBe(unavailable);
+  await expect(source.items()).rejects.toBe(unavailable);
   expect(connect).toHaveBeenCalledTimes(1);
   cluster = Promise.resolve(new FakeCache());
   await eventually(async () => expect((await source.items()).name).toBe("default"));

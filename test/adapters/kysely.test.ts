@@ -49,13 +49,14 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
   });
 
   it("invalidates only results changed by psql, a cascade or another process", async () => {
-    const one = (id: number) => db.selectFrom("person").selectAll().where("id", "=", id).execute();
+    const findOne = (id: number) =>
+      db.selectFrom("person").selectAll().where("id", "=", id).execute();
     const pets = () => db.selectFrom("pet").select("name").orderBy("id").execute();
-    const all = async () => [await one(1), await one(3), await pets()];
+    const all = async () => [await findOne(1), await findOne(3), await pets()];
     await all();
     expect(await scene.outcomes(all)).toEqual(["hit", "hit", "hit"]);
     await scene.change("UPDATE person SET first_name = 'Jen' WHERE id = 1");
-    await eventually(async () => expect(await one(1)).toMatchObject([{ first_name: "Jen" }]));
+    await eventually(async () => expect(await findOne(1)).toMatchObject([{ first_name: "Jen" }]));
     expect(await scene.outcomes(all)).toEqual(["hit", "hit", "hit"]);
     await scene.postgres.sql("DELETE FROM person WHERE id = 2");
     await eventually(async () => expect(await pets()).toEqual([{ name: "Catto" }]));
@@ -82,28 +83,33 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
   });
 
   it("reports why a query is not cached", async () => {
-    const why = async (query: { execute(): Promise<unknown> }) => {
+    const cacheOutcome = async (query: { execute(): Promise<unknown> }) => {
       await query.execute();
       return (await scene.outcomes(() => query.execute())).join();
     };
     const person = db.selectFrom("person");
-    expect(await why(person.select(sql`now()`.as("at")))).toContain("it calls now");
-    expect(await why(person.select((eb) => eb.fn("random").as("r")))).toContain("it calls random");
-    expect(await why(person.selectAll().forUpdate())).toContain("it locks rows");
-    expect(await why(person.selectAll().where("born", ">", "now" as never))).toContain('"now"');
-    expect(await why(db.selectFrom("secret").selectAll())).toContain("row-level security");
+    expect(await cacheOutcome(person.select(sql`now()`.as("at")))).toContain("it calls now");
+    expect(await cacheOutcome(person.select((eb) => eb.fn("random").as("r")))).toContain(
+      "it calls random",
+    );
+    expect(await cacheOutcome(person.selectAll().forUpdate())).toContain("it locks rows");
+    expect(await cacheOutcome(person.selectAll().where("born", ">", "now" as never))).toContain(
+      '"now"',
+    );
+    expect(await cacheOutcome(db.selectFrom("secret").selectAll())).toContain("row-level security");
   });
 
   it("accepts per-query options: tables, tags, TTL and fresh results", async () => {
     const raw = db.selectFrom("names").selectAll();
-    const named = () => cached(scene.cache, raw, { tables: ["person"], tags: ["mine"], ttl: "1h" });
-    await named();
-    expect(await scene.outcomes(named)).toEqual(["hit"]);
+    const withTables = () =>
+      cached(scene.cache, raw, { tables: ["person"], tags: ["mine"], ttl: "1h" });
+    await withTables();
+    expect(await scene.outcomes(withTables)).toEqual(["hit"]);
     expect(scene.explanations[0]?.tags).toContain("mine");
     const fresh = () => cached(scene.cache, raw, { tables: ["person"], fresh: true });
     expect(await scene.outcomes(fresh)).toEqual(["database: the option fresh is set"]);
     await scene.cache.invalidateTags(["mine"]);
-    expect(await scene.outcomes(named)).toEqual(["miss"]);
+    expect(await scene.outcomes(withTables)).toEqual(["miss"]);
   });
 
   it("isolates results by tenant and search path", async () => {

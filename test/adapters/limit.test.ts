@@ -100,7 +100,7 @@ describe.each([
 });
 
 describe("rateLimit", () => {
-  /** Whether a request from an address passes. */
+  /** Whether a request from an address is allowed. */
   const passes = (limiter: ReturnType<typeof rateLimit>, ip: string) =>
     new Promise((resolve) => {
       const answer = { setHeader: () => undefined, end: () => resolve(false) };

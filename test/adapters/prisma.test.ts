@@ -45,24 +45,24 @@ describe.skipIf(isMissing)("cached Prisma queries", () => {
   });
 
   it("queries the database after its own write and inside transactions", async () => {
-    const one = (from: TestPrisma) => from.post["findUnique"]?.({ where: { id: 3 } });
+    const findOne = (from: TestPrisma) => from.post["findUnique"]?.({ where: { id: 3 } });
     const update = (from: TestPrisma, title: string) =>
       from.post["update"]?.({ where: { id: 3 }, data: { title } });
-    await one(prisma);
+    await findOne(prisma);
     for (let turn = 0; turn < 10; turn++) {
       await update(prisma, `turn ${turn}`);
-      expect(await one(prisma)).toMatchObject({ title: `turn ${turn}` });
+      expect(await findOne(prisma)).toMatchObject({ title: `turn ${turn}` });
     }
     await eventually(async () => {
-      expect(await scene.outcomes(async () => await one(prisma))).toEqual(["hit"]);
+      expect(await scene.outcomes(async () => await findOne(prisma))).toEqual(["hit"]);
     });
     await prisma.$transaction(async (tx) => {
       await update(tx, "inside");
-      expect(await one(tx)).toMatchObject({ title: "inside" });
+      expect(await findOne(tx)).toMatchObject({ title: "inside" });
     });
-    expect(await one(prisma)).toMatchObject({ title: "inside" });
-    await prisma.$transaction([update(prisma, "together"), one(prisma)]);
-    expect(await one(prisma)).toMatchObject({ title: "together" });
+    expect(await findOne(prisma)).toMatchObject({ title: "inside" });
+    await prisma.$transaction([update(prisma, "together"), findOne(prisma)]);
+    expect(await findOne(prisma)).toMatchObject({ title: "together" });
   });
 
   it.each(["globally", "per query"])("hides a column that is omitted %s", async (how) => {
@@ -106,9 +106,10 @@ describe.skipIf(isMissing)("cached Prisma queries", () => {
     const raw = () => prisma.$queryRawUnsafe(sql);
     await raw();
     expect((await scene.outcomes(raw)).join()).toContain("it is raw SQL: name its tables");
-    const named = () => cached(scene.cache, prisma.$queryRawUnsafe(sql), { tables: ["users"] });
-    await named();
-    expect(await scene.outcomes(named)).toEqual(["hit"]);
-    expect(await named()).toEqual([{ n: 3n }]);
+    const withTables = () =>
+      cached(scene.cache, prisma.$queryRawUnsafe(sql), { tables: ["users"] });
+    await withTables();
+    expect(await scene.outcomes(withTables)).toEqual(["hit"]);
+    expect(await withTables()).toEqual([{ n: 3n }]);
   });
 });

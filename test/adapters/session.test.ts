@@ -11,18 +11,18 @@ import { FakeCache } from "../../src/sdk/testing.js";
 import { eventually } from "../eventually.js";
 
 type Setting = (id: string, data: SessionData, done: () => void) => void;
-type Counting = SessionData & { visits?: number };
+type VisitSession = SessionData & { visits?: number };
 
 /** A server that counts the visits of each user; 0 without a session. */
 async function countingServer(store: session.Store, cookie: session.CookieOptions = {}) {
   const options = { store, secret: "s", resave: false, saveUninitialized: false, cookie };
   const handle = session(options) as unknown as (
-    request: IncomingMessage & { session?: Counting & session.Session },
+    request: IncomingMessage & { session?: VisitSession & session.Session },
     response: ServerResponse,
     next: (error?: unknown) => void,
   ) => void;
   const server = createServer(
-    (request: IncomingMessage & { session?: Counting & session.Session }, response) => {
+    (request: IncomingMessage & { session?: VisitSession & session.Session }, response) => {
       handle(request, response, (error) => {
         if (error !== undefined) {
           response.writeHead(500).end();
@@ -115,9 +115,9 @@ it("keeps a session that the application saves after visits that only renewed it
 it("does not restore a session from a request that started before the logout", async () => {
   const cache = new FakeCache();
   const store = sessionStore(session, cache);
-  type Call = (...words: unknown[]) => Promise<unknown>;
+  type Call = (...args: unknown[]) => Promise<unknown>;
   const [get, set, destroy] = [store.get, store.set, store.destroy].map(
-    (method) => promisify(method.bind(store) as (...words: unknown[]) => void) as Call,
+    (method) => promisify(method.bind(store) as (...args: unknown[]) => void) as Call,
   );
   const cookie = { originalMaxAge: 60_000, expires: new Date(Date.now() + 60_000) };
   await set?.("a", { cookie, user: "ada" });
@@ -163,7 +163,7 @@ it("applies the configured TTL to a session without an expiry", async () => {
   const store = sessionStore(session, cache, options);
   const data = { cookie: { originalMaxAge: null }, visits: 1 } as SessionData;
   await promisify(store.set.bind(store) as Setting)("a", data);
-  const items = cache.namespace("web", { codec: json<Counting>() });
+  const items = cache.namespace("web", { codec: json<VisitSession>() });
   expect(await items.lookup("s/a")).toMatchObject({ value: { visits: 1 }, ttlMs: 7_200_000 });
 });
 

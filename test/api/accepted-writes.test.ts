@@ -11,15 +11,15 @@ import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { readCheckpoint } from "../replication/read-checkpoint.js";
 import { type Message, type OneNode, startOneNode } from "../server/one-node.js";
 
-/** Mostly a usual value, so that many requests have a single unusual field. */
-function mostly<T>(usual: T, ...unusual: T[]): fc.Arbitrary<T> {
+/** Usually generates the typical value, so that many requests have only one unusual field. */
+function biased<T>(usual: T, ...unusual: T[]): fc.Arbitrary<T> {
   const arbitrary = fc.constantFrom(...unusual);
   return fc.oneof({ weight: 6, arbitrary: fc.constant(usual) }, { weight: 1, arbitrary });
 }
 
-const lengths = (most: number): string[] => [0, most, most + 1].map((one) => "x".repeat(one));
+const lengths = (max: number): string[] => [0, max, max + 1].map((one) => "x".repeat(one));
 const numbered = (count: number): string[] => Array.from({ length: count }, (_, at) => `t${at}`);
-const integers = (most: number) => mostly(60_000, -1, 0, 1, most, most + 1, 2 ** 53, 2 ** 62);
+const integers = (max: number) => biased(60_000, -1, 0, 1, max, max + 1, 2 ** 53, 2 ** 62);
 
 const fields = fc.record({
   key: fc.oneof(
@@ -35,8 +35,8 @@ const fields = fc.record({
   ttl: integers(limits.ttlMsMax),
   grace: integers(limits.ttlMsMax),
   number: integers(Number.MAX_SAFE_INTEGER),
-  client: mostly("client", ...lengths(limits.clientIdMax), "ü".repeat(limits.clientIdMax)),
-  namespace: mostly("default", ...lengths(limits.namespaceNameMax)),
+  client: biased("client", ...lengths(limits.clientIdMax), "ü".repeat(limits.clientIdMax)),
+  namespace: biased("default", ...lengths(limits.namespaceNameMax)),
 });
 type Fields = typeof fields extends fc.Arbitrary<infer T> ? T : never;
 type Apis = { readonly node: OneNode; readonly door: RedisNode };

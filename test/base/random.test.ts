@@ -1,4 +1,4 @@
-// The seeded source of random numbers, assertions, and time as plain values.
+// The seeded random number generator, assertions and time arithmetic.
 import { describe, expect, it } from "vitest";
 import { AssertionError, assert, unreachable } from "../../src/base/assert.js";
 import { Random } from "../../src/base/random.js";

@@ -52,13 +52,13 @@ function outcomeOf(read: () => unknown): unknown {
 
 it("encodes, decodes and rejects the same values and the same damaged bytes", () => {
   const compiled: unknown[] = [];
-  const noted = <Codec>(codec: Codec): Codec => {
+  const track = <Codec>(codec: Codec): Codec => {
     compiled.push(codec);
     return codec;
   };
   useShapeCompiler({
-    struct: (rows) => noted(shapeCompiler.struct(rows)),
-    sparse: (rows) => noted(shapeCompiler.sparse(rows)),
+    struct: (rows) => track(shapeCompiler.struct(rows)),
+    sparse: (rows) => track(shapeCompiler.sparse(rows)),
   });
   const hot = describeRecord();
   for (const value of fc.sample(records, { seed: 1, numRuns: 4 * usesBeforeCompiling }))

@@ -144,7 +144,7 @@ describe("a union shape", () => {
 });
 
 describe("composed shapes", () => {
-  function there<T>(shape: Shape<T>, value: T): { bytes: number[]; back: T } {
+  function roundTrip<T>(shape: Shape<T>, value: T): { bytes: number[]; back: T } {
     const bytes = message(shape).encode(value);
     return { bytes: [...bytes], back: message(shape).decode(bytes) };
   }
@@ -152,7 +152,7 @@ describe("composed shapes", () => {
   it("merge into one object and pack booleans into one byte", () => {
     const shape = joined(struct({ id: counter() }), flags({ old: 1, red: 4 }));
     const value = { id: 7, old: false, red: true };
-    expect(there(shape, value)).toEqual({ bytes: [7, 4], back: value });
+    expect(roundTrip(shape, value)).toEqual({ bytes: [7, 4], back: value });
     expect(() => message(shape).decode(new Uint8Array([7, 2]))).toThrow("invalid flags 2");
   });
 
@@ -160,14 +160,14 @@ describe("composed shapes", () => {
     const kinds = union({ circle: struct({ radius: counter() }), point: struct({}) });
     const value = { id: 7, kind: "circle", radius: 3 } as const;
     const shape = joined(struct({ id: counter() }), kinds);
-    expect(there(shape, value)).toEqual({ bytes: [7, 0, 3], back: value });
+    expect(roundTrip(shape, value)).toEqual({ bytes: [7, 0, 3], back: value });
   });
 
   it("distinguish success from refusal", () => {
     const shape = outcome(struct({ value: counter() }), struct({ reason: text() }));
     const refused = { ok: false, reason: "x" } as const;
-    expect(there(shape, { ok: true, value: 5 }).bytes).toEqual([1, 5]);
-    expect(there(shape, refused)).toEqual({ bytes: [0, 1, 120], back: refused });
+    expect(roundTrip(shape, { ok: true, value: 5 }).bytes).toEqual([1, 5]);
+    expect(roundTrip(shape, refused)).toEqual({ bytes: [0, 1, 120], back: refused });
   });
 
   it("can be mapped to another wire representation", () => {
@@ -175,7 +175,7 @@ describe("composed shapes", () => {
       list(pair(text(), within(0, 9))),
       { to: (entries) => [...entries], from: (entries) => new Map(entries) },
     );
-    expect(there(map, new Map([["x", 3]]))).toEqual({
+    expect(roundTrip(map, new Map([["x", 3]]))).toEqual({
       bytes: [1, 1, 120, 3],
       back: new Map([["x", 3]]),
     });

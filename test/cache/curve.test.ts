@@ -17,7 +17,7 @@ const trace = fileURLToPath(new URL("../../../shared/traces/lirs-ps.txt.gz", imp
 if (!existsSync(trace)) process.stderr.write(`curve: the public trace is skipped, no ${trace}\n`);
 
 /** The estimate for four times the size, and the actual result of a store of that size. */
-function atFourTimes(request: (node: LedShards, key: string, at: number) => void) {
+function compareAtFourfoldSize(request: (node: LedShards, key: string, at: number) => void) {
   const [node, larger] = [1, 4].map((scale) => {
     const shards = new LedShards({ config: { eviction: "lru", maxBytes: scale * 16_000 } });
     const random = new Random(1);
@@ -43,7 +43,7 @@ describe("the hit ratio curve", () => {
     },
   );
 
-  it.each<[string, Parameters<typeof atFourTimes>[0]]>([
+  it.each<[string, Parameters<typeof compareAtFourfoldSize>[0]]>([
     ["expire", (node, key) => node.getOrLoad(key, value, { ttl: 3000 })],
     [
       "are deleted, also after the real cache has evicted them",
@@ -72,7 +72,7 @@ describe("the hit ratio curve", () => {
       (node, key, at) => (at % 2 ? node.read(`x${key}`) : node.getOrLoad(key, value)),
     ],
   ])("predicts no hits for items that %s", (_, request) => {
-    const { estimated, real } = atFourTimes(request);
+    const { estimated, real } = compareAtFourfoldSize(request);
     expect(real).toBeLessThan(0.75);
     expect(Math.abs(estimated - real)).toBeLessThan(0.01);
   });

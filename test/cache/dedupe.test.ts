@@ -214,7 +214,7 @@ describe("at most once", () => {
   it("holds under reordering, retries, idle periods and evicted results", () => {
     fc.assert(
       fc.property(events, (run) => {
-        // As many clients are remembered as forgotten: three never outnumber the table.
+        // The table tracks as many evicted clients as active ones, so three clients always fit.
         const lone = shard({ clientsMax: 3, rowsPerClientMax: 4 });
         const applied = new Map<string, string>();
         for (const { client, seq, acked, wait } of run) {

@@ -18,7 +18,7 @@ import { type LoneOptions, LoneShard } from "./single-shard.js";
 
 const id = namespaceId(7);
 
-function behind(
+function writeBehindRequest(
   key: string,
   change: BehindRequest["change"],
   more: Partial<BehindRequest> = {},
@@ -28,12 +28,11 @@ function behind(
 }
 
 const set = (key: string, value: string, more: Partial<BehindRequest> = {}) =>
-  behind(key, { kind: "set", value: utf8(value), condition: { kind: "none" } }, more);
-const remove = (key: string) => behind(key, { kind: "delete" });
+  writeBehindRequest(key, { kind: "set", value: utf8(value), condition: { kind: "none" } }, more);
+const remove = (key: string) => writeBehindRequest(key, { kind: "delete" });
 const add = (key: string, more: Partial<BehindRequest> = {}) =>
-  behind(key, { kind: "increment", delta: 1, initial: 10 }, more);
+  writeBehindRequest(key, { kind: "increment", delta: 1, initial: 10 }, more);
 
-/** An evaluation in one word. */
 function outcomeOf(evaluation: Evaluation): string | number {
   if (evaluation.kind === "refuse") return evaluation.code;
   if (evaluation.kind === "answer") return evaluation.status;
@@ -51,7 +50,7 @@ class Shop extends LoneShard {
     this.log({ kind: "clean", namespace: id, items, isDropped: false });
   }
 
-  /** Takes a load's lease. */
+  /** Acquires a load lease. */
   lease(key: string): number {
     const name = { namespace: id, key: utf8(key) };
     const right = this.store.loadRight(name, shardTime(this.now), 1000);
@@ -184,11 +183,11 @@ describe("a dirty item", () => {
     const keys = ["a", "b", "c", "d", "e", "f"];
     for (const key of keys) shop.send(set(key, "1"));
     shop.log({ kind: "fence", namespace: id });
-    const copy = new Shop();
-    copy.store.importTables(shop.store.exportTables());
-    copy.store.seed(shop.store.walk(0, 1_000_000).items);
-    expect(copy.dirtyKeys()).toBe(shop.dirtyKeys());
-    expect(copy.digest()).toBe(shop.digest());
+    const replica = new Shop();
+    replica.store.importTables(shop.store.exportTables());
+    replica.store.seed(shop.store.walk(0, 1_000_000).items);
+    expect(replica.dirtyKeys()).toBe(shop.dirtyKeys());
+    expect(replica.digest()).toBe(shop.digest());
     const upper = { lo: slot(8192), hi: slot(16_383) };
     const parts = [{ shard: shardId(1), slots: upper }];
     const [half] = shop.engine.fork(shardId(0), { lo: slot(0), hi: slot(8191) }, parts);
@@ -212,10 +211,10 @@ describe("a read-modify-write", () => {
     expect(outcomeOf(shop.send(add("b", { identity: identityOf("c", 1) })))).toBe("REPEATED");
     expect(shop.valueAt("b")).toBe("6");
     const absent = { kind: "set", value: utf8("1"), condition: { kind: "if-absent" } } as const;
-    expect(outcomeOf(shop.send(behind("b", absent)))).toBe("CONDITION_NOT_MET");
-    expect(outcomeOf(shop.send(behind("c", absent)))).toBe("UNREAD");
+    expect(outcomeOf(shop.send(writeBehindRequest("b", absent)))).toBe("CONDITION_NOT_MET");
+    expect(outcomeOf(shop.send(writeBehindRequest("c", absent)))).toBe("UNREAD");
     shop.send(remove("b"));
-    expect(outcomeOf(shop.send(behind("b", absent)))).toBe("STORED");
+    expect(outcomeOf(shop.send(writeBehindRequest("b", absent)))).toBe("STORED");
   });
 
   it("ignores values loaded before the fence", () => {

@@ -1,4 +1,5 @@
-// A full namespace that evicts nothing: dead items make room, and consumers can empty it.
+// A full namespace without eviction: expired and invalidated items are reclaimed, and consumers can
+// drain it.
 import { expect, it } from "vitest";
 import { ReadSamples } from "../../src/cache/eviction/read-samples.js";
 import { namespaceId, sequence, shardId } from "../../src/model/ids.js";

@@ -13,10 +13,10 @@ const traces = new URL("../../../shared/traces/", import.meta.url);
 const oltp = new URL("arc-OLTP.txt.gz", traces);
 const multi3 = new URL("lirs-multi3.txt.gz", traces);
 
-/** Get, and on a miss set, as a cache-aside application does. */
+/** Replays the trace cache-aside: get, then set on a miss. */
 function hitRatio(trace: URL, eviction: EvictionPolicy, maxItems: number): number {
   const config = { eviction, maxItems, maxBytes: 2 ** 40 };
-  const { store, last: begun } = new LoneShard({ config: { config } });
+  const { store, last: initialSequence } = new LoneShard({ config: { config } });
   const keys = gunzipSync(readFileSync(trace))
     .toString()
     .split("\n")
@@ -25,7 +25,7 @@ function hitRatio(trace: URL, eviction: EvictionPolicy, maxItems: number): numbe
   const now = shardTime(0);
   const out = emptyResult();
   const value = new Uint8Array(100);
-  let last = begun;
+  let last = initialSequence;
   let hits = 0;
   for (const key of keys) {
     if (store.read(id, utf8(key), now, out)) {

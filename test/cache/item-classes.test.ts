@@ -1,4 +1,4 @@
-// Which items a checkpoint may leave out, and what a catch-up changes about that.
+// Which items a checkpoint may omit, before and after a catch-up.
 import { expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { sequence } from "../../src/model/ids.js";

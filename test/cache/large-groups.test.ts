@@ -46,7 +46,7 @@ const setAll =
     for (const name of names) items.set(utf8(name), utf8(value), { ttl, tags: [] });
   };
 
-const below = (random: Random, end: number) => Math.floor(random.float() * end);
+const randomBelow = (random: Random, end: number) => Math.floor(random.float() * end);
 const sweep = (shard: LoneShard) => shard.store.sweep(sequence(shard.last), 8 * count);
 
 it("stores a slice at a time, and shows all items meanwhile", () => {
@@ -168,48 +168,53 @@ it("needs only the reserved memory if other shards use up the epoch codes", () =
 
 /** Changes many keys, or many pages of one item. */
 function change(items: StepItems, random: Random, size: number): void {
-  const first = below(random, count);
-  const value = () => utf8(`${below(random, 10)}`.repeat(1 + below(random, 60)));
-  const tags = below(random, 3) === 0 ? ["t"] : [];
+  const first = randomBelow(random, count);
+  const value = () => utf8(`${randomBelow(random, 10)}`.repeat(1 + randomBelow(random, 60)));
+  const tags = randomBelow(random, 3) === 0 ? ["t"] : [];
   const root = utf8("{k}paged");
-  const pages = below(random, 2) === 0 ? (items.pages(root) ?? items.newPages()) : undefined;
+  const pages = randomBelow(random, 2) === 0 ? (items.pages(root) ?? items.newPages()) : undefined;
   for (let at = first; at < first + size; at++) {
-    const [number, action] = [at % count, below(random, 5)];
+    const [number, action] = [at % count, randomBelow(random, 5)];
     const key = utf8(`{k}${number}`);
     if (pages !== undefined) {
       if (action === 0) pages.remove(number);
       else if (action < 3 && pages.get(number)) pages.edit(number, 0, 1, value());
       else pages.write(number, value());
     } else if (action === 0) items.delete(key);
-    else if (action === 1) items.expire(key, 1 + below(random, 3000));
-    else items.set(key, value(), { ttl: action === 2 ? "keep" : 1 + below(random, 3000), tags });
+    else if (action === 1) items.expire(key, 1 + randomBelow(random, 3000));
+    else
+      items.set(key, value(), { ttl: action === 2 ? "keep" : 1 + randomBelow(random, 3000), tags });
   }
   if (pages !== undefined) items.set(root, value(), { ...persistent, pages });
 }
 
-/** Returns everything that a random history has observed. */
+/** Runs a random history and returns all of its results. */
 function history(seed: number, defers: boolean): unknown[] {
   const shard = shardWith({ memory: { pageBytes: 1024 } });
   const random = new Random(seed);
   const seen: unknown[] = [];
-  const name = () => `{k}${below(random, count)}`;
+  const name = () => `{k}${randomBelow(random, count)}`;
   const actions = [
     () => run(shard, defers, (items) => change(items, random, count)),
     () => run(shard, false, (items) => change(items, random, 20)),
     () => shard.send(setRequest(name(), "single")),
     () =>
-      shard.log({ kind: "delete", namespace, key: utf8(below(random, 3) ? name() : "{k}paged") }),
+      shard.log({
+        kind: "delete",
+        namespace,
+        key: utf8(randomBelow(random, 3) ? name() : "{k}paged"),
+      }),
     () => shard.log({ kind: "invalidate-tag", namespace, tag: "t" }),
     () => seen.push(Array.from({ length: 20 }, () => shard.read(name()))),
     () => shard.tick(),
     () => sweep(shard),
     () => shard.engine.tidy(),
     () => shard.engine.writeDeferred(),
-    () => below(random, 3) === 0 && seen.push(shard.digest()),
+    () => randomBelow(random, 3) === 0 && seen.push(shard.digest()),
   ];
   for (let round = 0; round < 200; round++) {
-    shard.now += below(random, 200);
-    actions[below(random, actions.length)]?.();
+    shard.now += randomBelow(random, 200);
+    actions[randomBelow(random, actions.length)]?.();
   }
   shard.store.checkInvariants();
   return [...seen, shard.digest()];

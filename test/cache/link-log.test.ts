@@ -32,15 +32,15 @@ it.each([
     const recordAt = (at: number): LinkRecord => ({ ...base, ...namesAt(at) });
     const log = new LinkLog();
     for (let at = 1; at < count / 2; at++) log.add(sequenceOf(at), recordAt(at));
-    const copy = new LinkLog(log.tables());
-    for (const one of [log, copy]) {
+    const replica = new LinkLog(log.tables());
+    for (const one of [log, replica]) {
       for (let at = count / 2; at <= count; at++) one.add(sequenceOf(at), recordAt(at));
-      const kept = [...one.after(0 as Sequence)].map(({ sequence }) => sequence);
-      const dropped = count - kept.length;
-      expect(kept.length).toBeGreaterThanOrEqual(least);
-      expect(kept).toEqual(kept.map((_, at) => sequenceOf(dropped + 1 + at)));
+      const retained = [...one.after(0 as Sequence)].map(({ sequence }) => sequence);
+      const dropped = count - retained.length;
+      expect(retained.length).toBeGreaterThanOrEqual(least);
+      expect(retained).toEqual(retained.map((_, at) => sequenceOf(dropped + 1 + at)));
       expect([one.floor, one.newest]).toEqual([sequenceOf(dropped), sequenceOf(count)]);
-      for (let at = dropped; at < count; at += Math.ceil(kept.length / 100)) {
+      for (let at = dropped; at < count; at += Math.ceil(retained.length / 100)) {
         const [next] = one.after(sequenceOf(at));
         expect(next).toMatchObject({ sequence: sequenceOf(at + 1), names: { name: "pages" } });
         const { keys, tags } = recordAt(at + 1);
@@ -50,6 +50,6 @@ it.each([
         ]);
       }
     }
-    expect(copy.floor).toBe(log.floor);
+    expect(replica.floor).toBe(log.floor);
   },
 );

@@ -35,7 +35,7 @@ class LoadingShard extends LoneShard {
     return evaluation.kind === "refuse" ? evaluation.code : evaluation.outcome.status;
   }
 
-  /** The rest of an item that no read hits. */
+  /** The stale value of an item that normal reads miss. */
   stale(key: string): string {
     const out = emptyResult();
     const outcome = this.store.readStale(namespace, utf8(key), shardTime(this.now), out, true);
@@ -113,12 +113,12 @@ describe("a load lease", () => {
   it("is included in exported tables", () => {
     const shard = new LoadingShard();
     const lease = shard.lease("k");
-    const copy = createCacheEngine().open(shardId(0));
-    copy.importTables(shard.store.exportTables());
-    expect(copy.hasLeases()).toBe(true);
-    expect(copy.digest(shardTime(shard.now))).toBe(shard.digest());
+    const replica = createCacheEngine().open(shardId(0));
+    replica.importTables(shard.store.exportTables());
+    expect(replica.hasLeases()).toBe(true);
+    expect(replica.digest(shardTime(shard.now))).toBe(shard.digest());
     const context = { now: shardTime(shard.now), last: shard.last as never };
-    expect(copy.evaluate(fillRequest("k", lease), context).kind).toBe("apply");
+    expect(replica.evaluate(fillRequest("k", lease), context).kind).toBe("apply");
   });
 
   it("is refused at the concurrency limit, not counting abandoned leases", () => {
@@ -202,8 +202,8 @@ describe("a loaded value", () => {
     expect(share(5000)).toBe(0);
     expect(due("k", 0 - shard.now)).toBe(false);
     // With more time left than this, no random draw triggers a refresh.
-    const may = (left: number) =>
+    const mayRefresh = (left: number) =>
       shard.store.mayBeRefreshed(namespace, shardTime(shard.now), shardTime(shard.now + left));
-    expect([may(200), may(4400), may(5000)]).toEqual([true, true, false]);
+    expect([mayRefresh(200), mayRefresh(4400), mayRefresh(5000)]).toEqual([true, true, false]);
   });
 });

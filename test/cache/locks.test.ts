@@ -110,7 +110,7 @@ it("wakes only the next waiter, in whatever order the waiters blocked", () => {
   const { ask, holds, counts } = primary();
   const owners = Array.from({ length: 100 }, (_, index) => `${index}`);
   for (const owner of owners) ask(owner);
-  // The head renews all places before it blocks.
+  // The first waiter renews every queue entry before it blocks.
   ask("1");
   for (const owner of owners.slice(1).reverse()) expect(ask(owner, {}, 60_000)).toEqual([]);
   counts.evaluations = 0;
@@ -143,7 +143,7 @@ it("renews a long queue with few writes, and drops its dead waiters together", (
   poll(owners, 2);
   const before = shard.last;
   poll(owners, 40);
-  // The holder and the head write at most once in each round.
+  // The holder and the first waiter write at most once in each round.
   expect(shard.last - before).toBeLessThanOrEqual(40);
   expect(ask("99")).toMatchObject([{ ahead: 99 }]);
   poll(["99", "98"], 16);

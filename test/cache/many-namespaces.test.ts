@@ -16,13 +16,13 @@ setFlagsFromString("--expose-gc");
 const collect: () => void = runInNewContext("gc");
 
 /** Bytes in use, on and off the heap. */
-function held(): number {
+function memoryUsed(): number {
   collect();
   const { heapUsed, external } = process.memoryUsage();
   return heapUsed + external;
 }
 
-const named = (number: number) => configRecord({ id: 100 + number, name: `n${number}` });
+const namespaceRecord = (number: number) => configRecord({ id: 100 + number, name: `n${number}` });
 
 describe("an unused namespace", () => {
   it.each([100, 1000])("allocates no state in a shard with %i namespaces", (count) => {
@@ -34,7 +34,7 @@ describe("an unused namespace", () => {
       rules: { clusterVersion: 2 },
     });
     const at = { sequence: sequence(firstEpoch), now: shardTime(1) };
-    for (let i = 0; i < count; i++) applyRecord(state, named(i), at);
+    for (let i = 0; i < count; i++) applyRecord(state, namespaceRecord(i), at);
     expect(state.namespaces.views()).toHaveLength(count);
     expect([...state.namespaces.values()]).toEqual([]);
     expect(state.named("n7")?.id).toBe(107);
@@ -45,11 +45,12 @@ describe("an unused namespace", () => {
     const engine = createCacheEngine();
     const shards = Array.from({ length: 20 }, (_, id) => engine.open(shardId(id)));
     const bytesEach = (count: number, from: number): number => {
-      const before = held();
+      const before = memoryUsed();
       for (let i = from; i < from + count; i++) {
-        for (const store of shards) store.apply(sequence(firstEpoch + i), named(i), shardTime(1));
+        for (const store of shards)
+          store.apply(sequence(firstEpoch + i), namespaceRecord(i), shardTime(1));
       }
-      return (held() - before) / count / shards.length;
+      return (memoryUsed() - before) / count / shards.length;
     };
     expect(bytesEach(100, 0)).toBeLessThan(400);
     expect(bytesEach(900, 100)).toBeLessThan(300);
@@ -58,10 +59,10 @@ describe("an unused namespace", () => {
 
 describe("replicas of which only one served reads", () => {
   /** Two replicas with the same records. Every namespace of the first has been accessed. */
-  function copies() {
+  function replicaPair() {
     const [read, quiet] = [new LoneShard(), new LoneShard()] as const;
     const log = (...records: Parameters<LoneShard["log"]>[0][]) => {
-      for (const record of records) for (const copy of [read, quiet]) copy.log(record);
+      for (const record of records) for (const replica of [read, quiet]) replica.log(record);
     };
     const readAll = () => {
       for (const { id } of read.store.namespaces()) read.read("k", id);
@@ -70,12 +71,12 @@ describe("replicas of which only one served reads", () => {
       expect(read.store.exportTables()).toEqual(quiet.store.exportTables());
       expect(read.store.digest(shardTime(1000))).toBe(quiet.store.digest(shardTime(1000)));
     };
-    log(named(1), named(2), named(3));
+    log(namespaceRecord(1), namespaceRecord(2), namespaceRecord(3));
     return { read, quiet, log, readAll, expectEqual };
   }
 
   it("have equal tables, whatever happens to the namespace next", () => {
-    const { quiet, log, readAll, expectEqual } = copies();
+    const { quiet, log, readAll, expectEqual } = replicaPair();
     readAll();
     expectEqual();
     log({ kind: "invalidate-namespace", namespace: namespaceId(101) });
@@ -90,18 +91,18 @@ describe("replicas of which only one served reads", () => {
   });
 
   it("reject the same late fill after an invalidation that matched nothing", () => {
-    const { read, quiet, log, readAll } = copies();
+    const { read, quiet, log, readAll } = replicaPair();
     readAll();
     const loadStamp = read.last;
     log({ kind: "invalidate-namespace", namespace: namespaceId(101) });
     const late = setRequest("k", "old", { namespace: "n1", loadStamp: sequence(loadStamp) });
-    for (const copy of [read, quiet]) {
-      expect(copy.evaluate(late)).toMatchObject({ status: "CONDITION_NOT_MET" });
+    for (const replica of [read, quiet]) {
+      expect(replica.evaluate(late)).toMatchObject({ status: "CONDITION_NOT_MET" });
     }
   });
 
   it("behave identically after importing either's tables", () => {
-    const { read, quiet, readAll } = copies();
+    const { read, quiet, readAll } = replicaPair();
     readAll();
     const [a, b] = [new LoneShard(), new LoneShard()] as const;
     a.store.importTables(read.store.exportTables());
@@ -111,14 +112,14 @@ describe("replicas of which only one served reads", () => {
   });
 
   it("count the same invalidations", () => {
-    const { read, quiet, log, readAll } = copies();
+    const { read, quiet, log, readAll } = replicaPair();
     log({ kind: "invalidate-namespace", namespace: namespaceId(101) });
     readAll();
     log({ kind: "invalidate-namespace", namespace: namespaceId(101) });
-    const counted = (copy: LoneShard) =>
-      copy.store.stats().find(({ name }) => name === "n1")?.invalidations;
-    expect(counted(read)).toBe(2);
-    expect(counted(quiet)).toBe(2);
+    const invalidationCount = (replica: LoneShard) =>
+      replica.store.stats().find(({ name }) => name === "n1")?.invalidations;
+    expect(invalidationCount(read)).toBe(2);
+    expect(invalidationCount(quiet)).toBe(2);
   });
 });
 
@@ -148,7 +149,7 @@ it("keeps nothing of a deleted namespace on a replica that never evicts", async 
   const parts = { limits: defaultCacheLimits, memory: new NodeMemory({}), holders: [] };
   const state = new ShardState({ shard: shardId(0), rules: { clusterVersion: 2 }, ...parts });
   const at = { sequence: sequence(firstEpoch), now: shardTime(1) };
-  applyRecord(state, named(0), at);
+  applyRecord(state, namespaceRecord(0), at);
   const namespace = new WeakRef(state.named("n0") ?? state);
   state.suspects.addAll();
   applyRecord(state, { kind: "drop", namespace: namespaceId(100), version: 1000 }, at);

@@ -21,8 +21,8 @@ describe("allowanceFor", () => {
 
   it("gives unused memory to full shards", () => {
     const small = { bytes: 9, shareBytes: 100, evicts: true };
-    const stubborn = { bytes: 30, shareBytes: 100, evicts: false };
-    expect(allowanceFor([full(100), small, stubborn], 90, 1)).toBeCloseTo(0.5);
+    const unevictable = { bytes: 30, shareBytes: 100, evicts: false };
+    expect(allowanceFor([full(100), small, unevictable], 90, 1)).toBeCloseTo(0.5);
     expect(allowanceFor([full(100), full(100)], 100, 1)).toBe(0.5);
   });
 
@@ -87,8 +87,8 @@ describe("an engine with a memory limit", () => {
       return { kind: "delete", namespace: namespaceId(7), key: utf8(`key-${i}`) };
     };
     for (let i = 0; i < 36_000; i++) if (i % 3 > 0) apply(lone, [deletion(i)]);
-    const most = memory.bytesMax - memory.pageBytes;
-    for (let i = 0; i < 1000 && lone.engine.bytesHeld() <= most; i++) put(`large-${i}`, 1000);
+    const max = memory.bytesMax - memory.pageBytes;
+    for (let i = 0; i < 1000 && lone.engine.bytesHeld() <= max; i++) put(`large-${i}`, 1000);
     for (let i = 0; i < 20; i++) put(`late-${i}`, 1000);
     let steps = 0;
     while (lone.engine.tidy()) steps++;
@@ -127,12 +127,12 @@ describe("an engine with a memory limit", () => {
     other.seed(lone.store.walk(0, mib).items);
     fill(lone, 5000, 700);
     const shared = lone.engine.allowance(false);
-    const usedThen = lone.store.stats()[0]?.bytes ?? 0;
+    const usedBefore = lone.store.stats()[0]?.bytes ?? 0;
     lone.engine.drop(shardId(9));
     while (lone.engine.tidy());
     fill(lone, 30_000, 700);
     expect(shared).toBeLessThan(0.8);
-    expect(lone.store.stats()[0]?.bytes).toBeGreaterThan(usedThen * 1.05);
+    expect(lone.store.stats()[0]?.bytes).toBeGreaterThan(usedBefore * 1.05);
   });
 });
 

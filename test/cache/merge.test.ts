@@ -30,12 +30,12 @@ const keyIn = (part: number) => keys.find((key) => slotOfText(key) >> 13 === par
 const [lower, upper] = [keyIn(0), keyIn(1)];
 
 /** A store with its own sequences and clock. */
-type Line = { readonly store: ShardStore; last: number; now: number };
+type StoreState = { readonly store: ShardStore; last: number; now: number };
 
 /** Two adjacent shards, the upper with a lagging clock, and the shard that `merge` creates. */
 class Neighbours {
   readonly engine = createCacheEngine({ steps: textSteps });
-  lines: readonly Line[];
+  lines: readonly StoreState[];
 
   constructor(config: ConfigOptions = {}) {
     this.lines = [90_000, 1000].map((now, at) => {
@@ -56,15 +56,15 @@ class Neighbours {
     return this;
   }
 
-  of(key: string): Line {
-    return this.lines.at(slotOfText(key) < middle ? 0 : -1) as Line;
+  of(key: string): StoreState {
+    return this.lines.at(slotOfText(key) < middle ? 0 : -1) as StoreState;
   }
 
   pass(ms: number): void {
     for (const line of this.lines) line.now += ms;
   }
 
-  log(line: Line, record: DataRecord): void {
+  log(line: StoreState, record: DataRecord): void {
     line.store.apply(sequence(++line.last), record, shardTime(line.now));
     line.store.checkInvariants();
   }
@@ -95,9 +95,9 @@ class Neighbours {
     return { status, value: fromUtf8(out.value), ttlMs, ageMs: now - out.writtenAt };
   }
 
-  step(key: string, words: string): string {
+  step(key: string, command: string): string {
     const rest = { isRead: false, writeConcern: undefined, identity: undefined };
-    const step = { kind: "step", namespace: "n", key: utf8(key), call: utf8(words) } as const;
+    const step = { kind: "step", namespace: "n", key: utf8(key), call: utf8(command) } as const;
     return fromUtf8(resultOf(this.send({ ...step, ...rest })));
   }
 }
@@ -227,11 +227,11 @@ function take(shards: Neighbours, { op, key, number }: Step): void {
 it("behaves like its parts under any earlier and later operations", () => {
   const steps = fc.array(anyStep, { maxLength: 60, size: "max" });
   const property = fc.property(steps, steps, (before, after) => {
-    const [apart, merged] = [new Neighbours(), new Neighbours()];
-    for (const step of before) for (const shards of [apart, merged]) take(shards, step);
+    const [separate, merged] = [new Neighbours(), new Neighbours()];
+    for (const step of before) for (const shards of [separate, merged]) take(shards, step);
     merged.merge();
-    for (const step of after) for (const shards of [apart, merged]) take(shards, step);
-    expect(keys.map((key) => merged.read(key))).toEqual(keys.map((key) => apart.read(key)));
+    for (const step of after) for (const shards of [separate, merged]) take(shards, step);
+    expect(keys.map((key) => merged.read(key))).toEqual(keys.map((key) => separate.read(key)));
   });
   fc.assert(property, { numRuns: 60 });
 });

@@ -24,7 +24,7 @@ function family(name: string): Trace {
   return trace;
 }
 
-/** Hits of a cache under the default order that learns by these trials. */
+/** The hit count of the default policy when it adapts using `trials`. */
 function run(trace: Trace, trials: RuleTrials, capacity: number): number {
   const items = new ItemArrays(trace.distinct, undefined);
   const order = new AdaptiveOrder(items, trials);
@@ -32,8 +32,8 @@ function run(trace: Trace, trials: RuleTrials, capacity: number): number {
   return trace.requests.reduce((hits, key) => hits + (cache.request(key) ? 1 : 0), 0);
 }
 
-/** Hits of the best sequence of victims, by trying all. */
-function bestByTrying(requests: readonly number[], capacity: number): number {
+/** The optimal hit count, found by exhaustive search. */
+function bruteForceHits(requests: readonly number[], capacity: number): number {
   const best = (at: number, held: readonly number[]): number => {
     const key = requests[at];
     if (key === undefined) return 0;
@@ -51,7 +51,7 @@ describe("the optimum", () => {
     for (let round = 0; round < 200; round++) {
       const requests = Array.from({ length: 12 }, () => random.between(0, 4));
       const trace = traceOf("short", requests, ["a", "b", "c", "d", "e"]);
-      expect(optimalHits(trace, 2)).toBe(bestByTrying(requests, 2));
+      expect(optimalHits(trace, 2)).toBe(bruteForceHits(requests, 2));
     }
   });
 });
@@ -75,7 +75,7 @@ describe("tinylfu", () => {
 });
 
 describe("the default policy", () => {
-  const rivals = ["lru", "ref-arc", "ref-s3fifo", "ref-tinylfu"] as const;
+  const baselines = ["lru", "ref-arc", "ref-s3fifo", "ref-tinylfu"] as const;
 
   it.each([
     "zipf-0.8",
@@ -90,7 +90,7 @@ describe("the default policy", () => {
     "sessions",
   ])("is within a point of the best policy on %s", (name) => {
     const trace = family(name);
-    const best = Math.max(...rivals.map((rival) => ratio(trace, rival, 5)));
+    const best = Math.max(...baselines.map((baseline) => ratio(trace, baseline, 5)));
     expect(ratio(trace, "adaptive", 5)).toBeGreaterThan(best - 0.01);
   });
 
@@ -98,7 +98,7 @@ describe("the default policy", () => {
     const trace = family("tokens");
     const capacity = 7000;
     const hits = (policy: PolicyName) => simulate(trace, policy, capacity, undefined).hits;
-    const best = Math.max(...rivals.map(hits));
+    const best = Math.max(...baselines.map(hits));
     expect(hits("adaptive")).toBeGreaterThan(best - 0.02 * trace.requests.length);
   });
 
@@ -116,7 +116,7 @@ describe("the default policy", () => {
       ]);
       const names = [...short, ...long].map(String);
       const trace = traceOf("two loops", rounds.flat(), names);
-      const best = Math.max(...rivals.map((rival) => ratio(trace, rival, percent)));
+      const best = Math.max(...baselines.map((baseline) => ratio(trace, baseline, percent)));
       expect(ratio(trace, "adaptive", percent)).toBeGreaterThan(best - 0.01);
     },
   );
@@ -129,7 +129,7 @@ describe("the default policy", () => {
     const names = Array.from({ length: keys }, (_, key) => `${key}`);
     const trace = traceOf(name, requests, names);
     for (const percent of at) {
-      const best = Math.max(...rivals.map((rival) => ratio(trace, rival, percent)));
+      const best = Math.max(...baselines.map((baseline) => ratio(trace, baseline, percent)));
       expect(ratio(trace, "adaptive", percent)).toBeGreaterThan(best - 0.01);
     }
   });
@@ -182,7 +182,7 @@ describe("the default policy", () => {
   it.runIf(existsSync(traces)).each(files)("is within a point of the best on %s", async (name) => {
     const trace = await readTrace(fileURLToPath(new URL(`${name}.txt.gz`, traces)));
     for (const percent of [5, 10]) {
-      const best = Math.max(...rivals.map((rival) => ratio(trace, rival, percent)));
+      const best = Math.max(...baselines.map((baseline) => ratio(trace, baseline, percent)));
       expect(ratio(trace, "adaptive", percent)).toBeGreaterThan(best - 0.01);
     }
   });

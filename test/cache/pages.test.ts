@@ -13,26 +13,26 @@ import { deleteRequest, emptyResult, setRequest } from "./requests.js";
 import { type LoneOptions, LoneShard } from "./single-shard.js";
 import { textSteps } from "./text-steps.js";
 
-function step(words: string): StepRequest {
+function step(command: string): StepRequest {
   const rest = { isRead: false, writeConcern: undefined, identity: undefined };
-  return { kind: "step", namespace: "n", key: utf8("{k}"), call: utf8(words), ...rest };
+  return { kind: "step", namespace: "n", key: utf8("{k}"), call: utf8(command), ...rest };
 }
 
 const shardWith = (options: LoneOptions = {}) => new LoneShard({ steps: textSteps, ...options });
 
-/** The result of a step, or its refusal. */
-function run(shard: LoneShard, words: string): string {
-  const evaluation = shard.send(step(words));
+/** The result or error of an atomic operation. */
+function run(shard: LoneShard, command: string): string {
+  const evaluation = shard.send(step(command));
   if (evaluation.kind === "refuse") return evaluation.message;
   const result = evaluation.kind === "apply" ? evaluation.step?.result : evaluation.result;
   return fromUtf8(result ?? new Uint8Array(0));
 }
 
-function everything(shard: LoneShard): readonly ItemCopy[] {
+function allItems(shard: LoneShard): readonly ItemCopy[] {
   return [...shard.store.walkAll(0, Number.POSITIVE_INFINITY).items];
 }
 
-const pagesIn = (shard: LoneShard) => everything(shard).filter(({ key }) => isPageKey(key));
+const pagesIn = (shard: LoneShard) => allItems(shard).filter(({ key }) => isPageKey(key));
 
 /** Adds notes 0 to n − 1. */
 function fill(shard: LoneShard, key: string, notes: number): string {
@@ -88,24 +88,24 @@ describe("pages", () => {
 
   it("are freed once any removal of their item is acknowledged", () => {
     const shard = shardWith();
-    const ways: Record<string, () => unknown> = {
+    const removals: Record<string, () => unknown> = {
       deleted: () => shard.send(deleteRequest("{k}a")),
       replaced: () => shard.send(setRequest("{k}a", "text")),
       overwritten: () => run(shard, "put text {k}a"),
       evicted: () => shard.log({ kind: "evict", namespace: namespaceId(7), key: utf8("{k}a") }),
       invalidated: () => shard.log({ kind: "invalidate-namespace", namespace: namespaceId(7) }),
     };
-    for (const [way, leave] of Object.entries(ways)) {
+    for (const [name, remove] of Object.entries(removals)) {
       fill(shard, "{k}a", 10);
-      expect(pagesIn(shard), way).toHaveLength(4);
+      expect(pagesIn(shard), name).toHaveLength(4);
       const before = sequence(shard.last);
-      leave();
+      remove();
       shard.store.sweep(before, 1000);
-      expect(pagesIn(shard), `${way}, which may be undone`).toHaveLength(4);
+      expect(pagesIn(shard), `${name}, which may be undone`).toHaveLength(4);
       for (let i = 0; i < 3; i++) shard.store.sweep(sequence(shard.last), 1000);
-      expect(pagesIn(shard), way).toHaveLength(0);
+      expect(pagesIn(shard), name).toHaveLength(0);
       shard.send(deleteRequest("{k}a"));
-      expect(shard.stats(), way).toMatchObject({ items: 0, bytes: 0 });
+      expect(shard.stats(), name).toMatchObject({ items: 0, bytes: 0 });
       shard.store.checkInvariants();
     }
   });
@@ -148,55 +148,61 @@ describe("pages", () => {
     const shard = shardWith();
     const notes = fill(shard, "{k}a", 10);
     fill(shard, "{k}gone", 4);
-    const items = everything(shard);
-    const copy = shardWith();
-    copy.last = shard.last;
+    const items = allItems(shard);
+    const replica = shardWith();
+    replica.last = shard.last;
     // The pages come first. Meanwhile, one item is removed and the other one changed.
     const pages = items.filter(({ key }) => isPageKey(key));
-    copy.store.seed(ItemRun.of(pages));
+    replica.store.seed(ItemRun.of(pages));
     const at = sequence(shard.last);
-    copy.store.sweep(at, 1000);
+    replica.store.sweep(at, 1000);
     run(shard, "note more {k}a");
     shard.send(deleteRequest("{k}gone"));
-    for (const { record } of shard.records.slice(-2)) copy.log(record);
-    copy.store.seed(ItemRun.of(everything(shard).filter(({ key }) => !isPageKey(key))));
-    copy.store.complete(sequence(copy.last));
-    expect(copy.store.digest(shardTime(copy.now))).toBe(shard.store.digest(shardTime(shard.now)));
-    copy.store.sweep(sequence(copy.last), 1000);
+    for (const { record } of shard.records.slice(-2)) replica.log(record);
+    replica.store.seed(ItemRun.of(allItems(shard).filter(({ key }) => !isPageKey(key))));
+    replica.store.complete(sequence(replica.last));
+    expect(replica.store.digest(shardTime(replica.now))).toBe(
+      shard.store.digest(shardTime(shard.now)),
+    );
+    replica.store.sweep(sequence(replica.last), 1000);
     shard.store.sweep(sequence(shard.last), 1000);
-    expect(run(copy, "notes {k}a")).toBe(`${notes},more`);
-    expect(pagesIn(copy)).toHaveLength(pagesIn(shard).length);
-    expect(copy.store.digest(shardTime(copy.now))).toBe(shard.store.digest(shardTime(shard.now)));
+    expect(run(replica, "notes {k}a")).toBe(`${notes},more`);
+    expect(pagesIn(replica)).toHaveLength(pagesIn(shard).length);
+    expect(replica.store.digest(shardTime(replica.now))).toBe(
+      shard.store.digest(shardTime(shard.now)),
+    );
   });
 
   it("are restored by a full resync, whatever the state of their item on the replica", () => {
     const shard = shardWith();
     const keys = Array.from({ length: 8 }, (_, at) => `{k}${at}`);
     const notes = keys.map((key) => fill(shard, key, 30));
-    const copy = shardWith();
-    for (const { record } of shard.records.slice(copy.records.length)) copy.log(record);
+    const replica = shardWith();
+    for (const { record } of shard.records.slice(replica.records.length)) replica.log(record);
     // Only the replica has these deletes: a failover has lost them.
-    for (const key of keys.slice(2, 6)) copy.send(deleteRequest(key));
+    for (const key of keys.slice(2, 6)) replica.send(deleteRequest(key));
     for (const key of keys.slice(4)) run(shard, `note more ${key}`);
-    expect(copy.store.setAside()).toBe(true);
-    copy.store.importTables(shard.store.exportTables());
-    copy.last = shard.last;
-    const kept = new Map(copy.store.aside(0, 1e6).items.map((one) => [one.hash, one.version]));
-    const isHeld = (hash: number, version: number) => kept.get(hash) === version;
+    expect(replica.store.setAside()).toBe(true);
+    replica.store.importTables(shard.store.exportTables());
+    replica.last = shard.last;
+    const versions = new Map(
+      replica.store.aside(0, 1e6).items.map((one) => [one.hash, one.version]),
+    );
+    const isHeld = (hash: number, version: number) => versions.get(hash) === version;
     for (let from = 0; from < walkEnd; ) {
       const chunk = shard.store.walk(from, 100, { to: walkEnd, isHeld });
-      copy.store.seed(chunk.items);
-      for (const hash of chunk.skipped) expect(copy.store.takeBack(hash)).toBe(true);
-      copy.store.sweep(sequence(copy.last), 1000);
+      replica.store.seed(chunk.items);
+      for (const hash of chunk.skipped) expect(replica.store.takeBack(hash)).toBe(true);
+      replica.store.sweep(sequence(replica.last), 1000);
       from = chunk.to;
     }
-    copy.store.complete(sequence(copy.last));
-    while (copy.engine.tidy());
-    copy.store.sweep(sequence(copy.last), 1000);
+    replica.store.complete(sequence(replica.last));
+    while (replica.engine.tidy());
+    replica.store.sweep(sequence(replica.last), 1000);
     const expected = notes.map((all, at) => (at < 4 ? all : `${all},more`));
-    expect(keys.map((key) => run(copy, `notes ${key}`))).toEqual(expected);
-    expect(copy.store.walk(0, Number.POSITIVE_INFINITY).items).toHaveLength(
-      everything(shard).length,
+    expect(keys.map((key) => run(replica, `notes ${key}`))).toEqual(expected);
+    expect(replica.store.walk(0, Number.POSITIVE_INFINITY).items).toHaveLength(
+      allItems(shard).length,
     );
   });
 
@@ -206,8 +212,8 @@ describe("pages", () => {
     const notes = new Map(keys.map((key) => [key, [] as number[]]));
     const stores = [shard.store];
     const storeOf = (key: string) => stores[slotOfText(key) < 8192 ? 0 : 1] ?? shard.store;
-    const act = (words: string, key: string): string => {
-      const request = { ...step(`${words} ${key}`), key: utf8(key) };
+    const act = (command: string, key: string): string => {
+      const request = { ...step(`${command} ${key}`), key: utf8(key) };
       const context = { now: shardTime(shard.now), last: sequence(shard.last) };
       const evaluation = storeOf(key).evaluate(request, context);
       if (evaluation.kind === "refuse") return evaluation.message;
@@ -262,7 +268,7 @@ describe("pages", () => {
     shard.send(deleteRequest("{k}a"));
     while (shard.engine.tidy());
     shard.store.sweep(splitAt, 1000);
-    // A rewind brings only the item back.
+    // A rewind restores the item without its pages.
     shard.store.install(item);
     expect(run(shard, "notes {k}a")).toBe(notes);
   });

@@ -24,7 +24,7 @@ function emptyStore(): ShardStore {
 }
 
 /** Returns the item as it would arrive over the network. */
-function sent(item: ItemCopy): ItemCopy {
+function roundTrip(item: ItemCopy): ItemCopy {
   const writer = new Writer();
   itemCopy.write(writer, item);
   return itemCopy.read(new Reader(writer.finish()));
@@ -62,7 +62,7 @@ class Joiner {
   }
 }
 
-/** Both namespaces full of items, with room for more than the steps' configs leave. */
+/** Fills both namespaces, with larger budgets than the generated configurations have. */
 function filledWorld(): ShardWorld {
   const world = new ShardWorld({ lagging: false });
   for (const ns of namespaceNames) {
@@ -114,8 +114,8 @@ describe("a catch-up scan", () => {
           const whole = itemsOf(world.primary);
           const part = itemsOf(joiner.store);
           expect(whole).toEqual(expect.arrayContaining([...part]));
-          const below = (one: ItemCopy) => joiner.store.hashOf(one) < joiner.hash;
-          expect(part.filter(below)).toEqual(whole.filter(below));
+          const isScanned = (one: ItemCopy) => joiner.store.hashOf(one) < joiner.hash;
+          expect(part.filter(isScanned)).toEqual(whole.filter(isScanned));
         }
       }),
       { numRuns: 15, interruptAfterTimeLimit: 20_000 },
@@ -163,8 +163,8 @@ function touchedBy(record: DataRecord): KeyName[] {
   }
 }
 
-/** Runs steps on a store as its primary, from a last sequence on; no model, no other replica. */
-class Reign {
+/** Runs operations on a standalone primary, starting after a given sequence number. */
+class StandalonePrimary {
   readonly touched: KeyName[] = [];
   readonly world: ShardWorld;
   readonly store: ShardStore;
@@ -210,25 +210,25 @@ describe("a rewind by key", () => {
         const world = new ShardWorld({ lagging: false });
         for (const step of before.slice(0, 60)) world.run(step);
         const acked = sequence(world.last);
-        const deposed = new Reign(world, world.primary, world.last + 1);
+        const deposed = new StandalonePrimary(world, world.primary, world.last + 1);
         for (const step of lost.slice(0, 30)) {
           deposed.run(step);
           deposed.store.sweep(acked, 100);
         }
-        const reign = new Reign(world, world.backup, 2 * firstEpoch);
-        reign.log({ kind: "epoch", epoch: epoch(2) });
-        for (const step of after.slice(0, 30)) reign.run(step);
+        const newPrimary = new StandalonePrimary(world, world.backup, 2 * firstEpoch);
+        newPrimary.log({ kind: "epoch", epoch: epoch(2) });
+        for (const step of after.slice(0, 30)) newPrimary.run(step);
         if (reads) deposed.store.walk(0, 1e9);
         deposed.store.giveUpAfter(acked);
-        deposed.store.importTables(reign.store.exportTables());
-        for (const name of [...deposed.touched, ...reign.touched]) {
-          const item = reign.store.copyOf(name);
+        deposed.store.importTables(newPrimary.store.exportTables());
+        for (const name of [...deposed.touched, ...newPrimary.touched]) {
+          const item = newPrimary.store.copyOf(name);
           if (item === undefined) deposed.store.remove(name);
-          else deposed.store.install(sent(item));
+          else deposed.store.install(roundTrip(item));
         }
         deposed.store.checkInvariants();
-        const now = shardTime(Math.max(deposed.now, reign.now));
-        expect(deposed.store.digest(now)).toBe(reign.store.digest(now));
+        const now = shardTime(Math.max(deposed.now, newPrimary.now));
+        expect(deposed.store.digest(now)).toBe(newPrimary.store.digest(now));
       }),
       { numRuns: 60, interruptAfterTimeLimit: 20_000 },
     );

@@ -49,7 +49,7 @@ class Halves {
     return this.#upper === undefined ? [this.lone.store] : [this.lone.store, this.#upper];
   }
 
-  /** Logs into the half of the key, or into both. */
+  /** Applies a record to the half that owns its key, or to both if it has no key. */
   log(record: DataRecord): void {
     this.lone.last++;
     const stores = "key" in record ? [this.of(new TextDecoder().decode(record.key))] : this.stores;
@@ -75,7 +75,7 @@ class Halves {
   /** The total item count and footprint, as accounted. */
   held(): { items: number; bytes: number } {
     const all = this.stores.flatMap((store) => store.stats());
-    const sum = (of: "items" | "bytes") => all.reduce((total, one) => total + one[of], 0);
+    const sum = (unit: "items" | "bytes") => all.reduce((total, one) => total + one[unit], 0);
     return { items: sum("items"), bytes: sum("bytes") };
   }
 }
@@ -162,7 +162,7 @@ describe("a store that is split", () => {
       store.apply(sequence(++halves.lone.last), half, shardTime(1));
     for (let at = 0; at < 400; at++) {
       halves.send(setRequest(`new-${at}`, "x".repeat(40)));
-      // The halves' shares of undivided amounts are rounded.
+      // Shared overhead is rounded when it is divided between the halves.
       expect(halves.held().bytes).toBeLessThanOrEqual(shareBytes + 1000);
       if (at % 100 === 99) halves.lone.engine.tidy();
     }
@@ -191,10 +191,10 @@ describe("a store that is split", () => {
       listed.push(...entries.map(({ key }) => fromUtf8(key)));
       return to;
     };
-    let begun = 0;
-    while (begun < walkEnd / 3) begun = list(halves.lone.store, begun);
+    let started = 0;
+    while (started < walkEnd / 3) started = list(halves.lone.store, started);
     halves.fork();
-    const cursors = halves.stores.map(() => begun);
+    const cursors = halves.stores.map(() => started);
     while (cursors.some((cursor) => cursor < walkEnd)) {
       for (const [at, store] of halves.stores.entries()) {
         cursors[at] = list(store, cursors[at] ?? walkEnd);

@@ -106,28 +106,28 @@ function busyShard(): LoneShard {
 describe("table exports", () => {
   it("include all state that is not per key", () => {
     const lone = busyShard();
-    const copy = new LoneShard();
-    copy.store.clear();
-    copy.store.importTables(lone.store.exportTables());
-    copy.store.seed(lone.store.walk(0, 1e9).items);
-    copy.store.checkInvariants();
-    expect(copy.store.digest(shardTime(lone.now))).toBe(lone.digest());
-    expect(copy.store.resolve("other")).toEqual(lone.store.resolve("other"));
-    [copy.last, copy.now] = [lone.last, lone.now];
+    const replica = new LoneShard();
+    replica.store.clear();
+    replica.store.importTables(lone.store.exportTables());
+    replica.store.seed(lone.store.walk(0, 1e9).items);
+    replica.store.checkInvariants();
+    expect(replica.store.digest(shardTime(lone.now))).toBe(lone.digest());
+    expect(replica.store.resolve("other")).toEqual(lone.store.resolve("other"));
+    [replica.last, replica.now] = [lone.last, lone.now];
     for (const request of [
       setRequest("k3", "v", { loadStamp: firstEpoch + 5 }),
       setRequest("new", "v", { loadStamp: firstEpoch + 5, tags: ["t1"] }),
       setRequest("new", "v", { identity: identityOf("client-1", 2) }),
       setRequest("new", "v", { identity: identityOf("client-9", 1) }),
     ]) {
-      expect(copy.evaluate(request)).toEqual(lone.evaluate(request));
-      expect(copy.evaluate(request)).toMatchObject({ kind: "answer" });
+      expect(replica.evaluate(request)).toEqual(lone.evaluate(request));
+      expect(replica.evaluate(request)).toMatchObject({ kind: "answer" });
     }
     lone.now += 20 * 60_000;
     const later = shardTime(lone.now);
-    for (const { store } of [lone, copy])
+    for (const { store } of [lone, replica])
       store.apply(sequence(lone.last + 1), timeAt(later), later);
-    expect(copy.store.digest(later)).toBe(lone.store.digest(later));
+    expect(replica.store.digest(later)).toBe(lone.store.digest(later));
   });
 
   it("replace existing tables and drop items of unlisted namespaces", () => {
@@ -146,7 +146,7 @@ describe("table exports", () => {
     lone.send(setRequest("a", "v", { tags: ["t"] }));
     const other = new LoneShard();
     other.send(setRequest("a", "v", { tags: ["t"] }));
-    // A later epoch: its sequences lie above all that this replica has seen.
+    // A later epoch, whose sequence numbers exceed any that this replica has seen.
     other.last = 2 * firstEpoch;
     other.send(invalidateRequest(["t"]));
     for (const tag of ["u", "v", "w"]) lone.send(invalidateRequest([tag]));

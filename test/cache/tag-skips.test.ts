@@ -30,15 +30,15 @@ it("never skips a present tag, and nearly all others, while tags come and go", (
   const { shard, build, skip } = fixture();
   const [items, writes] = [1000, 12_000];
   const bases = new Set<number>();
-  let [wrong, needless] = [0, 0];
+  let [wrong, unnecessary] = [0, 0];
   for (let at = 0; at < writes; at++) {
     shard.send(setRequest(`key-${at % items}`, "v", { tags: [`é-${at}`] }));
     bases.add(build());
     if (skip(`é-${Math.max(0, at - items + 1)}`) || skip(`é-${at}`)) wrong++;
-    if (at > 5000 && !skip(`é-${at - 5000}`)) needless++;
+    if (at > 5000 && !skip(`é-${at - 5000}`)) unnecessary++;
   }
   expect(wrong).toBe(0);
-  expect(needless).toBeLessThan(20);
+  expect(unnecessary).toBeLessThan(20);
   expect(bases.size).toBeLessThan(20);
 });
 

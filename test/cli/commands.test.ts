@@ -109,8 +109,8 @@ describe("shard", () => {
   });
 
   it("show prints one shard, and exits with 3 if it does not exist", async () => {
-    const shown = await cachectlJson([...at, "shard", "show", "1"]);
-    expect(shown.json).toMatchObject({ id: 1, primary: "n2", takeover: "clean", joining: [] });
+    const output = await cachectlJson([...at, "shard", "show", "1"]);
+    expect(output.json).toMatchObject({ id: 1, primary: "n2", takeover: "clean", joining: [] });
     const none = await cachectlJson([...at, "shard", "show", "99"]);
     expect(none.code).toBe(3);
     expect(none.json).toEqual({
@@ -295,20 +295,20 @@ describe("items", () => {
     await cachectl([...at, "namespace", "create", "users"]);
     const args = [...at, "set", "42", "Ada", "--tag", "org:7", "--namespace", "users"];
     const store = () => cachectl(args);
-    const isThere = async () => (await cachectl([...at, "get", "42", "-n", "users"])).code === 0;
+    const exists = async () => (await cachectl([...at, "get", "42", "-n", "users"])).code === 0;
     await store();
     const invalidate = [...at, "invalidate", "--tag", "org:7"];
     expect((await cachectlJson(invalidate)).json).toMatchObject({ namespace: "default" });
-    expect(await isThere()).toBe(true);
+    expect(await exists()).toBe(true);
     expect((await cachectl([...invalidate, "-n", "users"])).out).toMatch(/in namespace users on/);
-    expect(await isThere()).toBe(false);
+    expect(await exists()).toBe(false);
     await store();
     const everywhere = await cachectl([...invalidate, "--all-namespaces"]);
     expect([everywhere.code, everywhere.out]).toEqual([
       0,
       expect.stringMatching(/^done in all namespaces on 6 shards /),
     ]);
-    expect(await isThere()).toBe(false);
+    expect(await exists()).toBe(false);
     expect((await cachectl([...invalidate, "--all-namespaces", "-n", "users"])).code).toBe(2);
     expect((await cachectl([...at, "invalidate", "k", "--all-namespaces"])).code).toBe(2);
   });

@@ -55,9 +55,9 @@ describe("without a majority", () => {
     "history",
     "losses",
   ])("%s starts with a staleness warning, on stderr in JSON mode", async (line) => {
-    const doubt = /^Possibly stale: no leader; showing node n1's view from 3m ago\.\n\n/;
+    const staleWarning = /^Possibly stale: no leader; showing node n1's view from 3m ago\.\n\n/;
     const people = await cachectl([...at, ...line.split(" ")]);
-    expect([people.code, people.out]).toEqual([0, expect.stringMatching(doubt)]);
+    expect([people.code, people.out]).toEqual([0, expect.stringMatching(staleWarning)]);
     const program = await cachectlJson([...at, ...line.split(" ")]);
     expect([program.code, program.err]).toEqual([
       0,

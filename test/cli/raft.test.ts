@@ -57,8 +57,8 @@ it("fails fast with advice when a node can never replicate the Raft log", async 
   cluster.removed.add("n3");
   const removed = await cachectl([...at, "raft", "add", "n3"]);
   expect([removed.code, removed.err]).toEqual([1, expect.stringContaining("empty data directory")]);
-  const stranger = await cachectl([...at, "raft", "add", "n9"]);
-  expect([stranger.code, stranger.err]).toEqual([3, expect.stringContaining("n1, n2, n3")]);
+  const unknownNode = await cachectl([...at, "raft", "add", "n9"]);
+  expect([unknownNode.code, unknownNode.err]).toEqual([3, expect.stringContaining("n1, n2, n3")]);
 });
 
 it("transfers leadership to another voter", async () => {

@@ -21,8 +21,8 @@ describe("shard move", () => {
     const moved = await cachectlJson([...at, "shard", "move", "1", "--to", "n3"]);
     expect(moved.code).toBe(0);
     expect(moved.json).toMatchObject({ id: 1, kind: "move", to: "n3", phase: "done" });
-    const begun = await cachectlJson([...at, "shard", "move", "1", "--to", "n3", "--detach"]);
-    expect(begun.json).toEqual({ operation: 2, index: 102 });
+    const started = await cachectlJson([...at, "shard", "move", "1", "--to", "n3", "--detach"]);
+    expect(started.json).toEqual({ operation: 2, index: 102 });
   });
 
   it("is idempotent for the same request id", async () => {

@@ -1,4 +1,5 @@
-// `cachectl size`: its clusters pass the control plane's own check of budgets, with a node missing.
+// `cachectl size` recommends clusters that pass the control plane's budget check with one node
+// down.
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { coresFor, sizeOf, type Workload } from "../../cli/sizing.js";
@@ -68,7 +69,7 @@ it.each([
   [["--items", "1", "--key-bytes", "1mb"], "--key-bytes must be at most"],
   [["--items", "1", "--survive", "region"], "--regions and --copies of at least 2"],
   [[], "--items"],
-])("refuses %j", async (args, complaint) => {
+])("refuses %j", async (args, message) => {
   const { code, err } = await cachectl(["size", "--value-bytes", "100", ...args]);
-  expect([code, err]).toEqual([2, expect.stringContaining(complaint)]);
+  expect([code, err]).toEqual([2, expect.stringContaining(message)]);
 });

@@ -54,7 +54,7 @@ describe("Ctrl-C", () => {
   afterEach(() => cluster[Symbol.asyncDispose]());
 
   /** Interrupts the command once any node has received this request. */
-  const onceAsked = (
+  const signalAfterCall = (
     method: string,
     signal: TerminationSignal = "SIGINT",
   ): Promise<TerminationSignal> =>
@@ -66,7 +66,7 @@ describe("Ctrl-C", () => {
 
   it("stops watching an operation and notes that it continues", async () => {
     cluster.operations.push({ id: 7, kind: "drain", node: "n1", phase: "moving", endedAt: 0 });
-    const interruption = onceAsked("listOperations");
+    const interruption = signalAfterCall("listOperations");
     const { code, out, err } = await cachectl([...at, "operation", "watch", "7"], { interruption });
     expect([code, out]).toEqual([130, ""]);
     expect(err).toMatch(/operation 7 is still running: .*operation watch 7`.*operation cancel 7`/);
@@ -74,7 +74,7 @@ describe("Ctrl-C", () => {
 
   it("reports a change as indeterminate, as one value in JSON mode", async () => {
     for (const node of cluster.nodes) node.hung = true;
-    const interruption = onceAsked("raftStatus");
+    const interruption = signalAfterCall("raftStatus");
     const args = [...at, "namespace", "delete", "default"];
     const { code, json } = await cachectlJson(args, { interruption });
     expect(code).toBe(130);
@@ -82,7 +82,7 @@ describe("Ctrl-C", () => {
   });
 
   it("stops a load and prints the statistics so far", async () => {
-    const interruption = onceAsked("get");
+    const interruption = signalAfterCall("get");
     const args = [...at, "bench", "--seconds", "600", "--keys", "3", "--concurrency", "2"];
     const { code, json, err } = await cachectlJson(args, { interruption });
     expect([code, json]).toEqual([130, expect.objectContaining({ errors: 0 })]);
@@ -91,13 +91,13 @@ describe("Ctrl-C", () => {
 
   it("and SIGTERM exit with the conventional codes", async () => {
     for (const node of cluster.nodes) node.hung = true;
-    const interruption = onceAsked("getStatus", "SIGTERM");
+    const interruption = signalAfterCall("getStatus", "SIGTERM");
     expect((await cachectl([...at, "status"], { interruption })).code).toBe(143);
   });
 
   it("is not swallowed by a progress bar", () => {
     vi.useFakeTimers();
-    const shown = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    const stderr = vi.spyOn(process.stderr, "write").mockReturnValue(true);
     const isTerminal = process.stderr.isTTY;
     process.stderr.isTTY = true;
     try {
@@ -106,11 +106,11 @@ describe("Ctrl-C", () => {
       using progress = new ProgressBar(terminal, { what: "replay", total: 10 });
       progress.update(5);
       vi.advanceTimersByTime(1500);
-      expect(shown).toHaveBeenCalled();
+      expect(stderr).toHaveBeenCalled();
       expect(process.listenerCount("SIGINT")).toBe(before);
     } finally {
       process.stderr.isTTY = isTerminal;
-      shown.mockRestore();
+      stderr.mockRestore();
       vi.useRealTimers();
     }
   });

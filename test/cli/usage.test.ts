@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { cachectl, cachectlJson } from "./run-cachectl.js";
 
-const nowhere = ["--endpoints", "127.0.0.1:1"];
+const unreachable = ["--endpoints", "127.0.0.1:1"];
 
 describe("an invalid command line", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
@@ -55,8 +55,8 @@ describe("an invalid command line", () => {
   it("distinguishes a key containing U+FFFD from invalid UTF-8", async () => {
     const run = (key: Buffer) => {
       const commandLine = Buffer.concat([Buffer.from("node\0cachectl\0get\0"), key, Buffer.of(0)]);
-      return cachectl(["get", key.toString(), ...nowhere], {
-        commandLine: Buffer.concat([commandLine, Buffer.from(`${nowhere.join("\0")}\0`)]),
+      return cachectl(["get", key.toString(), ...unreachable], {
+        commandLine: Buffer.concat([commandLine, Buffer.from(`${unreachable.join("\0")}\0`)]),
       });
     };
     const { code, err } = await run(Buffer.from("caf\xe9", "latin1"));
@@ -107,7 +107,7 @@ describe("an unreachable cluster", () => {
   it.each([["status"], ["get k"], ["set k v"], ["namespace list"], ["raft status"]])(
     "fails `%s` with exit code 1 and the reason",
     async (line) => {
-      const { code, out, err } = await cachectl([...nowhere, ...line.split(" ")]);
+      const { code, out, err } = await cachectl([...unreachable, ...line.split(" ")]);
       expect([code, out]).toEqual([1, ""]);
       expect(err).toMatch(/127\.0\.0\.1:1/);
     },

@@ -36,9 +36,9 @@ for (const release of releases) {
         for (const { name, bytes } of written.filter((one) => one.name.startsWith(`${format}/`))) {
           const today = formats[format];
           const value = today?.decode(bytes, release.clusterVersion);
-          const meant = sampleOf(format, name.slice(format.length + 1)).value;
+          const expected = sampleOf(format, name.slice(format.length + 1)).value;
           if (format !== "tables") {
-            expect({ [name]: readable(value) }).toMatchObject({ [name]: readable(meant) });
+            expect({ [name]: readable(value) }).toMatchObject({ [name]: readable(expected) });
           }
           const again = today?.encode(value as never, release.clusterVersion);
           expect({ [name]: again && hex(again) }).toEqual({ [name]: hex(bytes) });

@@ -24,10 +24,10 @@ describe("damaged bytes", () => {
     const format = formats[name];
     if (format === undefined || others.has(name)) continue;
     it(`in format ${name} version ${version} throw only DecodeError`, () => {
-      const sound = Object.values(values).map((value) => format.encode(value as never, version));
+      const valid = Object.values(values).map((value) => format.encode(value as never, version));
       const edits = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 });
       const damaged = fc
-        .tuple(fc.constantFrom(...sound), edits, fc.nat())
+        .tuple(fc.constantFrom(...valid), edits, fc.nat())
         .map(([bytes, changes, cut]) => {
           const copy = Uint8Array.from(bytes);
           for (const [at, byte] of changes) copy[at % copy.length] = byte;

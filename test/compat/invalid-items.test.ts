@@ -37,7 +37,7 @@ describe.each(Object.entries(invalidTags))("with %s tags from an older primary",
   const copy = { namespace: 3, version: 10, writtenAt: 900, frequency: 0 };
   const deleted = { kind: "delete", key: invalid.key };
 
-  /** The message as a replica reads it, and what it reports. */
+  /** Decodes the message as a replica would, and collects the reported problems. */
   function received(sent: object) {
     const frame = { from: 1, to: 2, allowance: 1, messages: [{ ...head, ...sent }] };
     const reports: number[][] = [];

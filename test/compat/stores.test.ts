@@ -69,7 +69,7 @@ for (const release of releases) {
         facts.namespaces.map(({ name, generation, config }) => ({ name, generation, config })),
       );
       expect(state.shards.map(({ slots }) => slots.lo)).toEqual(facts.slots);
-      expect([...state.nodes.values()].map(({ id, state: its }) => [id, its])).toEqual([
+      expect([...state.nodes.values()].map(({ id, state: nodeState }) => [id, nodeState])).toEqual([
         ["n1", "GONE"],
         ["n2", "GONE"],
         ["n3", "GONE"],
@@ -97,7 +97,7 @@ for (const release of releases) {
       expect(await items.get("ada", { timeoutMs: 30_000 })).toBe("here");
     });
 
-    // Nodes of the first release kept no items.
+    // Nodes of the first release did not persist items.
     if (release.clusterVersion === 1) return;
     it("contain checkpointed items of every type", async () => {
       const bytes = readFileSync(join(folderOf(release), "items.br"));

@@ -50,12 +50,14 @@ describe("a public interface", () => {
     "cachectl get",
     "cachectl get (1) <key>",
   ];
-  const changed = (...lines: string[]): string[] => broken(old, [...old, ...lines]);
+  const brokenByAdding = (...lines: string[]): string[] => broken(old, [...old, ...lines]);
 
   it("may grow", () => {
     const lines = ["connect(2?): string", "ConnectOptions.far?: string", "cachectl get --far"];
-    expect(changed(...lines, "ConnectOptions.near?: number", "farewell(1): string")).toEqual([]);
-    expect(changed("cachectl farewell (1) <name>", "cachectl get (2) [name]")).toEqual([]);
+    expect(brokenByAdding(...lines, "ConnectOptions.near?: number", "farewell(1): string")).toEqual(
+      [],
+    );
+    expect(brokenByAdding("cachectl farewell (1) <name>", "cachectl get (2) [name]")).toEqual([]);
   });
 
   it("may replace a named options type with a wider one", () => {
@@ -77,6 +79,6 @@ describe("a public interface", () => {
       "cachectl get (2) <name>",
       "cachectl get --far <n> (required)",
     ];
-    expect(changed(...lines)).toEqual(lines.map((line) => `now demanded: ${line}`));
+    expect(brokenByAdding(...lines)).toEqual(lines.map((line) => `now demanded: ${line}`));
   });
 });

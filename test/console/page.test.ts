@@ -52,8 +52,8 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
       if (message.type() === "error") faults.push(message.text());
     });
     page.on("request", (request) => {
-      const asked = request.url();
-      if (!asked.startsWith(url) && !asked.startsWith("data:")) faults.push(asked);
+      const requestUrl = request.url();
+      if (!requestUrl.startsWith(url) && !requestUrl.startsWith("data:")) faults.push(requestUrl);
     });
     await page.goto(url);
     await page.getByRole("heading", { level: 1 }).waitFor();
@@ -111,7 +111,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
       expect.objectContaining(request),
       expect.objectContaining(request),
     ]);
-    // The refusal's status is logged by the browser itself.
+    // The browser itself logs the 409 response.
     expect(faults.filter((fault) => !fault.includes("409"))).toEqual([]);
     await page.close();
   });

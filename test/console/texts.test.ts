@@ -76,10 +76,16 @@ it("formats every setting in a form that the node can parse", () => {
 
 it("puts the unknown losses of one failover into one row", () => {
   const loss = { fromEpoch: 1, toEpoch: 9, from: { node: "n2", incarnation: 1 }, clean: false };
-  const of = (shard: number, lostCount: number | "unknown") => {
+  const lossOf = (shard: number, lostCount: number | "unknown") => {
     return { ...loss, shard, lostCount, keptThrough: shard === 5 ? 0 : 7 };
   };
-  const losses = [of(1, "unknown"), of(2, "unknown"), of(3, 2), of(4, 2), of(5, "unknown")];
+  const losses = [
+    lossOf(1, "unknown"),
+    lossOf(2, "unknown"),
+    lossOf(3, 2),
+    lossOf(4, 2),
+    lossOf(5, "unknown"),
+  ];
   const state = { ...initialControlState, losses: losses as never };
   expect(lossViews(state).map(({ shards, lost }) => [shards, lost])).toEqual([
     ["2 shards (1–2)", null],

@@ -49,7 +49,7 @@ const grants = items({
 const texts = fc.array(text, { maxLength: 3 });
 const incomingLink = { clusterId: text, name: text, address: text, namespaces: texts };
 
-/** Any content of every kind of command. */
+/** Generators for the fields of each kind of command. */
 const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> } = {
   bootstrap: {
     clusterId: text,
@@ -271,7 +271,7 @@ describe("round trips", () => {
   });
 
   it("preserve an empty and a fully populated state", () => {
-    for (const state of [initialControlState, full().state]) {
+    for (const state of [initialControlState, populatedMachine().state]) {
       expect(decodeControlState(encodeControlState(state))).toEqual(state);
     }
   });
@@ -296,12 +296,12 @@ describe("invalid input", () => {
 
   it.each(formats)("of random bytes for a %s throws only DecodeError", (_, check) => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), check), parameters);
-    const begun = fc.uint8Array({ maxLength: 200 }).map((bytes) => Uint8Array.of(1, ...bytes));
-    fc.assert(fc.property(begun, check), parameters);
+    const prefixed = fc.uint8Array({ maxLength: 200 }).map((bytes) => Uint8Array.of(1, ...bytes));
+    fc.assert(fc.property(prefixed, check), parameters);
   });
 
   it("with one changed byte is rejected or decodes to a different state", () => {
-    const bytes = encodeControlState(full().state);
+    const bytes = encodeControlState(populatedMachine().state);
     const check = survives(decodeControlState, encodeControlState);
     for (let at = 0; at < bytes.length; at++) {
       const broken = bytes.slice();
@@ -336,12 +336,12 @@ describe("invalid input", () => {
 
 describe("stateHash", () => {
   it("is the same for equal states that share nothing", () => {
-    const { state } = full();
+    const { state } = populatedMachine();
     expect(stateHash(decodeControlState(encodeControlState(state)))).toBe(stateHash(state));
   });
 
   it("depends on every field", () => {
-    const { state } = full();
+    const { state } = populatedMachine();
     const [shard] = state.shards;
     const [loss] = state.losses;
     const [row] = state.history;
@@ -377,7 +377,7 @@ describe("stateHash", () => {
 
 describe("brokenState", () => {
   it("accepts a fully populated state and detects a stale replica", () => {
-    const { state } = full();
+    const { state } = populatedMachine();
     expect(brokenState(state)).toBeUndefined();
     const [shard, ...rest] = state.shards;
     if (shard === undefined) throw new Error("no shard");
@@ -388,7 +388,7 @@ describe("brokenState", () => {
 });
 
 /** A state in which every table has rows. */
-function full(): Machine {
+function populatedMachine(): Machine {
   const machine = threeNodes(3).serve(0, "n1", "n2").serve(1, "n2", "n3");
   machine.must(machine.begin(0, "n2"));
   machine.must(machine.failover([machine.item(1, machine.member("n3"))], machine.member("n2")));

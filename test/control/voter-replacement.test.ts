@@ -11,8 +11,8 @@ const state = { nodes } as unknown as ControlState;
 const five = ids.slice(0, 5);
 
 function step(request: Partial<VoterInput>) {
-  const nobody = { gone: [], wiped: [], leaving: [], able: [] };
-  return nextVoterStep(state, { voters: five, ...nobody, ...request });
+  const noNodes = { gone: [], wiped: [], leaving: [], able: [] };
+  return nextVoterStep(state, { voters: five, ...noNodes, ...request });
 }
 
 it("leaves the voters alone while none is gone", () => {

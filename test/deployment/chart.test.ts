@@ -1,5 +1,5 @@
-// The Helm chart, in the situations that broke the charts of other clusters. The plain manifest is
-// made from it: UPDATE_DOCS=1 npx vitest run test/deployment/chart.test.ts
+// The Helm chart, in situations that broke other projects' charts. The plain manifest is generated
+// from it: UPDATE_DOCS=1 npx vitest run test/deployment/chart.test.ts
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
@@ -146,8 +146,8 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
     [{ set: ["tls.nodesSecret=own"] }, /tls.adminSecret/],
     [{ set: ["prometheus.podMonitor=true"] }, /prometheus.tokenSecret/],
     [{ set: ["prometheus.alerts=alerts.yml"] }, /--set-file/],
-  ])("refuses %j, and says why", (installation, complaint) => {
-    expect(() => chartText(installation)).toThrow(complaint);
+  ])("refuses %j, and says why", (installation, message) => {
+    expect(() => chartText(installation)).toThrow(message);
   });
 
   it.each([

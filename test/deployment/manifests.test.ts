@@ -17,7 +17,7 @@ const file = (path: string) => join(home, "ops", path);
 const text = (path: string) => readFileSync(file(path), "utf8");
 
 it("the manifests match the Kubernetes schema", () => {
-  // The compiler refuses unknown fields in literals, which the published schemas let pass.
+  // The compiler rejects unknown fields in literals, which the published schemas accept.
   const objects = [...plainObjects(), ...(hasHelm ? chartObjects(everything) : [])];
   const builtIn = objects.filter(({ apiVersion }) => !apiVersion.startsWith("monitoring."));
   const lines = builtIn.map((object, at) => {

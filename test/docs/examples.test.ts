@@ -51,9 +51,9 @@ describe.skipIf(isMissing)("Fastify in front of PostgreSQL", () => {
     vi.stubEnv("PORT", "0");
     const server = start("fastify/server.mjs");
     const worker = start("worker/invalidate.mjs");
-    const hasBegun = (one: Said): boolean =>
+    const hasStarted = (one: Said): boolean =>
       one.isOver() || `${one.output()}${one.errors()}` !== "";
-    await until("both have begun", () => hasBegun(server) && hasBegun(worker));
+    await until("both have begun", () => hasStarted(server) && hasStarted(worker));
     expect([server.errors(), worker.errors()]).toEqual(["", ""]);
     expect(worker.output()).toBe("following the database\n");
     const address = new URL(server.output().trim());
@@ -125,10 +125,10 @@ describe("Next.js", () => {
     const [one, two] = await Promise.all(instances);
     const value = { kind: "FETCH", data: { body: "1", headers: {}, url: "" }, revalidate: 60 };
     await one?.set("posts", value, { fetchCache: true, tags: ["posts"] });
-    const asked = { kind: "FETCH", tags: ["posts"], softTags: [], revalidate: 60 };
-    expect(await two?.get("posts", asked)).toMatchObject({ value });
+    const context = { kind: "FETCH", tags: ["posts"], softTags: [], revalidate: 60 };
+    expect(await two?.get("posts", context)).toMatchObject({ value });
     await two?.revalidateTag("posts");
-    expect(await one?.get("posts", asked)).toBeNull();
+    expect(await one?.get("posts", context)).toBeNull();
   });
 });
 
@@ -146,9 +146,9 @@ it.skipIf(!hasPython)("Python writes, reads and invalidates with the proto alone
   const flags = ["-I", join(home, "proto"), `--python_out=${folder}`];
   execFileSync("protoc", [...flags, "cache/v1/cache.proto"]);
   const env = { ...process.env, PYTHONPATH: folder, PYTHONDONTWRITEBYTECODE: "1" };
-  const words = [example("python/client.py"), "greeting", "hello"];
-  // The node is in this process, which must not wait.
-  const { stdout, stderr } = await promisify(execFile)(python ?? "", words, { env });
+  const args = [example("python/client.py"), "greeting", "hello"];
+  // The node runs in this process, so the call must not block.
+  const { stdout, stderr } = await promisify(execFile)(python ?? "", args, { env });
   expect(stdout).toMatch(/^hello, version \d+\ngreeting: HIT\nabsent: MISS\n$/);
   expect(stderr).toBe("");
 });

@@ -5,10 +5,7 @@ import { expect, it } from "vitest";
 
 const protocol = readFileSync("docs/internals/protocol.md", "utf8");
 
-/**
- * The places that a reader can look up: sections, numbered rules, rules of Raft and of splits,
- * invariants.
- */
+/** Valid citation targets: sections, numbered rules, Raft and split rules, and invariants. */
 const sections = new Set([
   ...[...protocol.matchAll(/^## (\d+|C)\. /gm)].map(([, section]) => `§${section}`),
   ...[...protocol.matchAll(/^### (C\d+)\. /gm)].map(([, section]) => `§${section}`),

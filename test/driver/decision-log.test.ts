@@ -12,8 +12,8 @@ import { nodeId, type ShardId, type Term } from "../../src/model/ids.js";
 import type { LogFields } from "../../src/ports/logger.js";
 import { Machine, threeNodes } from "../control/machine.js";
 
-/** A logger that keeps its lines. */
-function keeping() {
+/** A logger that records its output. */
+function recordingLogger() {
   const lines: { level: string; message: string; fields: LogFields | undefined }[] = [];
   const at = (level: string) => (message: string, fields?: LogFields) => {
     lines.push({ level, message, fields });
@@ -41,7 +41,7 @@ describe("leader decisions", () => {
         },
       ],
     };
-    const log = keeping();
+    const log = recordingLogger();
     logDecisions(machine.state, before, log);
     logDecisions(machine.state, machine.state, log);
     expect(log.lines).toEqual([
@@ -65,7 +65,7 @@ describe("an outage", () => {
   it("is logged once by each affected node, as is its end", () => {
     const machine = threeNodes().serve(0, "n2").serve(2, "n2");
     const primary = machine.member("n2");
-    const log = keeping();
+    const log = recordingLogger();
     let now = 0;
     let sent = 0;
     const leases = new LeaseDriver({
@@ -107,7 +107,7 @@ describe("an outage", () => {
 
 describe("an event on many shards", () => {
   it("is logged in one line per kind", () => {
-    const log = keeping();
+    const log = recordingLogger();
     const events = new ShardEvents(log);
     const at = (milliseconds: number): Instant => milliseconds as unknown as Instant;
     const left = { level: "warn", message: "left", fields: { member: "n2" } } as const;

@@ -9,7 +9,7 @@ type Options = Parameters<typeof depart>[0];
 const member = (id: string) => ({ node: nodeId(id), incarnation: incarnation(1) });
 
 /** Node n1 during shutdown, in a cluster that the test controls. */
-function leaving() {
+function stoppingNode() {
   const shard = { primary: member("n2"), inSync: [member("n2"), member("n1")] };
   const world = {
     now: 0,
@@ -62,7 +62,7 @@ function leaving() {
 }
 
 it("waits until a remaining primary drops its replica from the in-sync set", () => {
-  const { world, step } = leaving();
+  const { world, step } = stoppingNode();
   step();
   expect(world.isGone).toBe(false);
   world.shard = { ...world.shard, inSync: [member("n2")] };
@@ -72,7 +72,7 @@ it("waits until a remaining primary drops its replica from the in-sync set", () 
 
 it("waits longer with a shard's last replica, while another node can take it", () => {
   const only = { primary: member("n1"), inSync: [member("n1")] };
-  const { world, step } = leaving();
+  const { world, step } = stoppingNode();
   world.shard = only;
   world.now = 1500;
   step();
@@ -84,7 +84,7 @@ it("waits longer with a shard's last replica, while another node can take it", (
 });
 
 it("transfers its vote first if the remaining voters would lack a quorum", () => {
-  const { world, step } = leaving();
+  const { world, step } = stoppingNode();
   world.shard = { primary: member("n2"), inSync: [member("n2")] };
   world.states = { n2: "ACTIVE", n3: "FENCED", n4: "ACTIVE" };
   step();
@@ -95,7 +95,7 @@ it("transfers its vote first if the remaining voters would lack a quorum", () =>
 });
 
 it("waits for a membership change to finish", () => {
-  const { world, step } = leaving();
+  const { world, step } = stoppingNode();
   world.shard = { primary: member("n2"), inSync: [member("n2")] };
   world.states = { n2: "ACTIVE", n3: "ACTIVE" };
   world.isChanging = true;
@@ -107,7 +107,7 @@ it("waits for a membership change to finish", () => {
 });
 
 it("exits only after its planned return is logged, even if all nodes stop", () => {
-  const { world, step } = leaving();
+  const { world, step } = stoppingNode();
   world.shard = { primary: member("n2"), inSync: [member("n2")] };
   world.states = { n1: "ACTIVE", n2: "DRAINING" };
   step();
@@ -119,7 +119,7 @@ it("exits only after its planned return is logged, even if all nodes stop", () =
 
 it("announces nothing without a leader, or alone", () => {
   for (const alone of [true, false]) {
-    const { world, step } = leaving();
+    const { world, step } = stoppingNode();
     world.shard = { primary: member("n2"), inSync: [member("n2")] };
     world.states = alone ? { n1: "ACTIVE" } : { n1: "ACTIVE", n2: "DRAINING" };
     if (!alone) world.leader = undefined;
@@ -129,7 +129,7 @@ it("announces nothing without a leader, or alone", () => {
 });
 
 it("times out while holding a shard's last replica", () => {
-  const { world, step } = leaving();
+  const { world, step } = stoppingNode();
   world.shard = { primary: member("n1"), inSync: [member("n1")] };
   world.now = 5000;
   step();
@@ -137,14 +137,14 @@ it("times out while holding a shard's last replica", () => {
 });
 
 it("does not wait for a primary that leaves as well", () => {
-  const { world, step } = leaving();
+  const { world, step } = stoppingNode();
   world.states["n2"] = "LEAVING";
   step();
   expect(world.isGone).toBe(true);
 });
 
 it("transfers leadership to the most up-to-date voter once its replicas are not needed", () => {
-  const { world, step } = leaving();
+  const { world, step } = stoppingNode();
   world.role = "leader";
   world.peers = [
     { id: "learner", voter: false, storeMatches: true, matchIndex: 9 },
@@ -165,7 +165,7 @@ it("transfers leadership to the most up-to-date voter once its replicas are not 
 });
 
 it("exits at its deadline even if it is still needed", () => {
-  const { world, step } = leaving();
+  const { world, step } = stoppingNode();
   world.now = 999;
   step();
   expect(world.isGone).toBe(false);

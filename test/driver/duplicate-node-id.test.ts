@@ -13,15 +13,15 @@ import type { Admission, PeerFacts, PeerProcess } from "../../src/ports/peer-tra
 import { registerOf, threeNodes } from "../control/machine.js";
 
 const [n1, n2] = [nodeId("n1"), nodeId("n2")];
-const guest = (process: string, address = "elsewn2:7401"): PeerProcess => ({
+const peerProcess = (process: string, address = "elsewn2:7401"): PeerProcess => ({
   node: n2,
   process,
   address,
 });
-const first = guest("first", "n2:7401");
-const second = guest("second");
+const first = peerProcess("first", "n2:7401");
+const second = peerProcess("second");
 
-type Says = { process: string; address: string; holdsLease: boolean };
+type Claim = { process: string; address: string; holdsLease: boolean };
 
 /** Node n1 of a cluster in which a process "first" is n2, at n2:7401 on "disk-n2". */
 function nodeOne({ mayLive = true } = {}) {
@@ -29,24 +29,25 @@ function nodeOne({ mayLive = true } = {}) {
   const observation = { bootId: "first", address: "n2:7401", storeId: "disk-n2" as StoreId };
   cluster.must(registerOf("n2", observation));
   let now = 0;
-  let receive: (guest: PeerProcess, others: readonly PeerProcess[]) => Admission = () => "welcome";
-  let hear: (by: typeof n1, admission: Admission) => void = () => undefined;
-  let answer: ((outcome: CallOutcome<Says>) => void) | undefined;
+  let receive: (peerProcess: PeerProcess, others: readonly PeerProcess[]) => Admission = () =>
+    "welcome";
+  let onAdmission: (by: typeof n1, admission: Admission) => void = () => undefined;
+  let answer: ((outcome: CallOutcome<Claim>) => void) | undefined;
   const reached = new Map<string, PeerFacts>();
   const [arrivals, reasons]: string[][] = [[], []];
   const transport = {
     onMeeting: (host: typeof receive) => {
       receive = host;
     },
-    onAdmission: (listener: typeof hear) => {
-      hear = listener;
+    onAdmission: (listener: typeof onAdmission) => {
+      onAdmission = listener;
     },
     factsOf: (node: string) => reached.get(node),
   };
-  let asked: (call: { reply: (answer: Uint8Array) => void }) => void = () => undefined;
+  let onCall: (call: { reply: (answer: Uint8Array) => void }) => void = () => undefined;
   const calls = {
-    serve: (_method: string, serve: typeof asked) => {
-      asked = serve;
+    serve: (_method: string, serve: typeof onCall) => {
+      onCall = serve;
     },
     call: (_question: unknown, done: typeof answer) => {
       answer = done;
@@ -71,8 +72,8 @@ function nodeOne({ mayLive = true } = {}) {
     arrivals,
     reasons,
     receives: (one: PeerProcess, ...others: PeerProcess[]) => receive(one, others),
-    isReceived: (by: typeof n1, admission: Admission) => hear(by, admission),
-    answers: (says: Says) => answer?.({ kind: "answered", answer: says }),
+    isReceived: (by: typeof n1, admission: Admission) => onAdmission(by, admission),
+    answers: (claim: Claim) => answer?.({ kind: "answered", answer: claim }),
     hasLease: () => {
       holdsLease = true;
     },
@@ -82,7 +83,7 @@ function nodeOne({ mayLive = true } = {}) {
     /** The response of n1 to an identity probe. */
     says: () => {
       const output: Uint8Array[] = [];
-      asked({ reply: (answer) => output.push(answer) });
+      onCall({ reply: (answer) => output.push(answer) });
       return output[0]?.at(-1);
     },
     pass: (ms: number) => {
@@ -96,7 +97,7 @@ function nodeOne({ mayLive = true } = {}) {
         process,
         address,
       });
-      hear(n2, "welcome");
+      onAdmission(n2, "welcome");
     },
     register: (more: Partial<Register>) =>
       duplicateIds.refusal(
@@ -142,12 +143,12 @@ it("releases the id only after the other process has been silent for a lease", (
 
 it("does not consider a process dead without probing it", () => {
   const node = nodeOne();
-  const living = { process: "first", address: "n2:7401", holdsLease: false };
+  const alive = { process: "first", address: "n2:7401", holdsLease: false };
   expect(node.receives(second, first)).toBe("later");
-  node.answers(living);
+  node.answers(alive);
   node.pass(60_000);
   expect(node.receives(second, first)).toBe("later");
-  node.answers(living);
+  node.answers(alive);
   // One response may be lost just before the newcomer goes away for a while.
   expect(node.receives(second, first)).toBe("later");
   node.pass(60_000);

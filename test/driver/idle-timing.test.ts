@@ -8,7 +8,7 @@ import type { RunningNode } from "../../jepsen-like/world/sim/sim-node.js";
 import { settingsForLease } from "../../src/model/settings.js";
 import { defaultRaftConfig, timingForLease } from "../../src/raft/config.js";
 
-function resting(nodes: number, leaseMs: number): SimCluster {
+function idleCluster(nodes: number, leaseMs: number): SimCluster {
   const knobs = {
     ...directedKnobs(1),
     nodes,
@@ -31,7 +31,7 @@ function runningIn(cluster: SimCluster): RunningNode[] {
 /**
  * Runs for the given time. Returns the nodes that ever had no leader, or less lease than `leftMs`.
  */
-function shortOf(cluster: SimCluster, forMs: number, leftMs: number): string[] {
+function nodesWithShortLease(cluster: SimCluster, forMs: number, leftMs: number): string[] {
   const short = new Set<string>();
   for (let ms = 0; ms < forMs; ms += 10) {
     cluster.runFor(10);
@@ -51,10 +51,10 @@ const cases = [300, 1000, 1500, 4000].flatMap((leaseMs) => {
 
 describe.each(cases)("$nodes idle nodes with leases of $leaseMs ms", ({ nodes, leaseMs }) => {
   it("keep half a lease in reserve, survive a lost frame and replace a dead node", () => {
-    const cluster = resting(nodes, leaseMs);
-    expect(shortOf(cluster, 2 * leaseMs, 0.5 * leaseMs)).toEqual([]);
+    const cluster = idleCluster(nodes, leaseMs);
+    expect(nodesWithShortLease(cluster, 2 * leaseMs, 0.5 * leaseMs)).toEqual([]);
     for (let passing = 0; passing < 12; passing++) {
-      // All that one node sends to another at one moment.
+      // Identifies the dropped messages: all from one node to another at one instant.
       let lost: string | undefined;
       let left = passing;
       cluster.network.intercept = ({ from, to, lane }) => {
@@ -62,7 +62,7 @@ describe.each(cases)("$nodes idle nodes with leases of $leaseMs ms", ({ nodes, l
         if (lane === "control" && left-- === 0) lost = frame;
         return frame === lost;
       };
-      expect(shortOf(cluster, leaseMs + 30, 0.1 * leaseMs)).toEqual([]);
+      expect(nodesWithShortLease(cluster, leaseMs + 30, 0.1 * leaseMs)).toEqual([]);
     }
     cluster.network.intercept = undefined;
     if (nodes === 2) return;

@@ -53,21 +53,21 @@ describe("an idle cluster", () => {
   });
 
   it("needs five exchanges per second with each voter", () => {
-    const ways = new Map<string, { at: number; frames: number; exchanges: number }>();
+    const links = new Map<string, { at: number; frames: number; exchanges: number }>();
     cluster.network.intercept = ({ from, to, message }) => {
       if (message.kind !== "raft" && message.kind !== "lease") return false;
       const { now } = cluster.scheduler;
-      const way = ways.get(`${from} ${to}`) ?? { at: 0, frames: 0, exchanges: 0 };
+      const link = links.get(`${from} ${to}`) ?? { at: 0, frames: 0, exchanges: 0 };
       // The messages of one turn form one frame. Simulated delays split a few by up to 3 ms.
-      if (now - way.at > 0.3) way.frames++;
-      if (now - way.at > 5) way.exchanges++;
-      ways.set(`${from} ${to}`, { ...way, at: now });
+      if (now - link.at > 0.3) link.frames++;
+      if (now - link.at > 5) link.exchanges++;
+      links.set(`${from} ${to}`, { ...link, at: now });
       return false;
     };
     cluster.runFor(seconds * 1000);
     cluster.network.intercept = undefined;
-    expect(ways.size).toBe(4);
-    for (const { frames, exchanges } of ways.values()) {
+    expect(links.size).toBe(4);
+    for (const { frames, exchanges } of links.values()) {
       expect(exchanges / seconds).toBeLessThanOrEqual(5);
       expect(frames / seconds).toBeLessThan(6);
     }

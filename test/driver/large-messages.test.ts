@@ -1,4 +1,4 @@
-// Calls and responses that fit no peer message.
+// RPC requests and responses that exceed the peer message size limit.
 import { expect, it } from "vitest";
 import { after, instant } from "../../src/base/time.js";
 import { type CallOutcome, PeerCalls } from "../../src/driver/peer-calls.js";

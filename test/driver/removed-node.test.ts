@@ -35,7 +35,7 @@ it("drops a removed node's ledger and awaits no acknowledgement from it", () => 
   expect(running.driver.state.nodes.get(dead.id)?.state).toBe("GONE");
   expect(new Set(forget.mock.calls.flat())).toEqual(new Set([dead.id]));
   expect(new Set(forget.mock.contexts).size).toBe(2);
-  // A quiet node ticks its replicas only when all are due anyway, and never asks.
+  // An idle node ticks its replicas only when all are due, so it never checks individual ones.
   for (const one of cluster.nodes.values()) one.running?.driver.onTick(() => "again");
   isAnswerOwed.mockClear();
   cluster.runFor(3000);

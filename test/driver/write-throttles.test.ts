@@ -35,13 +35,13 @@ function throttled() {
 it("applies a write after half its timeout, behind the earlier ones of its key only", () => {
   const { throttles, applied, write } = throttled();
   const [other, earlier] = [write(large("a")), write(large("b"))];
-  const [hasty, later] = [write(setRequest("b", "1"), 200), write(setRequest("b", "2"))];
+  const [shortDeadline, later] = [write(setRequest("b", "1"), 200), write(setRequest("b", "2"))];
   throttles.tick(instant(99));
   expect(applied).toEqual([]);
   throttles.tick(instant(100));
-  expect(applied).toEqual([earlier, hasty]);
+  expect(applied).toEqual([earlier, shortDeadline]);
   throttles.tick(instant(2500));
-  expect(applied).toEqual([earlier, hasty, other, later]);
+  expect(applied).toEqual([earlier, shortDeadline, other, later]);
 });
 
 it("applies the oldest writes when too many wait", () => {

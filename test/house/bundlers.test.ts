@@ -108,11 +108,11 @@ it("works in routes that Next.js has bundled", async () => {
       address = /http:\/\/127\.0\.0\.1:\d+/.exec(line)?.[0];
       if (address !== undefined) break;
     }
-    const asked = apps.map(async ([name, type]) => {
+    const requests = apps.map(async ([name, type]) => {
       const answer = await fetch(`${address}/${name}-${type}`);
       return answer.text();
     });
-    expect(await Promise.all(asked)).toEqual(apps.map(() => "[7,true]"));
+    expect(await Promise.all(requests)).toEqual(apps.map(() => "[7,true]"));
   } finally {
     const end = once(server, "exit");
     server.kill();

@@ -26,7 +26,7 @@ function makeTree(): Scratch {
 
 const prepare = (tree: Scratch): ReturnType<Scratch["node"]> => tree.node("scripts/prepare.mjs");
 const output = (tree: Scratch): string => tree.node("dist/src/server/main.js").stdout;
-const beside = (tree: Scratch): string[] =>
+const temporaryDirectories = (tree: Scratch): string[] =>
   readdirSync(tree.root).filter((name) => name.startsWith("dist."));
 
 function start(tree: Scratch): ChildProcess {
@@ -45,7 +45,7 @@ it("compiles, copies what tsc does not, and makes the programs executable", () =
   expect(existsSync(join(tree.root, "dist/proto/a.proto"))).toBe(true);
   expect(existsSync(join(tree.root, "dist/src/gen/made.d.ts"))).toBe(true);
   expect(statSync(join(tree.root, "dist/src/server/main.js")).mode & 0o111).toBe(0o111);
-  expect(beside(tree)).toEqual([]);
+  expect(temporaryDirectories(tree)).toEqual([]);
 });
 
 it("does nothing when dist is fresh, and builds again when a source, or dist, changed", () => {
@@ -71,25 +71,25 @@ it("survives being run four times at once", async () => {
   const codes = await Promise.all([1, 2, 3, 4].map(() => exitOf(start(tree))));
   expect(codes).toEqual([0, 0, 0, 0]);
   expect(output(tree)).toBe("3 2");
-  expect(beside(tree)).toEqual([]);
+  expect(temporaryDirectories(tree)).toEqual([]);
 });
 
-/** Kills a run as soon as its own directory appears; false when it was done before we saw it. */
+/** Kills a build as soon as its temporary directory appears. Returns false if it finished first. */
 async function killInTheMiddle(tree: Scratch): Promise<boolean> {
   const child = start(tree);
   const exited = exitOf(child);
   const watcher = watch(tree.root, () => {
-    if (beside(tree).length > 0) child.kill("SIGKILL");
+    if (temporaryDirectories(tree).length > 0) child.kill("SIGKILL");
   });
   const code = await exited;
   watcher.close();
-  return code === null && beside(tree).length > 0;
+  return code === null && temporaryDirectories(tree).length > 0;
 }
 
 it("keeps the old dist when it is killed in the middle, and cleans up on the next run", async () => {
   using tree = makeTree();
   prepare(tree);
-  // A machine busy enough to let the run finish first makes us try again, with another source.
+  // On a busy machine the build may finish first. Retry with a changed source file.
   let before = 1;
   let killed = false;
   for (let next = 2; !killed && next < 12; next++) {
@@ -101,7 +101,7 @@ it("keeps the old dist when it is killed in the middle, and cleans up on the nex
   expect(output(tree)).toBe(`${before} 2`);
   expect(prepare(tree).status).toBe(0);
   expect(output(tree)).toBe(`${before + 1} 2`);
-  expect(beside(tree)).toEqual([]);
+  expect(temporaryDirectories(tree)).toEqual([]);
 });
 
 it("restores dist and cleans up after a kill between the two renames", () => {
@@ -110,7 +110,7 @@ it("restores dist and cleans up after a kill between the two renames", () => {
   tree.write({ "dist.old-99999999-00ff/a.js": "", "dist.tmp-99999999-00ff/a.js": "" });
   expect(prepare(tree).status).toBe(0);
   expect(output(tree)).toBe("1 2");
-  expect(beside(tree)).toEqual([]);
+  expect(temporaryDirectories(tree)).toEqual([]);
 });
 
 it("builds in spite of a type error but refuses a syntax error, keeping the old dist", () => {
@@ -124,7 +124,7 @@ it("builds in spite of a type error but refuses a syntax error, keeping the old 
   expect(strict.status).toBe(1);
   expect(strict.stderr).toContain("src/base/value.ts");
   expect(output(tree)).toBe("4 2");
-  expect(beside(tree)).toEqual([]);
+  expect(temporaryDirectories(tree)).toEqual([]);
 });
 
 it("says what is missing when typescript is not installed and there is no dist", () => {

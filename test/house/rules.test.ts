@@ -1,5 +1,4 @@
-// Breaks every house rule once in a scratch tree and sees the check fail: a check that cannot fail
-// proves nothing.
+// Violates each repository rule in a scratch tree, to verify that its check can fail.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
@@ -90,46 +89,46 @@ describe("the layer rules", () => {
     "no-unresolvable": ["src/base/missing.ts", 'import { a } from "./nowhere.js";'],
     "no-dev-dependency": ["src/platform/dev.ts", 'import fc from "fast-check";'],
   };
-  const named = (name: string): string => `${opening}export const ${name} = 1;\n`;
-  const sound = {
+  const exporting = (name: string): string => `${opening}export const ${name} = 1;\n`;
+  const valid = {
     "src/base/circle-back.ts": 'import "./circle.js";\nexport const b = 1;\n',
     "src/cache/engine.ts": 'import { a } from "../model/ids.js";\nexport { a };\n',
     "src/driver/mailbox.ts":
       'import type { Clock } from "../ports/clock.js";\nexport const a = 1;\n',
     "src/gen/messages.js": 'import protobuf from "protobufjs/minimal.js";\nexport const a = 1;\n',
-    "src/model/ids.ts": named("a"),
+    "src/model/ids.ts": exporting("a"),
     "src/platform/clock.ts":
       'import pino from "pino";\nimport "node:fs";\nexport const a = pino;\n',
     "src/ports/clock.ts": "export interface Clock { now(): number }\n",
-    "src/origin/catalogue.ts": named("a"),
-    "src/importer/copier.ts": named("a"),
-    "src/raft/raft.ts": named("a"),
+    "src/origin/catalogue.ts": exporting("a"),
+    "src/importer/copier.ts": exporting("a"),
+    "src/raft/raft.ts": exporting("a"),
     "src/sdk/index.ts": 'import { a } from "../gen/messages.js";\nexport { a };\n',
     "src/server/main.ts": 'import { a } from "../service/service.js";\nexport { a };\n',
-    "src/service/service.ts": named("a"),
+    "src/service/service.ts": exporting("a"),
     "cli/cachectl.ts": 'import { a } from "../src/sdk/index.js";\nimport "commander";\nvoid a;\n',
   };
 
   it("find exactly the upward and sideways imports", () => {
     using tree = makeScratch();
-    tree.write({ ...sound, ...Object.fromEntries(Object.values(broken)) });
+    tree.write({ ...valid, ...Object.fromEntries(Object.values(broken)) });
     const run = tree.node(join(home, "scripts/layers.mjs"), "--root", tree.root);
     expect(run.status).toBe(1);
     const arrows = run.stderr.split("\n").filter((line) => line.includes(" → "));
     const rulesFound = new Set(run.stderr.match(/^ {4}[\w-]+(?=:)/gm)?.map((line) => line.trim()));
     expect([...rulesFound].sort()).toEqual(Object.keys(broken).sort());
-    const guilty = Object.values(broken).map(([file]) => file);
+    const violatingFiles = Object.values(broken).map(([file]) => file);
     for (const line of arrows) {
-      expect([...guilty, "src/base/circle-back.ts"]).toContain(line.split(" → ")[0]);
+      expect([...violatingFiles, "src/base/circle-back.ts"]).toContain(line.split(" → ")[0]);
     }
   });
 
   it("pass a sound tree, and fail when a source file was not read", () => {
     using tree = makeScratch();
-    tree.write({ ...sound, "src/base/circle.ts": named("c") });
+    tree.write({ ...valid, "src/base/circle.ts": exporting("c") });
     const layers = ["scripts/layers.mjs", "--root", tree.root] as const;
     expect(tree.node(...layers)).toMatchObject({ status: 0, stderr: "" });
-    tree.write({ "src/base/node_modules/hidden.ts": named("hidden") });
+    tree.write({ "src/base/node_modules/hidden.ts": exporting("hidden") });
     const run = tree.node(...layers);
     expect(run).toMatchObject({ status: 1 });
     expect(run.stderr).toContain("src/base/node_modules/hidden.ts: dependency-cruiser did not");

@@ -6,7 +6,7 @@ import { home, makeScratch } from "./scratch.js";
 
 type Files = Readonly<Record<string, readonly string[]>>;
 
-/** vitest's JSON for files with tests of these outcomes. One without tests could not be loaded. */
+/** A vitest JSON report with the given outcomes. A file without tests stands for a load failure. */
 function resultsOf(files: Files): string {
   const testResults = Object.entries(files).map(([name, outcomes]) => ({
     name,
@@ -60,15 +60,15 @@ it("accepts and reports a file that passes on its second run", () => {
 });
 
 it("offers a second run only for failures that the machine can cause", () => {
-  const again = (message: string): string => {
+  const rerunFor = (message: string): string => {
     using tree = makeScratch();
     const assertionResults = [{ status: "failed", failureMessages: [message] }];
     const testResults = [{ name: "b", status: "failed", assertionResults }];
     tree.write({ "long.json": JSON.stringify({ testResults }) });
     return tree.node("scripts/summarize.mjs", "--failed", "long.json").stdout;
   };
-  expect(again("Error: listen EADDRINUSE")).toBe("b\n");
-  expect(again("CacheError: timed out\n    at test/stale.test.ts:1:1")).toBe("b\n");
+  expect(rerunFor("Error: listen EADDRINUSE")).toBe("b\n");
+  expect(rerunFor("CacheError: timed out\n    at test/stale.test.ts:1:1")).toBe("b\n");
   for (const message of [
     "Violation: I10: an acknowledged write is gone",
     "AssertionError: expected 'old' to be 'new'",
@@ -76,7 +76,7 @@ it("offers a second run only for failures that the machine can cause", () => {
     "CacheError: writes of this session were lost",
     "Error: timed out waiting until the row is invalidated",
   ]) {
-    expect(again(message), message).toBe("");
+    expect(rerunFor(message), message).toBe("");
   }
 });
 

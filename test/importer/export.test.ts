@@ -96,8 +96,8 @@ it("restores namespaces, tags and the absence of a TTL, but no rate limits", asy
   await pages.call("HOLDFAST.SET", "outdated", "text", "TAGS", "old");
   await run("invalidate", "-n", "pages", "--tag", "old");
   await cache.namespace("limits").limit("login", { max: 5, per: "1h" });
-  const shown = await run("export", "rdb", file, "-n", "pages", "-n", "limits");
-  expect(shown).toMatch(/KEYS\n1 +limits +0\n2 +pages +1\nlimits: left out 1 /);
+  const output = await run("export", "rdb", file, "-n", "pages", "-n", "limits");
+  expect(output).toMatch(/KEYS\n1 +limits +0\n2 +pages +1\nlimits: left out 1 /);
   const { config } = await cache.admin.namespace("pages");
   await cache.admin.deleteNamespace("pages");
   await run("import", file);

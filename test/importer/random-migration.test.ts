@@ -75,15 +75,15 @@ it.skipIf(!hasRedis7()).each(seeds)(
       });
     const turn = async (verb: string) => {
       const args = ["import", verb, "--endpoints", node.endpoint];
-      const turned = eventually(async () =>
+      const cutover = eventually(async () =>
         expect(await cachectl(args)).toMatchObject({ code: 0 }),
       );
       // The writes are spread over the phase change, but their number does not depend on its
       // duration.
       await load(node, 200, () =>
-        Promise.race([turned, new Promise((done) => setTimeout(done, 5))]),
+        Promise.race([cutover, new Promise((done) => setTimeout(done, 5))]),
       );
-      await turned;
+      await cutover;
     };
     const restartOld = async (mode: "SAVE" | "NOSAVE") => {
       const admin = old.client({ retryStrategy: () => null, protocol: 2 });
@@ -119,7 +119,7 @@ it.skipIf(!hasRedis7()).each(seeds)(
     await turn("switch");
     expect(await contents(node)).toEqual(await contents(reference));
     if (random.chance(0.5)) await withClients(node, (clients) => run(clients, 1, [["FLUSHDB"]]));
-    // The source returns with its snapshot from before the cutover.
+    // The source restarts from its snapshot from before the cutover.
     await inAnyOrder(
       () => restartImporter(node),
       () => restartOld("NOSAVE"),

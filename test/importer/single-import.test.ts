@@ -69,8 +69,8 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       }
       using file = await RdbFile.open(await saved(old));
       const read = Array.from(file.keys(), ({ parts }) => {
-        const [fields = [], ...lives] = [...parts];
-        const hours = lives.map(([, ms, , , field]) => `${field} ${Math.round(Number(ms) / 36e5)}`);
+        const [fields = [], ...ttls] = [...parts];
+        const hours = ttls.map(([, ms, , , field]) => `${field} ${Math.round(Number(ms) / 36e5)}`);
         return [fields.length, ...hours.sort()];
       });
       expect(read).toEqual([0, 1].map(() => [7, "day 24", "hour 1"]));
@@ -142,11 +142,11 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       await theirs.rpush("jobs", ...jobs);
       await old.client({ db: 3 }).mset("text", "three", "empty", "");
       const url = old.url.replace("//", "//reader:word@");
-      let isOver = false;
+      let isDone = false;
       const imported = run(url).finally(() => {
-        isOver = true;
+        isDone = true;
       });
-      while (!isOver) await theirs.rpoplpush("jobs", "jobs");
+      while (!isDone) await theirs.rpoplpush("jobs", "jobs");
       expect(await imported).toMatchObject({ code: 0 });
       const copy = await listener.client().lrange("jobs", 0, -1);
       expect(copy.map(Number).sort((a, b) => a - b)).toEqual(jobs);

@@ -27,7 +27,7 @@ async function run(...args: string[]): Promise<string> {
   expect(code, err + out).toBe(0);
   return out;
 }
-const shows = (pattern: RegExp, ...args: string[]) =>
+const expectOutput = (pattern: RegExp, ...args: string[]) =>
   eventually(async () => expect(await run(...args)).toMatch(pattern), 200);
 const exported = (data: string, ...more: string[]) =>
   attempt("export", "rdb", saved, "--from-data", join(folder, data), ...more);
@@ -40,7 +40,7 @@ async function start(...args: string[]): Promise<void> {
   await stop("SIGKILL");
   const flags = ["--listen", address, "--shards", "1", "--memory", "128mb", "--lease-ms", "1000"];
   node = launch(programs.node, [...args, ...flags], folder);
-  await shows(/1 of 1 serving/, "status");
+  await expectOutput(/1 of 1 serving/, "status");
 }
 
 beforeAll(async () => {
@@ -61,7 +61,7 @@ it("backs up and restores a cluster as the page says", async () => {
     const [program, ...argv] = line.replace(" …", "").split(" ");
     if (program === "holdfast") {
       await start(...argv);
-      await shows(/^healthy/, "health");
+      await expectOutput(/^healthy/, "health");
       continue;
     }
     const args = [programs.cachectl, ...argv, "--endpoints", address, "--timeout", "60s"];
@@ -87,7 +87,7 @@ it("keeps the durable data of a surviving directory", async () => {
   const paths = ["--from-snapshot", join(folder, "first"), "--data", join(folder, "third")];
   await run("raft", "recover", ...paths, "--id", "n1");
   await start("--id", "n1", "--data", "third");
-  await shows(/Ada/, "get", "-n", "sessions", "user");
+  await expectOutput(/Ada/, "get", "-n", "sessions", "user");
 });
 
 it("sets a removed node's journal aside, and exports what is intact in it", async () => {
@@ -95,18 +95,18 @@ it("sets a removed node's journal aside, and exports what is intact in it", asyn
   await stop("SIGKILL");
   markRemoved(join(folder, "third"));
   await start("--id", "n1", "--data", "third", "--rejoin");
-  await shows(/--from-data \S+set-aside.*rm -r/s, "status");
-  await shows(/^healthy/, "health");
-  const kept = join("third/set-aside", readdirSync(join(folder, "third/set-aside"))[0] ?? "");
-  expect((await exported(kept)).out).toMatch(/sessions +2\n/);
-  for (const name of readdirSync(join(folder, kept))) {
-    const path = join(folder, kept, name);
+  await expectOutput(/--from-data \S+set-aside.*rm -r/s, "status");
+  await expectOutput(/^healthy/, "health");
+  const setAside = join("third/set-aside", readdirSync(join(folder, "third/set-aside"))[0] ?? "");
+  expect((await exported(setAside)).out).toMatch(/sessions +2\n/);
+  for (const name of readdirSync(join(folder, setAside))) {
+    const path = join(folder, setAside, name);
     writeFileSync(path, readFileSync(path, "latin1").replace("to be", "it is"), "latin1");
   }
-  expect((await exported(kept)).err).toMatch(/journal is corrupt at byte \d+/);
-  expect((await exported(kept, "--allow-incomplete")).out).toMatch(/sessions +1\n/);
+  expect((await exported(setAside)).err).toMatch(/journal is corrupt at byte \d+/);
+  expect((await exported(setAside, "--allow-incomplete")).out).toMatch(/sessions +1\n/);
   await run("import", saved);
   expect(await run("get", "-n", "sessions", "user")).toContain("Ada");
-  rmSync(join(folder, kept), { recursive: true });
+  rmSync(join(folder, setAside), { recursive: true });
   await eventually(async () => expect(await run("status")).not.toContain("set aside"), 200);
 });

@@ -31,7 +31,7 @@ afterAll(async () => {
 });
 
 /** Checks that no node has restarted, and that all serve reads and writes. */
-async function expectUnharmed(): Promise<void> {
+async function expectHealthy(): Promise<void> {
   const { nodes } = await cluster.untilWhole();
   expect(nodes.map(({ pid }) => pid)).toEqual(pids);
   for (const [at, wire] of wires.entries()) {
@@ -216,6 +216,6 @@ describe("malformed bytes", () => {
   });
 
   it("leave every node unchanged", async () => {
-    await expectUnharmed();
+    await expectHealthy();
   });
 });

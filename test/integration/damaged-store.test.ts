@@ -39,8 +39,8 @@ async function expectOthersServe(): Promise<void> {
 
 /** Starts the node with a replaced log. It must exit with one line that names its folder. */
 async function expectRefusesToStart(log: Buffer): Promise<void> {
-  const kept = join(cluster().data, "kept");
-  cpSync(storeOf(victim), kept, { recursive: true });
+  const saved = join(cluster().data, "kept");
+  cpSync(storeOf(victim), saved, { recursive: true });
   writeFileSync(logFile(), log);
   // Check twice: LevelDB repairs a store on opening, so the node must not have opened it.
   for (const _time of ["first", "second"]) {
@@ -50,7 +50,7 @@ async function expectRefusesToStart(log: Buffer): Promise<void> {
     expect(end).toBe(1);
   }
   rmSync(storeOf(victim), { recursive: true });
-  renameSync(kept, storeOf(victim));
+  renameSync(saved, storeOf(victim));
 }
 
 function expectOneLine(refused: Said): void {
@@ -95,10 +95,11 @@ describe("a damaged log", () => {
   });
 
   it("can be replaced by a new store, which serves but does not vote", async () => {
-    // Otherwise the leader gives the node a new vote in place of the old one.
+    // Otherwise the leader would automatically make the node a voter again.
     await cluster().client.admin.setCluster({ auto_voters: "off" });
     cluster().signal(victim, "SIGKILL");
-    // An operator's way out: keep the config, set the store and its marks aside, start again.
+    // The recovery procedure: keep the configuration, move the store and its marks aside, and
+    // restart.
     const folder = join(cluster().data, victim);
     for (const name of readdirSync(folder)) {
       if (name === "config.json" || name.startsWith("node.")) continue;

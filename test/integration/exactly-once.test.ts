@@ -1,5 +1,5 @@
-// Repeated requests take effect once: admin requests at two nodes and after a change of leader,
-// increments after the death of the primary that applied them.
+// Retried requests take effect once: admin requests across nodes and leader changes, and increments
+// across a crash of the primary that applied them.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
 import { adminServiceDefinition as admin, cacheServiceDefinition } from "../../src/gen/services.js";
@@ -38,29 +38,29 @@ async function leaderNow(): Promise<string> {
   });
 }
 
-/** Sends a request to all nodes of the list at once. */
-function atOnce<T>(nodes: readonly string[], send: (wire: Wire) => Promise<T>): Promise<T[]> {
+/** Sends a request to all given nodes concurrently. */
+function sendToAll<T>(nodes: readonly string[], send: (wire: Wire) => Promise<T>): Promise<T[]> {
   return Promise.all(nodes.map((id) => send(wireOf(id))));
 }
 
 /** The history rows about one subject. */
 async function rowsOf(kind: string, mark: string): Promise<number> {
   const rows = await cluster.client.admin.history();
-  const isMeant = (row: HistoryView) => row.kind === kind && [row.to, row.reason].includes(mark);
-  return rows.filter(isMeant).length;
+  const matches = (row: HistoryView) => row.kind === kind && [row.to, row.reason].includes(mark);
+  return rows.filter(matches).length;
 }
 
 /** Stops the leader, resends under a new leader, and restarts the old one. */
-async function afterAnotherLeads<T>(send: (wire: Wire) => Promise<T>): Promise<T[]> {
+async function afterLeaderChange<T>(send: (wire: Wire) => Promise<T>): Promise<T[]> {
   const old = await leaderNow();
   await cluster.untilWhole();
   cluster.signal(old, "SIGKILL");
   const rest = ids.filter((id) => id !== old);
-  const answers = await atOnce(rest, send);
+  const answers = await sendToAll(rest, send);
   expect(await leaderNow()).not.toBe(old);
   cluster.restart(old);
   await cluster.untilWhole();
-  return [...answers, ...(await atOnce(ids, send))];
+  return [...answers, ...(await sendToAll(ids, send))];
 }
 
 const change = ({ index, id }: cache.v1.AdminChange) => ({ index, id });
@@ -71,10 +71,10 @@ describe("a retried admin request", () => {
     const config = { eviction: "lfu", max_bytes: "4mb" };
     const request = { name: "once", config, requestId: "create-once", basisIndex };
     const send = (wire: Wire) => wire.call(admin.createNamespace, request, callMs);
-    const [first, ...others] = (await atOnce(["n1", "n2"], send)).map(change);
+    const [first, ...others] = (await sendToAll(["n1", "n2"], send)).map(change);
     expect(first?.index).toBeGreaterThan(0);
     expect(others).toEqual([first]);
-    const later = (await afterAnotherLeads(send)).map(change);
+    const later = (await afterLeaderChange(send)).map(change);
     expect(later).toEqual(later.map(() => first));
     const named = (await cluster.client.admin.namespaces()).filter(({ name }) => name === "once");
     expect(named).toMatchObject([{ configVersion: first?.index, generation: 1 }]);
@@ -90,8 +90,8 @@ describe("a retried admin request", () => {
     const request = { name: "default", requestId: "flush-once", basisIndex };
     const send = (wire: Wire) => wire.call(admin.flushNamespace, request, callMs);
     const { generation } = await cluster.client.admin.namespace("default");
-    const answers = (await atOnce(ids, send)).map(change);
-    const later = (await afterAnotherLeads(send)).map(change);
+    const answers = (await sendToAll(ids, send)).map(change);
+    const later = (await afterLeaderChange(send)).map(change);
     expect(new Set([...answers, ...later].map(({ index }) => index)).size).toBe(1);
     const { generation: after } = await cluster.client.admin.namespace("default");
     expect(after).toBe(generation + 1);
@@ -104,8 +104,8 @@ describe("a retried admin request", () => {
     const request = { shard: 5, to: "", force: false, reason: "moved once" };
     const identified = { ...request, requestId: "hand-over-once", basisIndex };
     const send = (wire: Wire) => wire.call(admin.failoverShard, identified, callMs);
-    const answers = (await atOnce(["n1", "n2"], send)).map(change);
-    const repeated = (await atOnce(ids, send)).map(change);
+    const answers = (await sendToAll(["n1", "n2"], send)).map(change);
+    const repeated = (await sendToAll(ids, send)).map(change);
     expect(new Set([...answers, ...repeated].map(({ index }) => index)).size).toBe(1);
     const [after] = await cluster.client.admin.shards([5]);
     expect(after?.record.primary?.node).not.toBe(before?.record.primary?.node);
@@ -116,21 +116,23 @@ describe("a retried admin request", () => {
 /** A key with this prefix in a shard whose primary is the given node. */
 async function keyLedBy(node: string, beginning: string): Promise<Buffer> {
   const records = (await cluster.client.admin.shards()).map(({ record }) => record);
-  const led = records.filter(({ primary }) => primary?.node === node);
+  const primaryShards = records.filter(({ primary }) => primary?.node === node);
   for (let number = 0; number < 100_000; number++) {
     const key = Buffer.from(`${beginning}-${number}`);
     const slot = slotOf(key);
-    if (led.some(({ slots }) => slots.lo <= slot && slot <= slots.hi)) return key;
+    if (primaryShards.some(({ slots }) => slots.lo <= slot && slot <= slots.hi)) return key;
   }
   throw new Error(`${node} leads no shard`);
 }
 
-/** The leader if it leads a shard too and is wanted, else the node with most primaries. */
+/**
+ * The Raft leader, if requested and it is also a primary; otherwise the node with most primaries.
+ */
 async function pickVictim(leaderWanted: boolean): Promise<string> {
   const { leader, nodes } = await cluster.untilWhole();
-  const most = [...nodes].sort((a, b) => b.primaries - a.primaries);
-  const leading = most.find(({ id, primaries }) => id === leader && primaries > 0);
-  return (leaderWanted ? leading?.id : undefined) ?? most[0]?.id ?? "";
+  const byPrimaries = [...nodes].sort((a, b) => b.primaries - a.primaries);
+  const leading = byPrimaries.find(({ id, primaries }) => id === leader && primaries > 0);
+  return (leaderWanted ? leading?.id : undefined) ?? byPrimaries[0]?.id ?? "";
 }
 
 describe("a retried increment", () => {
@@ -147,7 +149,7 @@ describe("a retried increment", () => {
       cluster.signal(victim, "SIGKILL");
       const rest = ids.filter((id) => id !== victim);
       const ready = () => eventually(() => send(wireOf(rest[0] ?? "")));
-      const answers = [await ready(), ...(await atOnce(rest, send))];
+      const answers = [await ready(), ...(await sendToAll(rest, send))];
       for (const { value, version } of answers) {
         expect({ value, version }).toEqual({ value: 105, version: first.version });
       }

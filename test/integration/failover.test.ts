@@ -11,7 +11,9 @@ import { RealCluster } from "../support/real-cluster.js";
 import { zipf } from "../support/traces/draws.js";
 import { LedgerLoad } from "./ledger-load.js";
 
-/** All are read after every death. HOLDFAST_LOAD_KEYS=100000 runs the load at its full size. */
+/**
+ * Every key is verified after each kill. HOLDFAST_LOAD_KEYS=100000 runs the load at its full size.
+ */
 const keys = Number(process.env["HOLDFAST_LOAD_KEYS"] ?? 8000);
 
 const traceLength = 60_000;
@@ -41,11 +43,11 @@ async function pick(who: "most-primaries" | "leader" | "follower"): Promise<Vict
   });
   if (node === undefined) throw new Error(`no ${who}`);
   const shards = await admin.shards();
-  const led = shards.filter(({ record }) => record.primary?.node === node.id);
+  const primaryShards = shards.filter(({ record }) => record.primary?.node === node.id);
   return {
     id: node.id,
     leader: node.id === status.leader,
-    led: led.map(({ record }) => record.id),
+    led: primaryShards.map(({ record }) => record.id),
   };
 }
 
@@ -53,22 +55,22 @@ async function pick(who: "most-primaries" | "leader" | "follower"): Promise<Vict
 async function giveShards(node: string, wanted: number): Promise<void> {
   const { admin } = cluster.client;
   const shards = (await admin.shards()).map(({ record }) => record);
-  const led = shards.filter(({ primary }) => primary?.node === node).length;
+  const primaryShards = shards.filter(({ primary }) => primary?.node === node).length;
   const ready = shards.filter(
     ({ primary, inSync }) =>
       primary?.node !== node && inSync.some((member) => member.node === node),
   );
-  for (const { id } of ready.slice(0, Math.max(0, wanted - led))) {
+  for (const { id } of ready.slice(0, Math.max(0, wanted - primaryShards))) {
     await admin.failover({ shard: id, to: node, reason: "a share for the test" });
   }
   await eventually(async () => {
     const { nodes } = await admin.status();
     const given = nodes.find(({ id }) => id === node)?.primaries;
-    expect(given).toBeGreaterThanOrEqual(Math.min(wanted, led + ready.length));
+    expect(given).toBeGreaterThanOrEqual(Math.min(wanted, primaryShards + ready.length));
   });
 }
 
-/** The cluster's records between two moments. */
+/** The cluster's history records after a log index. */
 async function recordsAfter(index: number): Promise<{ rows: HistoryView[]; losses: LossView[] }> {
   const { admin } = cluster.client;
   const rows = (await admin.history()).filter((row) => row.index > index);
@@ -76,20 +78,22 @@ async function recordsAfter(index: number): Promise<{ rows: HistoryView[]; losse
   return { rows, losses };
 }
 
-/** Every shard that the victim led was failed over, by name and with a reason, and is listed. */
+/**
+ * Asserts that the history lists a failover, with node and reason, for each of the victim's shards.
+ */
 async function expectExplained(victim: Victim, since: number): Promise<void> {
   const { rows, losses } = await recordsAfter(since);
   const failovers = rows.filter((row) => row.kind === "failover" && row.from === victim.id);
   const moved = new Set(failovers.flatMap((row) => row.shards));
   // Primaries return to a node automatically, perhaps just before the kill.
-  const led = new Set(victim.led);
+  const primaryShards = new Set(victim.led);
   for (const { kind, shards, from, to } of rows) {
     for (const shard of kind === "hand-over" ? shards : []) {
-      if (from === victim.id) led.delete(shard);
-      if (to === victim.id) led.add(shard);
+      if (from === victim.id) primaryShards.delete(shard);
+      if (to === victim.id) primaryShards.add(shard);
     }
   }
-  expect(moved).toEqual(led);
+  expect(moved).toEqual(primaryShards);
   for (const { to, reason } of failovers) {
     expect(to).toMatch(/^n[123]$/);
     expect(to).not.toBe(victim.id);
@@ -97,7 +101,7 @@ async function expectExplained(victim: Victim, since: number): Promise<void> {
   }
   expect(rows.some((row) => row.kind === "fence" && row.from === victim.id)).toBe(true);
   const listed = new Set(losses.filter((loss) => !loss.clean).map((loss) => loss.shard));
-  expect([...led].filter((shard) => !listed.has(shard))).toEqual([]);
+  expect([...primaryShards].filter((shard) => !listed.has(shard))).toEqual([]);
 }
 
 /** Waits until every shard serves again while the victim is down. */
@@ -105,8 +109,8 @@ async function untilServing(victim: Victim): Promise<void> {
   await eventually(async () => {
     const { shards, nodes } = await cluster.client.admin.status();
     expect(shards.serving).toBe(shards.total);
-    const away = nodes.find(({ id }) => id === victim.id);
-    expect(away).toMatchObject({ pid: null, primaries: 0 });
+    const killedNode = nodes.find(({ id }) => id === victim.id);
+    expect(killedNode).toMatchObject({ pid: null, primaries: 0 });
   });
 }
 

@@ -12,7 +12,7 @@ afterEach(async () => {
 });
 
 /** The state that must survive. */
-async function remembered() {
+async function durableState() {
   const { admin } = cluster.client;
   const { clusterId, term } = await admin.status();
   const namespaces = await admin.namespaces();
@@ -21,13 +21,13 @@ async function remembered() {
   return { clusterId, term, namespaces, records, history, losses };
 }
 
-type Remembered = Awaited<ReturnType<typeof remembered>>;
+type DurableState = Awaited<ReturnType<typeof durableState>>;
 
-function expectIntact(before: Remembered, after: Remembered): void {
+function expectIntact(before: DurableState, after: DurableState): void {
   expect(after.clusterId).toBe(before.clusterId);
   expect(after.term).toBeGreaterThan(before.term);
-  // The settings in effect move with the epochs; the policies themselves do not.
-  const policies = ({ namespaces }: Remembered) =>
+  // Effective settings change with the epochs; the configured policies do not.
+  const policies = ({ namespaces }: DurableState) =>
     namespaces.map(({ effectiveVersion: _, ...policy }) => policy);
   expect(policies(after)).toEqual(policies(before));
   expect(after.records.map(({ id, slots }) => ({ id, slots }))).toEqual(
@@ -44,7 +44,7 @@ function expectIntact(before: Remembered, after: Remembered): void {
 }
 
 /** All replicas lost their items. The loss is reported per shard, and is never partial. */
-async function expectEmptyAndReported(before: Remembered, after: Remembered): Promise<void> {
+async function expectEmptyAndReported(before: DurableState, after: DurableState): Promise<void> {
   const fresh = after.losses.slice(before.losses.length);
   const reported = new Set(fresh.filter((loss) => !loss.clean).map((loss) => loss.shard));
   expect(before.records.filter(({ id }) => !reported.has(id))).toEqual([]);
@@ -55,7 +55,7 @@ async function expectEmptyAndReported(before: Remembered, after: Remembered): Pr
   }
 }
 
-/** A cluster with namespaces that differ in everything, items, and epochs that differ. */
+/** Starts a cluster with varied namespace settings, some items and unequal epochs. */
 async function begin(): Promise<void> {
   cluster = await RealCluster.start();
   const { admin } = cluster.client;
@@ -76,11 +76,11 @@ async function begin(): Promise<void> {
 describe("a stop of the whole cluster", () => {
   it("keeps every item with its time to live, and loses nothing", async () => {
     await begin();
-    const before = await remembered();
+    const before = await durableState();
     cluster.starter.child.kill("SIGINT");
     expect(await endOf(cluster.starter)).toBe(0);
     await cluster.startAgain();
-    const after = await remembered();
+    const after = await durableState();
     expectIntact(before, after);
     expect(after.losses).toEqual(before.losses);
     const items = cluster.client.namespace("users", { codec: text });
@@ -95,7 +95,7 @@ describe("a stop of the whole cluster", () => {
 describe("kill -9 of all nodes", () => {
   it("leaves namespaces, policies, shard map and epochs intact, twice", async () => {
     await begin();
-    let before = await remembered();
+    let before = await durableState();
     for (const node of ["n1", "n2", "n3"]) cluster.signal(node, "SIGKILL");
     await eventually(() => expect(cluster.starter.output()).toMatch(/(?:has ended[\s\S]*){3}/));
     // The launcher outlives the nodes and prints commands that restart them.
@@ -105,7 +105,7 @@ describe("kill -9 of all nodes", () => {
       cluster.restart(node);
     }
     await cluster.untilWhole();
-    let after = await remembered();
+    let after = await durableState();
     expectIntact(before, after);
     await expectEmptyAndReported(before, after);
 
@@ -114,7 +114,7 @@ describe("kill -9 of all nodes", () => {
     cluster.starter.child.kill("SIGTERM");
     expect(await endOf(cluster.starter)).toBe(0);
     await cluster.startAgain();
-    after = await remembered();
+    after = await durableState();
     expectIntact(before, after);
     const items = cluster.client.namespace("users", { codec: text });
     await items.set("user-1", "new", { timeoutMs: 15_000 });

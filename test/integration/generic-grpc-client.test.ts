@@ -20,7 +20,7 @@ import { home } from "../house/scratch.js";
 import { RealCluster } from "../support/real-cluster.js";
 
 type Message = Record<string, unknown>;
-/** A client made at run time: its methods are known by name only. */
+/** A dynamically generated client, whose methods are untyped. */
 type Stub = Client & Record<string, unknown>;
 
 const modules = createRequire(import.meta.url);
@@ -39,7 +39,6 @@ afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-/** Makes a client of a service in a loaded package. */
 function stubOf(loaded: GrpcObject, path: string, address: string): Stub {
   let part: unknown = loaded;
   for (const name of path.split(".")) part = (part as GrpcObject)[name];
@@ -84,8 +83,8 @@ describe("a stub made from the .proto files alone", () => {
       const written = { ...item, value, ttl_ms: 60_000, tags: ["t"], load_stamp, ...identity };
       const stored = await call(stub, "Set", { ...written, write_concern: "INSYNC" });
       expect(stored).toMatchObject({ status: "STORED", achieved: 2 });
-      const kept = { ...item, value, condition: { if_absent: true } };
-      expect(await call(stub, "Set", kept)).toMatchObject({ status: "CONDITION_NOT_MET" });
+      const ifAbsent = { ...item, value, condition: { if_absent: true } };
+      expect(await call(stub, "Set", ifAbsent)).toMatchObject({ status: "CONDITION_NOT_MET" });
       const hit = await call(stub, "Get", { ...item, read_mode: "LINEARIZABLE" });
       expect(hit).toMatchObject({ status: "HIT", value, version: stored["version"] });
       expect(hit["ttl_ms"]).toBeGreaterThan(30_000);
@@ -133,14 +132,14 @@ describe("a stub made from the .proto files alone", () => {
   });
 });
 
-/** The file descriptors behind a symbol, as the node's reflection gives them. */
+/** Fetches a symbol's file descriptors through server reflection. */
 function descriptorsOf(address: string, symbol: string): Promise<Buffer[]> {
   const proto = modules.resolve("@grpc/reflection/package.json");
   const file = join(dirname(proto), "build/proto/grpc/reflection/v1/reflection.proto");
   const loaded = loadPackageDefinition(loadSync(file, { ...asWritten, oneofs: true }));
   const stub = stubOf(loaded, "grpc.reflection.v1.ServerReflection", address);
-  type Ask = () => ClientDuplexStream<Message, Message>;
-  const stream = (stub["ServerReflectionInfo"] as Ask).call(stub);
+  type OpenStream = () => ClientDuplexStream<Message, Message>;
+  const stream = (stub["ServerReflectionInfo"] as OpenStream).call(stub);
   return new Promise((resolve, reject) => {
     stream.on("error", reject);
     stream.on("data", (reply: Message) => {

@@ -14,7 +14,7 @@ afterEach(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-/** The process group of a process, by the system's own table. */
+/** The process group id, as reported by the operating system. */
 function groupOf(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
   return Number(/\)\s+\S\s+\d+\s+(\d+)/.exec(stat)?.[1]);

@@ -37,7 +37,7 @@ it("keeps locks through a primary crash and fences late writes", async () => {
   await client.admin.waitEffective("locks", index, { timeoutMs: 20_000 });
   const others = await Promise.all([1, 2].map(() => connect({ endpoints, shared: false })));
   const clients = [client, ...others];
-  /** The row that the lock guards, as a database with a column `fence` keeps it. */
+  /** The row that the lock protects, with its fencing token. */
   const row = { fence: 0, writes: 0 };
   const fences: number[] = [];
   let holders = 0;

@@ -38,8 +38,8 @@ function keyPerShard(): Buffer[] {
 const keys = keyPerShard();
 const item = (key: Buffer) => ({ namespace: "default", key });
 
-/** Reads and writes of every shard, at one node, all at once. */
-function askForAll(wire: Wire): Promise<Ended<unknown>[]> {
+/** Sends one node a read and a write for every shard, concurrently. */
+function probeAllShards(wire: Wire): Promise<Ended<unknown>[]> {
   const value = Buffer.from("late");
   return Promise.all(
     keys.flatMap((key): Promise<Ended<unknown>>[] => [
@@ -53,14 +53,14 @@ function askForAll(wire: Wire): Promise<Ended<unknown>[]> {
 /** Once its lease expires, the survivor promptly rejects everything with a specific error. */
 async function expectRefusals(survivor: string, label: string): Promise<void> {
   using wire = new Wire(cluster.addressOf(survivor));
-  const first = await askForAll(wire);
+  const first = await probeAllShards(wire);
   // On a slow machine leases are longer, and may outlast some rounds.
   const second = await eventually(async () => {
-    const round = await askForAll(wire);
+    const round = await probeAllShards(wire);
     expect(round.filter(({ ok }) => ok)).toEqual([]);
     return round;
   });
-  // Requests sent at once may still fall into the lease; nothing hangs.
+  // The first requests may succeed while the lease is still valid, but none may hang.
   for (const ended of first) if (!ended.ok) expect(codes).toContain(ended.refusal.code);
   const refusals = second.map((ended) => {
     if (ended.ok) throw new Error(`answered: ${JSON.stringify(ended.reply)}`);
@@ -95,7 +95,7 @@ async function expectAdminRefusal(survivor: string): Promise<void> {
   expect(["NO_LEADER", "INDETERMINATE"]).toContain(refusal.code);
 }
 
-/** With two of three, every shard serves and new writes are acknowledged by both. */
+/** With two of three nodes up, every shard serves and new writes are acknowledged by both. */
 async function expectTwoServe(): Promise<void> {
   const items = cluster.client.namespace("default", { codec: text });
   await eventually(async () => {
@@ -112,7 +112,7 @@ async function expectTwoServe(): Promise<void> {
   }
 }
 
-/** Starts a cluster with an item in every shard; names the survivor and the two others. */
+/** Starts a cluster with an item in every shard. Returns the survivor and the two others. */
 async function begin(): Promise<{ survivor: string; others: [string, string] }> {
   cluster = await RealCluster.start();
   const items = cluster.client.namespace("default", { codec: text });

@@ -30,7 +30,7 @@ describe("raft recover", () => {
     expect((await cachectl(recover)).code).toBe(2);
 
     cluster.restart("n1", undefined, ["--data", data]);
-    const stranger = cluster.restart("n2");
+    const oldVoter = cluster.restart("n2");
     const users = cluster.client.namespace("users", { codec: text });
     await eventually(() => users.set("ada", "here", { timeoutMs: 3000 }));
     // An old voter reports its old state until it learns that its cluster was replaced.
@@ -50,8 +50,8 @@ describe("raft recover", () => {
     );
     expect(after.nodes.find(({ id }) => id === "n2")?.state).toBe("GONE");
 
-    expect(await endOf(stranger)).toBe(1);
-    expect(stranger.errors()).toContain(`was replaced by cluster ${after.clusterId}`);
+    expect(await endOf(oldVoter)).toBe(1);
+    expect(oldVoter.errors()).toContain(`was replaced by cluster ${after.clusterId}`);
     // A node that has been given primaries cannot be removed below without a drain.
     await eventually(() => admin.setCluster({ auto_balance: "off" }));
     const again = cluster.join("n2", "n1");

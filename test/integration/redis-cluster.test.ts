@@ -44,12 +44,12 @@ it("serves blocked clients in order after a failover and a handover", async () =
   };
   const key = Array.from({ length: 1000 }, (_, at) => `queue:${at}`).find(isAtN2) ?? "";
   const [pusher, gone] = [proxyOf("n1"), proxyOf("n3")];
-  const takers = ["n3", "n1", "n3"].map(proxyOf);
+  const consumers = ["n3", "n1", "n3"].map(proxyOf);
   const taken: Promise<unknown>[] = [];
-  for (const taker of [gone, ...takers]) {
-    const other = taker.duplicate();
+  for (const consumer of [gone, ...consumers]) {
+    const other = consumer.duplicate();
     const before = /blocked_clients:(\d+)/.exec(await other.info("clients"))?.[1];
-    taken.push(taker.blpop(key, 0).catch((error: Error) => error.message));
+    taken.push(consumer.blpop(key, 0).catch((error: Error) => error.message));
     await eventually(async () => {
       expect(await other.info("clients")).toContain(`blocked_clients:${Number(before) + 1}\r`);
     });
@@ -65,7 +65,7 @@ it("serves blocked clients in order after a failover and a handover", async () =
   await pusher.rpush(key, "a", "b", "c", "d");
   expect(await Promise.all(taken.slice(1))).toEqual(["a", "b", "c"].map((one) => [key, one]));
   expect(await pusher.lrange(key, 0, -1)).toEqual(["d"]);
-  for (const one of [pusher, ...takers]) one.disconnect();
+  for (const one of [pusher, ...consumers]) one.disconnect();
 });
 
 /** Each step increments both keys, so a partial step would show. The client may retry it. */
@@ -77,9 +77,9 @@ async function count(index: number): Promise<void> {
 
 it("preserves acknowledged writes and atomicity when a node dies", async () => {
   const answered = new Map<number, number>();
-  let isOver = false;
+  let isDone = false;
   const work = async (first: number): Promise<void> => {
-    for (let at = first; !isOver; at = (at + 8) % 64) {
+    for (let at = first; !isDone; at = (at + 8) % 64) {
       await count(at).then(
         () => answered.set(at, (answered.get(at) ?? 0) + 1),
         () => undefined,
@@ -94,7 +94,7 @@ it("preserves acknowledged writes and atomicity when a node dies", async () => {
   await eventually(() => {
     for (const [at, times] of before) expect(answered.get(at)).toBeGreaterThan(times);
   });
-  isOver = true;
+  isDone = true;
   await load;
   for (const [at, times] of answered) {
     const [a, b] = await client.mget(`{${at}}:a`, `{${at}}:b`);
@@ -111,9 +111,9 @@ it("proxies the keys of another node that dies or restarts", async () => {
   /** The number of replies per key, and all errors. */
   const answered = new Map<number, number>();
   const errors = new Set<string>();
-  let isOver = false;
+  let isDone = false;
   const work = async (first: number): Promise<void> => {
-    for (let at = first; !isOver; at = (at + 8) % 64) {
+    for (let at = first; !isDone; at = (at + 8) % 64) {
       await redis.set(`over:${at}`, "v").then(
         () => answered.set(at, (answered.get(at) ?? 0) + 1),
         (error: Error) => errors.add(error.message),
@@ -121,7 +121,7 @@ it("proxies the keys of another node that dies or restarts", async () => {
     }
   };
   const load = Promise.all(Array.from({ length: 8 }, (_, first) => work(first)));
-  const allAgain = async (): Promise<void> => {
+  const untilAllServed = async (): Promise<void> => {
     const before = new Map(answered);
     await eventually(() => {
       for (let at = 0; at < 64; at++) {
@@ -129,11 +129,11 @@ it("proxies the keys of another node that dies or restarts", async () => {
       }
     });
   };
-  await allAgain();
+  await untilAllServed();
   let program: Said | undefined;
   for (const signal of ["SIGKILL", "SIGTERM"] as const) {
     cluster.signal("n2", signal);
-    await allAgain();
+    await untilAllServed();
     // The other nodes stop advertising a dead node's port.
     await eventually(async () => {
       const slots = JSON.stringify(await view.cluster("SLOTS"));
@@ -143,7 +143,7 @@ it("proxies the keys of another node that dies or restarts", async () => {
     program = cluster.restart("n2");
     await cluster.untilWhole();
   }
-  isOver = true;
+  isDone = true;
   await load;
   redis.disconnect();
   view.disconnect();

@@ -50,7 +50,7 @@ afterAll(async () => {
   await cluster?.[Symbol.asyncDispose]();
 });
 
-const ask = async (client: Redis, tag: string, [name = "", ...args]: readonly string[]) =>
+const send = async (client: Redis, tag: string, [name = "", ...args]: readonly string[]) =>
   client.call(name, ...args.map((arg) => (/^[THSLZPX]$/.test(arg) ? `${tag}${arg}` : arg)));
 
 it("has an example of every read-only data command", () => {
@@ -63,14 +63,14 @@ it("serves reads, but no transaction, locally while the home region is paused", 
   const writer = new Redis(cluster.redisPort("n1", "proxy"), "127.0.0.1");
   const expected = new Map<string, unknown>();
   for (const tag of tags) {
-    for (const write of writes) await ask(writer, tag, write.split(" "));
-    for (const read of reads) expected.set(`${tag} ${read}`, await ask(writer, tag, read));
+    for (const write of writes) await send(writer, tag, write.split(" "));
+    for (const read of reads) expected.set(`${tag} ${read}`, await send(writer, tag, read));
   }
   writer.disconnect();
   const readAll = async () => {
     const answers = new Map<string, unknown>();
     for (const tag of tags) {
-      for (const read of reads) answers.set(`${tag} ${read}`, await ask(near, tag, read));
+      for (const read of reads) answers.set(`${tag} ${read}`, await send(near, tag, read));
     }
     return answers;
   };

@@ -14,7 +14,7 @@ import { RealCluster } from "../support/real-cluster.js";
 const regions = { eu: ["n1", "n2"], us: ["n3", "n4"], ap: ["n5", "n6"] };
 type Region = keyof typeof regions;
 const names: readonly Region[] = ["eu", "us", "ap"];
-const abroad: readonly Region[] = ["us", "ap"];
+const remoteRegions: readonly Region[] = ["us", "ap"];
 const keys = Array.from({ length: 300 }, (_, at) => `page-${at}`);
 const valueBytes = 8192;
 const { Status } = cache.v1.GetResponse;
@@ -125,8 +125,8 @@ it("sends each value to a region once, and reads it there", async () => {
     await untilReadNear(written);
     // Six bits of each byte are random. Two regions have two read replicas each.
     const perValue = ((await bytesFromHome()) - before) / keys.length / (valueBytes * 0.75);
-    expect(perValue).toBeGreaterThan(abroad.length * 0.9);
-    expect(perValue).toBeLessThan(abroad.length * 1.5);
+    expect(perValue).toBeGreaterThan(remoteRegions.length * 0.9);
+    expect(perValue).toBeLessThan(remoteRegions.length * 1.5);
   });
 });
 
@@ -138,20 +138,20 @@ it("has deleted a key everywhere when the receipt says so", async () => {
 it("serves negative entries and stale values to getOrLoad locally", async () => {
   const terms = { read_mode: "any", ttl_negative: "1h", ttl_grace: "1h" };
   await cluster.client.admin.createNamespace("bans", { ...terms, max_bytes: "4mb" });
-  const [home, abroad] = clients.map((client) => client.namespace("bans", { codec: text }));
+  const [home, remote] = clients.map((client) => client.namespace("bans", { codec: text }));
   await eventually(() => home?.getOrLoad("absent", () => undefined));
   await home?.set("stale", "old", { ttl: "1ms" });
   const node = clientOf(cluster.endpoints[2] ?? "", undefined);
-  const ask = (key: string) =>
+  const send = (key: string) =>
     queryNode(node, cacheServiceDefinition.get, { ...asLoader, key: Buffer.from(key) }, 5000);
   const local = { servedBy: { node: "n3" } };
   await eventually(async () => {
-    expect(await ask("absent")).toMatchObject({ ...local, status: Status.NEGATIVE });
-    expect(await ask("stale")).toMatchObject({ ...local, status: Status.STALE, ttlMs: 0 });
+    expect(await send("absent")).toMatchObject({ ...local, status: Status.NEGATIVE });
+    expect(await send("stale")).toMatchObject({ ...local, status: Status.STALE, ttlMs: 0 });
   });
   node.close();
-  expect(await abroad?.getOrLoad("absent", () => "loaded")).toBeUndefined();
-  expect(await abroad?.getOrLoad("stale", () => "new")).toBe("old");
+  expect(await remote?.getOrLoad("absent", () => "loaded")).toBeUndefined();
+  expect(await remote?.getOrLoad("stale", () => "new")).toBe("old");
   await eventually(async () => expect(await home?.get("stale")).toBe("new"));
 });
 

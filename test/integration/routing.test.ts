@@ -36,7 +36,7 @@ function turn(number: number): [Wire, Wire, Wire] {
   return [a, b, c];
 }
 
-/** The lines in a node's log that name this trace. */
+/** The lines in a node's log that contain this trace id. */
 function tracedBy(node: string, trace: string): readonly object[] {
   const log = readFileSync(join(cluster.data, node, "node.log"), "utf8").split("\n");
   return log.filter((line) => line.includes(trace)).map((line) => JSON.parse(line));
@@ -47,9 +47,9 @@ describe("any node", () => {
     const trace = "0af7651916cd43dd8448eb211c80319c";
     const headers = new Metadata();
     headers.set("traceparent", `00-${trace}-b7ad6b7169203331-01`);
-    const asked = { ...item("a"), namespace: "nowhere" };
+    const request = { ...item("a"), namespace: "nowhere" };
     for (const wire of wires) {
-      const refusal = await wire.refused(get, asked, undefined, headers);
+      const refusal = await wire.refused(get, request, undefined, headers);
       expect(refusal.code).toBe("UNKNOWN_NAMESPACE");
     }
     const owner = cluster.client.map.shards.find(({ slots }) => {

@@ -80,17 +80,17 @@ function disagree(): Disagreement {
 
 const stateOf = (id: NodeId) => runningOf(cluster.nodes.get(id)).driver.state;
 
-type Answered = { readonly executed: Executed; readonly elapsedMs: number };
+type TimedResult = { readonly executed: Executed; readonly elapsedMs: number };
 
-/** Sends a request to one node, as a client that did not route, or routed by an epoch. */
-function ask(
+/** Sends a request directly to a node, with or without a routing epoch. */
+function send(
   at: NodeId,
   request: DataRequest,
   options: { readonly mayForward: boolean; readonly epoch: number },
-): () => Answered | undefined {
+): () => TimedResult | undefined {
   const { process, cache, clock } = runningOf(cluster.nodes.get(at));
   const startedAt = cluster.now;
-  let answered: Answered | undefined;
+  let answered: TimedResult | undefined;
   process.run("client", () => {
     const deadline = after(clock.now(), 5000);
     cache.execute(request, { ...options, epoch: epoch(options.epoch), deadline }, (executed) => {
@@ -101,7 +101,7 @@ function ask(
 }
 
 /** Waits for the response, for at most the primary wait plus one forward. */
-function responseOf(pending: () => Answered | undefined): Answered {
+function responseOf(pending: () => TimedResult | undefined): TimedResult {
   until("answered", 2500, () => pending() !== undefined);
   const answered = pending();
   if (answered === undefined) throw new Error("not answered");
@@ -126,7 +126,7 @@ const incrementOf = (key: Uint8Array): DataRequest => ({
   identity: undefined,
 });
 
-function errorIn({ executed }: Answered) {
+function errorIn({ executed }: TimedResult) {
   if (executed.ok) throw new Error("answered");
   return executed.error;
 }
@@ -161,7 +161,7 @@ beforeEach(() => {
 describe("a node with a stale map", () => {
   it("forwards once, and passes on WRONG_OWNER with the new owner's record", () => {
     const { key, shard, from, to, behind } = disagree();
-    const answer = responseOf(ask(behind, getOf(key), { mayForward: true, epoch: 0 }));
+    const answer = responseOf(send(behind, getOf(key), { mayForward: true, epoch: 0 }));
     expect(stateOf(behind).shards[shard]?.primary?.node, "still behind").toBe(from);
     const error = errorIn(answer);
     expect(error).toMatchObject({ code: "WRONG_OWNER", outcome: "refused", retryable: true });
@@ -174,14 +174,14 @@ describe("a node with a stale map", () => {
       configVersion: record?.configVersion,
       slots: record?.slots,
     });
-    // It waited for its own map as long as it may wait for an owner, and timed out.
+    // The node waited for a newer shard map until the owner timeout expired.
     expect(answer.elapsedMs).toBeGreaterThan(900);
     expect(answer.elapsedMs).toBeLessThan(1200);
   });
 
   it("answers from the new owner when its map catches up in time, and applies a write once", () => {
     const { key, to, behind } = disagree();
-    const pending = ask(behind, incrementOf(key), { mayForward: true, epoch: 0 });
+    const pending = send(behind, incrementOf(key), { mayForward: true, epoch: 0 });
     cluster.runFor(300);
     expect(pending()).toBeUndefined();
     cluster.network.mend(to, behind);
@@ -195,7 +195,7 @@ describe("a node that receives a forwarded request", () => {
   it("refuses a second hop at once, reads and writes alike", () => {
     const { key, shard, from, to } = disagree();
     for (const request of [getOf(key), incrementOf(key)]) {
-      const answer = responseOf(ask(from, request, { mayForward: false, epoch: 0 }));
+      const answer = responseOf(send(from, request, { mayForward: false, epoch: 0 }));
       const error = errorIn(answer);
       expect(error).toMatchObject({ code: "WRONG_OWNER", outcome: "refused" });
       expect(error.details).toMatchObject({ shard, primary: to });
@@ -206,7 +206,7 @@ describe("a node that receives a forwarded request", () => {
   it("tells a client that routed by the old epoch about the new one", () => {
     const { key, shard, from, to, behind } = disagree();
     const old = stateOf(behind).shards[shard]?.epoch ?? 0;
-    const answer = responseOf(ask(from, getOf(key), { mayForward: true, epoch: old }));
+    const answer = responseOf(send(from, getOf(key), { mayForward: true, epoch: old }));
     const error = errorIn(answer);
     expect(error).toMatchObject({ code: "STALE_EPOCH", outcome: "refused" });
     expect(error.details).toMatchObject({ shard, primary: to });

@@ -189,7 +189,7 @@ describe("scaling down", () => {
     const { admin, asked, put, empty } = cluster([...pods, "cache-us-7", "cache-07", "witness"]);
     put("cache-4", { state: "FENCED" });
     put("cache-1", { state: "FENCED" });
-    for (let look = 0; look < 2; look++) await scaleDown().step(admin, 3);
+    for (let pass = 0; pass < 2; pass++) await scaleDown().step(admin, 3);
     expect(asked).toEqual(["cache-3 DRAINING", "cache-4 GONE"]);
     empty("cache-3");
     await scaleDown().step(admin, 3);

@@ -1,5 +1,5 @@
-// What real clusters keep about their links: registration, policies, renewals and gaps through
-// Redis commands, and rotated credentials.
+// Link state on real clusters: registration, policies, renewals and gaps through Redis commands,
+// and rotated credentials.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Redis } from "ioredis";
@@ -99,8 +99,11 @@ it("keeps what CONFIG SET chose until a policy changes that setting", async () =
   const config = async () => (await cache.admin.namespace("pages")).config;
   await redis.select(1);
   await redis.config("SET", "notify-keyspace-events", "Ex", "maxmemory-policy", "volatile-lfu");
-  const kept = await run("apply -f -", policy);
-  expect(kept).toMatchObject({ out: "no changes\n", err: expect.stringContaining("CONFIG SET") });
+  const applied = await run("apply -f -", policy);
+  expect(applied).toMatchObject({
+    out: "no changes\n",
+    err: expect.stringContaining("CONFIG SET"),
+  });
   await run("apply -f -", policy.replace("eviction: lru", "eviction: lfu"));
   expect(await config()).toMatchObject({ eviction: "lfu", keyspaceEvents: "xE" });
   await run("apply -f -", policy);
@@ -171,7 +174,7 @@ it("delivers with a rotated token or certificate after the old one is revoked", 
   const deliver = () => cache.namespace("pages").invalidateKeys(["k"], { wait: "all" });
   await deliver();
   await admin.users.revoke("eu", { tokens: "all", certificates: true });
-  // A revocation covers the certificates of its whole second.
+  // A revocation also covers certificates issued within the same second.
   await new Promise((done) => setTimeout(done, 1010 - (Date.now() % 1000)));
   await issue();
   expect(Object.keys((await deliver()).regionsMs ?? {})).toEqual(

@@ -1,4 +1,4 @@
-// A client with a `fallback`, on real nodes: what moves and what stays. The simulator covers the
+// A client with a `fallback`, on real nodes: which operations fail over. The simulator covers the
 // timing and the faults (`npm run chaos -- --scenario client-failover`).
 import * as api from "@opentelemetry/api";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";

@@ -1,4 +1,4 @@
-// What makes a cluster unhealthy, including an inability to survive the next failure.
+// Cluster health problems, including an inability to survive the next failure.
 import { describe, expect, it } from "vitest";
 import { type HealthFacts, healthOf } from "../../src/model/cluster-health.js";
 

@@ -1,4 +1,4 @@
-// Replicas and votes avoid sharing a zone or a machine, and health says when the votes do.
+// Replicas and voters are spread across zones and machines, and health reports co-located voters.
 import { expect, it } from "vitest";
 import { placeShards } from "../../src/control/leader/placement/placement.js";
 import { decisiveDomain } from "../../src/model/failure-domains.js";

@@ -1,4 +1,5 @@
-// No type connects the table of namespace settings with its message in admin.proto.
+// The namespace settings table must match its message in admin.proto; the compiler cannot check
+// this.
 import { readFileSync } from "node:fs";
 import protobuf from "protobufjs";
 import { expect, it } from "vitest";

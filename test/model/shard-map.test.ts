@@ -26,7 +26,7 @@ const member = (node: string, boot: number): Member => ({
 
 const one = member("n1", 4);
 const two = member("n2", 5);
-const reborn = member("n1", 9);
+const restarted = member("n1", 9);
 
 const shard: Shard = {
   id: shardId(3),
@@ -39,7 +39,7 @@ const shard: Shard = {
   beginning: "kept",
   coldEpoch: epoch(1),
   backups: [two],
-  joining: [reborn],
+  joining: [restarted],
   inSync: [one, two],
   pendingOp: undefined,
 };
@@ -47,21 +47,21 @@ const shard: Shard = {
 describe("members", () => {
   it("are equal only for the same node and incarnation", () => {
     expect(sameMember(one, member("n1", 4))).toBe(true);
-    expect(sameMember(one, reborn)).toBe(false);
+    expect(sameMember(one, restarted)).toBe(false);
     expect(sameMember(one, member("n2", 4))).toBe(false);
     expect(sameMember(undefined, undefined)).toBe(false);
   });
 
   it("are found in and removed from lists by incarnation", () => {
     expect(hasMember([two, one], member("n1", 4))).toBe(true);
-    expect(hasMember([two, one], reborn)).toBe(false);
-    expect(withoutMember([two, one, reborn], one)).toEqual([two, reborn]);
+    expect(hasMember([two, one], restarted)).toBe(false);
+    expect(withoutMember([two, one, restarted], one)).toEqual([two, restarted]);
     expect([memberText(one), memberText(undefined)]).toEqual(["n1@4", "none"]);
   });
 
   it("of a shard are its primary, backups and joining copies", () => {
-    expect(replicasOf(shard)).toEqual([one, two, reborn]);
-    expect(replicasOf({ ...shard, primary: undefined })).toEqual([two, reborn]);
+    expect(replicasOf(shard)).toEqual([one, two, restarted]);
+    expect(replicasOf({ ...shard, primary: undefined })).toEqual([two, restarted]);
     expect(expectationOf(shard)).toEqual({ shard: 3, epoch: 17, configVersion: 21 });
   });
 });

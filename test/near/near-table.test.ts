@@ -41,7 +41,7 @@ function end(read: NearRead | undefined, version: number, tags: string[] = [], l
   table.endRead(read, { codec, value: version, length, version, tags, ...times, node: "n1" });
 }
 
-const keep = (key: string, version: number, tags?: string[]): void =>
+const store = (key: string, version: number, tags?: string[]): void =>
   end(begin(key), version, tags);
 const valueAt = (key: string, now = 0): unknown => table.find(users, key, codec, now)?.fields.value;
 const keyEvent = (key: string, at: number) =>
@@ -50,8 +50,8 @@ const tagEvent = (tag: string, at: number) =>
   ({ kind: "tag", namespace: "users", tag, sequence: at }) as const;
 
 it("drops a key on its event, unless the cached value is from that write", () => {
-  keep("a", 9);
-  keep("b", 12);
+  store("a", 9);
+  store("b", 12);
   notify(12, [keyEvent("a", 11), keyEvent("b", 12)]);
   expect(valueAt("a")).toBeUndefined();
   expect(valueAt("b")).toBe(12);
@@ -67,14 +67,14 @@ it("does not cache a value older than a received event", () => {
   notify(13, [{ kind: "namespace", namespace: "users", sequence: 13 }]);
   end(byAll, 9);
   expect([valueAt("b"), valueAt("d")]).toEqual([undefined, undefined]);
-  keep("d", 9);
+  store("d", 9);
   expect(valueAt("d")).toBe(9);
 });
 
 it("drops only the entries with an invalidated tag", () => {
-  keep("a", 9, ["red", "blue"]);
-  keep("b", 9, ["blue"]);
-  keep("c", 9);
+  store("a", 9, ["red", "blue"]);
+  store("b", 9, ["blue"]);
+  store("c", 9);
   notify(11, [tagEvent("red", 11)]);
   expect([valueAt("a"), valueAt("b"), valueAt("c")]).toEqual([undefined, 9, 9]);
   for (let i = 0; i < 20_000; i++) notify(12 + i, [tagEvent(`t${i}`, 12 + i)]);
@@ -82,7 +82,7 @@ it("drops only the entries with an invalidated tag", () => {
 });
 
 it("serves nothing from a silent shard until contact resumes", () => {
-  keep("a", 9);
+  store("a", 9);
   expect(valueAt("a", 1000)).toBeUndefined();
   shard.freshUntil = 2000;
   expect(valueAt("a", 1000)).toBe(9);
@@ -90,18 +90,18 @@ it("serves nothing from a silent shard until contact resumes", () => {
 });
 
 it("treats everything as stale after a gap, including in-flight reads", () => {
-  keep("a", 9);
+  store("a", 9);
   const late = begin("b");
   notify(50, [], { gap: true });
   end(late, 9);
   expect([valueAt("a"), valueAt("b")]).toEqual([undefined, undefined]);
-  keep("a", 9);
+  store("a", 9);
   expect(valueAt("a")).toBe(9);
 });
 
 it("drops values whose writes were lost in a failover", () => {
-  keep("kept", 9);
-  keep("lost", 15);
+  store("kept", 9);
+  store("lost", 15);
   const late = begin("late");
   notify(100, [{ kind: "lost", after: 10, sequence: 100 }], { epoch: epoch(8) });
   end(late, 14);
@@ -112,7 +112,7 @@ it("tracks slots that move to another shard", () => {
   const high = Array.from({ length: 100 }, (_, i) => `k${i}`).find(
     (key) => slotOf(utf8(key)) > 10_000,
   );
-  keep(high ?? "", 9);
+  store(high ?? "", 9);
   notify(20, [], { slots: { lo: slot(0), hi: slot(9999) }, epoch: epoch(8) });
   expect(valueAt(high ?? "")).toBeUndefined();
   const slots = { lo: slot(10_000), hi: slot(16_383) };
@@ -145,15 +145,15 @@ it("caches nothing under an ambiguously encoded key", () => {
 it("caches values from a cluster recreated at the same addresses", () => {
   const old = firstSequence(3) + 10;
   notify(old, [keyEvent("a", old)]);
-  keep("a", old);
+  store("a", old);
   expect(valueAt("a")).toBe(old);
   table.forgetAll();
-  // The new one's shard has been through fewer epochs: all of its sequences are lower.
+  // The new cluster's shard has a lower epoch, so all of its sequence numbers are lower.
   const again = firstSequence(1) + 1000;
   notify(again, [], { slots: allSlots });
   shard.freshUntil = 1000;
   expect(valueAt("a")).toBeUndefined();
-  keep("a", again - 5);
+  store("a", again - 5);
   expect(valueAt("a")).toBe(again - 5);
 });
 
@@ -173,6 +173,6 @@ it("serves the slots of a shard that is split off, merged, and split off again",
   notify(30, [], { slots: allSlots, gap: true });
   split(40);
   half.freshUntil = 1000;
-  keep("k", 40);
+  store("k", 40);
   expect(valueAt("k")).toBe(40);
 });

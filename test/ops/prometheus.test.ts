@@ -16,7 +16,7 @@ if (isMissing) process.stderr.write("ops: skipped, no prometheus on the PATH\n")
 
 const alertsFile = join(home, "ops/prometheus/alerts.yml");
 
-type Board = { panels: { title: string; targets?: { expr: string }[] }[] };
+type Dashboard = { panels: { title: string; targets?: { expr: string }[] }[] };
 type Alerts = { groups: { rules: { alert: string; expr: string }[] }[] };
 
 /** Metrics without a value on a healthy node without traffic of that kind. */
@@ -61,7 +61,7 @@ it.skipIf(isMissing)("runs every dashboard query and every alert", async () => {
   const flags = ["--config.file", join(folder, "prometheus.yml"), "--web.listen-address", address];
   const paths = ["--storage.tsdb.path", join(folder, "data")];
   const prometheus = spawn("prometheus", [...flags, ...paths], { stdio: "ignore" });
-  const ask = async (query: string): Promise<unknown[]> => {
+  const send = async (query: string): Promise<unknown[]> => {
     const url = `http://${address}/api/v1/query?query=${encodeURIComponent(query)}`;
     const answer = (await (await fetch(url)).json()) as {
       error?: string;
@@ -73,7 +73,7 @@ it.skipIf(isMissing)("runs every dashboard query and every alert", async () => {
   try {
     const board = JSON.parse(
       readFileSync(join(home, "ops/grafana/holdfast.json"), "utf8"),
-    ) as Board;
+    ) as Dashboard;
     const queries = board.panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
     expect(queries.length).toBeGreaterThan(15);
     const items = client.namespace("default");
@@ -82,14 +82,14 @@ it.skipIf(isMissing)("runs every dashboard query and every alert", async () => {
       await items.get("k");
       const empty: string[] = [];
       for (const query of queries) {
-        if ((await ask(query)).length === 0 && !mayBeEmpty.test(query)) empty.push(query);
+        if ((await send(query)).length === 0 && !mayBeEmpty.test(query)) empty.push(query);
       }
       expect(empty).toEqual([]);
     }, 500);
     const alerts = parse(readFileSync(alertsFile, "utf8")) as Alerts;
     const firing: string[] = [];
     for (const { alert, expr } of alerts.groups.flatMap(({ rules }) => rules)) {
-      if ((await ask(expr)).length > 0) firing.push(alert);
+      if ((await send(expr)).length > 0) firing.push(alert);
     }
     // A single node has no redundancy. Alerts about a busy machine are irrelevant here.
     const busy = [

@@ -30,14 +30,14 @@ describe.skipIf(isMissing)("origin check", () => {
   });
 
   // No cache is running here.
-  const untried = (tables: string) => {
+  const writesUntested = (tables: string) => {
     return expect.stringContaining(`whether the cache writes to ${tables}, so writes were not`);
   };
 
   it("lists everything that is missing, with SQL that fixes it", async () => {
     const notices: string[] = [];
     const first = await checkOrigin(options(), { onRemark: (text) => notices.push(text) });
-    expect(notices).toEqual([untried('"public"."users", "shop"."Orders"')]);
+    expect(notices).toEqual([writesUntested('"public"."users", "shop"."Orders"')]);
     expect(first.map(({ problem }) => problem)).toEqual([
       "wal_level is replica, not logical",
       expect.stringContaining("max_slot_wal_keep_size is unlimited"),
@@ -107,17 +107,17 @@ describe.skipIf(isMissing)("origin check", () => {
     const owner = await server.connect();
     for (const { cure } of findings) await owner.query(cure);
     await owner.end();
-    const about = (text: string) => expect.stringContaining(text);
+    const containing = (text: string) => expect.stringContaining(text);
     expect(findings.map(({ problem }) => problem)).toEqual([
-      about("the replica identity of users lacks org_id"),
-      about("publication holdfast does not exist"),
-      about('lacks SELECT on "public"."users"'),
-      about('lacks USAGE on schema "shop"'),
-      about('hide rows of "shop"."secrets"'),
-      about('lacks USAGE on schema "shop"'),
-      about('lacks SELECT, INSERT, UPDATE, DELETE on "shop"."carts"'),
-      about('"shop"."carts" has no unique index'),
-      about("lacks privileges to create the write-behind tables"),
+      containing("the replica identity of users lacks org_id"),
+      containing("publication holdfast does not exist"),
+      containing('lacks SELECT on "public"."users"'),
+      containing('lacks USAGE on schema "shop"'),
+      containing('hide rows of "shop"."secrets"'),
+      containing('lacks USAGE on schema "shop"'),
+      containing('lacks SELECT, INSERT, UPDATE, DELETE on "shop"."carts"'),
+      containing('"shop"."carts" has no unique index'),
+      containing("lacks privileges to create the write-behind tables"),
     ]);
     expect(await checkOrigin(given)).toEqual([]);
     expect(await server.sql("SELECT writes FROM shop.carts")).toEqual([{ writes: 0 }]);

@@ -65,7 +65,7 @@ describe.skipIf(isMissing)("a worker", () => {
         days: keyed("days"),
       },
     });
-    await following();
+    await untilStreaming();
   });
   afterAll(async () => {
     await worker?.close();
@@ -75,7 +75,7 @@ describe.skipIf(isMissing)("a worker", () => {
   });
 
   const all = () => cache.namespace("all", { codec: text });
-  const following = () =>
+  const untilStreaming = () =>
     eventually(() => expect(worker.status()).toMatchObject({ state: "following" }));
   const isGone = (key: string) =>
     eventually(async () => expect(await all().get(key)).toBeUndefined(), 50);
@@ -101,7 +101,7 @@ describe.skipIf(isMissing)("a worker", () => {
       await cache.namespace("people", { codec: text }).set("1", '{"twice":7}');
       expect(await postgres.sql("SELECT twice FROM people WHERE id = 1")).toEqual([{ twice: 7 }]);
     });
-    await following();
+    await untilStreaming();
   });
 
   it.each([
@@ -154,7 +154,7 @@ describe.skipIf(isMissing)("a worker", () => {
       return postgres.sql("ALTER TABLE days DETACH PARTITION days_2");
     });
     await isGone("days/2");
-    await following();
+    await untilStreaming();
   });
 
   it("releases WAL while its tables are idle and another database is busy", async () => {
@@ -193,7 +193,7 @@ describe.skipIf(isMissing)("a worker", () => {
     await eventually(() => expect(worker.status()).toMatchObject({ state: "failing", trouble }));
     await isGone("lines/5");
     await postgres.sql("ALTER PUBLICATION holdfast ADD TABLE docs, items, lines, days, people");
-    await following();
+    await untilStreaming();
     await all().set("lines/6", "old");
     await postgres.sql("INSERT INTO lines VALUES (6)");
     await isGone("lines/6");

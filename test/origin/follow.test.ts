@@ -40,7 +40,7 @@ describe.skipIf(isMissing)("a worker", () => {
     tables: { users: { namespace: "users", key: "{id}", tags: ["org:{org_id}"] } },
     ...more,
   });
-  async function following(more: Partial<OriginOptions> = {}): Promise<OriginWorker> {
+  async function startWorker(more: Partial<OriginOptions> = {}): Promise<OriginWorker> {
     const worker = await OriginWorker.start(options(more));
     await eventually(() => expect(worker.status()).toMatchObject({ state: "following" }));
     return worker;
@@ -56,7 +56,7 @@ describe.skipIf(isMissing)("a worker", () => {
     eventually(async () => expect(await users().get(key)).toBeUndefined());
 
   it("invalidates an externally changed row and its old tag", async () => {
-    await using _worker = await following();
+    await using _worker = await startWorker();
     const list = { id: 0, org_id: 3, name: "a list of the members" };
     await users().set("members:3", list, { tags: ["org:3"] });
     expect(await read(13)).toMatchObject({ name: "old" });
@@ -67,7 +67,7 @@ describe.skipIf(isMissing)("a worker", () => {
   });
 
   it("invalidates all rows when a table's columns change", async () => {
-    await using _worker = await following();
+    await using _worker = await startWorker();
     await postgres.sql("UPDATE users SET name = 'known' WHERE id = 15");
     await eventually(async () => expect(await read(15)).toMatchObject({ name: "known" }));
     await read(16);
@@ -78,38 +78,38 @@ describe.skipIf(isMissing)("a worker", () => {
   });
 
   it("invalidates what changed while no worker ran", async () => {
-    await (await following()).close();
+    await (await startWorker()).close();
     await read(21);
     await read(22);
     await postgres.sql("UPDATE users SET name = 'changed' WHERE id = 21");
-    await using _worker = await following();
+    await using _worker = await startWorker();
     await isGone("21");
     // The slot was kept, so nothing else was invalidated.
     expect(await users().get("22")).toMatchObject({ name: "old" });
   });
 
   it("empties its namespaces when the slot is gone, since changes may have been missed", async () => {
-    await (await following()).close();
+    await (await startWorker()).close();
     await read(31);
     await postgres.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
     await postgres.sql("UPDATE users SET name = 'missed' WHERE id = 31");
-    await using _worker = await following();
+    await using _worker = await startWorker();
     expect(await users().get("31")).toBeUndefined();
   });
 
   it("waits for its tables to be published, and then starts over", async () => {
     await postgres.sql("DROP PUBLICATION holdfast");
     await using worker = await OriginWorker.start(options());
-    const says = (problem: string) =>
+    const untilFailing = (problem: string) =>
       eventually(() => {
         const expected = { state: "failing", trouble: expect.stringContaining(problem) };
         expect(worker.status()).toMatchObject(expected);
       });
-    await says("publication holdfast does not exist");
+    await untilFailing("publication holdfast does not exist");
     // PostgreSQL has no publication by which it could read this.
     await postgres.sql("UPDATE users SET name = 'between' WHERE id = 36");
     await postgres.sql("CREATE PUBLICATION holdfast");
-    await says('"users" is not in the publication');
+    await untilFailing('"users" is not in the publication');
     await read(35);
     await postgres.sql("UPDATE users SET name = 'unpublished' WHERE id = 35");
     await postgres.sql("ALTER PUBLICATION holdfast ADD TABLE users");
@@ -118,7 +118,7 @@ describe.skipIf(isMissing)("a worker", () => {
   });
 
   it("is the only active one, while a standby worker waits and takes over", async () => {
-    const first = await following();
+    const first = await startWorker();
     await using second = await OriginWorker.start(options());
     await eventually(() => expect(second.status()).toMatchObject({ state: "waiting" }));
     await read(41);
@@ -132,9 +132,9 @@ describe.skipIf(isMissing)("a worker", () => {
     await using unlimited = await OwnPostgres.start({ max_slot_wal_keep_size: "-1" });
     await unlimited.sql("CREATE TABLE users (id int PRIMARY KEY, org_id int, name text)");
     await unlimited.sql("CREATE PUBLICATION holdfast FOR TABLE users");
-    const worker = await following({ postgres: unlimited.url });
-    const kept = "SELECT slot_name FROM pg_replication_slots WHERE NOT temporary";
-    expect(await unlimited.sql(kept)).toEqual([]);
+    const worker = await startWorker({ postgres: unlimited.url });
+    const permanentSlots = "SELECT slot_name FROM pg_replication_slots WHERE NOT temporary";
+    expect(await unlimited.sql(permanentSlots)).toEqual([]);
     await worker.close();
     await eventually(async () => {
       expect(await unlimited.sql("SELECT * FROM pg_replication_slots")).toEqual([]);
@@ -147,7 +147,7 @@ describe.skipIf(isMissing)("a worker", () => {
       CREATE TABLE users (id int PRIMARY KEY, org_id int, name text);
       CREATE PUBLICATION holdfast FOR TABLE users;
       SELECT pg_create_physical_replication_slot('of_another')`);
-    await using worker = await following({ postgres: small.url });
+    await using worker = await startWorker({ postgres: small.url });
     const trouble = expect.stringContaining("max_replication_slots is too small");
     await eventually(() => {
       expect(worker.status()).toMatchObject({ state: "following", trouble, failures: 0 });
@@ -158,13 +158,13 @@ describe.skipIf(isMissing)("a worker", () => {
     await users().set("62", { id: 62, org_id: 1, name: "cached" });
     await small.sql("SELECT pg_drop_replication_slot('of_another')");
     await eventually(() => expect(worker.status().trouble).toBeUndefined());
-    const kept = "SELECT FROM pg_replication_slots WHERE NOT temporary";
-    expect(await small.sql(kept)).toHaveLength(1);
+    const permanentSlots = "SELECT FROM pg_replication_slots WHERE NOT temporary";
+    expect(await small.sql(permanentSlots)).toHaveLength(1);
     expect(await users().get("62")).toMatchObject({ name: "cached" });
   });
 
   it("resumes after a database crash", async () => {
-    await using worker = await following();
+    await using worker = await startWorker();
     await read(51);
     await postgres.crash();
     await eventually(() => expect(worker.status()).toMatchObject({ state: "failing" }));
@@ -174,7 +174,7 @@ describe.skipIf(isMissing)("a worker", () => {
   });
 
   it("invalidates every key of a large transaction", async () => {
-    await using worker = await following();
+    await using worker = await startWorker();
     const count = 30_000;
     await postgres.sql("INSERT INTO users SELECT i, 1, 'many' FROM generate_series(1001, $1) i", [
       1000 + count,

@@ -70,9 +70,13 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
 
   const version = expect.any(String);
 
-  /** Keeps a result for each list of tags, runs the SQL, and returns which results are gone. */
-  async function goneAfter(sql: string, tags: Readonly<Record<string, readonly string[]>>) {
-    for (const [key, its] of Object.entries(tags)) await results().set(key, 1, { tags: its });
+  /**
+   * Caches a result for each list of tags, runs the SQL, and returns which results were
+   * invalidated.
+   */
+  async function invalidatedBy(sql: string, tags: Readonly<Record<string, readonly string[]>>) {
+    for (const [key, keyTags] of Object.entries(tags))
+      await results().set(key, 1, { tags: keyTags });
     await postgres.sql(sql);
     const [end] = await postgres.sql<{ at: string }>("SELECT pg_current_wal_lsn() AS at");
     await eventually(async () => {
@@ -123,7 +127,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
 
   it("invalidates results of the table and of the row, and leaves those of other rows", async () => {
     const tags = tagsOf("public.users", "1", "2");
-    expect(await goneAfter("UPDATE users SET name = 'new' WHERE id = 1", tags)).toEqual(
+    expect(await invalidatedBy("UPDATE users SET name = 'new' WHERE id = 1", tags)).toEqual(
       expect.arrayContaining(["any", "1"]),
     );
     expect(await results().get("2")).toBe(1);
@@ -132,11 +136,11 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
   it("invalidates all of them once for a large transaction, and after TRUNCATE", async () => {
     const tags = tagsOf("public.users", "1", "999", "none");
     const before = worker.status().invalidated;
-    const gone = await goneAfter("UPDATE users SET name = 'all'", tags);
+    const gone = await invalidatedBy("UPDATE users SET name = 'all'", tags);
     expect(gone.toSorted()).toEqual(["1", "999", "any", "none"]);
     expect(worker.status().invalidated - before).toBeLessThan(300);
     const orders = tagsOf("shop.orders", "7");
-    expect((await goneAfter("TRUNCATE shop.orders", orders)).toSorted()).toEqual(["7", "any"]);
+    expect((await invalidatedBy("TRUNCATE shop.orders", orders)).toSorted()).toEqual(["7", "any"]);
   });
 
   it.each(["\uFEFFa", "\uFEFF", " a ", "e\u0301", "\u{1F600}"])(
@@ -144,8 +148,8 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     async (key) => {
       const row = [rowTag(id, "shop.orders", [key, "1"])];
       const insert = `INSERT INTO shop.orders VALUES ('${key}', 1)`;
-      expect(await goneAfter(insert, { row })).toEqual(["row"]);
-      expect(await goneAfter("DELETE FROM shop.orders", { row })).toEqual(["row"]);
+      expect(await invalidatedBy(insert, { row })).toEqual(["row"]);
+      expect(await invalidatedBy("DELETE FROM shop.orders", { row })).toEqual(["row"]);
     },
   );
 
@@ -155,7 +159,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     await Promise.all([next(positionKey(id)), next("other")]);
     const other = next("other").then(() => "other");
     const position = next(positionKey(id)).then(() => "position");
-    await goneAfter("UPDATE users SET name = 'awaited' WHERE id = 1", {});
+    await invalidatedBy("UPDATE users SET name = 'awaited' WHERE id = 1", {});
     await position;
     expect(await Promise.race([other, position])).toBe("position");
   });
@@ -163,10 +167,10 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
   it("tracks cascades and partitions", async () => {
     await postgres.sql("INSERT INTO users VALUES (2001, 9, 'last')");
     const tags = { ...tagsOf("public.users", "2001"), org: [tableTag(id, "public.orgs")] };
-    const gone = await goneAfter("DELETE FROM orgs WHERE id = 9", tags);
+    const gone = await invalidatedBy("DELETE FROM orgs WHERE id = 9", tags);
     expect(gone.toSorted()).toEqual(["2001", "any", "org"]);
     const event = "INSERT INTO events VALUES ('2026-02-03')";
-    expect(await goneAfter(event, tagsOf("public.events"))).toEqual(["any"]);
+    expect(await invalidatedBy(event, tagsOf("public.events"))).toEqual(["any"]);
   });
 
   it("publishes a newly tracked table without flushing anything", async () => {
@@ -177,7 +181,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
       expect((await board())?.tables["public.notes"]).toEqual(expected);
     });
     expect(await results().get("kept")).toBe(1);
-    expect(await goneAfter("TRUNCATE notes", tagsOf("public.notes"))).toEqual(["any"]);
+    expect(await invalidatedBy("TRUNCATE notes", tagsOf("public.notes"))).toEqual(["any"]);
     const before = (await board())?.tables;
     await results().set("note", 1, { tags: [tableTag(id, "public.notes")] });
     await postgres.sql("ALTER TABLE notes ADD COLUMN text text");

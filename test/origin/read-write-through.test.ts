@@ -142,7 +142,7 @@ describe.skipIf(isMissing)("a table", () => {
   it("releases its connections when it is locked", async () => {
     const pg = await loadPg();
     await using database = new Database(pg, postgres.url, 2);
-    // The worker, which reads its own tables occasionally, has no part in this.
+    // Use a separate table, because the worker periodically reads its own.
     await postgres.sql("CREATE TABLE locked (id int)");
     const holder = await postgres.connect();
     await holder.query("BEGIN; LOCK TABLE locked");
@@ -247,11 +247,11 @@ describe.skipIf(isMissing)("a table", () => {
 describe("a service", () => {
   let server: Server;
   let url: string;
-  const asked: { readonly path: string; readonly etag: string | undefined }[] = [];
+  const requests: { readonly path: string; readonly etag: string | undefined }[] = [];
   beforeAll(async () => {
     server = createServer((request, response) => {
       const { url: path = "", headers } = request;
-      asked.push({ path, etag: headers["if-none-match"] });
+      requests.push({ path, etag: headers["if-none-match"] });
       if (path.endsWith("/gone")) response.writeHead(404).end();
       else if (path.endsWith("/broken")) response.writeHead(500).end();
       else if (headers["if-none-match"] === '"v1"') response.writeHead(304).end();
@@ -284,7 +284,7 @@ describe("a service", () => {
     // The item is cached for a second, and then revalidated with a conditional request.
     await eventually(async () => {
       expect(await prices.get("a/b")).toBe("price of /v1/a%2Fb");
-      expect(asked.at(-1)).toEqual({ path: "/v1/a%2Fb", etag: '"v1"' });
+      expect(requests.at(-1)).toEqual({ path: "/v1/a%2Fb", etag: '"v1"' });
     });
     expect(await prices.get("gone")).toBeUndefined();
     await expect(prices.get("broken")).rejects.toMatchObject({ code: "ORIGIN_FAILED" });

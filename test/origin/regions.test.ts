@@ -65,7 +65,7 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
       if (decodesOnStandby) await primary.sql("SELECT pg_log_standby_snapshot()");
       expect(worker.status()).toMatchObject({ state: "following" });
     });
-  async function following(options: OriginOptions): Promise<OriginWorker> {
+  async function startWorker(options: OriginOptions): Promise<OriginWorker> {
     const worker = await OriginWorker.start(options);
     await untilFollowing(worker);
     return worker;
@@ -90,8 +90,8 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
   };
 
   it("invalidates in every region, even after a lagging standby has caught up", async () => {
-    await using _eu = await following(optionsOf(eu, primary));
-    await using _us = await following({ ...optionsOf(us, primary), replicas: [standby.url] });
+    await using _eu = await startWorker(optionsOf(eu, primary));
+    await using _us = await startWorker({ ...optionsOf(us, primary), replicas: [standby.url] });
     expect([await read(eu, primary, 1), await read(us, standby, 1)]).toEqual(["old", "old"]);
     await standby.sql("SELECT pg_wal_replay_pause()");
     await rename(1);
@@ -128,10 +128,10 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
   });
 
   it.skipIf(!decodesOnStandby)("resumes on a standby, and flushes after its restart", async () => {
-    await (await following(optionsOf(us, standby))).close();
+    await (await startWorker(optionsOf(us, standby))).close();
     for (const id of [2, 3]) await read(us, standby, id);
     await rename(2);
-    await using worker = await following(optionsOf(us, standby));
+    await using worker = await startWorker(optionsOf(us, standby));
     await eventually(async () => expect(await read(us, standby, 2)).toBe("new"));
     expect(await users(us).get("3")).toBe("old");
     await standby.crash();
@@ -144,7 +144,7 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
 
   it.skipIf(!decodesOnStandby)("serves a standby's queries through a partition", async () => {
     const options = { ...optionsOf(us, standby), queries: true, max_staleness: "1s" };
-    await using _worker = await following(options);
+    await using _worker = await startWorker(options);
     let outcome = "";
     const open = ({ url }: OwnPostgres) => {
       const pool = new pg.Pool({ connectionString: url });

@@ -65,11 +65,11 @@ describe.skipIf(isMissing)("a worker", () => {
   });
 
   const changing = () => cache.namespace("changing", { codec: text });
-  const calm = () => cache.namespace("calm", { codec: text });
+  const unchanged = () => cache.namespace("calm", { codec: text });
   const isGone = (key: string) =>
     eventually(async () => expect(await changing().get(key)).toBeUndefined(), 50);
 
-  const following = () =>
+  const untilStreaming = () =>
     eventually(() => expect(worker.status()).toMatchObject({ state: "following" }));
 
   it.each([
@@ -136,30 +136,30 @@ describe.skipIf(isMissing)("a worker", () => {
     ],
   ])("invalidates the items of a table that %s", async (_what, sql) => {
     await changing().set("any", "old");
-    await calm().set("1", "kept");
+    await unchanged().set("1", "kept");
     await postgres.sql(sql);
     await isGone("any");
-    await following();
-    expect(await calm().get("1")).toBe("kept");
+    await untilStreaming();
+    expect(await unchanged().get("1")).toBe("kept");
   });
 
   it("reports an unpublished table and keeps tracking the others", async () => {
     await postgres.sql("ALTER TABLE logs SET UNLOGGED");
     const trouble = expect.stringContaining('"logs" is not WAL-logged');
     await eventually(() => expect(worker.status()).toMatchObject({ state: "failing", trouble }));
-    await calm().set("2", "old");
+    await unchanged().set("2", "old");
     await postgres.sql("INSERT INTO calm VALUES (2)");
-    await eventually(async () => expect(await calm().get("2")).toBeUndefined(), 50);
+    await eventually(async () => expect(await unchanged().get("2")).toBeUndefined(), 50);
     await postgres.sql("ALTER TABLE logs SET LOGGED");
-    await following();
+    await untilStreaming();
   });
 
   it("never acts as a synchronous standby", async () => {
     const standbys = "SELECT sync_state AS state, flush_lsn AS at FROM pg_stat_replication";
     for (let id = 10; id < 15; id++) {
-      await calm().set(`${id}`, "old");
+      await unchanged().set(`${id}`, "old");
       await postgres.sql("INSERT INTO calm VALUES ($1)", [id]);
-      await eventually(async () => expect(await calm().get(`${id}`)).toBeUndefined(), 50);
+      await eventually(async () => expect(await unchanged().get(`${id}`)).toBeUndefined(), 50);
       expect(await postgres.sql(standbys)).toEqual([{ state: "async", at: null }]);
     }
   });

@@ -100,11 +100,11 @@ it.skipIf(isMissing)("writes the accepted rows even if the table rejects others"
   const fence = new Fence(database, () => "refusing");
   const key = new Template("{id}");
   const source = new TableSource({ database, fence, pg, mapped, key, value: undefined });
-  const given = (id: string, org = 1) => ({ key: utf8(id), value: utf8(`{"org":${org}}`) });
-  const bad = ["raised", "ignored", "divided", "internal", "checked"].map((id) => given(id));
-  const good = Array.from({ length: 20 }, (_, i) => given(`m${i}`));
-  const nobody = { key: new Uint8Array([0x6d, 0xff]), value: utf8("{}") };
-  const rows = [...good.slice(0, 9), ...bad, given("orphan", 7), nobody, ...good.slice(9)];
+  const writeOf = (id: string, org = 1) => ({ key: utf8(id), value: utf8(`{"org":${org}}`) });
+  const bad = ["raised", "ignored", "divided", "internal", "checked"].map((id) => writeOf(id));
+  const good = Array.from({ length: 20 }, (_, i) => writeOf(`m${i}`));
+  const invalidKey = { key: new Uint8Array([0x6d, 0xff]), value: utf8("{}") };
+  const rows = [...good.slice(0, 9), ...bad, writeOf("orphan", 7), invalidKey, ...good.slice(9)];
   const { signal } = new AbortController();
   const { refused } = await source.flush("m", [{ batch: 1, rows, fence: undefined }], signal);
   const output = refused

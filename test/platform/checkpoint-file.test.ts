@@ -29,12 +29,12 @@ async function write(...parts: readonly string[]): Promise<string | undefined> {
   });
 }
 
-/** Every part but the last, and how reading ended. */
-function read(store: Checkpoints, most = Number.POSITIVE_INFINITY) {
+/** Returns every part except the last, and the final status. */
+function read(store: Checkpoints, max = Number.POSITIVE_INFINITY) {
   const parts: string[] = [];
   return new Promise<{ parts: string[]; error: string | undefined }>((done) => {
     store.read(
-      (part) => parts.push(Buffer.from(part).toString()) < most,
+      (part) => parts.push(Buffer.from(part).toString()) < max,
       (error) => done({ parts, error: error?.message }),
     );
   });

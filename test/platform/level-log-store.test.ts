@@ -62,7 +62,7 @@ describeLogStore("LevelDB", async () => {
   };
 });
 
-/** A closed store with 40 batches of entries behind a first opening, so that it has all files. */
+/** A closed store with 40 batches of entries. It was opened twice, so every kind of file exists. */
 async function filledStore(directory: string): Promise<void> {
   for (const first of [1, 21]) {
     const { store, close } = await openLogStore(directory);
@@ -211,13 +211,13 @@ it("never reverts to an older vote after any bit flip in a small store", async (
     .at(-1);
   let opened = 0;
   for (const file of files) {
-    const sound = readFileSync(file);
-    const blocksEnd = file === newest ? sound.length - footerBytes : 0;
-    for (let bit = 0; bit < sound.length * 8; bit++) {
+    const intact = readFileSync(file);
+    const blocksEnd = file === newest ? intact.length - footerBytes : 0;
+    for (let bit = 0; bit < intact.length * 8; bit++) {
       const at = bit >>> 3;
       // Elsewhere the check skips more, and opening is slow, so test only one bit in 41.
       if (at >= blocksEnd && bit % 41 !== 0) continue;
-      const damaged = Buffer.from(sound);
+      const damaged = Buffer.from(intact);
       damaged[at] = (damaged[at] ?? 0) ^ (1 << (bit & 7));
       writeFileSync(file, damaged);
       if (isRefused(join(store, "raft"))) continue;
@@ -226,12 +226,12 @@ it("never reverts to an older vote after any bit flip in a small store", async (
       expect([3, "refused"], `${file}, bit ${bit & 7} of byte ${at}`).toContain(await voteIn(copy));
       rmSync(copy, { recursive: true });
     }
-    writeFileSync(file, sound);
+    writeFileSync(file, intact);
   }
   expect(opened).toBeGreaterThan(0);
 });
 
-/** The end of a table: it is mostly padding. */
+/** The SSTable footer, which is mostly padding. */
 const footerBytes = 48;
 
 function isRefused(directory: string): boolean {

@@ -1,4 +1,4 @@
-// The logger writes JSON lines without losing the last; metrics come out in Prometheus's format.
+// The logger flushes every JSON line, and metrics use the Prometheus text format.
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -36,15 +36,15 @@ const issue = (days: number) => {
   return writeCertificate(folder, subject, { days, file: "node" });
 };
 
-async function watched(): Promise<TlsMaterial> {
-  const note = (text: string, fields = {}): void => void lines.push({ text, fields });
-  const logger: Logger = { debug: note, info: note, warn: note, error: note };
+async function watchMaterial(): Promise<TlsMaterial> {
+  const log = (text: string, fields = {}): void => void lines.push({ text, fields });
+  const logger: Logger = { debug: log, info: log, warn: log, error: log };
   const material = await TlsMaterial.open(paths);
-  const keep = (_: string, value: number): void => {
+  const setGauge = (_: string, value: number): void => {
     gauge = value;
   };
   const none = (): void => undefined;
-  material.watch({ logger, metrics: { count: none, gauge: keep } });
+  material.watch({ logger, metrics: { count: none, gauge: setGauge } });
   return material;
 }
 
@@ -69,7 +69,7 @@ it("explains what is wrong with an external CA's key", async () => {
 it("defers a new certificate until it is valid despite clock skew", async () => {
   await initAuthority(folder, 100);
   await issue(50);
-  using material = await watched();
+  using material = await watchMaterial();
   const { cert } = material.options;
   const now = Date.now();
   vi.setSystemTime(now + 2 * 3_600_000);
@@ -87,7 +87,7 @@ it("defers a new certificate until it is valid despite clock skew", async () => 
 it("warns daily before the CA expires, however long it has been running", async () => {
   await initAuthority(folder, 20);
   await issue(365);
-  using _material = await watched();
+  using _material = await watchMaterial();
   const now = Date.now();
   expect(gauge * 1000).toBeLessThan(now + 20 * dayMs + 1000);
   expect(lines).toEqual([]);

@@ -53,7 +53,7 @@ beforeAll(async () => {
 });
 afterEach(async () => {
   for (const worker of workers.splice(0)) await worker.close();
-  // Workers are awaited for a moment after they have left.
+  // Invalidations still wait briefly for workers that have disconnected.
   await eventually(() => cache.namespace("default").invalidateTags(["none"], { wait: "all" }));
 });
 afterAll(async () => {
@@ -68,9 +68,9 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function follow(front: TargetOptions, more: Partial<PurgeOptions> = {}) {
+async function follow(target: TargetOptions, more: Partial<PurgeOptions> = {}) {
   const lines: string[] = [];
-  const options = { cache: listener.endpoint, purge: [front], again: 0, ...more };
+  const options = { cache: listener.endpoint, purge: [target], again: 0, ...more };
   const worker = await PurgeWorker.start(options, {
     onAll: (reason) => lines.push(`all: ${reason}`),
     onFailure: (_name, error) => lines.push(`failed: ${String(error)}`),
@@ -108,8 +108,8 @@ const bodyOf = async (url: string) => (await fetch(url)).text();
 /**
  * Checks that a page is cached until one of its tags is invalidated, and that others stay cached.
  */
-async function keepsRight(url: string, front: TargetOptions): Promise<void> {
-  const { lines } = await follow(front);
+async function expectPurges(url: string, target: TargetOptions): Promise<void> {
+  const { lines } = await follow(target);
   // A new worker cannot know what it has missed.
   await eventually(() => expect(lines).toContain("purged all"));
   const [first, other] = [`${url}/product:7+a.b`, `${url}/product:77+a-b`];
@@ -139,19 +139,19 @@ async function keepsRight(url: string, front: TargetOptions): Promise<void> {
 
 describe.skipIf(!existsSync("/usr/sbin/varnishd"))("Varnish", () => {
   const modules = "/usr/lib/x86_64-linux-gnu/varnish/vmods";
-  const ways = existsSync(join(modules, "libvmod_xkey.so")) ? ["bans", "xkey"] : ["bans"];
+  const methods = existsSync(join(modules, "libvmod_xkey.so")) ? ["bans", "xkey"] : ["bans"];
   const examples = { bans: "varnish.vcl", xkey: "varnish-xkey.vcl" } as const;
 
-  it.each(ways as (keyof typeof examples)[])("purges a tag's pages by %s", async (by) => {
+  it.each(methods as (keyof typeof examples)[])("purges a tag's pages by %s", async (by) => {
     const port = await freePort();
     const example = readFileSync(`docs/examples/purge/${examples[by]}`, "utf8");
     const vcl = join(folder, examples[by]);
     writeFileSync(vcl, example.replace('.port = "3000"', `.port = "${pagesPort}"`));
     const args = ["-F", "-a", `127.0.0.1:${port}`, "-f", vcl, "-n", join(folder, `varnish-${by}`)];
     const url = await run("/usr/sbin/varnishd", [...args, "-s", "malloc,16m", "-T", "none"], port);
-    await keepsRight(url, { varnish: url, by });
-    const shown = await fetch(`${url}/product:7`);
-    for (const name of ["surrogate-key", "xkey"]) expect(shown.headers.get(name)).toBeNull();
+    await expectPurges(url, { varnish: url, by });
+    const response = await fetch(`${url}/product:7`);
+    for (const name of ["surrogate-key", "xkey"]) expect(response.headers.get(name)).toBeNull();
   });
 });
 
@@ -171,7 +171,7 @@ describe.skipIf(!existsSync("/usr/sbin/nginx"))("nginx", () => {
       .join(" ");
     writeFileSync(config, own + example.replace("http {", `http { access_log off; ${temporary}`));
     const url = await run("/usr/sbin/nginx", ["-p", root, "-c", config], port);
-    await keepsRight(url, { nginx: join(root, "pages") });
+    await expectPurges(url, { nginx: join(root, "pages") });
   });
 });
 
@@ -189,11 +189,11 @@ it("runs as a process that reports readiness", async () => {
   expect(await bodyOf(`${url}/metrics`)).toMatch(/^holdfast_purged_total /m);
 });
 
-type Asked = { readonly path: string; readonly headers: object; readonly body: unknown };
+type ApiRequest = { readonly path: string; readonly headers: object; readonly body: unknown };
 
 /** A mock of a documented API. It first responds with each of `refusals`. */
 async function mock(refusals: { status: number; headers?: Record<string, string> }[] = []) {
-  const asked: Asked[] = [];
+  const asked: ApiRequest[] = [];
   const server = createServer(async (request, response) => {
     let body = "";
     for await (const part of request) body += part;
@@ -223,8 +223,8 @@ describe("content delivery networks", () => {
     using fastly = await mock([{ status: 200 }, { status: 429, headers: { "retry-after": "0" } }]);
     const { api, asked } = fastly;
     const state = join(folder, "fastly.json");
-    const front = { fastly: "SERVICE", token: "secret", api, soft: true };
-    const { lines, worker } = await follow(front, { state });
+    const target = { fastly: "SERVICE", token: "secret", api, soft: true };
+    const { lines, worker } = await follow(target, { state });
     await eventually(() => expect(lines).toContain("purged all"));
     expect(asked[0]).toMatchObject({
       path: "/service/SERVICE/purge_all",
@@ -244,7 +244,7 @@ describe("content delivery networks", () => {
     await worker.close();
     workers.length = 0;
     await cache.namespace("default").invalidateTags(["meanwhile"]);
-    const next = await follow(front, { state });
+    const next = await follow(target, { state });
     await eventually(() => expect(next.lines.join(" ")).toContain("meanwhile"));
     expect(next.lines).not.toContain("purged all");
   });
@@ -301,8 +301,8 @@ describe("content delivery networks", () => {
   it("purges Cloudflare in batches of 100 tags", async () => {
     using cloudflare = await mock();
     const { api, asked } = cloudflare;
-    const front = { cloudflare: "ZONE", token: "secret", api, per_second: 100 };
-    const { lines } = await follow(front);
+    const target = { cloudflare: "ZONE", token: "secret", api, per_second: 100 };
+    const { lines } = await follow(target);
     await eventually(() => expect(lines).toContain("purged all"));
     expect(asked[0]).toMatchObject({
       path: "/zones/ZONE/purge_cache",

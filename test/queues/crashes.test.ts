@@ -31,7 +31,7 @@ it("reports a queue blocked by an unreadable journal until an operator accepts t
   await node.ended();
   const folder = join(cluster.folderOf("n1"), "journal");
   for (const name of readdirSync(folder)) {
-    // Unlike a missing permission, a link to itself also stops root.
+    // Unlike a missing permission, a symlink loop also stops root.
     rmSync(join(folder, name));
     symlinkSync(name, join(folder, name));
   }
@@ -43,12 +43,12 @@ it("reports a queue blocked by an unreadable journal until an operator accepts t
   await eventually(async () => expect((await run("status")).out).toMatch(advice), 200);
   const metrics = async () => (await page("/metrics")).text();
   await eventually(async () => expect(await metrics()).toContain("holdfast_namespaces_closed 1"));
-  let shown = "";
+  let output = "";
   for await (const chunk of (await page("/console/stream")).body ?? []) {
-    shown += Buffer.from(chunk).toString();
-    if (advice.test(shown)) break;
+    output += Buffer.from(chunk).toString();
+    if (advice.test(output)) break;
   }
-  expect(shown).toMatch(advice);
+  expect(output).toMatch(advice);
 
   await eventually(async () => expect((await run("namespace", "recover", "jobs")).code).toBe(0));
   await eventually(write);

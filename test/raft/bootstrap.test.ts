@@ -29,14 +29,14 @@ class World {
   readonly #random: Random;
   readonly #disks = new Map<NodeId, Disk>();
   readonly #processes = new Map<NodeId, Process>();
-  readonly #answers: {
+  readonly #responses: {
     to: NodeId;
     by: Process;
     from: NodeId;
     word: BootstrapStatus;
     knew: readonly GroupMember[];
   }[] = [];
-  /** The groups that began, by their voters. */
+  /** The bootstrapped groups, keyed by their voters. */
   readonly founded = new Map<string, readonly GroupMember[]>();
   readonly #everAgreed = new Set<string>();
   #stores = 0;
@@ -59,14 +59,14 @@ class World {
     if (random.chance(chances.crash)) this.#processes.delete(id);
     const process = this.#processes.get(id) ?? this.#start(id);
     const other = random.pick(names.filter((name) => name !== id));
-    const status = this.#wordOf(other);
+    const status = this.#statusOf(other);
     this.#processes.get(other)?.founding.onRequest(id, process.founding.request);
     if (status === undefined) process.founding.silent(other);
     else if (!random.chance(chances.loss)) {
       const { members: knew } = process.founding;
-      this.#answers.push({ to: id, by: process, from: other, word: status, knew });
+      this.#responses.push({ to: id, by: process, from: other, word: status, knew });
     }
-    const [late] = this.#answers.splice(random.between(0, this.#answers.length), 1);
+    const [late] = this.#responses.splice(random.between(0, this.#responses.length), 1);
     // A response is delivered only to the process that sent the request.
     if (late !== undefined && this.#processes.get(late.to) === late.by) {
       late.by.founding.receive(late.from, late.word, late.knew);
@@ -74,15 +74,15 @@ class World {
     this.#act(id, process, random.chance(chances.crash));
   }
 
-  /** Whether a group began, and then lost the disks of a majority: only an operator can help. */
+  /** Whether a bootstrapped group lost a majority of its disks, which requires manual recovery. */
   get isLost(): boolean {
     return [...this.#disks.values()].some(({ begun = [] }) => {
-      return begun.length > 0 && 2 * this.#left(begun).length <= begun.length;
+      return begun.length > 0 && 2 * this.#survivors(begun).length <= begun.length;
     });
   }
 
-  /** The members whose disks are still there. */
-  #left(voters: readonly GroupMember[]): GroupMember[] {
+  /** The members that still have their disks. */
+  #survivors(voters: readonly GroupMember[]): GroupMember[] {
     return voters.filter((one) => isSame(this.#disk(one.id).self, one));
   }
 
@@ -106,12 +106,14 @@ class World {
     return disk;
   }
 
-  #wordOf(id: NodeId): BootstrapStatus | undefined {
+  #statusOf(id: NodeId): BootstrapStatus | undefined {
     const process = this.#processes.get(id);
     if (process?.began === undefined) return process?.founding.status;
     const { began: voters } = process;
-    const taking = this.#left(voters).filter((one) => this.#disk(one.id).begun !== undefined);
-    if (2 * taking.length <= voters.length)
+    const participants = this.#survivors(voters).filter(
+      (one) => this.#disk(one.id).begun !== undefined,
+    );
+    if (2 * participants.length <= voters.length)
       return { kind: "begun", self: this.#disk(id).self, voters };
     return { kind: "cluster", id: "ours", voters, address: "here:1" };
   }
@@ -136,12 +138,12 @@ class World {
       return;
     }
     disk.begun = this.founded.get(textOf(step.voters)) ?? step.voters;
-    if (step.kind === "begin") this.#begins(disk.begun);
+    if (step.kind === "begin") this.#onBootstrap(disk.begun);
     if (diesMeanwhile) this.#processes.delete(id);
     else process.began = step.voters;
   }
 
-  #begins(voters: readonly GroupMember[]): void {
+  #onBootstrap(voters: readonly GroupMember[]): void {
     expect(voters).toHaveLength(names.length);
     for (const one of voters) {
       const hasAgreed = this.#everAgreed.has(textOf([one]) + textOf(voters));
@@ -149,7 +151,7 @@ class World {
     }
     for (const [text, earlier] of this.founded) {
       if (text === textOf(voters)) continue;
-      const left = this.#left(earlier).filter((one) => this.#disk(one.id).begun === earlier);
+      const left = this.#survivors(earlier).filter((one) => this.#disk(one.id).begun === earlier);
       expect(left, `disks of ${text} while ${textOf(voters)} begins`).toEqual([]);
     }
     this.founded.set(textOf(voters), voters);

@@ -26,9 +26,9 @@ const terms = fc.nat(2 ** 31).map((value) => value as Term);
 const data = fc.uint8Array({ maxLength: 100 });
 const members = fc.uniqueArray(fc.constantFrom("n1", "n2", "n3", "n4"), { maxLength: 4 });
 const membership = fc.tuple(members, members, fc.boolean()).map(([voters, others, joint]) => {
-  const named = (ids: string[]) => ids.map((id) => member(id));
-  const single = { voters: named(voters), learners: named(others) };
-  return joint ? { ...single, votersOutgoing: named(others) } : single;
+  const membersOf = (ids: string[]) => ids.map((id) => member(id));
+  const single = { voters: membersOf(voters), learners: membersOf(others) };
+  return joint ? { ...single, votersOutgoing: membersOf(others) } : single;
 });
 const entry: fc.Arbitrary<LogEntry> = fc.record({
   index,

@@ -72,11 +72,11 @@ describe("caps", () => {
     cluster.run();
     const before = { messages: 0, bytes: 0 };
     cluster.lost = ({ to }) => to === "n3";
-    const onItsWay = { ...before };
+    const inFlight = { ...before };
     cluster.watch = (message) => {
       if (message.to !== "n3" || message.kind !== "append" || message.entries.length === 0) return;
-      onItsWay.messages++;
-      for (const entry of message.entries) onItsWay.bytes += entryBytes(entry);
+      inFlight.messages++;
+      for (const entry of message.entries) inFlight.bytes += entryBytes(entry);
     };
     let longest = 0;
     for (let i = 0; i < 2000; i++) {
@@ -88,12 +88,12 @@ describe("caps", () => {
       expect(peer?.inflightMessages).toBeLessThanOrEqual(config.maxInflightMessages);
       expect(peer?.inflightBytes).toBeLessThanOrEqual(config.maxInflightBytes);
     }
-    expect(onItsWay.bytes).toBeLessThanOrEqual(config.maxInflightBytes);
+    expect(inFlight.bytes).toBeLessThanOrEqual(config.maxInflightBytes);
     expect(longest).toBeLessThanOrEqual(151);
     expect(cluster.node("n2").words).toHaveLength(2000);
     // Heartbeats continue but appends do not, even after a long time.
     cluster.pass(3000);
-    expect(onItsWay.bytes).toBeLessThanOrEqual(config.maxInflightBytes);
+    expect(inFlight.bytes).toBeLessThanOrEqual(config.maxInflightBytes);
     cluster.lost = () => false;
     cluster.pass(1000);
     expect(cluster.node("n3").words).toHaveLength(2000);

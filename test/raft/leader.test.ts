@@ -44,13 +44,13 @@ describe("check-quorum", () => {
 });
 
 describe("heartbeats", () => {
-  const beats = (sent: readonly { readonly kind: string }[]) =>
+  const heartbeatCount = (sent: readonly { readonly kind: string }[]) =>
     sent.filter(({ kind }) => kind === "heartbeat").length;
 
   it("go to every follower once an interval", () => {
     const node = new LoneNode();
     node.lead();
-    expect(beats(node.pass(300))).toBe(2 * 4);
+    expect(heartbeatCount(node.pass(300))).toBe(2 * 4);
   });
 
   it("are skipped right after a ReadIndex round, but never far apart", () => {
@@ -59,9 +59,9 @@ describe("heartbeats", () => {
     node.receive("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(1) });
     node.pass(50);
     expect(node.raft.readIndex(1)).toBe(true);
-    expect(beats(node.work())).toBe(2);
-    expect(beats(node.pass(25)), "the interval ends 25 ms after the round").toBe(0);
-    expect(beats(node.pass(75)), "and the next one is due").toBe(2);
+    expect(heartbeatCount(node.work())).toBe(2);
+    expect(heartbeatCount(node.pass(25)), "the interval ends 25 ms after the round").toBe(0);
+    expect(heartbeatCount(node.pass(75)), "and the next one is due").toBe(2);
   });
 
   it("slow down while all followers are caught up and responding", () => {
@@ -69,7 +69,7 @@ describe("heartbeats", () => {
     node.lead();
     const whole = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
     node.receive("n2", 1, whole);
-    expect(beats(node.pass(300)), "n3 lacks an entry").toBe(2 * 4);
+    expect(heartbeatCount(node.pass(300)), "n3 lacks an entry").toBe(2 * 4);
     node.receive("n3", 1, whole);
     const kinds: string[] = [];
     for (let passed = 0; passed < 600; passed += 25) {
@@ -80,7 +80,7 @@ describe("heartbeats", () => {
     expect(kinds.length).toBeLessThanOrEqual(7);
     node.raft.propose([utf8("a")], node.now);
     node.work();
-    expect(beats(node.pass(300)), "an entry is on its way").toBeGreaterThanOrEqual(2 * 3);
+    expect(heartbeatCount(node.pass(300)), "an entry is on its way").toBeGreaterThanOrEqual(2 * 3);
   });
 
   it("speed up again once a follower misses one", () => {
@@ -89,17 +89,17 @@ describe("heartbeats", () => {
     node.lead();
     const whole = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
     for (const from of ["n2", "n3"]) node.receive(from, 1, whole);
-    const beatsIn600Ms = (answering: readonly string[]): number => {
+    const heartbeatsIn600Ms = (responders: readonly string[]): number => {
       let count = 0;
       for (let passed = 0; passed < 600; passed += 25) {
-        for (const from of answering) node.receive(from, 1, reply);
-        count += beats(node.pass(25)) / 2;
+        for (const from of responders) node.receive(from, 1, reply);
+        count += heartbeatCount(node.pass(25)) / 2;
       }
       return count;
     };
-    expect(beatsIn600Ms(["n2", "n3"])).toBe(3);
-    beatsIn600Ms(["n2"]);
-    expect(beatsIn600Ms(["n2"])).toBe(8);
+    expect(heartbeatsIn600Ms(["n2", "n3"])).toBe(3);
+    heartbeatsIn600Ms(["n2"]);
+    expect(heartbeatsIn600Ms(["n2"])).toBe(8);
   });
 });
 

@@ -332,7 +332,7 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
   it("2. Create new snapshot file if first chunk (offset is 0)", () => {
     const node = new LoneNode();
     node.receive("n2", 3, chunk(0, 4));
-    // Another snapshot begins: the pieces are not mixed.
+    // Chunks of different snapshots must not be mixed.
     node.receive("n2", 3, chunk(0, 4, "ABCDEFGH"));
     node.receive("n2", 3, chunk(4, 100, "ABCDEFGH"));
     expect(node.node.words).toEqual(["ABCDEFGH"]);

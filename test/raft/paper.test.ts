@@ -127,7 +127,7 @@ describe("Figure 2, AppendEntries RPC", () => {
 
   it("5. If leaderCommit > commitIndex, set commitIndex = min(leaderCommit, index of last new entry)", () => {
     const node = follower({ log: [1, 1, 1] });
-    // The third entry is not known to be the leader's.
+    // The third entry is not known to match the leader's log.
     node.receive("n2", 2, append([1, 1], [1], 3));
     expect(node.status.commitIndex).toBe(2);
     node.receive("n2", 2, append([2, 1], [2], 3));
@@ -180,12 +180,12 @@ describe("Figure 2, Rules for Followers", () => {
     silent.pass(625);
     expect(silent.status.role).toBe("preCandidate");
 
-    const led = follower();
+    const withLeader = follower();
     for (let i = 0; i < 10; i++) {
-      led.pass(200);
-      led.receive("n2", 1, append([0, 0], []));
+      withLeader.pass(200);
+      withLeader.receive("n2", 1, append([0, 0], []));
     }
-    expect(led.status.role).toBe("follower");
+    expect(withLeader.status.role).toBe("follower");
 
     const granting = follower();
     for (let i = 1; i <= 10; i++) {
@@ -254,7 +254,7 @@ describe("Figure 2, Rules for Leaders", () => {
   it("Upon election: send initial empty AppendEntries RPCs (heartbeat) to each server", () => {
     const node = follower();
     const sent = only(node.lead(), "append");
-    // Ours are not empty: they carry the no-op of §8 at once.
+    // Unlike in the paper, the initial heartbeats already carry the no-op entry of §8.
     expect(receivers(sent)).toEqual(["n2", "n3"]);
     expect(sent[0]?.entries).toMatchObject([{ index: 1, term: 1, kind: "noop" }]);
   });
@@ -331,7 +331,7 @@ describe("Figure 2, Rules for Leaders", () => {
     expect(leader).toBeDefined();
     for (let i = 0; i < 20; i++) cluster.propose(leader?.id ?? "", `w${i}`);
     cluster.run();
-    const words = Array.from({ length: 20 }, (_, i) => `w${i}`);
-    for (const node of cluster.nodes.values()) expect(node.words).toEqual(words);
+    const commands = Array.from({ length: 20 }, (_, i) => `w${i}`);
+    for (const node of cluster.nodes.values()) expect(node.words).toEqual(commands);
   });
 });

@@ -16,12 +16,12 @@ const half = fc.uniqueArray(fc.constantFrom(...names), { minLength: 1, maxLength
 const memberships: fc.Arbitrary<Membership> = fc
   .record({ voters: half, outgoing: fc.option(half), learners: half })
   .map(({ voters, outgoing, learners }) => {
-    const named = (ids: string[]): GroupMember[] => ids.map((id) => member(id));
-    const single = { voters: named(voters), learners: named(learners) };
-    return outgoing === null ? single : { ...single, votersOutgoing: named(outgoing) };
+    const membersOf = (ids: string[]): GroupMember[] => ids.map((id) => member(id));
+    const single = { voters: membersOf(voters), learners: membersOf(learners) };
+    return outgoing === null ? single : { ...single, votersOutgoing: membersOf(outgoing) };
   });
 
-/** More than half of each half, counted one by one. */
+/** Reference implementation: counts a majority in each configuration. */
 function bruteForce(membership: Membership, has: (id: string) => boolean): boolean {
   const { voters, votersOutgoing = voters } = membership;
   return [voters, votersOutgoing].every((voters) => {
@@ -95,9 +95,9 @@ describe("quorums", () => {
   });
 
   it("an empty voter set has no quorum", () => {
-    const nobody: Membership = { voters: [], learners: [member("n1")] };
-    expect(hasQuorum(nobody, () => true)).toBe(false);
-    expect(voteOutcome(nobody, () => true)).toBe("lost");
-    expect(quorumIndex(nobody, () => 9 as LogIndex)).toBe(0);
+    const noVoters: Membership = { voters: [], learners: [member("n1")] };
+    expect(hasQuorum(noVoters, () => true)).toBe(false);
+    expect(voteOutcome(noVoters, () => true)).toBe("lost");
+    expect(quorumIndex(noVoters, () => 9 as LogIndex)).toBe(0);
   });
 });

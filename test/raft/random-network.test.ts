@@ -24,23 +24,23 @@ it("keeps I1–I3, I5 and every committed entry under random faults", () => {
   const total = { crashes: 0, reads: 0, words: 0, installs: 0, voterChanges: 0 };
   for (let seed = 1; seed <= seeds; seed++) {
     const world = run(seed);
-    const words = world.committedWords();
+    const commands = world.committedWords();
     const leaders = world.nodes.filter((node) => node.raft.status().role === "leader");
     expect(leaders, `seed ${seed}`).toHaveLength(1);
     const membership = leaders[0]?.raft.status().membership;
     const members = [...(membership?.voters ?? []), ...(membership?.learners ?? [])];
     for (const node of world.nodes) {
       if (!members.some(({ id }) => id === node.id)) continue;
-      expect(node.words, `seed ${seed} ${node.id}`).toEqual(words);
+      expect(node.words, `seed ${seed} ${node.id}`).toEqual(commands);
       for (const other of world.nodes) world.checker.checkLogs(node.raft, other.raft);
       total.installs += node.installs;
     }
-    total.words += words.length;
+    total.words += commands.length;
     total.crashes += world.count.crashes;
     total.reads += world.count.reads;
     total.voterChanges += world.count.voterChanges;
   }
-  // A run in which nothing happens proves nothing.
+  // Guard against a vacuous run.
   expect(total.words).toBeGreaterThan(seeds * 20);
   expect(total.crashes).toBeGreaterThan(seeds * 5);
   expect(total.voterChanges).toBeGreaterThan(seeds / 4);

@@ -140,8 +140,8 @@ describe("R7 rejected stores", () => {
   });
 
   it("R7 terms that decrease or exceed the hard state's", () => {
-    const falls = records({ terms: [1, 2, 1], term: 2 });
-    expect(refusal(falls)).toEqual(["LOG_INCONSISTENT", 3]);
+    const decreasingTerms = records({ terms: [1, 2, 1], term: 2 });
+    expect(refusal(decreasingTerms)).toEqual(["LOG_INCONSISTENT", 3]);
     expect(refusal(records({ terms: [1, 5], term: 4 }))).toEqual(["LOG_INCONSISTENT", 2]);
   });
 

@@ -12,13 +12,13 @@ function restored({ unheard = [] as string[], purged = false } = {}): Cluster {
   cluster.propose("n1", "a");
   cluster.run();
   const { hardState, snapshot, entries } = cluster.node("n3").disk;
-  const copy = Object.assign(new Disk(), { hardState, snapshot, entries: new Map(entries) });
+  const backup = Object.assign(new Disk(), { hardState, snapshot, entries: new Map(entries) });
   cluster.cut(...unheard);
   cluster.propose("n1", "b", "c");
   cluster.run();
   if (purged) cluster.node("n1").compact();
   cluster.crash("n3");
-  cluster.node("n3").disk = copy;
+  cluster.node("n3").disk = backup;
   cluster.restart("n3");
   return cluster;
 }

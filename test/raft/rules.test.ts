@@ -1,4 +1,4 @@
-// The project's own rules R1–R9 of Raft, each with tests that carry its number.
+// Holdfast's additional Raft rules R1–R9. Test names include the rule number.
 
 import { describe, expect, it } from "vitest";
 import { DecodeError, Reader, Writer } from "../../src/base/binary.js";
@@ -172,7 +172,7 @@ describe("R3 only entries of the current term commit by counting", () => {
 });
 
 describe("R4 ReadIndex", () => {
-  const beat = (counter: number, inTerm = 1) =>
+  const heartbeatReply = (counter: number, inTerm = 1) =>
     ({ kind: "heartbeatReply", readToken: { term: term(inTerm), counter } }) as const;
 
   function leaderOf(voters: readonly string[]): LoneNode {
@@ -187,10 +187,10 @@ describe("R4 ReadIndex", () => {
     expect(node.raft.readIndex(77)).toBe(true);
     const tokens = only(node.work(), "heartbeat").map(({ readToken }) => readToken);
     expect(tokens).toEqual(Array(4).fill({ term: 1, counter: 1 }));
-    node.receive("n2", 1, beat(1));
-    node.receive("n2", 1, beat(1));
+    node.receive("n2", 1, heartbeatReply(1));
+    node.receive("n2", 1, heartbeatReply(1));
     expect(node.node.reads).toEqual([]);
-    node.receive("n3", 1, beat(1));
+    node.receive("n3", 1, heartbeatReply(1));
     expect(node.node.reads).toEqual([{ token: 77, outcome: "confirmed", index: 1 }]);
   });
 
@@ -201,13 +201,13 @@ describe("R4 ReadIndex", () => {
     node.work();
     node.raft.readIndex(3);
     expect(only(node.work(), "heartbeat")).toEqual([]);
-    const next = node.receive("n2", 1, beat(1));
+    const next = node.receive("n2", 1, heartbeatReply(1));
     expect(node.node.reads.map(({ token }) => token)).toEqual([1, 2]);
     expect(only(next, "heartbeat")[0]?.readToken).toEqual({ term: 1, counter: 2 });
     // A response to the earlier round does not confirm the later one.
-    node.receive("n3", 1, beat(1));
+    node.receive("n3", 1, heartbeatReply(1));
     expect(node.node.reads).toHaveLength(2);
-    node.receive("n3", 1, beat(2));
+    node.receive("n3", 1, heartbeatReply(2));
     expect(node.node.reads).toHaveLength(3);
   });
 
@@ -215,8 +215,8 @@ describe("R4 ReadIndex", () => {
     const node = leaderOf(["n1", "n2", "n3"]);
     node.raft.readIndex(1);
     node.work();
-    node.receive("n2", 1, beat(2));
-    node.receive("n2", 1, beat(1, 0));
+    node.receive("n2", 1, heartbeatReply(2));
+    node.receive("n2", 1, heartbeatReply(1, 0));
     node.receive("n2", 1, { kind: "heartbeatReply", readToken: undefined });
     expect(node.node.reads).toEqual([]);
   });
@@ -228,7 +228,7 @@ describe("R4 ReadIndex", () => {
     expect(only(node.work(), "heartbeat")).toEqual([]);
     const sent = node.ack("n2", 3);
     expect(only(sent, "heartbeat", "n2")).toHaveLength(1);
-    node.receive("n2", 2, beat(1, 2));
+    node.receive("n2", 2, heartbeatReply(1, 2));
     expect(node.node.reads).toEqual([{ token: 1, outcome: "confirmed", index: 3 }]);
   });
 

@@ -6,7 +6,7 @@ import { nodeId } from "../../src/model/ids.js";
 import { planVoters } from "../../src/raft/voter-change.js";
 import { Cluster } from "./cluster.js";
 
-function begun(voters: readonly string[]): Cluster {
+function startChange(voters: readonly string[]): Cluster {
   const cluster = new Cluster({ learners: ["n4", "n5"] });
   cluster.elect("n1");
   cluster.run();
@@ -20,7 +20,7 @@ const votersOf = (cluster: Cluster, name: string) =>
 
 describe("a change of voters", () => {
   it("goes through a joint configuration, and demoted voters become learners", () => {
-    const cluster = begun(["n1", "n2", "n4"]);
+    const cluster = startChange(["n1", "n2", "n4"]);
     cluster.run();
     const joint = cluster.status("n1").membership;
     expect(joint.votersOutgoing?.map(({ id }) => id)).toEqual(["n1", "n2", "n3"]);
@@ -31,7 +31,7 @@ describe("a change of voters", () => {
   });
 
   it("commits nothing while either majority is unavailable", () => {
-    const cluster = begun(["n1", "n4", "n5"]);
+    const cluster = startChange(["n1", "n4", "n5"]);
     cluster.lost = ({ to }) => to === "n4" || to === "n5";
     cluster.run();
     const before = cluster.status("n1").commitIndex;

@@ -1,4 +1,4 @@
-// Bounds the heap bytes of pipelined collection commands, which their CPU time follows. V8 compiles
+// Limits heap allocation by pipelined collection commands, as a proxy for CPU time. V8 compiles
 // synchronously here, so the figures do not depend on the machine's speed or load.
 
 import { execFileSync } from "node:child_process";

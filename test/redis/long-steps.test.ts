@@ -133,14 +133,14 @@ describe("a node", () => {
     const long = slow.eval(script, 1, "{a}n").finally(() => {
       isDone = true;
     });
-    const countUp = async (client: typeof quick, key: string): Promise<number> => {
+    const incrementUntilDone = async (client: typeof quick, key: string): Promise<number> => {
       let count = 0;
       for (; !isDone; count++) await client.incr(key);
       return count;
     };
     const [same, other] = await Promise.all([
-      countUp(node.client(), "{a}n"),
-      countUp(quick, "{a}other"),
+      incrementUntilDone(node.client(), "{a}n"),
+      incrementUntilDone(quick, "{a}other"),
       long,
     ]);
     expect(other).toBeGreaterThan(3);

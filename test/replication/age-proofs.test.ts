@@ -8,8 +8,13 @@ import { AgeResponses, unserved } from "../../src/replication/age-responses.js";
 
 const [primary, replica] = [nodeId("n1"), nodeId("n2")];
 
-function at(shard: number, last: number, of = 7) {
-  return { shard: shardId(shard), epoch: epoch(of), last: sequence(last), time: shardTime(1000) };
+function at(shard: number, last: number, epochNumber = 7) {
+  return {
+    shard: shardId(shard),
+    epoch: epoch(epochNumber),
+    last: sequence(last),
+    time: shardTime(1000),
+  };
 }
 
 /** Two connected nodes, and their replicas' last sequence. */
@@ -18,7 +23,7 @@ function pair(process = 5) {
   const proofs = new AgeProofs();
   let now = 0;
   let has = 0;
-  const asked = () => ({ now: instant(now), wall: now });
+  const requestTime = () => ({ now: instant(now), wall: now });
   return {
     proofs,
     /** Runs one exchange immediately. With `isLost`, the response never arrives. */
@@ -26,7 +31,7 @@ function pair(process = 5) {
       now = ms;
       const request = proofs.nextRequest(primary);
       const answer = answers.respond(replica, request, positions, instant(now));
-      if (!isLost) proofs.take(primary, asked(), answer, instant(now));
+      if (!isLost) proofs.take(primary, requestTime(), answer, instant(now));
       return answer.positions.map(({ shard, last }) => [shard, last]);
     },
     reach: (last: number) => {
@@ -36,7 +41,7 @@ function pair(process = 5) {
     age(shard: number, ms: number) {
       now = ms;
       const proof = proofs.of(shardId(shard), (_epoch, last) => last <= has);
-      return proof && ageOf(proof, asked(), 20);
+      return proof && ageOf(proof, requestTime(), 20);
     },
   };
 }
@@ -86,8 +91,8 @@ it("proves nothing new about a shard that the node no longer serves", () => {
 
 it("ignores reordered responses and those of a previous incarnation", () => {
   const proofs = new AgeProofs();
-  const moment = (ms: number) => ({ now: instant(ms), wall: ms });
-  const answer = (from: number, number: number, last: number) => ({
+  const timeAt = (ms: number) => ({ now: instant(ms), wall: ms });
+  const response = (from: number, number: number, last: number) => ({
     from: incarnation(from),
     number,
     at: 0,
@@ -101,11 +106,11 @@ it("ignores reordered responses and those of a previous incarnation", () => {
     });
     return seen;
   };
-  proofs.take(primary, moment(10), answer(5, 2, 20), instant(11));
-  proofs.take(primary, moment(5), answer(5, 1, 19), instant(12));
+  proofs.take(primary, timeAt(10), response(5, 2, 20), instant(11));
+  proofs.take(primary, timeAt(5), response(5, 1, 19), instant(12));
   expect(lastOf()).toBe(20);
-  proofs.take(primary, moment(20), answer(6, 1, 21), instant(21));
-  proofs.take(primary, moment(15), answer(5, 3, 22), instant(22));
+  proofs.take(primary, timeAt(20), response(6, 1, 21), instant(21));
+  proofs.take(primary, timeAt(15), response(5, 3, 22), instant(22));
   expect(lastOf()).toBe(21);
   expect(proofs.nextRequest(primary)).toEqual({ from: 6, heard: 1 });
 });

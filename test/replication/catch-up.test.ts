@@ -17,8 +17,8 @@ function count(world: World, kind: string): number {
   return world.events.filter(({ event }) => event.kind === kind).length;
 }
 
-/** A primary alone with some items, tagged and expiring ones among them. */
-function filled(settings = {}): World {
+/** A primary without backups, with plain, tagged and expiring items. */
+function populatedPrimary(settings = {}): World {
   const world = new World(5, { chunkBytes: 512, ...settings }).formed("n1");
   for (let i = 0; i < 300; i++) {
     const ttl = i % 5 === 0 ? 400 : "none";
@@ -28,7 +28,7 @@ function filled(settings = {}): World {
 }
 
 describe("a replica that missed more than the log holds", () => {
-  /** Items that reach n2 again after it missed some writes; `loses` drops messages. */
+  /** The items resent to n2 after it missed some writes. `loses` selects the messages to drop. */
   function resent(missed: number, loses: (message: ReplicationMessage) => boolean): number {
     const world = new World(3, { logRecordsMax: 20 }).formed("n1", "n2");
     const write = (i: number, value: string) => {
@@ -72,7 +72,7 @@ describe("a replica that missed more than the log holds", () => {
 
 describe("a joining replica", () => {
   it("converges under concurrent writes of every kind", () => {
-    const world = filled();
+    const world = populatedPrimary();
     world.start("n2");
     world.join("n2");
     for (let i = 0; i < 200; i++) {
@@ -92,7 +92,7 @@ describe("a joining replica", () => {
   });
 
   it("is not in sync before its scan ends, and its acks do not count", () => {
-    const world = filled();
+    const world = populatedPrimary();
     world.start("n2");
     world.onSend = (_from, _to, message) => message.kind !== "chunk";
     world.join("n2");
@@ -107,7 +107,7 @@ describe("a joining replica", () => {
   });
 
   it("resumes its scan when chunks are lost", () => {
-    const world = filled();
+    const world = populatedPrimary();
     world.start("n2");
     let chunks = 0;
     const cursors: number[] = [];
@@ -123,7 +123,7 @@ describe("a joining replica", () => {
   });
 
   it("notices the loss of the last chunk though nothing follows it", () => {
-    const world = filled();
+    const world = populatedPrimary();
     world.start("n2");
     let lost = 0;
     world.onSend = (_from, _to, message) =>
@@ -153,7 +153,7 @@ describe("a joining replica", () => {
   });
 
   it("gets tables larger than a chunk in parts, and survives the loss of one", () => {
-    const world = filled();
+    const world = populatedPrimary();
     for (let i = 0; i < 400; i++) {
       const tag = `tag-number-${i}`;
       world.primary.append({ kind: "invalidate-tag", namespace: theNamespace, tag }, world.instant);
@@ -168,7 +168,7 @@ describe("a joining replica", () => {
   });
 
   it("restarts when it receives corrupt tables", () => {
-    const world = filled();
+    const world = populatedPrimary();
     world.start("n2");
     world.join("n2");
     world.onSend = (_from, _to, message) =>
@@ -193,8 +193,8 @@ describe("chunked tables", () => {
   /** Three parts of an export; every byte is the sequence at which it was made. */
   const partsOf = (at: number): Tables[] => {
     const head = { shard: theShard, epoch: epoch(1), round: 1, lineage: [], time: shardTime(0) };
-    const of = { ...head, kind: "tables", full: true, at: sequence(at), total: 12 } as const;
-    return [0, 4, 8].map((offset) => ({ ...of, offset, bytes: new Uint8Array(4).fill(at) }));
+    const common = { ...head, kind: "tables", full: true, at: sequence(at), total: 12 } as const;
+    return [0, 4, 8].map((offset) => ({ ...common, offset, bytes: new Uint8Array(4).fill(at) }));
   };
 
   const assembled = (...parts: readonly (Tables | undefined)[]): (number[] | undefined)[] => {
@@ -206,11 +206,11 @@ describe("chunked tables", () => {
   };
 
   it("are complete with the last part, if all parts are from one snapshot", () => {
-    const [old, young] = [partsOf(7), partsOf(9)];
+    const [old, newer] = [partsOf(7), partsOf(9)];
     const whole = [undefined, undefined, new Array(12).fill(9)];
-    expect(assembled(...young)).toEqual(whole);
-    expect(assembled(old[0], young[1], young[2])).toEqual([undefined, undefined, undefined]);
-    expect(assembled(old[0], old[1], young[2], ...young)).toEqual([...new Array(3), ...whole]);
+    expect(assembled(...newer)).toEqual(whole);
+    expect(assembled(old[0], newer[1], newer[2])).toEqual([undefined, undefined, undefined]);
+    expect(assembled(old[0], old[1], newer[2], ...newer)).toEqual([...new Array(3), ...whole]);
   });
 
   it("are incomplete if a part is missing or duplicated", () => {
@@ -349,7 +349,7 @@ it("a replica to which a record does not apply stops acking, with an alarm, and 
 });
 
 it("a replica that does not fit requests evictions, but not indefinitely", () => {
-  const world = filled();
+  const world = populatedPrimary();
   const joining = world.start("n2");
   joining.store.seed = () => {
     throw new Error("no room");

@@ -37,7 +37,7 @@ function withBytes(record: StreamRecord): StreamRecord {
 
 const ends = { from: incarnation(5), to: incarnation(6), allowance: 0.25 };
 
-/** The message in a frame of its own. */
+/** Encodes a frame with a single message. */
 function encodeMessage(message: ReplicationMessage): Uint8Array {
   return encodeFrame({ ...ends, messages: [message] });
 }
@@ -170,9 +170,9 @@ describe("a frame", () => {
 
   it("may be overwritten once its messages are owned", () => {
     const frame = encodeFrame({ ...ends, messages });
-    const kept = decodeFrame(frame).messages.map(owned);
+    const retained = decodeFrame(frame).messages.map(owned);
     frame.fill(0xee);
-    expect(kept).toEqual(messages);
+    expect(retained).toEqual(messages);
   });
 
   it("of garbage is a DecodeError", () => {

@@ -1,4 +1,4 @@
-// Epochs, incarnations and rounds: what is refused, what waits, and what must never count.
+// Fencing by epoch, incarnation and round: which messages are rejected, deferred or ignored.
 
 import { describe, expect, it } from "vitest";
 import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";
@@ -49,22 +49,22 @@ describe("a message of another epoch", () => {
     expect(behind.epoch()).toBeLessThan(world.shard.epoch);
     world.deaf.clear();
     world.tellAll();
-    // The waiting message asks the replica to resume at once.
+    // The deferred message triggers an immediate resume request.
     world.run(20);
     expect(world.node("n2").valueOf("a")).toBe("1");
   });
 
   it("is copied when held, since its buffer is borrowed", () => {
-    const begun = (isDeaf: boolean): World => {
+    const setUp = (dropsMessages: boolean): World => {
       const world = new World(1).formed("n1", "n2");
-      if (isDeaf) world.deaf.add("n2");
+      if (dropsMessages) world.deaf.add("n2");
       world.install("n1");
       world.primary.set("a", "lent", world.instant);
       return world;
     };
-    // Records go only to a replica that has resumed in their epoch, so an equal world supplies
-    // them.
-    const ahead = begun(false);
+    // Records are sent only to replicas that resumed in their epoch, so take them from an identical
+    // cluster.
+    const ahead = setUp(false);
     const frames: Uint8Array[] = [];
     ahead.onSend = (from, to, message) => {
       if (message.kind !== "append" || message.records.length === 0) return true;
@@ -74,7 +74,7 @@ describe("a message of another epoch", () => {
     };
     ahead.run(50);
 
-    const world = begun(true);
+    const world = setUp(true);
     world.cutLink("n1", "n2");
     world.clearFlights();
     const replica = world.node("n2");

@@ -1,4 +1,5 @@
-// The in-sync set: who an acknowledgement waits for, and when a change of the set is proposed.
+// The in-sync set: which replicas an acknowledgement waits for, and when a change of the set is
+// proposed.
 import { describe, expect, it } from "vitest";
 import { contactMs } from "../../src/replication/contacts.js";
 import { World } from "./world.js";
@@ -21,7 +22,7 @@ describe("an addition", () => {
     world.run(300);
     expect(world.proposals).toHaveLength(0);
     expect(replica.acked()).toBeLessThan(written);
-    // A candidate that was never proposed holds nothing up forever.
+    // A candidate that was never proposed cannot block writes indefinitely.
     world.run(400);
     expect(replica.acked()).toBe(written);
     expect(world.shard.inSync).toHaveLength(1);
@@ -60,7 +61,7 @@ describe("an addition", () => {
     const [proposal] = world.proposals;
     world.cutLink("n1", "n2");
     const written = world.primary.set("a", "1", world.instant);
-    // Neither time nor the same record delivered once more resolves it.
+    // Neither a timeout nor a redelivered shard record resolves the proposal.
     for (let i = 0; i < 10; i++) {
       world.run(500);
       world.tellAll();
@@ -138,7 +139,7 @@ describe("a shrink", () => {
     expect(world.proposals).toHaveLength(0);
     world.run(150);
     expect(world.proposals.slice(-1)[0]?.inSync).toEqual([world.primary.member]);
-    // Only its commit ends the wait.
+    // Writes stay unacknowledged until the proposal commits.
     expect(world.primary.replica.acked()).toBeLessThan(written);
     world.committing = true;
     world.run(250);

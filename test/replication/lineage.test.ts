@@ -15,7 +15,7 @@ import {
 
 type History = { readonly lineage: Lineage; readonly records: readonly number[] };
 
-/** Histories that grow, die and branch from one another at random. */
+/** Generates randomly branching histories. */
 function randomHistories(random: Random): History[] {
   const histories: History[] = [];
   for (let ordinal = 1; ordinal < 12; ordinal++) {
@@ -51,13 +51,13 @@ describe("the last common sequence", () => {
       const histories = randomHistories(new Random(seed));
       for (const { lineage, records } of histories) {
         for (const read of records) {
-          const of = epochOfSequence(lineage, sequence(read)) ?? epoch(0);
+          const readEpoch = epochOfSequence(lineage, sequence(read)) ?? epoch(0);
           for (const replica of histories) {
-            const hasEpoch = replica.lineage.some((entry) => entry.epoch === of);
+            const hasEpoch = replica.lineage.some((entry) => entry.epoch === readEpoch);
             const shared = records.findLast((one) => one <= read && replica.records.includes(one));
-            const actual = sharedWithReader(pointOf(replica), of, sequence(read));
+            const actual = sharedWithReader(pointOf(replica), readEpoch, sequence(read));
             if (actual !== (hasEpoch ? shared : undefined)) {
-              throw new Error(`seed ${seed}: ${actual} is not ${shared}, epoch ${of}`);
+              throw new Error(`seed ${seed}: ${actual} is not ${shared}, epoch ${readEpoch}`);
             }
           }
         }
@@ -70,9 +70,11 @@ describe("the last common sequence", () => {
       const histories = randomHistories(new Random(seed));
       const all = new Set(histories.flatMap(({ records }) => records));
       for (const { lineage, records } of histories) {
-        const begun = lineage.at(-1)?.start ?? 0;
+        const epochStart = lineage.at(-1)?.start ?? 0;
         const lost = [...all].filter((record) => isLost(lineage, sequence(record)));
-        const missing = [...all].filter((record) => record < begun && !records.includes(record));
+        const missing = [...all].filter(
+          (record) => record < epochStart && !records.includes(record),
+        );
         expect(lost, `seed ${seed}`).toEqual(missing);
       }
     }

@@ -42,12 +42,12 @@ const anyItem = fc
   });
 
 function written(item: PlainItem): Uint8Array {
-  const room = new Uint8Array(roomForPlain(item)).fill(0xee);
-  return room.subarray(0, writePlain(viewOf(room), 0, item));
+  const buffer = new Uint8Array(roomForPlain(item)).fill(0xee);
+  return buffer.subarray(0, writePlain(viewOf(buffer), 0, item));
 }
 
 const read = (bytes: Uint8Array) => new PlainReader(bytes, viewOf(bytes)).read(0);
-const general = ({ sequence, time, record }: PlainItem) =>
+const encodeGeneric = ({ sequence, time, record }: PlainItem) =>
   bytesOfRecord({ sequence, time, record });
 
 it("names the client that made it, so that a backup recognizes a retry", () => {
@@ -60,9 +60,9 @@ it("encodes like the general codec and round-trips", () => {
   fc.assert(
     fc.property(anyItem, (item) => {
       const bytes = written(item);
-      expect(bytes).toEqual(general(item));
+      expect(bytes).toEqual(encodeGeneric(item));
       const back = read(bytes) as PlainItem;
-      expect([general(back), written(back)]).toEqual([bytes, bytes]);
+      expect([encodeGeneric(back), written(back)]).toEqual([bytes, bytes]);
     }),
     { numRuns: 200 },
   );
@@ -81,7 +81,7 @@ it("reads nothing that the general codec refuses or reads otherwise", () => {
       if (plain === undefined) return;
       readAll++;
       const { encoded, ...record } = decodeStreamRecord(new Reader(bytes));
-      expect([plain.encoded, general(plain)]).toEqual([encoded, bytesOfRecord(record)]);
+      expect([plain.encoded, encodeGeneric(plain)]).toEqual([encoded, bytesOfRecord(record)]);
     }),
     { numRuns: 1500 },
   );

@@ -1,5 +1,6 @@
-// Seeded worlds of three replicas under loss, repetition, reordering, partitions, failovers,
-// handovers, restarts and split brain: every replica is the replay of its history (I9, I10, I21).
+// Seeded simulations of three replicas under loss, duplication, reordering, partitions, failovers,
+// handovers, restarts and split brain: every replica equals the replay of its history (I9, I10,
+// I21).
 import { expect, it } from "vitest";
 import { runSeed } from "./random-run.js";
 
@@ -12,7 +13,7 @@ it(`preserves acked writes and replica equality in ${seeds} random runs`, () => 
     for (const [name, count] of runSeed(seed)) totals.set(name, (totals.get(name) ?? 0) + count);
   }
   if (process.env["SHOW"] !== undefined) console.log([...totals].sort());
-  // The worlds must reach what they are meant to test.
+  // Verify that the runs covered the intended cases.
   for (const name of ["rewound", "snapshot-begun", "caught-up", "loss", "acked", "release"]) {
     expect(totals.get(name) ?? 0, `${name} was reached`).toBeGreaterThan(0);
   }

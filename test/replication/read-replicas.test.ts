@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { withFollowers } from "../../src/model/shard-map.js";
 import { World } from "./world.js";
 
-function followed(): World {
+function withReadReplica(): World {
   const world = new World(1).formed("n1", "n2");
   world.start("n3");
   world.commit(withFollowers(world.shard, [world.node("n3").member]));
@@ -13,7 +13,7 @@ function followed(): World {
 
 describe("a read replica", () => {
   it("gets all items and every later record", () => {
-    const world = followed();
+    const world = withReadReplica();
     const last = world.primary.set("a", "1", world.instant);
     world.run(50);
     const { replica } = world.node("n3");
@@ -22,7 +22,7 @@ describe("a read replica", () => {
   });
 
   it("is never proposed for the in-sync set, and delays no acknowledgement", () => {
-    const world = followed();
+    const world = withReadReplica();
     world.run(1000);
     expect(world.shard.inSync).toHaveLength(2);
     world.cutLink("n1", "n3");
@@ -34,10 +34,11 @@ describe("a read replica", () => {
   });
 
   it("keeps its data when it becomes a backup, and vice versa", () => {
-    const world = followed();
+    const world = withReadReplica();
     const [n2, n3] = [world.node("n2").member, world.node("n3").member];
-    const begun = () => world.events.filter(({ event }) => event.kind === "snapshot-begun").length;
-    const before = begun();
+    const fullSyncCount = () =>
+      world.events.filter(({ event }) => event.kind === "snapshot-begun").length;
+    const before = fullSyncCount();
     world.commit({ joining: [n3], followers: undefined });
     world.run(300);
     expect(world.shard.inSync).toContainEqual(n3);
@@ -46,7 +47,7 @@ describe("a read replica", () => {
     world.run(300);
     expect(world.shard.inSync).not.toContainEqual(n2);
     expect(world.node("n2").replica.last()).toBe(last);
-    expect(begun()).toBe(before);
+    expect(fullSyncCount()).toBe(before);
   });
 });
 

@@ -1,4 +1,5 @@
-// Records that are too large for one message, on a network that loses, repeats and reorders.
+// Records that are too large for one message, on a network that drops, duplicates and reorders
+// messages.
 import { expect, it } from "vitest";
 import { shardTime } from "../../src/model/ids.js";
 import { fairWeather, World } from "./world.js";

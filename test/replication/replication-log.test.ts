@@ -116,31 +116,31 @@ describe("the replication log", () => {
     const random = new Random(7);
     const memory = new LogMemory(mib);
     const log = logOf({ recordsMax: 300, memory });
-    let kept: ReturnType<typeof record>[] = [];
+    let retained: ReturnType<typeof record>[] = [];
     for (let step = 0, next = 1; step < 5000; step++) {
-      if (kept.length > 0 && random.chance(0.02)) {
-        const from = random.between(0, kept.length - 1);
-        const last = kept[from]?.sequence ?? 0;
+      if (retained.length > 0 && random.chance(0.02)) {
+        const from = random.between(0, retained.length - 1);
+        const last = retained[from]?.sequence ?? 0;
         log.truncateAfter(sequence(last));
-        kept = kept.slice(0, from + 1);
+        retained = retained.slice(0, from + 1);
         next = last + 1;
       }
       const length = random.chance(0.02) ? 90_000 : random.between(0, 600);
       const added = record(next++, "v".repeat(length));
       log.push(added, named(log.last));
-      kept.push(added);
+      retained.push(added);
       if (random.chance(0.01)) log.settle(sequence(next - random.between(1, 50)));
       if (random.chance(0.001)) {
         log.reset(sequence(next - 1));
-        kept = [];
+        retained = [];
       }
-      kept = kept.slice(kept.length - log.length);
-      expect(log.floor).toBe((kept[0]?.sequence ?? next) - 1);
+      retained = retained.slice(retained.length - log.length);
+      expect(log.floor).toBe((retained[0]?.sequence ?? next) - 1);
       expect(memory.bytes).toBe(log.held);
     }
     const actual = [...log.after(log.floor)];
-    expect(actual.map(({ sequence: s }) => s)).toEqual(kept.map(({ sequence: s }) => s));
-    for (const [at, entry] of actual.entries()) expect(entry.record).toEqual(kept[at]?.record);
+    expect(actual.map(({ sequence: s }) => s)).toEqual(retained.map(({ sequence: s }) => s));
+    for (const [at, entry] of actual.entries()) expect(entry.record).toEqual(retained[at]?.record);
     log.close();
     expect(memory.bytes).toBe(0);
   });

@@ -1,4 +1,4 @@
-// Rewind by key: what a replica does with records that the surviving lineage lacks, step by step.
+// Rewind by key: how a replica rolls back records that the new primary does not have.
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { shardTime } from "../../src/model/ids.js";
@@ -216,7 +216,7 @@ describe("a deposed primary that lost nothing", () => {
 });
 
 describe("until the switch, the replica", () => {
-  /** n3 lacks what n2 has, n3 leads, and what `blocked` matches does not reach n2. */
+  /** Promotes n3, which is behind n2. Messages to n2 that match `blocked` are dropped. */
   function rewinding(blocked: (message: ReplicationMessage) => boolean): World {
     const world = new World(1).formed("n1", "n2", "n3");
     world.primary.set("kept", "1", world.instant);

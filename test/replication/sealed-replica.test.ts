@@ -18,7 +18,7 @@ it("includes items whose invalidation may still be rolled back", () => {
   const namespace = "loose";
   send(setRequest("plain", "v", { namespace, identity: identityOf("c", 1) }));
   send(setRequest("tagged", "v", { namespace, tags: ["green"], identity: identityOf("c", 2) }));
-  // The backup never has it, so it may be undone.
+  // This record never reaches the backup, so it may be rolled back.
   send(invalidateRequest(["green"], namespace));
   expect(driver.store.walk(0, 10_000).items).toHaveLength(1);
 

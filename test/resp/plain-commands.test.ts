@@ -11,7 +11,7 @@ import { RequestParser } from "../../src/resp/request-parser.js";
 const command = (...args: string[]) =>
   utf8(`*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join("")}`);
 
-function sighted(bytes: Uint8Array, limit = bytes.length) {
+function decodeFast(bytes: Uint8Array, limit = bytes.length) {
   const [commands, item] = [new PlainCommands(), new PlainItem()];
   if (!commands.find(viewOf(bytes), 0, limit, item)) return undefined;
   const { isSet, end } = commands;
@@ -25,8 +25,9 @@ it.each([
   [["SET", "k", "v", "PX", "99999999"], { ttl: 99_999_999 }],
 ])("recognizes %j once it is complete", (args, fields) => {
   const bytes = command(...args);
-  expect(sighted(bytes)).toMatchObject({ ...fields, key: utf8("k"), end: bytes.length });
-  for (let limit = 0; limit < bytes.length; limit++) expect(sighted(bytes, limit)).toBeUndefined();
+  expect(decodeFast(bytes)).toMatchObject({ ...fields, key: utf8("k"), end: bytes.length });
+  for (let limit = 0; limit < bytes.length; limit++)
+    expect(decodeFast(bytes, limit)).toBeUndefined();
 });
 
 it.each([
@@ -41,7 +42,7 @@ it.each([
   ["SET", "k", "v", "EX", "-1"],
   ["SET", "k", "v", "EX", "123456789"],
 ])("leaves %s %s %s %s %s to the parser", (...args) => {
-  expect(sighted(command(...args.filter((arg) => typeof arg === "string")))).toBeUndefined();
+  expect(decodeFast(command(...args.filter((arg) => typeof arg === "string")))).toBeUndefined();
 });
 
 it("agrees with the parser on corrupt input", () => {
@@ -49,7 +50,7 @@ it("agrees with the parser on corrupt input", () => {
   fc.assert(
     fc.property(fc.constantFrom(...samples), fc.nat(), fc.nat(127), (sample, at, byte) => {
       const bytes = sample.with(at % sample.length, byte);
-      const seen = sighted(bytes);
+      const seen = decodeFast(bytes);
       if (seen === undefined) return;
       const parser = new RequestParser();
       parser.push(bytes);

@@ -8,7 +8,7 @@ import { encodeReplies, type RespVersion } from "../../src/resp/reply-writer.js"
 const text = (reply: Reply, version: RespVersion) =>
   Buffer.from(encodeReplies([reply], version)[0] ?? "").toString("latin1");
 
-/** Reads one reply of either version; returns it and what is left. */
+/** Parses one RESP2 or RESP3 reply, and returns it with the remaining input. */
 function read(bytes: string): readonly [unknown, string] {
   const end = bytes.indexOf("\r\n");
   const [sign, line, rest] = [bytes[0], bytes.slice(1, end), bytes.slice(end + 2)];
@@ -57,8 +57,8 @@ describe("the reply writer", () => {
 
   it("rejects an oversized reply before allocating for it", () => {
     const part = new Uint8Array(2 ** 20);
-    const most = Math.floor(limits.respReplyBytesMax / (part.length + 20));
-    expect(encodeReplies([Array(most).fill(part)], 2)[0]?.length).toBeLessThan(
+    const max = Math.floor(limits.respReplyBytesMax / (part.length + 20));
+    expect(encodeReplies([Array(max).fill(part)], 2)[0]?.length).toBeLessThan(
       limits.respReplyBytesMax,
     );
     expect(() => encodeReplies([Array(100_000).fill(part)], 2)).toThrow("ask for less at once");

@@ -11,15 +11,16 @@ function encoded(args: readonly Uint8Array[]): Uint8Array {
   return concatBytes([utf8(`*${args.length}\r\n`), ...parts]);
 }
 
-/** All requests in the chunks, and what stopped the parser. */
+/** Returns the parsed requests and the parse error, if any. */
 function read(chunks: readonly Uint8Array[]): { parsed: string[][]; error?: string } {
   const parser = new RequestParser();
-  const kept: Uint8Array[][] = [];
-  const parsed = () => kept.map((args) => args.map((arg) => Buffer.from(arg).toString("latin1")));
+  const retained: Uint8Array[][] = [];
+  const parsed = () =>
+    retained.map((args) => args.map((arg) => Buffer.from(arg).toString("latin1")));
   try {
     for (const chunk of chunks) {
       parser.push(chunk.slice());
-      while (parser.next()) kept.push(parser.args());
+      while (parser.next()) retained.push(parser.args());
     }
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
@@ -36,7 +37,7 @@ function cut(bytes: Uint8Array, offsets: readonly number[]): Uint8Array[] {
 }
 
 const ping = utf8("*1\r\n$4\r\nPING\r\n");
-const one = (text: string) => read([utf8(text)]);
+const parseOne = (text: string) => read([utf8(text)]);
 
 describe("the request parser", () => {
   it("parses the same requests however the input is chunked", () => {
@@ -66,22 +67,22 @@ describe("the request parser", () => {
   });
 
   it("parses inline commands", () => {
-    expect(one("set  \"a \\x41\\n\" 'b\\'c'\r\nping\n\r\n").parsed).toEqual([
+    expect(parseOne("set  \"a \\x41\\n\" 'b\\'c'\r\nping\n\r\n").parsed).toEqual([
       ["set", "a A\n", "b'c"],
       ["ping"],
     ]);
-    expect(one('get "a\r\n').error).toBe("unbalanced quotes in request");
-    expect(one('get "a"b\r\n').error).toBe("unbalanced quotes in request");
+    expect(parseOne('get "a\r\n').error).toBe("unbalanced quotes in request");
+    expect(parseOne('get "a"b\r\n').error).toBe("unbalanced quotes in request");
   });
 
   it("rejects oversized lengths before allocating", () => {
-    expect(one("*1\r\n$536870912\r\n").error).toBe("invalid bulk length");
-    expect(one("*1073741824\r\n").error).toBe("invalid multibulk length");
-    expect(one("*1\r\n$-5\r\n").error).toBe("invalid bulk length");
-    expect(one("*1\r\n:3\r\n").error).toBe("expected '$', got ':'");
-    expect(one("*x\r\n").error).toBe("invalid multibulk length");
-    expect(one("a".repeat(limits.respLineBytesMax + 1)).error).toBe("too big inline request");
-    expect(one("*-1\r\n*0\r\n*1\r\n$4\r\nping\r\n").parsed).toEqual([["ping"]]);
+    expect(parseOne("*1\r\n$536870912\r\n").error).toBe("invalid bulk length");
+    expect(parseOne("*1073741824\r\n").error).toBe("invalid multibulk length");
+    expect(parseOne("*1\r\n$-5\r\n").error).toBe("invalid bulk length");
+    expect(parseOne("*1\r\n:3\r\n").error).toBe("expected '$', got ':'");
+    expect(parseOne("*x\r\n").error).toBe("invalid multibulk length");
+    expect(parseOne("a".repeat(limits.respLineBytesMax + 1)).error).toBe("too big inline request");
+    expect(parseOne("*-1\r\n*0\r\n*1\r\n$4\r\nping\r\n").parsed).toEqual([["ping"]]);
   });
 
   it("reports and discards an oversized string, and continues", () => {

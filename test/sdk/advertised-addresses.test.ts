@@ -58,7 +58,7 @@ describe("a reassigned address", () => {
     for (const node of cluster.nodes.slice(1)) await node.advertised.set(other.address);
     await eventually(async () => {
       await Promise.all(keys.map((key) => itemsOf(client).set(key, key)));
-      // Until the client has returned to both addresses.
+      // Wait until the client has reconnected to both addresses.
       for (const node of cluster.nodes.slice(1)) {
         const status = client.admin.raftStatus(node.advertised.address);
         expect(await status).toMatchObject({ node: node.id });

@@ -1,4 +1,4 @@
-// The client refuses each bad argument that a server would refuse, in every method that takes
+// The client rejects each invalid argument that a server would reject, in every method that takes
 // it, before anything is sent or loaded; the fake cache does the same.
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type CacheClient, connect, type NamespaceClient, text } from "../../src/sdk/index.js";
@@ -20,7 +20,7 @@ afterAll(async () => {
 
 type Items = NamespaceClient<string>;
 const never = vi.fn((): string => "loaded");
-const neverMany = vi.fn((): string[] => ["loaded"]);
+const unusedBatchLoader = vi.fn((): string[] => ["loaded"]);
 
 /** Every method that takes a key. */
 const byKey: Record<string, (items: Items, key: string) => Promise<unknown>> = {
@@ -33,17 +33,17 @@ const byKey: Record<string, (items: Items, key: string) => Promise<unknown>> = {
   increment: (items, key) => items.increment(key),
   invalidateKeys: (items, key) => items.invalidateKeys([key]),
   getOrLoad: (items, key) => items.getOrLoad(key, never),
-  getOrLoadMany: (items, key) => items.getOrLoadMany([key], neverMany),
+  getOrLoadMany: (items, key) => items.getOrLoadMany([key], unusedBatchLoader),
 };
 
 /** Every method that takes tags. */
 const byTags: Record<string, (items: Items, tags: string[]) => Promise<unknown>> = {
   set: (items, tags) => items.set("k", "v", { tags }),
   getOrLoad: (items, tags) => items.getOrLoad("k", never, { tags }),
-  getOrLoadMany: (items, tags) => items.getOrLoadMany(["k"], neverMany, { tags }),
+  getOrLoadMany: (items, tags) => items.getOrLoadMany(["k"], unusedBatchLoader, { tags }),
 };
 
-/** The tags that a value or its loader names. */
+/** Every way to attach tags to a value, including from its loader. */
 const byLoadedTags: Record<string, (items: Items, tags: string[]) => Promise<unknown>> = {
   "a function of the value": (items, tags) => items.getOrLoad("k", () => "v", { tags: () => tags }),
   "the same of many": (items, tags) =>
@@ -70,7 +70,7 @@ const seventeen = Array.from({ length: 17 }, (_, at) => `t${at}`);
 
 describe.each(["the client", "the fake cache"])("%s", (which) => {
   const fake = new FakeCache();
-  const named = (name: string): Items => {
+  const namespaceOf = (name: string): Items => {
     const cache = which === "the client" ? client : fake;
     return cache.namespace(name, { codec: text });
   };
@@ -80,11 +80,11 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
     await expect(call).rejects.toThrow(message);
     expect(cluster.nodes.flatMap(({ calls }) => calls)).toHaveLength(before);
     expect(never).not.toHaveBeenCalled();
-    expect(neverMany).not.toHaveBeenCalled();
+    expect(unusedBatchLoader).not.toHaveBeenCalled();
   };
 
   it.each(rows(byKey))("rejects an invalid key: %s", async (_, call) => {
-    const items = named("default");
+    const items = namespaceOf("default");
     await refused(call(items, ""), "KEY_TOO_LARGE", /^key has 0 bytes/);
     await refused(call(items, "k".repeat(65_537)), "KEY_TOO_LARGE", /^key has 65537 bytes/);
     await refused(call(items, `user ${half}`), "INVALID_ARGUMENT", /^key is malformed text/);
@@ -93,11 +93,15 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
   });
 
   it.each(rows(byKey))("rejects an invalid namespace name: %s", async (_, call) => {
-    await refused(call(named("a/b"), "k"), "INVALID_ARGUMENT", /^namespace name "a\/b" is not/);
+    await refused(
+      call(namespaceOf("a/b"), "k"),
+      "INVALID_ARGUMENT",
+      /^namespace name "a\/b" is not/,
+    );
   });
 
   it.each(rows(byTags))("rejects invalid tags: %s", async (_, call) => {
-    const items = named("default");
+    const items = namespaceOf("default");
     await refused(call(items, seventeen), "INVALID_ARGUMENT", /^tags has 17 entries; at most 16/);
     await refused(call(items, [""]), "INVALID_ARGUMENT", /^a tag has 0 bytes/);
     await refused(call(items, ["t".repeat(257)]), "INVALID_ARGUMENT", /^a tag has 257 bytes/);
@@ -106,24 +110,30 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
 
   it.each(rows(byLoadedTags))("rejects invalid tags of a load: %s", async (_, call) => {
     const message = /^tags has 17 entries; at most 16/;
-    await expect(call(named("default"), seventeen)).rejects.toThrow(message);
-    await expect(call(named("default"), ["a", half])).rejects.toThrow(/^a tag is malformed text/);
+    await expect(call(namespaceOf("default"), seventeen)).rejects.toThrow(message);
+    await expect(call(namespaceOf("default"), ["a", half])).rejects.toThrow(
+      /^a tag is malformed text/,
+    );
   });
 
   it("rejects invalid tags in an invalidation, but accepts any number of valid ones", async () => {
-    const items = named("default");
+    const items = namespaceOf("default");
     await refused(items.invalidateTags([half]), "INVALID_ARGUMENT", /^a tag is malformed text/);
     await refused(items.invalidateTags([""]), "INVALID_ARGUMENT", /^a tag has 0 bytes/);
     await items.invalidateTags(Array.from({ length: 2000 }, (_, at) => `t${at}`));
   });
 
   it("rejects out-of-range numbers, including load options", async () => {
-    const items = named("default");
+    const items = namespaceOf("default");
     const jitter = { ttlJitterPct: 101 };
     const message = /^ttlJitterPct is 101; expected 0 to 100/;
     await refused(items.set("k", "v", jitter), "INVALID_ARGUMENT", message);
     await refused(items.getOrLoad("k", never, jitter), "INVALID_ARGUMENT", message);
-    await refused(items.getOrLoadMany(["k"], neverMany, jitter), "INVALID_ARGUMENT", message);
+    await refused(
+      items.getOrLoadMany(["k"], unusedBatchLoader, jitter),
+      "INVALID_ARGUMENT",
+      message,
+    );
     const soon = items.getOrLoad("k", ({ notFound }) => notFound({ ttl: "soon" }));
     await expect(soon).rejects.toThrow(/^ttl must be milliseconds .*, not "soon"/);
     await refused(items.get("k", { maxStalenessMs: 0.5 }), "INVALID_ARGUMENT", /whole numbers/);
@@ -137,7 +147,11 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
 
   it("rejects a value that would not round-trip", async () => {
     const cut = `Hello ${half}`;
-    await refused(named("default").set("k", cut), "INVALID_ARGUMENT", /^value is malformed text/);
+    await refused(
+      namespaceOf("default").set("k", cut),
+      "INVALID_ARGUMENT",
+      /^value is malformed text/,
+    );
   });
 });
 

@@ -151,12 +151,12 @@ describe("routing and batching", () => {
   });
 
   it("stays within the node's in-flight limit and eventually sends everything", async () => {
-    await using patient = await connect({ endpoints: cluster.endpoints, tryTimeoutMs: 5000 });
-    const items = patient.namespace("default", { codec: text });
+    await using longTimeout = await connect({ endpoints: cluster.endpoints, tryTimeoutMs: 5000 });
+    const items = longTimeout.namespace("default", { codec: text });
     const keys = cluster.keysOn("n1", 5000);
     await Promise.all(keys.map((key) => items.get(key)));
-    const asked = dataCalls().map((call) => call.items);
-    expect(asked.reduce((sum, size) => sum + size, 0)).toBe(5000);
+    const requested = dataCalls().map((call) => call.items);
+    expect(requested.reduce((sum, size) => sum + size, 0)).toBe(5000);
   });
 
   it("follows the pushed topology", async () => {

@@ -31,7 +31,7 @@ const listener = `
   });`;
 
 /** An address that neither accepts nor refuses connections, as if its machine had vanished. */
-async function vanished(): Promise<AsyncDisposable & { readonly address: string }> {
+async function blackhole(): Promise<AsyncDisposable & { readonly address: string }> {
   const child = run(listener);
   const port = Number((await linesOf(child).next()).value);
   // The kernel accepts this many connections for the program, and then stops responding.
@@ -81,7 +81,7 @@ const application = `
 it("exits immediately despite dead addresses and in-flight calls", async () => {
   build();
   await using cluster = await FakeCluster.start({ nodes: 1 });
-  await using dead = await vanished();
+  await using dead = await blackhole();
   const child = run(application, [dead.address, ...cluster.endpoints]);
   const ended = once(child, "exit");
   const output: string[] = [];
@@ -117,7 +117,7 @@ it("shares one client among modules that are loaded again, until all have closed
   const options = { endpoints: cluster.endpoints, timeoutMs: 60_000, shared: true };
   const clients = await Promise.all([1, 2, 3].map(() => connectClient({ ...options })));
   const [first, ...others] = clients.map((one) => one.namespace("default", { codec: text }));
-  const heard = clients.map((one) => {
+  const listeners = clients.map((one) => {
     const call = vi.fn();
     one.on("call", call);
     return call;
@@ -126,8 +126,8 @@ it("shares one client among modules that are loaded again, until all have closed
   await first?.set("a", "1");
   expect(await others[1]?.get("a")).toBe("1");
   expect(cluster.node("n1").watchers).toBe(1);
-  // Those that have left receive no more events.
-  expect(heard.map(({ mock }) => mock.calls.length)).toEqual([0, 0, 2]);
+  // Removed listeners receive no more events.
+  expect(listeners.map(({ mock }) => mock.calls.length)).toEqual([0, 0, 2]);
   await clients[2]?.close();
   await expect(others[1]?.get("a")).rejects.toMatchObject({ code: "SHUTTING_DOWN" });
   await using next = await connectClient(options);

@@ -14,14 +14,14 @@ import { FakeCluster } from "./fake-cluster.js";
 let cluster: FakeCluster;
 let proxy: Server;
 /** The requests to the proxy: the first line of each connection. */
-let asked: string[];
+let proxyRequests: string[];
 
 beforeEach(async () => {
   cluster = await FakeCluster.start();
-  asked = [];
+  proxyRequests = [];
   proxy = createServer((socket: Socket) => {
     socket.once("data", (data) => {
-      asked.push(data.toString("latin1").split("\r\n")[0] ?? "");
+      proxyRequests.push(data.toString("latin1").split("\r\n")[0] ?? "");
       socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
     });
     socket.on("error", () => undefined);
@@ -43,14 +43,14 @@ afterEach(async () => {
 it("connects straight to its nodes with http_proxy in the environment", async () => {
   await using client = await connect({ endpoints: cluster.endpoints });
   await client.namespace("default").set("a", Buffer.from("1"));
-  expect(asked).toEqual([]);
+  expect(proxyRequests).toEqual([]);
 });
 
 it("uses the proxy when configured to", async () => {
   const [endpoint = ""] = cluster.endpoints;
   await using client = new CacheClient({ endpoints: [endpoint], proxy: true });
   const refused = expect(client.start()).rejects.toMatchObject({ code: "SHUTTING_DOWN" });
-  await eventually(() => expect(asked[0]).toBe(`CONNECT ${endpoint} HTTP/1.1`));
+  await eventually(() => expect(proxyRequests[0]).toBe(`CONNECT ${endpoint} HTTP/1.1`));
   await client.close();
   await refused;
 });
@@ -66,7 +66,7 @@ it("reports a non-gRPC port with a consistent message", async () => {
   await new Promise<void>((resolve) => web.listen(0, "127.0.0.1", resolve));
   const address = `127.0.0.1:${(web.address() as { port: number }).port}`;
   const { getStatus } = adminServiceDefinition;
-  const ask = async () => {
+  const send = async () => {
     const client = clientOf(address);
     const answer = await queryNode(client, getStatus, {}, 2000);
     client.close();
@@ -74,11 +74,11 @@ it("reports a non-gRPC port with a consistent message", async () => {
   };
   const why = "the server at that address does not speak gRPC";
   const at = "(2026-12-22T05:44:23.831Z)";
-  expect(await ask()).toMatchObject({ why });
+  expect(await send()).toMatchObject({ why });
   expect(
     ["Failed to connect", "read ECONNRESET"].map((text) => dialFailure(`${text} ${at}`)),
   ).toEqual([why, "read ECONNRESET"]);
-  // On a busy machine the time may be over before the first attempt has failed.
+  // On a busy machine the deadline may pass before the first attempt has failed.
   await eventually(() =>
     expect(connect({ endpoints: [address], timeoutMs: 500 })).rejects.toMatchObject({
       message: `no node can be reached at ${address}; ${why}, or requires TLS`,

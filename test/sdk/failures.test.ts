@@ -24,7 +24,7 @@ afterEach(async () => {
 
 type Identified = { clientId?: string; requestSeq?: number; ackedUpTo?: number };
 
-/** Records the identities that all nodes see. */
+/** Records the client and request ids that each node receives. */
 function recordIdentities(): { node: string; clientId: string; requestSeq: number }[] {
   const seen: { node: string; clientId: string; requestSeq: number }[] = [];
   for (const node of cluster.nodes) {
@@ -43,12 +43,12 @@ describe("a node that died", () => {
     const items = client.namespace("default", { codec: text });
     await items.set(key, "v");
     await cluster.node("n1").stop();
-    const asked = items.get(key);
+    const pending = items.get(key);
     await until("another node was asked", () =>
       cluster.nodes.some((node) => node.id !== "n1" && node.calls.some((c) => c.method === "get")),
     );
     cluster.failOver("n1", "n2");
-    expect(await asked).toBe("v");
+    expect(await pending).toBe("v");
   });
 
   it("does not delay the requests to others", async () => {
@@ -66,9 +66,9 @@ describe("a node that died", () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     const node = cluster.node("n1");
     await node.stop();
-    const asked = client.namespace("default").get(key);
+    const pending = client.namespace("default").get(key);
     await node.start();
-    expect(await asked).toBeUndefined();
+    expect(await pending).toBeUndefined();
   });
 
   it("is identified by the id of the node that now has its address", async () => {
@@ -92,9 +92,9 @@ describe("a node that died", () => {
     await node.stop();
     const refused = expect(items.get("k", { timeoutMs: 300 })).rejects;
     await refused.toMatchObject({ code: "NO_PRIMARY", outcome: "refused" });
-    const asked = items.get("k");
+    const pending = items.get("k");
     await node.start();
-    expect(await asked).toBe("v");
+    expect(await pending).toBe("v");
   });
 });
 
@@ -130,10 +130,10 @@ describe("a node that hangs", () => {
     await items.set(key, "v");
     cluster.node("n1").hung = true;
     cluster.failOver("n1", "n2", false);
-    const asked = async () => items.get(key, { timeoutMs: 100 }).catch(() => undefined);
+    const pending = async () => items.get(key, { timeoutMs: 100 }).catch(() => undefined);
     const deadline = performance.now() + 3000;
     let value: string | undefined;
-    while (value === undefined && performance.now() < deadline) value = await asked();
+    while (value === undefined && performance.now() < deadline) value = await pending();
     expect(value).toBe("v");
   });
 
@@ -162,19 +162,19 @@ describe("a node that hangs", () => {
     const keys = cluster.nodes.flatMap(({ id }) => cluster.keysOn(id, 20));
     /** Takes the maximum over 200 ms, since occasionally all have just expired. */
     const clocks = async (): Promise<number> => {
-      let most = 0;
-      for (let look = 0; look < 40; look++) {
+      let max = 0;
+      for (let sample = 0; sample < 40; sample++) {
         const active = process.getActiveResourcesInfo().filter((one) => one === "Timeout");
-        most = Math.max(most, active.length);
+        max = Math.max(max, active.length);
         await new Promise((resolve) => setTimeout(resolve, 5));
       }
-      return most;
+      return max;
     };
     let over = false;
     const work = keys.map(async (key) => {
       while (!over) await items.get(key).catch(() => undefined);
     });
-    const atWork = await clocks();
+    const whileBusy = await clocks();
     const node = cluster.node("n1");
     for (let pause = 0; pause < 3; pause++) {
       node.hung = true;
@@ -184,10 +184,10 @@ describe("a node that hangs", () => {
     }
     let afterwards = await clocks();
     const deadline = performance.now() + 2000;
-    while (afterwards > atWork + 2 && performance.now() < deadline) afterwards = await clocks();
+    while (afterwards > whileBusy + 2 && performance.now() < deadline) afterwards = await clocks();
     over = true;
     await Promise.all(work);
-    expect(afterwards).toBeLessThanOrEqual(atWork + 2);
+    expect(afterwards).toBeLessThanOrEqual(whileBusy + 2);
   });
 
   it("is no longer followed for the topology", async () => {
@@ -215,12 +215,12 @@ describe("a node that hangs", () => {
     });
     for (const node of others) node.hung = true;
     const events: string[] = [];
-    const asked = items.get(key, { onRetry: (error) => void events.push(error.message) });
+    const pending = items.get(key, { onRetry: (error) => void events.push(error.message) });
     await until("another node was asked", () =>
       others.some((node) => node.calls.some(({ method }) => method === "get")),
     );
     open();
-    expect(await asked).toBe("v");
+    expect(await pending).toBe("v");
     expect(events[0]).toMatch(/has not responded for \d+ ms/);
   });
 
@@ -279,9 +279,9 @@ describe("a node that hangs", () => {
     for (const node of cluster.nodes) node.hung = true;
     const items = client.namespace("default");
     const reason = new AbortController();
-    const asked = items.get("a", { signal: reason.signal });
+    const pending = items.get("a", { signal: reason.signal });
     reason.abort(new Error("enough"));
-    await expect(asked).rejects.toMatchObject({ message: expect.stringContaining("aborted") });
+    await expect(pending).rejects.toMatchObject({ message: expect.stringContaining("aborted") });
   });
 });
 
@@ -355,10 +355,10 @@ describe("a retried write", () => {
 
 describe("a refusal", () => {
   it("that is not retryable is returned immediately", async () => {
-    let asked = 0;
+    let pending = 0;
     for (const node of cluster.nodes) {
       node.intercept = () => {
-        asked++;
+        pending++;
         return new Refusal("ITEM_TOO_LARGE", "at most 64 bytes");
       };
     }
@@ -366,15 +366,15 @@ describe("a refusal", () => {
     const error = await items.set("a", "v").catch((reason: unknown) => reason);
     expect(error).toBeInstanceOf(CacheError);
     expect(error).toMatchObject({ code: "ITEM_TOO_LARGE", message: "at most 64 bytes" });
-    expect(asked).toBe(1);
+    expect(pending).toBe(1);
   });
 
   it("is retried at most attemptsMax times", async () => {
     await using few = await connect({ endpoints: cluster.endpoints, attemptsMax: 4 });
-    let asked = 0;
+    let pending = 0;
     for (const node of cluster.nodes) {
       node.intercept = () => {
-        asked++;
+        pending++;
         return new Refusal("OVERLOADED", "the queue is full");
       };
     }
@@ -382,7 +382,7 @@ describe("a refusal", () => {
       code: "OVERLOADED",
       message: "the queue is full (after 4 attempts)",
     });
-    expect(asked).toBe(4);
+    expect(pending).toBe(4);
   });
 
   it("of one item in a batch leaves the others alone", async () => {

@@ -12,10 +12,10 @@ it("does not report a refusal once some keys were invalidated", async () => {
   await using client = await connect({ endpoints: cluster.endpoints.slice(0, 1) });
   const items = client.namespace("default", { codec: text });
   await items.set("key-0", "old");
-  let asked = 0;
+  let requestCount = 0;
   for (const node of cluster.nodes) {
     node.intercept = (kind) =>
-      kind === "invalidate" && ++asked > 1
+      kind === "invalidate" && ++requestCount > 1
         ? new Refusal("NOT_ENOUGH_REPLICAS", "1 copy is in sync")
         : undefined;
   }

@@ -1,5 +1,5 @@
 // A client stays with its cluster when a single connection leads to another one, and connects only
-// to its endpoints when it is told to.
+// to its endpoints if so configured.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -42,13 +42,13 @@ it.each([
   await using client = await connect({ endpoints: [advertised.address], timeoutMs });
   const key = `of ${release}`;
   await itemsOf(client).set(key, "before");
-  const carried = (): number =>
+  const socketBytes = (): number =>
     advertised.frameSockets.reduce((sum, one) => sum + one.bytesRead, 0);
-  // The socket, not gRPC, carries the requests while all is well.
+  // In normal operation, requests use the raw socket instead of gRPC.
   await eventually(async () => {
-    const before = carried();
+    const before = socketBytes();
     await itemsOf(client).set(key, "x".repeat(1000));
-    expect(carried() - before).toBeGreaterThan(1000);
+    expect(socketBytes() - before).toBeGreaterThan(1000);
   });
 
   advertised.repoint(other.address);

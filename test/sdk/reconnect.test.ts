@@ -23,7 +23,7 @@ import { SimulatedClient, SimulatedNode, VirtualTime, type World } from "./recon
 const clientCount = 10_000;
 const names = ["n1", "n2", "n3"];
 
-/** A map in which each node has a shard of its own, or another one in its place. */
+/** A shard map with one shard for each of the given primaries. */
 function mapOf(version: number, primaries: readonly string[], others: readonly string[] = []) {
   const member = (id: string) => ({ node: nodeId(id), incarnation: incarnation(1) });
   const width = Math.ceil(slotCount / names.length);
@@ -51,7 +51,7 @@ function mapOf(version: number, primaries: readonly string[], others: readonly s
 
 /** The highest count in any 100 ms interval from `from` on. */
 const peak = (buckets: readonly number[], from: number): number =>
-  buckets.slice(from / 100).reduce((most, one) => Math.max(most, one ?? 0), 0);
+  buckets.slice(from / 100).reduce((max, one) => Math.max(max, one ?? 0), 0);
 
 let time: VirtualTime;
 
@@ -68,9 +68,9 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-const awayAt = 8000;
+const outageAt = 8000;
 
-/** Clients that have worked with all nodes until `awayAt`, when the first node dies. */
+/** Clients that have worked with all nodes until `outageAt`, when the first node dies. */
 function fleet(nodeCount: number, everyMs: number, count = clientCount) {
   const nodes = new Map(names.slice(0, nodeCount).map((id) => [id, new SimulatedNode(id)]));
   const map = mapOf(1, nodeCount === 1 ? names.map(() => "n1") : names);
@@ -81,7 +81,7 @@ function fleet(nodeCount: number, everyMs: number, count = clientCount) {
     for (const client of clients) client.learn();
   };
   learn(map);
-  time.passUntil(awayAt);
+  time.passUntil(outageAt);
   const [node, other] = [...nodes.values()] as [SimulatedNode, SimulatedNode];
   const before = { linked: node.linked.size, requests: peak(node.requests, 0) };
   node.alive = false;
@@ -91,29 +91,29 @@ function fleet(nodeCount: number, everyMs: number, count = clientCount) {
 
 it("staggers reconnects and uses other nodes meanwhile", () => {
   const { node, other, clients, learn, before } = fleet(3, 1500);
-  time.passUntil(awayAt + 1500);
+  time.passUntil(outageAt + 1500);
   learn(mapOf(2, ["n2", "n2", "n3"], ["n1"]));
-  const backAt = awayAt + 4000;
-  time.passUntil(backAt);
+  const recoveryAt = outageAt + 4000;
+  time.passUntil(recoveryAt);
   node.alive = true;
-  time.passUntil(backAt + 6000);
+  time.passUntil(recoveryAt + 6000);
   learn(mapOf(3, names));
-  time.passUntil(backAt + 10_000);
+  time.passUntil(recoveryAt + 10_000);
   expect(node.linked.size).toBeGreaterThanOrEqual(before.linked);
-  expect(peak(node.connections, awayAt)).toBeLessThan(250);
-  expect(peak(node.requests, backAt)).toBeLessThan(2 * before.requests);
-  expect(peak(other.requests, awayAt)).toBeLessThan(4 * before.requests);
+  expect(peak(node.connections, outageAt)).toBeLessThan(250);
+  expect(peak(node.requests, recoveryAt)).toBeLessThan(2 * before.requests);
+  expect(peak(other.requests, outageAt)).toBeLessThan(4 * before.requests);
   expect(clients.reduce((sum, { failures }) => sum + failures, 0)).toBe(0);
 });
 
 it("reconnects in little over two seconds if there is no other node", () => {
   const { node, clients, before } = fleet(1, 6000);
-  const backAt = awayAt + 2000;
-  time.passUntil(backAt);
+  const recoveryAt = outageAt + 2000;
+  time.passUntil(recoveryAt);
   node.alive = true;
-  time.passUntil(backAt + 2500);
-  expect(peak(node.connections, awayAt)).toBeLessThan(clientCount / 8);
-  expect(peak(node.requests, backAt)).toBeLessThan(5 * before.requests);
+  time.passUntil(recoveryAt + 2500);
+  expect(peak(node.connections, outageAt)).toBeLessThan(clientCount / 8);
+  expect(peak(node.requests, recoveryAt)).toBeLessThan(5 * before.requests);
   expect(clients.filter(({ waiting }) => waiting > 0).length).toBeLessThan(50);
   expect(clients.reduce((sum, { failures }) => sum + failures, 0)).toBe(0);
 });
@@ -122,9 +122,9 @@ it("reconnects soon after a partition that dropped packets silently", () => {
   const { node, before } = fleet(1, 1500, 10);
   node.alive = true;
   node.cutOff = true;
-  time.passUntil(awayAt + 60_000);
+  time.passUntil(outageAt + 60_000);
   node.cutOff = false;
-  time.passUntil(awayAt + 73_000);
+  time.passUntil(outageAt + 73_000);
   expect(node.linked.size).toBe(before.linked);
 });
 
@@ -152,9 +152,9 @@ it("staggers topology subscriptions on the next node", () => {
     };
     new TopologyWatcher({ pool, router, backoff: slowBackoff, now, sleep }).watch();
   }
-  time.passUntil(awayAt);
+  time.passUntil(outageAt);
   for (const stream of [...streams]) stream.emit("error", new Error("reset"));
-  time.passUntil(awayAt + 1100);
+  time.passUntil(outageAt + 1100);
   expect(streams).toHaveLength(2 * clientCount);
-  expect(peak(watches, awayAt)).toBeLessThan(clientCount / 8);
+  expect(peak(watches, outageAt)).toBeLessThan(clientCount / 8);
 });

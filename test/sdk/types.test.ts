@@ -1,4 +1,4 @@
-// The types of the client: checked by `tsc`, which reads this file with all others.
+// Type-level tests of the client, checked by `tsc`.
 import { expectTypeOf, it } from "vitest";
 import {
   type Cache,

@@ -1,4 +1,4 @@
-// Advertised addresses that a client cannot use, or is told not to.
+// Advertised addresses that a client cannot use, or is configured to ignore.
 import { describeCalls, useClusters } from "./advertised-calls.js";
 
 useClusters();

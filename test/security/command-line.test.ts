@@ -109,7 +109,7 @@ describe("cachectl", () => {
     await run("--profile admin user revoke eve --certificates");
     const { status, text } = await pageOf(old);
     expect([status, text]).toEqual([401, expect.stringMatching(/eve is revoked: it was issued/)]);
-    // Issued within the same second, it would count as old.
+    // A credential issued within the same second would also be revoked.
     await new Promise((resolve) => setTimeout(resolve, 1000));
     expect(await pageOf(await issue())).toMatchObject({ status: 200 });
   });

@@ -46,7 +46,7 @@ const loads: Readonly<Record<string, Load>> = {
   getOrLoadMany: async (items, key, strict) =>
     (await items.getOrLoadMany([key], async () => ["loaded"], { strict }))[0],
 };
-/** More than the failures after which the client bypasses the cache. */
+/** Exceeds the failure threshold at which the client bypasses the cache. */
 const rounds = 8;
 
 describe.each(Object.entries(loads))("%s", (method, load) => {

@@ -39,7 +39,7 @@ for (const definition of Object.values(ours) as unknown as ServiceDefinition[]) 
 const { "grpc.health.v1.Health": health } = loadSync(healthProto);
 for (const method of Object.values(health as ServiceDefinition)) methods.set(method.path, method);
 
-/** The rows of the page, and what belongs to each. */
+/** The rows of the documented table, and the methods that each covers. */
 const listeners: Readonly<Record<string, readonly string[]>> = {
   "health checks, `/livez`, `/readyz`, `/readyz/copies`": [
     "Health/Check",
@@ -158,8 +158,8 @@ beforeAll(async () => {
   const revoked = await users.newToken("writer");
   await users.revoke("writer", { tokens: [revoked.id] });
   callers.set("a revoked token", { column, shown: { token: revoked.token } });
-  const stranger = await foreign.issue({ kind: "user", name: "admin" });
-  callers.set("a certificate of another authority", { column, shown: { cert: stranger } });
+  const foreignUser = await foreign.issue({ kind: "user", name: "admin" });
+  callers.set("a certificate of another authority", { column, shown: { cert: foreignUser } });
   const admins = await authority.issue({ kind: "user", name: "admin" });
   callers.set("admin", { column: "admin", shown: { cert: admins } });
   const node = await authority.issue({ kind: "node", name: "n2", hosts: [] });
@@ -176,7 +176,7 @@ const refusals: readonly string[] = ["UNAUTHENTICATED", "PERMISSION_DENIED"];
 const isRefused = (error: ServiceError | null): boolean =>
   error !== null && refusals.includes(status[error.code] ?? "");
 
-/** Requests about the namespace, where a method knows one. A stream asks in its first message. */
+/** Builds a request, or a stream's first message, for the namespace if the method takes one. */
 function requestOf({ path, requestSerialize }: Method): Buffer {
   const get = { namespace: "orders", key: Buffer.from("k") };
   if (path.endsWith("/Session")) {
@@ -192,24 +192,24 @@ function requestOf({ path, requestSerialize }: Method): Buffer {
 /** Whether the node authorizes a caller for a method, regardless of the result. */
 function passes(client: Client, method: Method): Promise<boolean> {
   const { path, requestStream, responseStream } = method;
-  const asIs = (bytes: Buffer): Buffer => bytes;
+  const identity = (bytes: Buffer): Buffer => bytes;
   const request = requestOf(method);
   const deadline = { deadline: Date.now() + 50_000 };
-  const saysNo = (answer: Buffer): boolean =>
+  const isRejection = (answer: Buffer): boolean =>
     refusals.some((code) => answer.includes(code)) && /Batch|Session/.test(path);
   return new Promise((resolve) => {
     if (!requestStream && !responseStream) {
-      client.makeUnaryRequest(path, asIs, asIs, request, deadline, (error, answer) => {
-        resolve(!isRefused(error) && !(answer !== undefined && saysNo(answer)));
+      client.makeUnaryRequest(path, identity, identity, request, deadline, (error, answer) => {
+        resolve(!isRefused(error) && !(answer !== undefined && isRejection(answer)));
       });
       return;
     }
     const call = requestStream
-      ? client.makeBidiStreamRequest(path, asIs, asIs, deadline)
-      : client.makeServerStreamRequest(path, asIs, asIs, request, deadline);
+      ? client.makeBidiStreamRequest(path, identity, identity, deadline)
+      : client.makeServerStreamRequest(path, identity, identity, request, deadline);
     call.on("error", (error: ServiceError) => resolve(!isRefused(error)));
     call.on("data", (answer: Buffer) => {
-      resolve(!saysNo(answer));
+      resolve(!isRejection(answer));
       call.cancel();
     });
     if ("write" in call) (call as ClientDuplexStream<Buffer, Buffer>).write(request);
@@ -242,17 +242,17 @@ function passesAsFrames({ token, cert }: Shown, method: Method): Promise<boolean
 
 it("commands over HTTP need the same permissions as elsewhere", async () => {
   const { node, authority } = secure;
-  const ask = async (name: string, command: string) => {
+  const send = async (name: string, command: string) => {
     const { shown } = callers.get(name) ?? { shown: {} };
     return (await pageAs(node.httpAddress, authority.ca, `/db/30/${command}`, shown)).status;
   };
-  expect([await ask("writer", "set/k/v"), await ask("writer", "get/k")]).toEqual([200, 200]);
-  expect([await ask("reader", "get/k"), await ask("reader", "set/k/w")]).toEqual([200, 403]);
-  expect(await ask("other reader", "get/k")).toBe(403);
-  expect(await ask("anonymous", "get/k")).toBe(401);
-  expect(await ask("a revoked token", "get/k")).toBe(401);
-  // A browser has the certificate, too, and would use it for any page.
-  expect(await ask("admin", "set/k/w")).toBe(401);
+  expect([await send("writer", "set/k/v"), await send("writer", "get/k")]).toEqual([200, 200]);
+  expect([await send("reader", "get/k"), await send("reader", "set/k/w")]).toEqual([200, 403]);
+  expect(await send("other reader", "get/k")).toBe(403);
+  expect(await send("anonymous", "get/k")).toBe(401);
+  expect(await send("a revoked token", "get/k")).toBe(401);
+  // A browser would also send the client certificate on cross-site requests.
+  expect(await send("admin", "set/k/w")).toBe(401);
   const { token = "" } = callers.get("writer")?.shown ?? {};
   const inAddress = `/db/30/get/k?_token=${token}`;
   expect((await pageAs(node.httpAddress, authority.ca, inAddress, {})).text).toBe('{"result":"v"}');
@@ -261,12 +261,16 @@ it("commands over HTTP need the same permissions as elsewhere", async () => {
 it("a memory report shows only the keys and namespaces that the user may see", async () => {
   const { node, authority, admin } = secure;
   await admin.namespace("orders").set("order:4711", utf8("1"), { tags: ["customer"] });
-  const ask = async (name: string, request: { namespace?: string; prefix?: string }) => {
-    const shown: Shown = callers.get(name)?.shown ?? {};
+  const send = async (name: string, request: { namespace?: string; prefix?: string }) => {
+    const credentials: Shown = callers.get(name)?.shown ?? {};
     const tls = { ca: authority.ca };
-    await using client = await connect({ endpoints: [node.address], tls, token: shown.token });
+    await using client = await connect({
+      endpoints: [node.address],
+      tls,
+      token: credentials.token,
+    });
     const path = `/console/memory?${new URLSearchParams(request)}`;
-    const page = await pageAs(node.httpAddress, authority.ca, path, shown);
+    const page = await pageAs(node.httpAddress, authority.ca, path, credentials);
     const report = await client.admin.memory.report(request).catch(() => undefined);
     expect(page.status).toBe(report === undefined ? 403 : 200);
     const orders = report?.namespaces.find(({ namespace }) => namespace === "orders");
@@ -278,10 +282,12 @@ it("a memory report shows only the keys and namespaces that the user may see", a
     return showsKeys ? "keys" : orders === undefined ? "nothing" : "sizes";
   };
   const requests = [{}, { namespace: "orders" }, { namespace: "orders", prefix: "order" }];
-  const answers = (name: string) => Promise.all(requests.map((one) => ask(name, one)));
-  await eventually(async () => expect(await answers("reader")).toEqual(["keys", "keys", "keys"]));
-  expect(await answers("operator")).toEqual(["sizes", "sizes", "refused"]);
-  expect(await answers("other reader")).toEqual(["nothing", "refused", "refused"]);
+  const resultsFor = (name: string) => Promise.all(requests.map((one) => send(name, one)));
+  await eventually(async () =>
+    expect(await resultsFor("reader")).toEqual(["keys", "keys", "keys"]),
+  );
+  expect(await resultsFor("operator")).toEqual(["sizes", "sizes", "refused"]);
+  expect(await resultsFor("other reader")).toEqual(["nothing", "refused", "refused"]);
 });
 
 describe("every gRPC method", () => {
@@ -300,8 +306,8 @@ describe("every gRPC method", () => {
       for (const path of paths) {
         const method = methods.get(path);
         if (method === undefined) continue;
-        const isThrough = await passes(client, method);
-        if (isThrough !== allowed[column]) results.push(`${path} by ${name}: ${isThrough}`);
+        const isAccepted = await passes(client, method);
+        if (isAccepted !== allowed[column]) results.push(`${path} by ${name}: ${isAccepted}`);
       }
       client.close();
     }
@@ -381,19 +387,19 @@ it(`keeps serving after 100 unauthenticated clients send garbage (seed ${seed})`
 
 it("lists, topology and metrics name only the namespaces that a user may see", async () => {
   const { node, authority } = secure;
-  const shown = callers.get("other reader")?.shown ?? {};
-  const { text } = await pageAs(node.httpAddress, authority.ca, "/metrics", shown);
+  const credentials = callers.get("other reader")?.shown ?? {};
+  const { text } = await pageAs(node.httpAddress, authority.ca, "/metrics", credentials);
   expect(text).toContain("holdfast_raft_term");
   expect(text).not.toContain('namespace="');
-  const client = clientAs(node.address, authority.ca, shown);
-  const ask = (path: string): Promise<Buffer> =>
+  const client = clientAs(node.address, authority.ca, credentials);
+  const send = (path: string): Promise<Buffer> =>
     new Promise((resolve, reject) => {
-      const asIs = (bytes: Buffer): Buffer => bytes;
-      client.makeUnaryRequest(path, asIs, asIs, Buffer.alloc(0), (error, answer) =>
+      const identity = (bytes: Buffer): Buffer => bytes;
+      client.makeUnaryRequest(path, identity, identity, Buffer.alloc(0), (error, answer) =>
         error === null ? resolve(answer ?? Buffer.alloc(0)) : reject(error),
       );
     });
   const paths = ["TopologyService/GetTopology", "ListNamespaces", "GetNamespaceStats"].map(pathOf);
-  for (const path of paths) expect((await ask(path)).toString("latin1")).not.toContain("default");
+  for (const path of paths) expect((await send(path)).toString("latin1")).not.toContain("default");
   client.close();
 });

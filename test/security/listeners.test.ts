@@ -123,8 +123,8 @@ async function waiters(token: string, name: string): Promise<Map<string, Listene
   return all;
 }
 
-/** Causes every kind of message about `name`, each of which contains `mark`. */
-async function cause(database: number, name: string, mark: string): Promise<void> {
+/** Triggers every kind of message about `name`, each of which contains `mark`. */
+async function triggerEvents(database: number, name: string, mark: string): Promise<void> {
   using writer = await cluster.redis(cluster.root, database);
   await writer.pipeline([
     ["PUBLISH", name, mark],
@@ -148,11 +148,11 @@ const kindsWhere = (all: Map<string, Listener>, holds: (one: Listener) => boolea
 it("delivers what comes from a readable database, and nothing else", async () => {
   const all = await subscribers(await cluster.user("report", ["reader shop"]), "orders");
   const witnesses = await subscribers(cluster.root, "orders");
-  await cause(databases.pay, "orders", "of-pay");
+  await triggerEvents(databases.pay, "orders", "of-pay");
   // The default mode of tracking concerns only the key that was read.
   const unnotified = () => kindsWhere(witnesses, (one) => !one.received().includes("of-pay"));
   await eventually(() => expect(unnotified()).toEqual(["TRACKING at proxy", "TRACKING at second"]));
-  await cause(databases.shop, "orders", "of-shop");
+  await triggerEvents(databases.shop, "orders", "of-shop");
   await eventually(() =>
     expect(kindsWhere(all, (one) => !/orders|of-shop/.test(one.received()))).toEqual([]),
   );
@@ -257,7 +257,7 @@ it.each(Object.keys(losses))("ends every subscription of a user who is %s", asyn
   const all = new Map([...(await subscribers(token, name)), ...(await waiters(token, name))]);
   await losses[name]?.(name);
   await eventually(() => expect(kindsWhere(all, (one) => !one.hasEnded())).toEqual([]));
-  await cause(databases.shop, name, "later");
+  await triggerEvents(databases.shop, name, "later");
   expect(kindsWhere(all, (one) => one.received().includes("later"))).toEqual([]);
   using root = await cluster.redis(cluster.root, databases.shop);
   expect(await root.call("LRANGE", `${name}-list`, 0, -1)).toEqual(["later"]);
@@ -270,8 +270,8 @@ it("keeps delivering from other databases when a user loses one role", async () 
   );
   await cluster.admin.users.ungrant("moved", [grantOf("reader shop")]);
   await cluster.settled();
-  await cause(databases.shop, "moved", "hidden");
-  await cause(databases.pay, "moved", "shown");
+  await triggerEvents(databases.shop, "moved", "hidden");
+  await triggerEvents(databases.pay, "moved", "shown");
   const unnotified = () => kindsWhere(all, (one) => !one.received().includes("shown"));
   await eventually(() => expect(unnotified()).toEqual(["TRACKING at proxy", "TRACKING at second"]));
   expect(kindsWhere(all, (one) => one.received().includes("hidden"))).toEqual([]);

@@ -19,7 +19,7 @@ import { bytesOf } from "../../src/redis/types/args.js";
 import type { PlainClient } from "../redis/plain-client.js";
 import { databases, type SharedCluster, startSharedCluster } from "./shared-cluster.js";
 
-/** A request for each command and subcommand. Its arguments make it end at once. */
+/** A request for each command and subcommand. Its arguments keep it from blocking. */
 const cases = allCommands.flatMap((command) => {
   const { name, arity, parts = {} } = command;
   const forms = Object.entries(parts).map(([part, count]) => ({ head: [name, part], count }));
@@ -74,10 +74,10 @@ const users = {
   },
 } as const;
 /** `revoked` loses its token after it has connected. */
-type Who = keyof typeof users | "anonymous" | "revoked";
-const everybody = [...Object.keys(users), "anonymous", "revoked"] as Who[];
+type UserName = keyof typeof users | "anonymous" | "revoked";
+const allUsers = [...Object.keys(users), "anonymous", "revoked"] as UserName[];
 
-function isAllowed(who: Who, { scope, action, databases: which }: CommandPermission): boolean {
+function isAllowed(who: UserName, { scope, action, databases: which }: CommandPermission): boolean {
   if (action === "none") return true;
   if (who === "anonymous" || who === "revoked") return false;
   const where =
@@ -85,7 +85,7 @@ function isAllowed(who: Who, { scope, action, databases: which }: CommandPermiss
   return users[who][where].split(" ").includes(action);
 }
 
-function expected(who: Who, { name, needs }: Case): boolean {
+function expected(who: UserName, { name, needs }: Case): boolean {
   // Each setting is checked separately, and writers may not change this one.
   return isAllowed(
     who,
@@ -97,12 +97,12 @@ const isDenial = (reply: unknown): boolean =>
   typeof reply === "string" && /^-?(?:EXECABORT .*: )?NO(?:PERM|AUTH) /.test(reply);
 
 let cluster: SharedCluster;
-const tokens = new Map<Who, string>();
+const tokens = new Map<UserName, string>();
 
 beforeAll(async () => {
   cluster = await startSharedCluster();
   for (const [name, { grant }] of Object.entries(users)) {
-    tokens.set(name as Who, await cluster.user(name, grant === undefined ? [] : [grant]));
+    tokens.set(name as UserName, await cluster.user(name, grant === undefined ? [] : [grant]));
   }
   tokens.set("revoked", await cluster.user("revoked", ["admin *"]));
   await cluster.admin.users.revoke("revoked", { tokens: "all" });
@@ -119,7 +119,7 @@ it("declares a permission for every command, and for nothing else", () => {
 });
 
 describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
-  async function connectAs(who: Who): Promise<PlainClient> {
+  async function connectAs(who: UserName): Promise<PlainClient> {
     if (who !== "revoked") return cluster.redis(tokens.get(who), 0, port);
     const { token } = await cluster.admin.users.newToken("revoked");
     const client = await cluster.redis(token, 0, port);
@@ -127,14 +127,14 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
     return client;
   }
 
-  /** Undoes what a command has done to its connection. */
-  async function reset(client: PlainClient, who: Who, { name, command }: Case): Promise<void> {
+  /** Resets any connection state that the command changed. */
+  async function reset(client: PlainClient, who: UserName, { name, command }: Case): Promise<void> {
     if (!tokens.has(who) || who === "revoked") return;
     if (command.group !== "pubsub" && !["reset", "multi", "monitor"].includes(name)) return;
     await client.pipeline([["RESET"], ["AUTH", tokens.get(who) ?? ""]]);
   }
 
-  it.each(everybody)("serves %s exactly the commands of its role", async (who) => {
+  it.each(allUsers)("serves %s exactly the commands of its role", async (who) => {
     using client = await connectAs(who);
     const wrong: string[] = [];
     // QUIT comes last.
@@ -149,22 +149,25 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
     expect(wrong).toEqual([]);
   });
 
-  it.each(Object.keys(users) as Who[])("aborts a transaction of %s at a denial", async (who) => {
-    using client = await connectAs(who);
-    const wrong: string[] = [];
-    for (const one of cases) {
-      if (isClientCommand(one.command) && one.command.isImmediate) continue;
-      const isDenied = !expected(who, one);
-      const end = isDenied ? "EXEC" : "DISCARD";
-      const [, queued, ended] = await client
-        .pipeline([["MULTI"], ["PING"], one.words, [end]])
-        .then((all) => all.slice(1));
-      const isRight =
-        isDenial(queued) === isDenied && `${ended}`.startsWith(isDenied ? "-EXECABORT" : "OK");
-      if (!isRight) wrong.push(`${one.name}: ${queued}, ${ended}`);
-    }
-    expect(wrong).toEqual([]);
-  });
+  it.each(Object.keys(users) as UserName[])(
+    "aborts a transaction of %s at a denial",
+    async (who) => {
+      using client = await connectAs(who);
+      const wrong: string[] = [];
+      for (const one of cases) {
+        if (isClientCommand(one.command) && one.command.isImmediate) continue;
+        const isDenied = !expected(who, one);
+        const end = isDenied ? "EXEC" : "DISCARD";
+        const [, queued, ended] = await client
+          .pipeline([["MULTI"], ["PING"], one.words, [end]])
+          .then((all) => all.slice(1));
+        const isCorrect =
+          isDenial(queued) === isDenied && `${ended}`.startsWith(isDenied ? "-EXECABORT" : "OK");
+        if (!isCorrect) wrong.push(`${one.name}: ${queued}, ${ended}`);
+      }
+      expect(wrong).toEqual([]);
+    },
+  );
 });
 
 describe("over HTTP", () => {
@@ -177,7 +180,7 @@ describe("over HTTP", () => {
     );
   });
 
-  it.each(everybody)("serves %s exactly the commands of its role", async (who) => {
+  it.each(allUsers)("serves %s exactly the commands of its role", async (who) => {
     const token = tokens.get(who);
     const all = await cluster.http(
       token,
@@ -224,7 +227,7 @@ describe("over HTTP", () => {
       }),
   ];
 
-  it.each(everybody)("serves %s exactly the routes of its role", async (who) => {
+  it.each(allUsers)("serves %s exactly the routes of its role", async (who) => {
     const wrong: string[] = [];
     for (const { path, needs, body } of routes) {
       const origin = `https://${cluster.first.node.httpAddress}`;
@@ -354,7 +357,7 @@ it("lets only a database's operator change its maxmemory-policy", async () => {
     await root.call("SELECT", database);
     return await root.call("CONFIG", "GET", setting);
   };
-  const set = async (who: Who, policy: string) => {
+  const set = async (who: UserName, policy: string) => {
     using client = await cluster.redis(tokens.get(who));
     return await client.call("CONFIG", "SET", setting, policy);
   };

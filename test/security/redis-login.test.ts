@@ -1,4 +1,4 @@
-// How Redis clients sign in and out, and what they see then. permissions.test.ts has all commands.
+// Redis authentication, logout and their replies. permissions.test.ts covers every command.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:tls";
@@ -18,7 +18,7 @@ beforeAll(async () => {
 afterAll(() => secure?.[Symbol.asyncDispose]());
 
 /** The first word of each reply, which is one line for every error and status. */
-async function answersTo(args: readonly string[][]): Promise<string[]> {
+async function repliesTo(args: readonly string[][]): Promise<string[]> {
   const ca = readFileSync(secure.authority.ca);
   const socket = connect({ port, host: "127.0.0.1", servername: "localhost", ca });
   let text = "";
@@ -38,14 +38,14 @@ async function answersTo(args: readonly string[][]): Promise<string[]> {
 it("signs a client out with RESET", async () => {
   const { token } = await secure.admin.admin.users.newToken("admin");
   const get = ["GET", "absent"];
-  const answers = await answersTo([["AUTH", token], get, ["RESET"], get, ["AUTH", token], get]);
+  const answers = await repliesTo([["AUTH", token], get, ["RESET"], get, ["AUTH", token], get]);
   expect(answers).toEqual(["+OK", "$-1", "+RESET", "-NOAUTH", "+OK", "$-1"]);
 });
 
 it("takes a token from clients that name the user default, but no other wrong name", async () => {
   const { token } = await secure.admin.admin.users.newToken("admin");
-  const ask = (user: string) => answersTo([["AUTH", user, token]]);
-  expect([await ask("default"), await ask("admin"), await ask("nobody")]).toEqual([
+  const send = (user: string) => repliesTo([["AUTH", user, token]]);
+  expect([await send("default"), await send("admin"), await send("nobody")]).toEqual([
     ["+OK"],
     ["+OK"],
     ["-WRONGPASS"],
@@ -63,11 +63,11 @@ it("checks permissions on the database selected when a command runs", async () =
   const get = ["GET", "1"];
   const set = ["SET", "1", "2"];
   const opened = [await signIn("reads", [reads]), get, ["SELECT", "5"], get, set];
-  expect(await answersTo(opened)).toEqual(["+OK", "-NOPERM", "+OK", "$-1", "-NOPERM"]);
+  expect(await repliesTo(opened)).toEqual(["+OK", "-NOPERM", "+OK", "$-1", "-NOPERM"]);
   const both = await signIn("both", [reads, { role: "writer", namespaces: "default" }]);
-  const answers = await answersTo([both, ["MULTI"], ["SELECT", "5"], get, set, ["EXEC"]]);
+  const answers = await repliesTo([both, ["MULTI"], ["SELECT", "5"], get, set, ["EXEC"]]);
   expect(answers.slice(-2)).toEqual(["-NOPERM", "-EXECABORT"]);
-  expect(await answersTo([both, ["SELECT", "5"], get])).toEqual(["+OK", "+OK", "$-1"]);
+  expect(await repliesTo([both, ["SELECT", "5"], get])).toEqual(["+OK", "+OK", "$-1"]);
 });
 
 it("shows keys in notifications and in SLOWLOG only to readers of their database", async () => {
@@ -85,10 +85,10 @@ it("shows keys in notifications and in SLOWLOG only to readers of their database
   await writer.config("SET", "notify-keyspace-events", "E$", "slowlog-log-slower-than", 0);
   const subscriber = reader.duplicate();
   await subscriber.psubscribe("*");
-  const heard = once(subscriber, "pmessage");
+  const received = once(subscriber, "pmessage");
   await writer.pipeline().select(6).set("hidden", "1").exec();
   await writer.pipeline().select(0).set("shown", "1").exec();
-  expect(await heard).toEqual(["*", "__keyevent@0__:set", "shown"]);
+  expect(await received).toEqual(["*", "__keyevent@0__:set", "shown"]);
   const logged = JSON.stringify(await reader.slowlog("GET", -1));
   expect([logged.includes("shown"), logged.includes("hidden")]).toEqual([true, false]);
   for (const client of [writer, reader, subscriber]) client.disconnect();

@@ -33,9 +33,11 @@ afterAll(async () => {
   authority[Symbol.dispose]();
 });
 
-/** The status of a subscription at another node; OK = it has responded, text = unreachable. */
-function subscribe(shown: Shown, node: string, namespace: string): Promise<status | string> {
-  const client = clientAs(entry, authority.ca, shown);
+/**
+ * The status of a subscription relayed to another node: OK, an error code, or text if unreachable.
+ */
+function subscribe(credentials: Shown, node: string, namespace: string): Promise<status | string> {
+  const client = clientAs(entry, authority.ca, credentials);
   const headers = new Metadata();
   headers.set(relayHeader, node);
   const { path, requestSerialize, responseDeserialize } = invalidationServiceDefinition.subscribe;

@@ -26,9 +26,9 @@ it("rotates the CA, certificates and tokens under load without an error", async 
   await using app = await connect({ endpoints, tls, token: () => token });
   const items = app.namespace("default");
   const errors: unknown[] = [];
-  let [operations, isOver] = [0, false];
+  let [operations, isDone] = [0, false];
   const work = async (worker: number): Promise<void> => {
-    for (; !isOver; operations++) {
+    for (; !isDone; operations++) {
       const key = `k${worker}.${operations % 100}`;
       await items.set(key, Buffer.from("v")).catch((error: unknown) => errors.push(error));
       await items.get(key).catch((error: unknown) => errors.push(error));
@@ -36,30 +36,30 @@ it("rotates the CA, certificates and tokens under load without an error", async 
   };
   const load = Promise.all([1, 2, 3, 4].map(work));
   /** Checks that the application kept working, and that new connections are accepted. */
-  const goesOn = async (): Promise<void> => {
+  const expectProgress = async (): Promise<void> => {
     const before = operations;
     await eventually(() => expect(operations).toBeGreaterThan(before + 50));
     await using fresh = await connect({ endpoints, tls, token: () => token });
     await fresh.namespace("default").get("k");
   };
-  await goesOn();
+  await expectProgress();
 
   // Issue a new token before revoking the old one.
   const old = id;
   ({ id, token } = await users.newToken("shop"));
   await users.revoke("shop", { tokens: [old] });
-  await goesOn();
+  await expectProgress();
 
   // All nodes trust the new authority before any presents its certificates.
   await renewAuthority(authority.folder, 10);
-  await goesOn();
+  await expectProgress();
   await authority.issue({ kind: "node", name: "n1", hosts: ["localhost"] });
-  await goesOn();
+  await expectProgress();
   retireAuthorities(authority.folder);
-  // Only a certificate of the new authority is accepted now, so the node must have read it.
-  await eventually(goesOn);
+  // Only certificates from the new CA are accepted now, so success proves that the node reloaded.
+  await eventually(expectProgress);
 
-  isOver = true;
+  isDone = true;
   await load;
   expect(errors).toEqual([]);
 });

@@ -1,4 +1,4 @@
-// Wherever a user gives a URL: its password works, and no message shows it, however it is mistyped.
+// Passwords in URLs work everywhere and never appear in messages, even if the URL is malformed.
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
@@ -50,8 +50,8 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-/** All that a user or a log could get from the action: its text, error or warnings. */
-async function shownBy(action: () => unknown): Promise<string> {
+/** All visible output of the action: its result, error and warnings. */
+async function outputOf(action: () => unknown): Promise<string> {
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
   const outcome = await (async () => action())().then(
     (result) => (typeof result === "string" ? result : ""),
@@ -61,7 +61,7 @@ async function shownBy(action: () => unknown): Promise<string> {
 }
 
 const origin = (fields: object) => originSettings({ cache, ...fields } as OriginOptions);
-const frontOf = (front: TargetOptions) => purgeSettings({ cache, purge: [front] }).targets[0];
+const targetOf = (front: TargetOptions) => purgeSettings({ cache, purge: [front] }).targets[0];
 const signal = new AbortController().signal;
 
 describe("a password in an HTTP URL", () => {
@@ -71,11 +71,11 @@ describe("a password in an HTTP URL", () => {
       return sourcesOf(settings, undefined).get("shop")?.load("k", signal);
     },
     "a purge target": async (varnish) => {
-      const front = frontOf({ varnish, by: "xkey" });
+      const front = targetOf({ varnish, by: "xkey" });
       expect(front?.name).toBe(`varnish http://${host}`);
       await front?.purge(["k"], signal);
     },
-    "Fastly's API": (api) => frontOf({ fastly: "s", token: "t", api })?.purge(["k"], signal),
+    "Fastly's API": (api) => targetOf({ fastly: "s", token: "t", api })?.purge(["k"], signal),
     "the client for fetch": (url) =>
       connectByFetch({ endpoints: [url], timeoutMs: 60_000 })
         .namespace("default")
@@ -89,11 +89,11 @@ describe("a password in an HTTP URL", () => {
   ];
 
   it.each(Object.entries(users))("authenticates at %s, and is not shown", async (_, use) => {
-    for (const [at, [written, meant]] of passwords.entries()) {
+    for (const [at, [written, expected]] of passwords.entries()) {
       status = [200, 401, 0][at % 3] ?? 200;
       authorization = undefined;
-      expect(await shownBy(() => use(`http://us%65r:${written}@${host}`))).not.toContain("kiwi");
-      expect(authorization).toBe(`Basic ${Buffer.from(`user:${meant}`).toString("base64")}`);
+      expect(await outputOf(() => use(`http://us%65r:${written}@${host}`))).not.toContain("kiwi");
+      expect(authorization).toBe(`Basic ${Buffer.from(`user:${expected}`).toString("base64")}`);
     }
   });
 
@@ -101,7 +101,7 @@ describe("a password in an HTTP URL", () => {
     const url = `http://user:kiwi@${host}/{key}`;
     const headers = { Authorization: "Bearer t" };
     expect(() => origin({ services: { shop: { url, headers } } })).toThrow(/remove one/);
-    expect(() => frontOf({ cloudflare: "z", token: "t", api: url })).toThrow(
+    expect(() => targetOf({ cloudflare: "z", token: "t", api: url })).toThrow(
       /Authorization header/,
     );
     expect(() => connectByFetch({ endpoints: [url], token: "t" })).toThrow(/not both/);
@@ -145,9 +145,9 @@ describe("a mistyped URL", () => {
     "a worker's import": (url) => origin({ import: url }),
     "a worker's cache": (url) => origin({ cache: url, import: "redis://old" }),
     "an unknown field": (url) => origin({ [url]: true }),
-    varnish: (varnish) => frontOf({ varnish })?.name,
-    "a CDN's API": (api) => frontOf({ fastly: "s", token: "t", api }),
-    "a list instead of a purge target": (url) => frontOf({ varnish: [url] as never }),
+    varnish: (varnish) => targetOf({ varnish })?.name,
+    "a CDN's API": (api) => targetOf({ fastly: "s", token: "t", api }),
+    "a list instead of a purge target": (url) => targetOf({ varnish: [url] as never }),
     "a value in YAML": (url) => inFile(`postgres: ${url}`),
     "a service in braces": (url) => inFile(`services: { shop: { url: ${url} } }`),
     "a list in brackets": (url) =>
@@ -170,7 +170,7 @@ describe("a mistyped URL", () => {
   };
 
   it.each(Object.entries(places))("shows no password as %s", async (_, use) => {
-    for (const url of urls) expect(await shownBy(() => use(url)), url).not.toMatch(/kiwi|plum/);
+    for (const url of urls) expect(await outputOf(() => use(url)), url).not.toMatch(/kiwi|plum/);
   });
 
   it.each([
@@ -191,7 +191,7 @@ describe("a mistyped URL", () => {
       const read = line.startsWith("purge")
         ? () => purgeSettings(readYaml(path, {}) as PurgeOptions)
         : () => readWorkerFile(path, {}, originSettings);
-      expect(await shownBy(read), password).not.toMatch(/kiwi|plum/);
+      expect(await outputOf(read), password).not.toMatch(/kiwi|plum/);
     }
   });
 
@@ -218,7 +218,7 @@ describe("a mistyped URL", () => {
     ["http://[::1]:6081/path?q=1", "http://[::1]:6081/path?q=1"],
     ["localhost:port", "localhost:port"],
     ["/backups/dump.rdb", "/backups/dump.rdb"],
-  ])("keeps what helps to find the mistake in %s", (given, shown) => {
-    expect(redacted(given)).toBe(shown);
+  ])("keeps what helps to find the mistake in %s", (given, expected) => {
+    expect(redacted(given)).toBe(expected);
   });
 });

@@ -1,4 +1,4 @@
-// Settings, version and backup of the whole cluster, over a real node and `cachectl`.
+// Cluster-wide settings, version and backup, using a real node and `cachectl`.
 import { execFile, execFileSync } from "node:child_process";
 import {
   existsSync,
@@ -37,7 +37,7 @@ const settings = () => node.running.node.state.settings;
 
 describe("cachectl cluster", () => {
   it("gets all settings and the value of one", async () => {
-    // A new cluster rises to the newest version within its first moments.
+    // A new cluster upgrades to the latest version shortly after startup.
     await eventually(async () => {
       const { json } = await cachectlJson([...at, "get"]);
       expect(json).toEqual({

@@ -1,4 +1,4 @@
-// Whose metrics Prometheus may read: a node outside of its cluster counts as down.
+// A node that is excluded from its cluster must appear as down to Prometheus.
 import { expect, it } from "vitest";
 import { HttpServer } from "../../src/api/http/server.js";
 import { ExclusionDetector } from "../../src/server/node/exclusion-detector.js";
@@ -88,7 +88,7 @@ it("fails the scrape of a node outside, but shows its figures to those who insis
   const scrape = await fetch(`http://${address}/metrics`);
   expect([scrape.status, await scrape.text()]).toEqual([503, ""]);
   expect(scrape.statusText).toContain("/readyz");
-  const asked = await fetch(`http://${address}/metrics?always`);
-  expect([asked.status, await asked.text()]).toEqual([200, "holdfast_lease_held 0\n"]);
+  const forced = await fetch(`http://${address}/metrics?always`);
+  expect([forced.status, await forced.text()]).toEqual([200, "holdfast_lease_held 0\n"]);
   await server.close();
 });

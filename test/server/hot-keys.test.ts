@@ -23,8 +23,8 @@ afterAll(async () => {
   await node[Symbol.asyncDispose]();
 });
 
-/** Reads the key as fast as it can until the node calls it hot. */
-async function heat(): Promise<void> {
+/** Reads the key in a loop until the node reports it as hot. */
+async function makeHot(): Promise<void> {
   const items = client.namespace("default");
   await eventually(async () => {
     await Promise.all(Array.from({ length: 500 }, () => items.get(name)));
@@ -35,7 +35,7 @@ async function heat(): Promise<void> {
 it("is listed, counted without its name, and hinted to clients that opt in", async () => {
   const at = ["--endpoints", node.address];
   expect((await cachectl([...at, "hotkeys"])).out).toBe("no hot keys\n");
-  await heat();
+  await makeHot();
 
   const { json } = await cachectlJson([...at, "hotkeys"]);
   const row = { namespace: "default", key: name, encoding: "utf8", node: "n1", keptNear: true };
@@ -52,17 +52,17 @@ it("is listed, counted without its name, and hinted to clients that opt in", asy
   const hint = { hot: true, hot_ms: 30_000 };
   const quick = { tag: 1, get: { namespace: "default", key, epoch } };
   const general = { tag: 2, get: { namespace: "default", key, read_mode: "ANY" } };
-  expect(await answers({ takes_hints: true, operations: [] }, quick, general)).toMatchObject([
+  expect(await resultsOf({ takes_hints: true, operations: [] }, quick, general)).toMatchObject([
     { get: hint },
     { get: hint },
   ]);
-  const plain = await answers({ operations: [] }, quick, general);
+  const plain = await resultsOf({ operations: [] }, quick, general);
   for (const { get } of plain) expect(get).toMatchObject({ hot: false, hot_ms: 0 });
 });
 
 it("is near-cached for reads that allow staleness, until the client changes it", async () => {
   const items = client.namespace("default", { codec: text });
-  await heat();
+  await makeHot();
   expect(events).toEqual([{ namespace: "default", key: name, isKept: true }]);
   await eventually(async () => {
     await Promise.all(Array.from({ length: 100 }, () => items.get(name, { maxStalenessMs: 1000 })));
@@ -80,12 +80,12 @@ it("stays hot through clients' reports of near cache hits", async () => {
     { namespace: "default", key, reads: 5_000_000 },
     { namespace: "", key, reads: 1 },
   ];
-  await answers({ near_reads, operations: [] });
+  await resultsOf({ near_reads, operations: [] });
   await eventually(() => expect(node.running.node.hotKeys.list[0]?.nearReads).toBeGreaterThan(1e6));
 });
 
 /** The responses to operations on a stream that began with this request. */
-async function answers(first: Message, ...operations: Message[]): Promise<Message[]> {
+async function resultsOf(first: Message, ...operations: Message[]): Promise<Message[]> {
   const stream = node.duplex("CacheService.Session");
   const results: Message[] = [];
   stream.on("data", (frame: Message) => results.push(...(frame["results"] as Message[])));

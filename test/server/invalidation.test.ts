@@ -22,7 +22,7 @@ afterAll(async () => {
 const items = () => near.namespace("default", { codec: text });
 
 /** Reads until the near cache serves the value. */
-async function kept(key: string): Promise<void> {
+async function untilCached(key: string): Promise<void> {
   await eventually(async () => {
     const before = near.near?.hits;
     await items().get(key);
@@ -31,11 +31,11 @@ async function kept(key: string): Promise<void> {
 }
 
 it("has reached every near cache when a wait for all returns", async () => {
-  const ask = { namespace: "default", tags: ["red"], wait: "ALL" };
+  const request = { namespace: "default", tags: ["red"], wait: "ALL" };
   for (let i = 0; i < 20; i++) {
     await items().set("a", `${i}`, { tags: ["red"] });
-    await kept("a");
-    const reply = await node.call("CacheService.Invalidate", ask);
+    await untilCached("a");
+    const reply = await node.call("CacheService.Invalidate", request);
     expect(await items().get("a")).toBeUndefined();
     expect(reply).toMatchObject({ applied_ms: { n1: expect.any(Number) } });
   }
@@ -65,7 +65,7 @@ it("gives concurrent calls one receipt, and stores only loads that follow it", a
 
 it("reports afterwards who received it, and how quickly", async () => {
   await items().set("b", "followed");
-  await kept("b");
+  await untilCached("b");
   const receipt = await items().invalidateTags(["blue"], { wait: "all" });
   const trace = await near.admin.traceInvalidation(receipt.id);
   expect(trace).toMatchObject({ namespace: "default" });
@@ -81,7 +81,7 @@ it("reports afterwards who received it, and how quickly", async () => {
 
 it("traces near caches that the caller did not wait for", async () => {
   await items().set("c", "followed");
-  await kept("c");
+  await untilCached("c");
   const { id } = await items().invalidateTags(["green"]);
   await eventually(async () => {
     const { nearCaches } = await near.admin.traceInvalidation(id);

@@ -22,7 +22,8 @@ afterAll(async () => {
   await node[Symbol.asyncDispose]();
 });
 
-const items = (of: Pick<CacheClient, "namespace">) => of.namespace("default", { codec: text });
+const items = (cache: Pick<CacheClient, "namespace">) =>
+  cache.namespace("default", { codec: text });
 
 /** A load that completes on demand. */
 type Gate<Value> = {
@@ -48,13 +49,13 @@ it("a write is not overwritten by an earlier load without the lease", async () =
     gates.push(gate);
     return gate.promise;
   });
-  const ask = () =>
+  const send = () =>
     items(client)
       .getOrLoad("k", load)
       .catch(() => undefined);
-  const callers = [ask()];
+  const callers = [send()];
   await eventually(() => expect(gates).toHaveLength(1));
-  callers.push(ask(), ask(), ask());
+  callers.push(send(), send(), send());
   // Wait until they are queued at the node.
   await delay(300);
   gates[0]?.reject(new Error("a hiccup"));

@@ -1,4 +1,4 @@
-// A running node reads its configuration again when an operator asks for it.
+// Reloading the configuration of a running node.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,9 +25,9 @@ it("applies a new log level, lists changes that need a restart, and ignores a ba
 
     configure({ logLevel: "info", memory: "32mb" });
     const args = ["--endpoints", address, "node", "reload", "a"];
-    const asked = launch(programs.cachectl, args);
-    expect([await endOf(asked), asked.errors()]).toEqual([0, ""]);
-    expect(asked.output()).toBe("a: applied logLevel; restart required for memory\n");
+    const command = launch(programs.cachectl, args);
+    expect([await endOf(command), command.errors()]).toEqual([0, ""]);
+    expect(command.output()).toBe("a: applied logLevel; restart required for memory\n");
     await eventually(() => expect(node.output()).toContain('"msg":"configuration reloaded"'));
 
     configure({ logLevel: "loud" });

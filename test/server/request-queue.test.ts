@@ -9,7 +9,11 @@ import { startOneNode } from "./one-node.js";
 afterEach(() => void vi.restoreAllMocks());
 
 /** Runs 1,000 turns of 10 ms, each with time for one request. Counts the timely responses. */
-function goodput(arrivals: (turn: number) => number, timeoutMs: number, isStated: boolean): number {
+function goodput(
+  arrivals: (turn: number) => number,
+  timeoutMs: number,
+  hasDeadline: boolean,
+): number {
   const turns: (() => void)[] = [];
   const share = { isSpent: true, await: (resume: () => void) => void turns.push(resume) };
   let [now, timely] = [0, 0];
@@ -24,7 +28,7 @@ function goodput(arrivals: (turn: number) => number, timeoutMs: number, isStated
     };
     const request = { bytes: 0, isSheddable: true, isWanted, run, reject: () => undefined };
     for (let count = arrivals(now / 10); count > 0; count--) {
-      queue.add({ ...request, timeoutMs: isStated ? timeoutMs : undefined });
+      queue.add({ ...request, timeoutMs: hasDeadline ? timeoutMs : undefined });
     }
     share.isSpent = false;
     turns.shift()?.();

@@ -6,12 +6,12 @@ import { freePort } from "../support/port-block.js";
 
 it("closes although a prober's handshake ends only afterwards", async () => {
   const port = await freePort();
-  let begun: (endHandshake: () => void) => void = () => undefined;
+  let onHandshake: (endHandshake: () => void) => void = () => undefined;
   const handshake = new Promise<() => void>((resolve) => {
-    begun = resolve;
+    onHandshake = resolve;
   });
-  const room = await StartupServer.open(`127.0.0.1:${port}`, {
-    secured: (receive) => (socket) => begun(() => receive(socket)),
+  const server = await StartupServer.open(`127.0.0.1:${port}`, {
+    secured: (receive) => (socket) => onHandshake(() => receive(socket)),
   });
   const prober = connect(port, "127.0.0.1").on("error", () => undefined);
   let answer = "";
@@ -20,7 +20,7 @@ it("closes although a prober's handshake ends only afterwards", async () => {
   });
   const gone = new Promise((resolve) => prober.once("close", resolve));
   const endHandshake = await handshake;
-  const closed = room[Symbol.asyncDispose]();
+  const closed = server[Symbol.asyncDispose]();
   await new Promise((resolve) => setImmediate(resolve));
   endHandshake();
   prober.write("GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n");

@@ -1,4 +1,4 @@
-// YAML as editors save it and as people paste it, in workers' files and in policies.
+// Encoding and whitespace variants of YAML in worker configurations and policy files.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// Requests that travel in one call keep their own outcomes.
+// Requests that are forwarded in one batch succeed or fail independently.
 
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
@@ -12,7 +12,7 @@ import { ForwardBatches } from "../../src/service/forward-batches.js";
 
 const [sender, primary] = [nodeId("n1"), nodeId("n2")];
 
-/** Two nodes. The primary responds to a key with its name, unless that begins with "wait". */
+/** Two nodes. The primary echoes each key, unless it begins with "wait". */
 function pair(padding = "") {
   const clock = { now: () => instant(0), wall: () => 0 };
   const turns: (() => void)[] = [];

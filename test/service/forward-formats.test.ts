@@ -1,4 +1,4 @@
-// A forwarded request keeps every field that its cluster version knows.
+// A forwarded request keeps every field that its cluster version supports.
 import { expect, it } from "vitest";
 import { setRequest } from "../../jepsen-like/scenarios/directed/parts.js";
 import { step } from "../../jepsen-like/scenarios/directed/steps.js";

@@ -38,7 +38,7 @@ class Shards {
   /** The shards' first slots, according to the primaries and to this node. */
   #starts: number[];
   #mapStarts: number[];
-  /** How often the shard that begins at a slot was merged. */
+  /** Merge counts, keyed by the shard's first slot. */
   #merges: ReadonlyMap<number, number> = new Map();
   #mapMerges = this.#merges;
   #map: ShardMap | undefined;
@@ -97,9 +97,9 @@ class Shards {
 
   readonly execute: CacheService["execute"] = (request, _options, respond) => {
     this.asked++;
-    const answer = (): void => respond({ ok: true, reply: this.#scan(request) as never });
-    if (this.answersAtOnce) answer();
-    else this.waiting.push(answer);
+    const reply = (): void => respond({ ok: true, reply: this.#scan(request) as never });
+    if (this.answersAtOnce) reply();
+    else this.waiting.push(reply);
     this.mostAtOnce = Math.max(this.mostAtOnce, this.waiting.length);
   };
 

@@ -50,11 +50,11 @@ function region() {
   new NearbyReads(node("asked", { serve }), replicas);
   const call = ({ payload, decode }: Call, done: (outcome: object) => void) =>
     answer({ payload, reply: (bytes) => done({ kind: "answered", answer: decode(bytes) }) });
-  const asking = new NearbyReads(node("asking", { serve: () => undefined, call }), replicas);
+  const requester = new NearbyReads(node("asking", { serve: () => undefined, call }), replicas);
   const request: GetRequest = { kind: "get", namespace: "n", key: utf8("k"), readMode: "bounded" };
   const ask = (): string | undefined => {
     let answered: GetReply | undefined;
-    asking.ask(nodeId("n2"), request, instant(100), (reply) => {
+    requester.ask(nodeId("n2"), request, instant(100), (reply) => {
       if (reply?.kind === "get") answered = reply;
     });
     return answered?.status;

@@ -44,7 +44,7 @@ const shard: Shard = {
 const map = shardMapOf({ ...initialControlState, shards: [shard], mapVersion: mapVersion(5) });
 
 /** A node that serves nothing itself, and its connection to the owner. */
-function stand() {
+function setUp() {
   let now: Instant = instant(0);
   let tick = (): void => undefined;
   const line = { isUp: false, calls: 0 };
@@ -104,7 +104,7 @@ function stand() {
 }
 
 it("probes a lost owner once per tick, and resumes all waiters when it responds", async () => {
-  const { line, answered, get, ticks } = stand();
+  const { line, answered, get, ticks } = setUp();
   for (let i = 0; i < 1000; i++) get(`k${i}`);
   // The first request detected the failure; the others just wait.
   expect(line.calls).toBe(1);
@@ -117,7 +117,7 @@ it("probes a lost owner once per tick, and resumes all waiters when it responds"
 });
 
 it("does not forward a request whose caller left while there was no owner", async () => {
-  const { line, answered, get, ticks } = stand();
+  const { line, answered, get, ticks } = setUp();
   const caller = new Caller();
   get("k", caller);
   await ticks(2);

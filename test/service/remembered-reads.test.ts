@@ -40,12 +40,12 @@ function replyOf(more: Partial<GetReply> = {}): GetReply {
   } as GetReply;
 }
 
-function note(request = read(), reply = replyOf()): void {
+function log(request = read(), reply = replyOf()): void {
   reads.note(request, reply, { requestedAt: now as Instant, askedWall: wall });
 }
 
 it("serves a cached response within the staleness bound and the item's TTL", () => {
-  note();
+  log();
   now += 200;
   wall += 200;
   const remembered = reads.find(read(), shard, "n2");
@@ -57,13 +57,13 @@ it("serves a cached response within the staleness bound and the item's TTL", () 
 });
 
 it("counts time during which the machine was suspended", () => {
-  note(read(), replyOf({ ttlMs: undefined }));
+  log(read(), replyOf({ ttlMs: undefined }));
   wall += 600;
   expect(reads.find(read(), shard, "n2")).toBeUndefined();
 });
 
 it("is bypassed for linearizable and near cache reads, own writes and another epoch", () => {
-  note();
+  log();
   expect(reads.find(read(), shard, "n2")).toBeDefined();
   expect(reads.find(read({ readMode: "linearizable" }), shard, "n2")).toBeUndefined();
   expect(reads.find(read({ near: true }), shard, "n2")).toBeUndefined();
@@ -73,7 +73,7 @@ it("is bypassed for linearizable and near cache reads, own writes and another ep
 });
 
 it("is bounded and evicts the oldest response", () => {
-  for (let at = 0; at <= limits.rememberedReadsMax; at++) note(read({}, `k${at}`));
+  for (let at = 0; at <= limits.rememberedReadsMax; at++) log(read({}, `k${at}`));
   expect(reads.find(read({}, "k0"), shard, "n2")).toBeUndefined();
   expect(reads.find(read({}, "k1"), shard, "n2")).toBeDefined();
 });

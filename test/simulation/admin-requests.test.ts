@@ -7,15 +7,19 @@ import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 import { instant } from "../../src/base/time.js";
 import type { AdminService, Changed, ChangeTerms } from "../../src/service/admin/admin-service.js";
 
-type Ask = (admin: AdminService, options: ChangeTerms, done: (changed: Changed) => void) => void;
+type AdminCall = (
+  admin: AdminService,
+  options: ChangeTerms,
+  done: (changed: Changed) => void,
+) => void;
 
 /** Runs one request, with its id, at a node. */
-function request(stage: Stage, node: SimNode, ask: Ask): Changed | undefined {
+function request(stage: Stage, node: SimNode, call: AdminCall): Changed | undefined {
   let changed: Changed | undefined;
   const { process, clock, admin } = stage.running(node);
   process.run("client", () => {
     const deadline = instant(clock.now() + 3000);
-    ask(admin, { requestId: "the same", basisIndex: 1, deadline }, (answer) => {
+    call(admin, { requestId: "the same", basisIndex: 1, deadline }, (answer) => {
       changed = answer;
     });
   });
@@ -23,41 +27,41 @@ function request(stage: Stage, node: SimNode, ask: Ask): Changed | undefined {
   return changed;
 }
 
-function staged(): Stage {
+function bootCluster(): Stage {
   const stage = new Stage({ seed: 1, knobs: directedKnobs(1) });
   stage.boot();
   return stage;
 }
 
 it("returns a retried namespace change's original result, not a version conflict", () => {
-  const stage = staged();
+  const stage = bootCluster();
   const expectVersion = stage.cluster.control.newest.namespaces.get("strict")?.version ?? 0;
   const change = { name: "strict", config: { eviction: "lfu" }, expectVersion };
-  const ask: Ask = (admin, options, done) => admin.setNamespace(change, options, done);
-  const first = request(stage, stage.node(1), ask);
+  const call: AdminCall = (admin, options, done) => admin.setNamespace(change, options, done);
+  const first = request(stage, stage.node(1), call);
   expect(first?.ok).toBe(true);
-  expect(request(stage, stage.node(2), ask)).toEqual(first);
+  expect(request(stage, stage.node(2), call)).toEqual(first);
 });
 
 it("returns a retried handover's original result although its target is now primary", () => {
-  const stage = staged();
+  const stage = bootCluster();
   const shard = stage.shard(0);
   const to = stage.others(stage.primary(0))[0]?.id ?? "";
   const wanted = { shard: shard.id, to, reason: "the test asks" };
-  const ask: Ask = (admin, options, done) => admin.failoverShard(wanted, options, done);
-  const first = request(stage, stage.node(1), ask);
+  const call: AdminCall = (admin, options, done) => admin.failoverShard(wanted, options, done);
+  const first = request(stage, stage.node(1), call);
   expect(first?.ok).toBe(true);
-  expect(request(stage, stage.node(2), ask)).toEqual(first);
+  expect(request(stage, stage.node(2), call)).toEqual(first);
 });
 
 it("hands a shard over although its in-sync set changes during the request", () => {
-  const stage = staged();
-  const [leader, asked, spare] = [stage.leader(), stage.node(2), stage.node(3)];
+  const stage = bootCluster();
+  const [leader, target, spare] = [stage.leader(), stage.node(2), stage.node(3)];
   const shard = stage.shardWhere(({ primary }) => primary?.node === leader.id);
-  const wanted = { shard: shard.id, to: asked.id, reason: "the test asks" };
+  const wanted = { shard: shard.id, to: target.id, reason: "the test asks" };
   let changed: Changed | undefined;
-  const onItsWay = stage.hold({ from: asked, to: leader, kind: "call" });
-  const { process, clock, admin } = stage.running(asked);
+  const inFlight = stage.hold({ from: target, to: leader, kind: "call" });
+  const { process, clock, admin } = stage.running(target);
   process.run("client", () => {
     const options = {
       requestId: "overtaken",
@@ -68,12 +72,12 @@ it("hands a shard over although its in-sync set changes during the request", () 
       changed = answer;
     });
   });
-  // Nothing is read from a silent leader for longer than this: what is asked for is decided.
+  // Outlast the timeout for reads from an unresponsive leader, so that the request is decided.
   stage.runFor(1200);
   stage.kill(spare);
   stage.eventually("a smaller in-sync set", () => stage.shard(shard.id).inSync.length === 2);
-  onItsWay.release();
+  inFlight.release();
   stage.eventually("an answer", () => changed !== undefined);
   expect(changed).toMatchObject({ ok: true });
-  expect(stage.shard(shard.id).primary?.node).toBe(asked.id);
+  expect(stage.shard(shard.id).primary?.node).toBe(target.id);
 });

@@ -39,8 +39,8 @@ function handOver(stage: Stage, shard: number, to: SimNode): void {
   stage.runFor(500);
 }
 
-/** A lone node with one full shard begins to read its replicas. */
-function restarting(partMs: number, more: Record<string, string> = {}) {
+/** A single node with one full shard, which is starting to restore its replicas. */
+function restartingNode(partMs: number, more: Record<string, string> = {}) {
   const stage = booted(1);
   limit(stage, { max_bytes: "16mb", trusted_outage: "1h", ...more });
   const left = fill(stage);
@@ -58,7 +58,7 @@ it("keeps what fits a new limit", () => {
 });
 
 it.each([1, 1000, 20_000])("keeps what fits while a node reads parts in %i ms", (partMs) => {
-  const { stage, left } = restarting(partMs);
+  const { stage, left } = restartingNode(partMs);
   stage.eventually("a whole cluster", () => stage.isWhole(), 600_000);
   stage.runFor(40_000);
   expect(left()).toBe(25);
@@ -69,12 +69,12 @@ it.each([
   [{ max_items: "29" }, 25],
   // Half of a share of 9, and half of an overdraft of 16 with room for 3 more.
   [{ max_items: "15" }, 4 + 9],
-])("shrinks an overdraft as far as %j shrinks the limit", (lower, kept) => {
-  const { stage, left } = restarting(2000);
+])("shrinks an overdraft as far as %j shrinks the limit", (lower, remaining) => {
+  const { stage, left } = restartingNode(2000);
   stage.until("the full shard", () => stage.serves(stage.node(1), 0));
   limit(stage, lower);
   stage.assume(!stage.serves(stage.node(1), 2), "copies are still read");
-  expect(left()).toBe(kept);
+  expect(left()).toBe(remaining);
 });
 
 it.each([[shards], [shards.toReversed()]])(
@@ -94,14 +94,14 @@ it.each([[shards], [shards.toReversed()]])(
     expect(left()).toBe(24);
     stage.runFor(32_000);
     // The leader may have rebalanced the primaries.
-    const led = shards.filter((shard) => stage.serves(stage.primary(0), shard));
-    expect(led.length).toBeLessThan(3);
-    expect(left()).toBeLessThanOrEqual(10 * led.length);
-    expect(left()).toBeGreaterThanOrEqual(10 * led.length - 4);
+    const primaryShards = shards.filter((shard) => stage.serves(stage.primary(0), shard));
+    expect(primaryShards.length).toBeLessThan(3);
+    expect(left()).toBeLessThanOrEqual(10 * primaryShards.length);
+    expect(left()).toBeGreaterThanOrEqual(10 * primaryShards.length - 4);
   },
 );
 
-/** One node leads all shards, and hands the full one to a node that leads nothing. */
+/** One node is primary for all shards, and hands the full one over to a node without primaries. */
 function overdrawn(stage: Stage): () => number {
   for (const shard of shards) handOver(stage, shard, stage.node(2));
   const left = fill(stage);
@@ -118,7 +118,7 @@ it("accepts writes meanwhile in a no-eviction namespace", () => {
 });
 
 it("accepts no-eviction writes while a restarted node loads its other replicas", () => {
-  const { stage, left } = restarting(2000, { eviction: "none" });
+  const { stage, left } = restartingNode(2000, { eviction: "none" });
   stage.until("the full shard", () => stage.serves(stage.node(1), 0));
   const action = { f: "set", value: stage.value() } as const;
   expect(stage.ask({ key: stage.keyIn(0, "one more"), action }).ending).toBe("ok");
@@ -131,12 +131,12 @@ it("enforces a no-eviction limit however often the full shard is handed over", (
   limit(stage, { eviction: "none" });
   overdrawn(stage);
   let taken = 25;
-  const takes = () => {
+  const acceptsWrite = () => {
     const key = stage.keyIn(0, `more${taken}`);
     return stage.ask({ key, action: { f: "set", value: stage.value() } }).ending === "ok";
   };
   for (let turn = 0; turn < 6; turn++) {
-    while (takes()) taken++;
+    while (acceptsWrite()) taken++;
     handOver(stage, 0, stage.primary(0) === stage.node(3) ? stage.node(1) : stage.node(3));
   }
   expect(taken).toBe(30);

@@ -1,5 +1,5 @@
-// How long changes take on the simulated cluster's clock, where only messages, disks and waits take
-// time: none of them waits for a tick of the leader.
+// The duration of topology changes in simulated time, where only messages, disks and timers take
+// time. No change should wait for the leader's next tick.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
@@ -11,8 +11,8 @@ import { replicasOf } from "../../src/model/shard-map.js";
 /** Less than the time between two ticks of a node. */
 const tickMs = 25;
 
-/** A whole cluster with two replicas of each shard, short network delays and fast disks. */
-function whole(seed: number, shards: number): Stage {
+/** A healthy cluster with two replicas of each shard, short network delays and fast disks. */
+function healthyCluster(seed: number, shards: number): Stage {
   const { settings, network, disk, ...others } = directedKnobs(seed);
   const knobs = {
     ...others,
@@ -30,7 +30,7 @@ function whole(seed: number, shards: number): Stage {
 it.each([1, 2, 3])(
   "a changed setting is soon known to be in effect everywhere (seed %i)",
   (seed) => {
-    const stage = whole(seed, 6);
+    const stage = healthyCluster(seed, 6);
     const leader = stage.leader();
     for (let turn = 1; turn <= 5; turn++) {
       stage.runFor(turn * 7);
@@ -51,14 +51,14 @@ it.each([1, 2, 3])(
 );
 
 it.each([1, 2, 3])("no shard of a stopping node lacks a primary for long (seed %i)", (seed) => {
-  const stage = whole(seed, 48);
+  const stage = healthyCluster(seed, 48);
   const [victim] = stage.others(stage.leader());
   if (victim === undefined) throw new Error("the cluster has three nodes");
-  const led = () => {
+  const victimShards = () => {
     const { shards } = stage.cluster.control.newest;
     return shards.filter(({ primary }) => primary?.node === victim.id).map(({ id }) => id);
   };
-  const shards = led();
+  const shards = victimShards();
   expect(shards.length).toBeGreaterThan(12);
   const servedAt = new Map(shards.map((id) => [id, stage.now]));
   let longestMs = 0;
@@ -71,7 +71,7 @@ it.each([1, 2, 3])("no shard of a stopping node lacks a primary for long (seed %
       else longestMs = Math.max(longestMs, stage.now - since);
     }
   }
-  expect(led()).toEqual([]);
+  expect(victimShards()).toEqual([]);
   expect(longestMs).toBeGreaterThan(0);
   expect(longestMs).toBeLessThan(tickMs / 2);
 });
@@ -86,15 +86,15 @@ function fill(stage: Stage, shards: readonly ShardId[], items: number): void {
   for (const id of shards) {
     const { process, driver, clock } = stage.running(stage.primary(id));
     process.run("client", () => {
-      const copy = driver.shard(id);
-      const namespace = copy?.store.resolve("loose")?.id;
-      if (copy === undefined || namespace === undefined) throw new Error(`no shard ${id}`);
+      const replica = driver.shard(id);
+      const namespace = replica?.store.resolve("loose")?.id;
+      if (replica === undefined || namespace === undefined) throw new Error(`no shard ${id}`);
       const value = new Uint8Array(50_000);
       const records = Array.from({ length: items }, (_, at): SetRecord => {
         const named = { kind: "set", namespace, key: utf8(`item-${at}`), value } as const;
-        return { ...named, stamp: copy.replica.last(), ...rareFields.usual, dedupe: undefined };
+        return { ...named, stamp: replica.replica.last(), ...rareFields.usual, dedupe: undefined };
       });
-      copy.replica.append(records, clock.now());
+      replica.replica.append(records, clock.now());
     });
     stage.runFor(100);
   }
@@ -108,7 +108,7 @@ it.each([
 ])(
   "shards move one after the other without waiting for a timer (seed $seed, $items items)",
   ({ seed, items, msMax }) => {
-    const stage = whole(seed, 64);
+    const stage = healthyCluster(seed, 64);
     const [from, to] = stage.others(stage.leader());
     if (from === undefined || to === undefined) throw new Error("the cluster has three nodes");
     const moved = stage.cluster.control.newest.shards

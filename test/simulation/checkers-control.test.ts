@@ -17,7 +17,7 @@ import {
 import { Violation } from "../../jepsen-like/invariants/violation.js";
 import { configVersion, epoch, incarnation, nodeId, shardId, slot } from "../../src/model/ids.js";
 
-type Line = {
+type Entry = {
   readonly action: AdminAction;
   readonly at: readonly [begin: number, end: number];
   /** The log indexes that attempts returned; absent if unknown. */
@@ -52,7 +52,7 @@ function broken(check: () => void): string | undefined {
   }
 }
 
-function judge(lines: readonly Line[], end?: SeenNamespace, seen: readonly SeenNamespace[] = []) {
+function judge(lines: readonly Entry[], end?: SeenNamespace, seen: readonly SeenNamespace[] = []) {
   const history = new AdminHistory();
   for (const { action, at, replies = [], value = 1, code = "", ending } of lines) {
     const operation = history.begin({ operator: 1, action, requestId: "r", invokedAt: at[0] });
@@ -66,7 +66,7 @@ function judge(lines: readonly Line[], end?: SeenNamespace, seen: readonly SeenN
 }
 
 it("requires an acknowledged handover to have happened on the requested shard", () => {
-  const handOver = (shard: number, value: number): Line => {
+  const handOver = (shard: number, value: number): Entry => {
     return { action: { f: "hand-over", shard }, at: [0, 1], replies: [12], value };
   };
   expect(judge([handOver(3, 5), handOver(3, 99)])).toBeUndefined();
@@ -76,21 +76,21 @@ it("requires an acknowledged handover to have happened on the requested shard", 
 
 describe("a namespace's admin history", () => {
   it("is legal when the log's order explains it", () => {
-    const lines: Line[] = [
+    const lines: Entry[] = [
       { action: create(1), at: [0, 1], replies: [10] },
       { action: create(2), at: [2, 3], code: "NAMESPACE_EXISTS" },
       { action: set(3, 10), at: [4, 9], replies: [12] },
       { action: flush, at: [4, 9], replies: [13] },
     ];
     expect(judge(lines, { version: 13, generation: 2, mark: 3 })).toBeUndefined();
-    const dropped: Line[] = [...lines, { action: drop, at: [10, 11], replies: [14] }];
+    const dropped: Entry[] = [...lines, { action: drop, at: [10, 11], replies: [14] }];
     expect(
       judge([...dropped, { action: flush, at: [12, 13], code: "UNKNOWN_NAMESPACE" }]),
     ).toBeUndefined();
   });
 
   it("is illegal when two creates both succeeded, or one was refused without cause", () => {
-    const twice: Line[] = [
+    const twice: Entry[] = [
       { action: create(1), at: [0, 1], replies: [10] },
       { action: create(2), at: [2, 3], replies: [11] },
     ];
@@ -101,7 +101,7 @@ describe("a namespace's admin history", () => {
   });
 
   it("is illegal when a set replaced another version than it named", () => {
-    const lines = (expectVersion: number): Line[] => [
+    const lines = (expectVersion: number): Entry[] => [
       { action: create(1), at: [0, 1], replies: [10] },
       { action: set(2), at: [2, 3], replies: [11] },
       { action: set(3, expectVersion), at: [4, 5], replies: [12] },
@@ -112,7 +112,7 @@ describe("a namespace's admin history", () => {
   });
 
   it("is illegal when indexes of the log go against real time, or a change is lost", () => {
-    const lines: Line[] = [
+    const lines: Entry[] = [
       { action: create(1), at: [0, 1], replies: [10] },
       { action: set(2), at: [2, 3], replies: [12] },
       { action: set(3), at: [4, 5], replies: [11] },
@@ -122,7 +122,7 @@ describe("a namespace's admin history", () => {
   });
 
   it("allows either outcome of an indeterminate request", () => {
-    const lines: Line[] = [
+    const lines: Entry[] = [
       { action: create(1), at: [0, 1], replies: [10] },
       { action: set(2), at: [2, never] },
     ];
@@ -132,12 +132,12 @@ describe("a namespace's admin history", () => {
   });
 
   it("is illegal when one request got two different results", () => {
-    const lines: Line[] = [{ action: create(1), at: [0, 1], replies: [10, 11] }];
+    const lines: Entry[] = [{ action: create(1), at: [0, 1], replies: [10, 11] }];
     expect(judge(lines, { version: 10, generation: 1, mark: 1 })).toContain("twice");
   });
 
   it("is illegal when a refused or unrequested change is visible", () => {
-    const lines: Line[] = [
+    const lines: Entry[] = [
       { action: create(1), at: [0, 1], replies: [10] },
       { action: set(2, 9), at: [2, 3], code: "CONFLICT", ending: "fail" },
     ];

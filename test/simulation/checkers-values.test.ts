@@ -13,7 +13,7 @@ import { registerModel } from "../../jepsen-like/invariants/object-models.js";
 import { Violation } from "../../jepsen-like/invariants/violation.js";
 import type { Epoch, ShardId } from "../../src/model/ids.js";
 
-type Line = {
+type Entry = {
   readonly action: Action;
   readonly at: readonly [begin: number, end: number];
   readonly ending?: Operation["ending"];
@@ -23,7 +23,7 @@ type Line = {
 
 const never = Number.POSITIVE_INFINITY;
 
-function operations(lines: readonly Line[]): readonly Operation[] {
+function operations(lines: readonly Entry[]): readonly Operation[] {
   const history = new History();
   for (const { action, at, ending = "ok", answer, attempts = 1 } of lines) {
     const operation = history.begin({
@@ -44,16 +44,16 @@ function operations(lines: readonly Line[]): readonly Operation[] {
   return history.operations;
 }
 
-const add = (delta: number, at: Line["at"], answer?: Partial<Result>): Line =>
+const add = (delta: number, at: Entry["at"], answer?: Partial<Result>): Entry =>
   answer === undefined
     ? { action: { f: "increment", delta }, at: [at[0], never], ending: "info" }
     : { action: { f: "increment", delta }, at, answer };
-const get = (value: string | undefined, at: Line["at"], answer: Partial<Result> = {}): Line => ({
+const get = (value: string | undefined, at: Entry["at"], answer: Partial<Result> = {}): Entry => ({
   action: { f: "get" },
   at,
   answer: { value, ...answer },
 });
-const set = (value: string, at: Line["at"], answer: Partial<Result>): Line => ({
+const set = (value: string, at: Entry["at"], answer: Partial<Result>): Entry => ({
   action: { f: "set", value },
   at,
   answer: { stored: true, ...answer },
@@ -75,66 +75,66 @@ function broken(check: () => void): string | undefined {
 }
 
 describe("members that are added once", () => {
-  const judge = (lines: readonly Line[], more: Partial<Parameters<typeof checkMember>[1]> = {}) =>
+  const check = (lines: readonly Entry[], more: Partial<Parameters<typeof checkMember>[1]> = {}) =>
     broken(() => checkMember(operations(lines), { coldStarts: [], losses: undefined, ...more }));
   const added = add(1, [0, 1], { value: "1", version: 7 });
 
   it("are present at the end unless their add was unacknowledged", () => {
-    expect(judge([added, get("1", [5, 6])])).toBeUndefined();
-    expect(judge([add(1, [0, never]), get(undefined, [5, 6])])).toBeUndefined();
-    expect(judge([add(1, [0, never]), get("1", [5, 6])])).toBeUndefined();
+    expect(check([added, get("1", [5, 6])])).toBeUndefined();
+    expect(check([add(1, [0, never]), get(undefined, [5, 6])])).toBeUndefined();
+    expect(check([add(1, [0, never]), get("1", [5, 6])])).toBeUndefined();
   });
 
   it("are lost when a read misses what was acknowledged, unless something explains it", () => {
     const lost = [added, get(undefined, [5, 6], { epoch: 9 })];
-    expect(judge(lost)).toBe("set");
-    expect(judge(lost, { coldStarts: [3] })).toBeUndefined();
-    expect(judge(lost, { losses: [] })).toBe("set");
-    expect(judge(lost, { losses: [loss(9, 6)] })).toBeUndefined();
-    expect(judge(lost, { losses: [loss(9, 7)] }), "kept").toBe("set");
-    expect(judge(lost, { losses: [loss(9, 6, 1)] }), "of another shard").toBe("set");
-    expect(judge(lost, { losses: [loss(10, 6)] }), "later than the read").toBe("set");
+    expect(check(lost)).toBe("set");
+    expect(check(lost, { coldStarts: [3] })).toBeUndefined();
+    expect(check(lost, { losses: [] })).toBe("set");
+    expect(check(lost, { losses: [loss(9, 6)] })).toBeUndefined();
+    expect(check(lost, { losses: [loss(9, 7)] }), "kept").toBe("set");
+    expect(check(lost, { losses: [loss(9, 6, 1)] }), "of another shard").toBe("set");
+    expect(check(lost, { losses: [loss(10, 6)] }), "later than the read").toBe("set");
   });
 
   it("took effect twice when they are there twice", () => {
-    expect(judge([added, get("2", [5, 6])])).toBe("set");
-    expect(judge([add(1, [0, 1], { value: "2", version: 8 })])).toBe("set");
+    expect(check([added, get("2", [5, 6])])).toBe("set");
+    expect(check([add(1, [0, 1], { value: "2", version: 8 })])).toBe("set");
   });
 
   it("are phantoms when their add surely failed", () => {
-    const failed: Line = { action: { f: "increment", delta: 1 }, at: [0, 1], ending: "fail" };
-    expect(judge([failed, get("1", [5, 6])])).toBe("set");
-    expect(judge([failed, get(undefined, [5, 6])])).toBeUndefined();
+    const failed: Entry = { action: { f: "increment", delta: 1 }, at: [0, 1], ending: "fail" };
+    expect(check([failed, get("1", [5, 6])])).toBe("set");
+    expect(check([failed, get(undefined, [5, 6])])).toBeUndefined();
   });
 });
 
 describe("the bounds of a counter", () => {
-  const judge = (lines: readonly Line[], kept: readonly number[] | undefined = []) =>
+  const check = (lines: readonly Entry[], kept: readonly number[] | undefined = []) =>
     broken(() => checkCounterBounds(operations(lines), kept));
   const three = add(3, [0, 1], { value: "3" });
 
   it("allow any subset of indeterminate increments", () => {
-    for (const shown of ["3", "8"]) {
-      expect(judge([three, add(5, [2, never]), get(shown, [3, 4])])).toBeUndefined();
+    for (const observed of ["3", "8"]) {
+      expect(check([three, add(5, [2, never]), get(observed, [3, 4])])).toBeUndefined();
     }
   });
 
   it("detect a value above all attempted increments", () => {
-    expect(judge([three, get("6", [3, 4])])).toBe("counter");
-    expect(judge([three, get("8", [3, 4]), add(5, [5, never])])).toBe("counter");
+    expect(check([three, get("6", [3, 4])])).toBe("counter");
+    expect(check([three, get("8", [3, 4]), add(5, [5, never])])).toBe("counter");
   });
 
   it("detect a value below the acknowledged increments", () => {
     const five = add(5, [2, 3], { value: "8" });
-    expect(judge([three, five, get("3", [4, 5])])).toBe("counter");
-    expect(judge([three, five, get("3", [2.5, 5])]), "overlapping").toBeUndefined();
-    expect(judge([three, add(5, [2, 3], { value: "5" })])).toBe("counter");
-    expect(judge([three, get(undefined, [4, 5])])).toBe("counter");
+    expect(check([three, five, get("3", [4, 5])])).toBe("counter");
+    expect(check([three, five, get("3", [2.5, 5])]), "overlapping").toBeUndefined();
+    expect(check([three, add(5, [2, 3], { value: "5" })])).toBe("counter");
+    expect(check([three, get(undefined, [4, 5])])).toBe("counter");
   });
 
   it("reset on a cold start, and have no minimum where losses are allowed", () => {
-    expect(judge([three, get(undefined, [4, 5])], [2])).toBeUndefined();
-    expect(judge([three, get(undefined, [4, 5])], [6])).toBe("counter");
+    expect(check([three, get(undefined, [4, 5])], [2])).toBeUndefined();
+    expect(check([three, get(undefined, [4, 5])], [6])).toBe("counter");
     expect(
       broken(() => checkCounterBounds(operations([three, get(undefined, [4, 5])]), undefined)),
     ).toBeUndefined();
@@ -142,35 +142,35 @@ describe("the bounds of a counter", () => {
 });
 
 describe("asynchronous writes over failovers", () => {
-  const judge = (lines: readonly Line[], losses: readonly Loss[]) =>
+  const check = (lines: readonly Entry[], losses: readonly Loss[]) =>
     broken(() => checkAsyncLosses(operations(lines), losses));
   const one = set("a", [0, 1], { version: 5, epoch: 1 });
   const two = set("b", [2, 3], { version: 6, epoch: 1 });
 
   it("may vanish only inside a loss record between their epoch and the read's", () => {
     const old = [one, two, get("a", [5, 6], { version: 5, epoch: 2 })];
-    expect(judge(old, [])).toBe("async");
-    expect(judge(old, [loss(2, 5)])).toBeUndefined();
-    expect(judge(old, [loss(2, 6)]), "kept").toBe("async");
-    expect(judge(old, [loss(3, 5)]), "later").toBe("async");
-    expect(judge([one, two, get("b", [5, 6], { version: 6, epoch: 2 })], [])).toBeUndefined();
+    expect(check(old, [])).toBe("async");
+    expect(check(old, [loss(2, 5)])).toBeUndefined();
+    expect(check(old, [loss(2, 6)]), "kept").toBe("async");
+    expect(check(old, [loss(3, 5)]), "later").toBe("async");
+    expect(check([one, two, get("b", [5, 6], { version: 6, epoch: 2 })], [])).toBeUndefined();
   });
 
   it("may not vanish within an epoch", () => {
-    expect(judge([one, get(undefined, [5, 6], { epoch: 1 })], [loss(2, 0)])).toBe("async");
+    expect(check([one, get(undefined, [5, 6], { epoch: 1 })], [loss(2, 0)])).toBe("async");
   });
 
   it("may be dropped when an overwrite of the same key was lost, or a delete may have come", () => {
     const missed = get(undefined, [7, 8], { epoch: 2 });
-    expect(judge([one, two, missed], [loss(2, 5)])).toBeUndefined();
-    expect(judge([one, missed], [loss(2, 5)])).toBe("async");
-    const twice: Line = { action: { f: "delete" }, at: [-3, -2], answer: {}, attempts: 2 };
-    expect(judge([twice, one, missed], [])).toBeUndefined();
-    expect(judge([{ ...twice, attempts: 1 }, one, missed], [])).toBe("async");
+    expect(check([one, two, missed], [loss(2, 5)])).toBeUndefined();
+    expect(check([one, missed], [loss(2, 5)])).toBe("async");
+    const twice: Entry = { action: { f: "delete" }, at: [-3, -2], answer: {}, attempts: 2 };
+    expect(check([twice, one, missed], [])).toBeUndefined();
+    expect(check([{ ...twice, attempts: 1 }, one, missed], [])).toBe("async");
   });
 
   it("are linearizable within an epoch, whatever the key was before", () => {
-    const epochs = (lines: readonly Line[], losses: readonly Loss[] = []) =>
+    const epochs = (lines: readonly Entry[], losses: readonly Loss[] = []) =>
       broken(() => checkEpochs(operations(lines), registerModel, losses));
     const inherited = get("x", [0, 1], { epoch: 2 });
     const written = set("y", [2, 3], { epoch: 2 });

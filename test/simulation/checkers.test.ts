@@ -18,7 +18,7 @@ import type { DataRecord } from "../../src/model/data-record.js";
 import { clientId, epoch, namespaceId, sequence, shardId } from "../../src/model/ids.js";
 import { firstSequence } from "../../src/model/sequence.js";
 
-type Line = {
+type Entry = {
   readonly action: Action;
   readonly at: readonly [begin: number, end: number];
   readonly ending?: Operation["ending"];
@@ -27,23 +27,23 @@ type Line = {
   readonly attempts?: number;
 };
 
-const get = (value: string | undefined, at: Line["at"], version = 0): Line => ({
+const get = (value: string | undefined, at: Entry["at"], version = 0): Entry => ({
   action: { f: "get" },
   at,
   answer: { value, version },
 });
-const set = (value: string, at: Line["at"], version = 0): Line => ({
+const set = (value: string, at: Entry["at"], version = 0): Entry => ({
   action: { f: "set", value },
   at,
   answer: { stored: true, version },
 });
-const unknown = (action: Action, begin: number): Line => ({
+const unknown = (action: Action, begin: number): Entry => ({
   action,
   at: [begin, Number.POSITIVE_INFINITY],
   ending: "info",
 });
 
-function historyOf(lines: readonly Line[], namespace = "strict"): History {
+function historyOf(lines: readonly Entry[], namespace = "strict"): History {
   const history = new History();
   for (const { action, at, ending = "ok", answer, key = "k", attempts = 1 } of lines) {
     const operation = history.begin({
@@ -64,7 +64,7 @@ function historyOf(lines: readonly Line[], namespace = "strict"): History {
   return history;
 }
 
-function register(lines: readonly Line[], coldStarts: readonly number[] = []): string {
+function register(lines: readonly Entry[], coldStarts: readonly number[] = []): string {
   const events = timedEvents(historyOf(lines).operations, coldStarts);
   return checkLinearizable(registerModel, events).kind;
 }
@@ -112,7 +112,7 @@ describe("the register linearizability checker", () => {
   });
 
   it("lets a retry repeat what a cold start undid", () => {
-    const add = (attempts: number): Line => ({
+    const add = (attempts: number): Entry => ({
       action: { f: "increment", delta: 3 },
       at: [0, 9],
       answer: { value: "3" },
@@ -128,7 +128,7 @@ describe("the register linearizability checker", () => {
   });
 
   it("lets a delete that was sent twice take effect again, but not one that was sent once", () => {
-    const deleted = (attempts: number): Line => ({
+    const deleted = (attempts: number): Entry => ({
       action: { f: "delete" },
       at: [2, 3],
       answer: {},
@@ -145,32 +145,32 @@ describe("the register linearizability checker", () => {
   });
 
   it("checks conditional writes against their results", () => {
-    const add = (stored: boolean): Line => ({
+    const add = (stored: boolean): Entry => ({
       action: { f: "add", value: "b" },
       at: [2, 3],
       answer: { stored },
     });
     expect(register([set("a", [0, 1]), add(false), get("a", [4, 5])])).toBe("linearizable");
     expect(register([set("a", [0, 1]), add(true)])).toBe("illegal");
-    const cas: Line = { action: { f: "cas", from: "a", value: "c" }, at: [4, 5] };
+    const cas: Entry = { action: { f: "cas", from: "a", value: "c" }, at: [4, 5] };
     const stored = { ...cas, answer: { stored: true } };
     expect(register([set("a", [0, 1]), stored, get("c", [6, 7])])).toBe("linearizable");
     expect(register([set("z", [0, 1]), stored])).toBe("illegal");
   });
 
   it("checks compare-and-set by version, not by a recurring value", () => {
-    const met = (version: number): Line => ({
+    const failedCas = (version: number): Entry => ({
       action: { f: "cas", from: "a", fromVersion: 7, value: "c" },
       at: [4, 5],
       answer: { stored: false, version },
     });
-    expect(register([set("a", [0, 1]), met(9), get("a", [6, 7])])).toBe("linearizable");
-    expect(register([set("a", [0, 1]), met(7)])).toBe("illegal");
-    expect(register([set("a", [0, 1]), met(9), get("c", [6, 7])])).toBe("illegal");
+    expect(register([set("a", [0, 1]), failedCas(9), get("a", [6, 7])])).toBe("linearizable");
+    expect(register([set("a", [0, 1]), failedCas(7)])).toBe("illegal");
+    expect(register([set("a", [0, 1]), failedCas(9), get("c", [6, 7])])).toBe("illegal");
   });
 
   it("lets an attempt that may still be in flight repeat a write lost with its shard", () => {
-    const add = (delta: number, value: string, at: Line["at"], attempts = 1): Line => ({
+    const add = (delta: number, value: string, at: Entry["at"], attempts = 1): Entry => ({
       action: { f: "increment", delta },
       at,
       attempts,
@@ -179,8 +179,8 @@ describe("the register linearizability checker", () => {
     // The first attempt was held by a process that was paused until after the cold start at 20,000.
     const before = [add(2, "2", [0, 1500], 2), add(3, "5", [2000, 2001])];
     const lines = [...before, add(4, "6", [30_000, 30_001])];
-    const check = (stoodStillMs: number) => {
-      const events = timedEvents(historyOf(lines).operations, [20_000], stoodStillMs);
+    const check = (pausedMs: number) => {
+      const events = timedEvents(historyOf(lines).operations, [20_000], pausedMs);
       return checkLinearizable(counterModel, events).kind;
     };
     expect(check(0)).toBe("illegal");
@@ -188,12 +188,12 @@ describe("the register linearizability checker", () => {
   });
 
   it("judges a counter by its sums", () => {
-    const add = (delta: number, sum: string, at: Line["at"]): Line => ({
+    const add = (delta: number, sum: string, at: Entry["at"]): Entry => ({
       action: { f: "increment", delta },
       at,
       answer: { value: sum },
     });
-    const check = (lines: readonly Line[]) =>
+    const check = (lines: readonly Entry[]) =>
       checkLinearizable(counterModel, timedEvents(historyOf(lines).operations)).kind;
     expect(check([add(2, "2", [0, 1]), add(3, "5", [2, 3]), get("5", [4, 5])])).toBe(
       "linearizable",
@@ -218,7 +218,7 @@ describe("the register linearizability checker", () => {
     });
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 6 }), (drawn) => {
-        const lines = drawn.map(({ begin, length, write, value, hasEnded }): Line => {
+        const lines = drawn.map(({ begin, length, write, value, hasEnded }): Entry => {
           if (write && !hasEnded) return unknown({ f: "set", value }, begin);
           const at = [begin, begin + length + 0.5] as const;
           return write ? set(value, at) : get(value, at);
@@ -285,7 +285,7 @@ describe("the checks of a whole history", () => {
   });
 
   it("finds an item that outlived the invalidation of its tag", () => {
-    const kill: Line = {
+    const kill: Entry = {
       action: { f: "invalidate", tag: "red" },
       at: [4, 5],
       key: "",
@@ -302,8 +302,8 @@ describe("the checks of a whole history", () => {
   });
 
   it("finds an item that outlived a flush", () => {
-    const flush: Line = { action: { f: "flush" }, at: [4, 5], key: "", answer: {} };
-    const lines = (written: Line["at"], read = 3) => [
+    const flush: Entry = { action: { f: "flush" }, at: [4, 5], key: "", answer: {} };
+    const lines = (written: Entry["at"], read = 3) => [
       set("red:1", written, 3),
       flush,
       get("red:1", [6, 7], read),
@@ -317,29 +317,29 @@ describe("the checks of a whole history", () => {
 
 describe("the check of expiry", () => {
   const facts = { coldStarts: () => [], clockSlackMs: 0 };
-  const mortal = [{ name: "strict", kind: "mortal", insync: true }] as const;
-  const mortalSet = (value: string, ttlMs: number, at: Line["at"], version: number): Line => ({
+  const expiring = [{ name: "strict", kind: "mortal", insync: true }] as const;
+  const setWithTtl = (value: string, ttlMs: number, at: Entry["at"], version: number): Entry => ({
     action: { f: "set", value, ttlMs },
     at,
     answer: { stored: true, version },
   });
-  const check = (lines: readonly Line[], cold: readonly number[] = []) => {
-    checkHistory(historyOf(lines), mortal, { ...facts, coldStarts: () => cold });
+  const check = (lines: readonly Entry[], cold: readonly number[] = []) => {
+    checkHistory(historyOf(lines), expiring, { ...facts, coldStarts: () => cold });
   };
 
   it("finds an item returned long after it expired", () => {
-    const set = mortalSet("a", 1000, [0, 1], 1);
+    const set = setWithTtl("a", 1000, [0, 1], 1);
     expect(() => check([set, get("a", [9000, 9001], 1)])).toThrow(/expiry/);
     expect(() => check([set, get("a", [900, 901], 1)])).not.toThrow();
   });
 
   it("finds a miss on a live item, unless its shard had a cold start", () => {
-    const set = mortalSet("a", 1000, [0, 1], 1);
+    const set = setWithTtl("a", 1000, [0, 1], 1);
     const miss = get(undefined, [500, 501]);
     expect(() => check([set, miss])).toThrow(/expiry/);
     expect(() => check([set, miss], [300])).not.toThrow();
     expect(() => check([set, get(undefined, [1200, 1201])])).not.toThrow();
-    const shorter = mortalSet("b", 100, [2, 3], 2);
+    const shorter = setWithTtl("b", 100, [2, 3], 2);
     expect(() => check([set, shorter, miss])).not.toThrow();
   });
 });
@@ -367,7 +367,7 @@ describe("the ledger of records", () => {
             outcome: { status: "STORED", value: 0, expiresAt: 0 as never },
           },
   });
-  const began = (ordinal: number, inherited: number, beginning: "kept" | "cold" = "kept") => ({
+  const epochStart = (ordinal: number, inherited: number, beginning: "kept" | "cold" = "kept") => ({
     shard: 0,
     epoch: ordinal * 10,
     ordinal,
@@ -388,7 +388,7 @@ describe("the ledger of records", () => {
 
   function withTwoRecords(): RecordLedger {
     const ledger = new RecordLedger();
-    ledger.epochBegan(began(1, 0));
+    ledger.epochBegan(epochStart(1, 0));
     ledger.applied(0, at(1, 1), record("a", 1), 11);
     ledger.applied(0, at(1, 2), record("b", 2), 12);
     return ledger;
@@ -403,45 +403,45 @@ describe("the ledger of records", () => {
   it("finds an epoch that began without an in-sync acked record", () => {
     const ledger = withTwoRecords();
     ledger.acked({ shard: 0, sequence: at(1, 2), insync: true });
-    expect(() => ledger.epochBegan(began(2, at(1, 1)))).toThrow(/I10/);
-    expect(() => withTwoRecords().epochBegan(began(2, at(1, 1)))).not.toThrow();
+    expect(() => ledger.epochBegan(epochStart(2, at(1, 1)))).toThrow(/I10/);
+    expect(() => withTwoRecords().epochBegan(epochStart(2, at(1, 1)))).not.toThrow();
   });
 
   it("finds an in-sync ack of a record that a later epoch had discarded", () => {
     const ledger = withTwoRecords();
-    ledger.epochBegan(began(2, at(1, 1)));
+    ledger.epochBegan(epochStart(2, at(1, 1)));
     expect(() => ledger.acked({ shard: 0, sequence: at(1, 2), insync: true })).toThrow(/I10/);
   });
 
   it("permits losses in a cold start", () => {
     const ledger = withTwoRecords();
     ledger.acked({ shard: 0, sequence: at(1, 2), insync: true });
-    expect(() => ledger.epochBegan(began(2, 0, "cold"))).not.toThrow();
+    expect(() => ledger.epochBegan(epochStart(2, 0, "cold"))).not.toThrow();
   });
 
   it("permits losses in a cold start whose primary died before starting its epoch", () => {
     const ledger = withTwoRecords();
     ledger.acked({ shard: 0, sequence: at(1, 2), insync: true });
-    const begins = (coldAt: number) => () => ledger.epochBegan({ ...began(3, 0), coldAt });
-    expect(begins(20)).not.toThrow();
+    const startEpoch = (coldAt: number) => () => ledger.epochBegan({ ...epochStart(3, 0), coldAt });
+    expect(startEpoch(20)).not.toThrow();
     const older = withTwoRecords();
     older.acked({ shard: 0, sequence: at(1, 2), insync: true });
-    expect(() => older.epochBegan({ ...began(3, 0), coldAt: 5 })).toThrow(/I10/);
+    expect(() => older.epochBegan({ ...epochStart(3, 0), coldAt: 5 })).toThrow(/I10/);
   });
 
   it("finds a mutation that took effect twice, unless its first effect was lost", () => {
     const twice = withTwoRecords();
-    twice.epochBegan(began(2, at(1, 2)));
+    twice.epochBegan(epochStart(2, at(1, 2)));
     expect(() => twice.applied(0, at(2, 1), record("b", 2), 21)).toThrow(/I16/);
     const again = withTwoRecords();
-    again.epochBegan(began(2, at(1, 1)));
+    again.epochBegan(epochStart(2, at(1, 1)));
     expect(() => again.applied(0, at(2, 1), record("b", 2), 21)).not.toThrow();
   });
 
   it("finds a silent loss, and a loss record that claims too much was kept", () => {
     const ledger = withTwoRecords();
     ledger.acked({ shard: 0, sequence: at(1, 2), insync: false });
-    ledger.epochBegan(began(2, at(1, 1)));
+    ledger.epochBegan(epochStart(2, at(1, 1)));
     expect(() => ledger.checkLosses([])).toThrow(/I20/);
     expect(() => ledger.checkLosses([loss(at(1, 2))])).toThrow(/I20/);
     expect(() => ledger.checkLosses([loss(at(1, 1))])).not.toThrow();
@@ -449,29 +449,29 @@ describe("the ledger of records", () => {
 
   it("lets a record survive that only an unreplicated epoch had discarded", () => {
     const ledger = withTwoRecords();
-    ledger.epochBegan(began(2, at(1, 1)));
-    ledger.epochBegan({ ...began(3, at(1, 2)), parent: 10 });
+    ledger.epochBegan(epochStart(2, at(1, 1)));
+    ledger.epochBegan({ ...epochStart(3, at(1, 2)), parent: 10 });
     expect(() => ledger.acked({ shard: 0, sequence: at(1, 2), insync: true })).not.toThrow();
     expect(() => ledger.applied(0, at(3, 1), record("b", 2), 31)).toThrow(/I16/);
-    expect(() => ledger.epochBegan({ ...began(4, at(1, 1)), parent: 10 })).toThrow(/I10/);
+    expect(() => ledger.epochBegan({ ...epochStart(4, at(1, 1)), parent: 10 })).toThrow(/I10/);
   });
 
   it("tracks the history of a replica whose primary started too late to serve", () => {
     const past = (inherited: number) => {
       const ledger = withTwoRecords();
       ledger.acked({ shard: 0, sequence: at(1, 2), insync: true });
-      ledger.epochBegan({ ...began(3, at(1, 2)), parent: 10 });
-      ledger.epochBegan(began(2, inherited));
+      ledger.epochBegan({ ...epochStart(3, at(1, 2)), parent: 10 });
+      ledger.epochBegan(epochStart(2, inherited));
       return ledger;
     };
-    const next = { ...began(4, at(2, 1)), parent: 20 };
+    const next = { ...epochStart(4, at(2, 1)), parent: 20 };
     expect(() => past(at(1, 2)).epochBegan(next)).not.toThrow();
     expect(() => past(at(1, 1)).epochBegan(next)).toThrow(/I10/);
   });
 
   it("treats a deposed primary's further records as lost immediately", () => {
     const ledger = withTwoRecords();
-    ledger.epochBegan(began(2, at(1, 2)));
+    ledger.epochBegan(epochStart(2, at(1, 2)));
     ledger.applied(0, at(1, 3), record("z", 3), 13);
     expect(ledger.record(0, at(1, 3))?.lostAt).toBe(20);
   });

@@ -7,16 +7,16 @@ import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
 import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 
 const shards = [0, 1, 2];
-const mortal = { namespace: "mortal" };
+const expiring = { namespace: "mortal" };
 
 /** A cluster with a value in every shard. */
-function filled(): Stage {
+function populatedCluster(): Stage {
   const stage = new Stage({ seed: 1, knobs: directedKnobs(1) });
   stage.boot();
   for (const shard of shards) {
     const key = stage.keyIn(shard);
     stage.set(key);
-    stage.ask({ key, action: { f: "set", value: stage.value(), ttlMs: 600_000 }, ...mortal });
+    stage.ask({ key, action: { f: "set", value: stage.value(), ttlMs: 600_000 }, ...expiring });
   }
   return stage;
 }
@@ -24,11 +24,11 @@ function filled(): Stage {
 /** The shards whose value is missed once the cluster is healthy. */
 function missed(stage: Stage): number[] {
   stage.eventually("a whole cluster", () => stage.isWhole());
-  for (const shard of shards) stage.get(stage.keyIn(shard), mortal);
+  for (const shard of shards) stage.get(stage.keyIn(shard), expiring);
   return shards.filter((shard) => stage.get(stage.keyIn(shard)) === undefined);
 }
 
-/** Lets a client miss a value of the shard that was just acknowledged, or one from before. */
+/** Forges a read that misses an acknowledged write to the shard, either a new or an earlier one. */
 function forgeLoss(stage: Stage, shard: number, when: "before" | "after"): void {
   const key = stage.keyIn(shard);
   if (when === "after") stage.set(key);
@@ -48,7 +48,7 @@ function restartAll(stage: Stage, node: SimNode, jump: "before its start" | "aft
 it.each(["before its start", "after its start"] as const)(
   "exempts the shard of a primary whose clock was set back %s",
   (jump) => {
-    const stage = filled();
+    const stage = populatedCluster();
     restartAll(stage, stage.primary(1), jump);
     expect(missed(stage)).toEqual([1]);
     stage.finish();
@@ -59,7 +59,7 @@ it.each([
   { shard: 0, when: "before" },
   { shard: 1, when: "after" },
 ] as const)("finds a loss in shard $shard of a value from $when the restart", ({ shard, when }) => {
-  const stage = filled();
+  const stage = populatedCluster();
   restartAll(stage, stage.primary(1), "before its start");
   stage.eventually("a whole cluster", () => stage.isWhole());
   if (when === "after") expect(missed(stage)).toEqual([1]);
@@ -81,14 +81,14 @@ function restartOne(stage: Stage, meanwhile: (node: SimNode) => void): void {
 }
 
 it("exempts nothing if the other nodes kept running, even once that node is primary", () => {
-  const stage = filled();
+  const stage = populatedCluster();
   restartOne(stage, (node) => node.jumpWall(-15_000));
   forgeLoss(stage, 1, "before");
   expect(() => stage.finish()).toThrow(/no order explains/);
 });
 
 it("keeps the items of a written shard when one node alone had its clock set back", () => {
-  const stage = filled();
+  const stage = populatedCluster();
   restartOne(stage, (node) => {
     node.jumpWall(-15_000);
     stage.set(stage.keyIn(1, "other"), { at: stage.others(node) });
@@ -98,13 +98,13 @@ it("keeps the items of a written shard when one node alone had its clock set bac
 });
 
 it("keeps an unwritten shard's items after one node's long outage", () => {
-  const stage = filled();
+  const stage = populatedCluster();
   restartOne(stage, () => stage.runFor(70_000));
   expect(missed(stage)).toEqual([]);
 });
 
 it("keeps those items if the primary changes before that node's report arrives", () => {
-  const stage = filled();
+  const stage = populatedCluster();
   const node = stage.primary(1);
   node.terminate();
   stage.until("its end", () => node.running === undefined);
@@ -129,7 +129,7 @@ it("keeps those items if the primary changes before that node's report arrives",
 });
 
 it("does not permit stale items if the clock was not set back", () => {
-  const stage = filled();
+  const stage = populatedCluster();
   stopAll(stage);
   stage.primary(1).jumpWall(120_000);
   stage.cluster.bootAll();

@@ -1,16 +1,15 @@
-// Seeds of the simulated world under faults of disks, and under load as a nemesis; every invariant
-// is checked.
+// Simulation seeds under disk faults and overload, with all invariants checked.
 import { expect, it } from "vitest";
 import { families, requireClean } from "./seeds.js";
 
 it('keeps every invariant over 6 seeds of the family "disk"', () => {
   const reports = requireClean(4009, 6, { only: families.disk });
-  const bitten = (key: "diskFailure" | "lostTail" | "tornTail" | "refusedStore"): boolean =>
+  const wasCovered = (key: "diskFailure" | "lostTail" | "tornTail" | "refusedStore"): boolean =>
     reports.some(({ coverage }) => coverage[key] > 0);
-  expect(bitten("diskFailure")).toBe(true);
-  expect(bitten("lostTail")).toBe(true);
-  expect(bitten("tornTail")).toBe(true);
-  expect(bitten("refusedStore")).toBe(true);
+  expect(wasCovered("diskFailure")).toBe(true);
+  expect(wasCovered("lostTail")).toBe(true);
+  expect(wasCovered("tornTail")).toBe(true);
+  expect(wasCovered("refusedStore")).toBe(true);
 });
 
 it('keeps every invariant over 12 seeds of the family "load"', () => {

@@ -1,4 +1,4 @@
-// `export rdb --from-data` on the files that a simulated node has left.
+// `export rdb --from-data` on the data directory of a simulated node.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -26,7 +26,7 @@ function singleNode() {
 }
 
 /** Shuts the node down, and copies its disk into a real data directory. */
-async function stopped({ stage, node }: ReturnType<typeof singleNode>): Promise<string> {
+async function stopAndCopyData({ stage, node }: ReturnType<typeof singleNode>): Promise<string> {
   const { disk } = node;
   node.close();
   stage.until("its end", () => !node.running);
@@ -60,7 +60,10 @@ async function exported(data: string, allowsDamage: boolean) {
 }
 
 it("reads the checkpoint of an open shard", async () => {
-  expect(await exported(await stopped(singleNode()), false)).toEqual({ keys: 25, warnings: [] });
+  expect(await exported(await stopAndCopyData(singleNode()), false)).toEqual({
+    keys: 25,
+    warnings: [],
+  });
 });
 
 it("reads the journal of a shard that awaited recovery at the shutdown", async () => {
@@ -70,7 +73,7 @@ it("reads the journal of a shard that awaited recovery at the shutdown", async (
   node.boot();
   stage.runFor(8000);
   expect(stage.shard(0).recovery).toBeDefined();
-  const data = await stopped({ stage, node });
+  const data = await stopAndCopyData({ stage, node });
   await expect(exported(data, false)).rejects.toThrow(/corrupt at byte/);
   expect((await exported(data, true)).keys).toBe(24);
 });

@@ -6,7 +6,7 @@ import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
 import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 
 /** Milliseconds from the death of the picked node until every shard is served again. */
-function awayMs(seed: number, pick: (stage: Stage) => SimNode): number {
+function downtimeMs(seed: number, pick: (stage: Stage) => SimNode): number {
   const stage = new Stage({ seed, knobs: directedKnobs(seed), print: undefined });
   stage.boot();
   stage.runFor(2 * stage.fullLeaseMs);
@@ -25,14 +25,14 @@ const seeds = Array.from({ length: 10 }, (_, at) => at + 1);
 
 it("takes less than two seconds when a primary dies", () => {
   for (const seed of seeds) {
-    const ms = awayMs(seed, (stage) => stage.primary(stage.shardOffLeader().id));
+    const ms = downtimeMs(seed, (stage) => stage.primary(stage.shardOffLeader().id));
     expect(ms, `seed ${seed}`).toBeLessThan(2000);
   }
 });
 
 it("takes less than three seconds when the leader dies, too", () => {
   for (const seed of seeds) {
-    const ms = awayMs(seed, (stage) => stage.leader());
+    const ms = downtimeMs(seed, (stage) => stage.leader());
     expect(ms, `seed ${seed}`).toBeLessThan(3000);
   }
 });

@@ -1,4 +1,5 @@
-// Slow background syncs and torn tails are ordinary: they need no failover and no operator.
+// Slow background syncs and torn tails are normal, and require neither failover nor operator
+// action.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import {

@@ -7,9 +7,9 @@ import { impliedIn } from "../../jepsen-like/implied.js";
 import { checkHistory } from "../../jepsen-like/invariants/history-checks.js";
 import type { RunEvent } from "../../jepsen-like/run-events.js";
 
-const usualAnswer: Result = { version: 5, sequence: 6, shard: 1, epoch: 7 };
+const defaultResult: Result = { version: 5, sequence: 6, shard: 1, epoch: 7 };
 
-type Given = {
+type OperationSpec = {
   readonly client?: number;
   readonly action: Action;
   readonly at: readonly [number, number];
@@ -17,7 +17,7 @@ type Given = {
   readonly answer?: Partial<Result>;
 };
 
-function historyOf(operations: readonly Given[]): History {
+function historyOf(operations: readonly OperationSpec[]): History {
   const history = new History();
   for (const { client = 1, action, at, ending = "ok", answer = {} } of operations) {
     const whole = action.f === "flush" || action.f === "invalidate";
@@ -32,7 +32,7 @@ function historyOf(operations: readonly Given[]): History {
     });
     operation.attempts = 1;
     operation.ending = ending;
-    if (ending === "ok") operation.answer = { ...usualAnswer, ...answer };
+    if (ending === "ok") operation.answer = { ...defaultResult, ...answer };
     if (ending !== "info") operation.endedAt = at[1];
     else operation.error = "lost";
   }
@@ -53,7 +53,7 @@ const linesOf = (text: string): Line[] =>
     .split("\n")
     .map((line) => JSON.parse(line) as Line);
 
-const allKinds: readonly Given[] = [
+const allKinds: readonly OperationSpec[] = [
   { action: { f: "set", value: "a" }, at: [0, 1], answer: { stored: true } },
   { client: 2, action: { f: "set", value: "m", ttlMs: 150 }, at: [0.5, 3] },
   { action: { f: "get" }, at: [2, 2], answer: { value: "a" } },
@@ -115,11 +115,10 @@ describe("a history file", () => {
 
 describe("a history file for external checkers", () => {
   const registers = [{ name: "strict", kind: "register", insync: true }] as const;
-  const knowingNothing = { coldStarts: () => [], clockSlackMs: 0 };
-  const judge = (text: string) => () =>
-    checkHistory(readHistory(text, "file"), registers, knowingNothing);
+  const noFacts = { coldStarts: () => [], clockSlackMs: 0 };
+  const check = (text: string) => () => checkHistory(readHistory(text, "file"), registers, noFacts);
   const answer = { version: Number.NaN, sequence: Number.NaN };
-  const isSetGone: readonly Given[] = [
+  const isSetGone: readonly OperationSpec[] = [
     { action: { f: "delete" }, at: [0, 1], answer },
     { action: { f: "set", value: "a" }, at: [2, 3], answer },
     { action: { f: "get" }, at: [9, 10], answer },
@@ -127,7 +126,7 @@ describe("a history file for external checkers", () => {
 
   it("records the second effect of a delete that was sent twice", () => {
     const history = historyOf(isSetGone);
-    expect(judge(historyText(history))).toThrow(/no order explains/);
+    expect(check(historyText(history))).toThrow(/no order explains/);
     for (const one of history.operations) if (one.action.f === "delete") one.attempts = 2;
     const text = historyText(history, impliedIn(history, [], ["strict"]));
     const implied = linesOf(text).filter((line) => "implied" in line);
@@ -135,7 +134,7 @@ describe("a history file for external checkers", () => {
       ["invoke", "delete", 0],
       ["info", "delete", 0],
     ]);
-    expect(judge(text)).not.toThrow();
+    expect(check(text)).not.toThrow();
   });
 
   it("records the data lost in a cold start", () => {
@@ -144,8 +143,8 @@ describe("a history file for external checkers", () => {
       const shard = { shard: 0, slots: [0, 16_383], epoch: 9, primary: "n1" } as const;
       return [{ kind: "epoch", at, how: "cold-start", ...shard }];
     };
-    expect(judge(historyText(history, impliedIn(history, cold(5), ["strict"])))).not.toThrow();
-    expect(judge(historyText(history, impliedIn(history, cold(20), ["strict"])))).toThrow();
+    expect(check(historyText(history, impliedIn(history, cold(5), ["strict"])))).not.toThrow();
+    expect(check(historyText(history, impliedIn(history, cold(20), ["strict"])))).toThrow();
   });
 });
 

@@ -1,4 +1,4 @@
-// Seeds of the simulated world under the faults of one family; every invariant is checked.
+// Simulation seeds under process kills, with all invariants checked.
 import { expect, it } from "vitest";
 import { families, requireClean } from "./seeds.js";
 

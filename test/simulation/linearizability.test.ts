@@ -55,9 +55,9 @@ const counterAction = fc.oneof(
 );
 
 /** Operations with random results, so that about half of the histories are legal. */
-function eventsOf(action: fc.Arbitrary<Action>, shown: readonly string[], maxLength: number) {
+function eventsOf(action: fc.Arbitrary<Action>, observed: readonly string[], maxLength: number) {
   const answer = fc.record({
-    value: fc.constantFrom<string | undefined>(undefined, ...shown),
+    value: fc.constantFrom<string | undefined>(undefined, ...observed),
     stored: fc.boolean(),
   });
   const one = fc.record({ ...times, action, ending, answer });

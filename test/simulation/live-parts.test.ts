@@ -13,7 +13,7 @@ import { ReservedPorts } from "../../jepsen-like/world/live/reserved-ports.js";
 const leaseMs = 1000;
 
 /** A history of responses `[invoked, ended, epoch]` of shard 3. */
-function answers(...given: readonly (readonly [number, number, number])[]): History {
+function historyOf(...given: readonly (readonly [number, number, number])[]): History {
   const history = new History();
   const action: Action = { f: "get" };
   for (const [invokedAt, endedAt, epoch] of given) {
@@ -26,7 +26,7 @@ function answers(...given: readonly (readonly [number, number, number])[]): Hist
 }
 
 describe("the partitioned primary checker", () => {
-  const cutOff = {
+  const partition = {
     node: "n1",
     shards: new Map([[3, 7]]),
     from: 5000,
@@ -36,20 +36,20 @@ describe("the partitioned primary checker", () => {
   };
 
   it("accepts responses within the lease, from the successor and after healing", () => {
-    const history = answers([5900, 5950, 7], [6500, 6510, 8], [8990, 9010, 7], [9100, 9110, 7]);
-    expect(checkCutOff(history, [cutOff])).toEqual({ answered: 1, refused: 0 });
+    const history = historyOf([5900, 5950, 7], [6500, 6510, 8], [8990, 9010, 7], [9100, 9110, 7]);
+    expect(checkCutOff(history, [partition])).toEqual({ answered: 1, refused: 0 });
   });
 
   it("detects an old-epoch response to a request sent after the lease expired", () => {
-    const history = answers([5900, 5950, 7], [6100, 6110, 7]);
-    expect(() => checkCutOff(history, [cutOff])).toThrow(Violation);
-    expect(() => checkCutOff(history, [cutOff])).toThrow(/I7: n1 answered 30 ms after/);
+    const history = historyOf([5900, 5950, 7], [6100, 6110, 7]);
+    expect(() => checkCutOff(history, [partition])).toThrow(Violation);
+    expect(() => checkCutOff(history, [partition])).toThrow(/I7: n1 answered 30 ms after/);
   });
 });
 
 describe("availability", () => {
   it("measures the longest gap in responses and the time to the next epoch's first", () => {
-    const history = answers([900, 1000, 7], [1090, 1100, 7], [2400, 2500, 9], [2600, 2700, 9]);
+    const history = historyOf([900, 1000, 7], [1090, 1100, 7], [2400, 2500, 9], [2600, 2700, 9]);
     const episode: Episode = {
       name: "kill-primary",
       whom: "n1",

@@ -1,4 +1,4 @@
-// Repeats the witness of every expected failure on real processes: each must still occur, and
+// Runs the reproducer of every expected failure on real processes: each must still occur, and
 // nothing else may. Real timing varies, so a verdict of either kind must hold in several rounds.
 import { it } from "vitest";
 import { failuresOf } from "../../jepsen-like/command/protocol-failures.js";
@@ -11,10 +11,10 @@ import { WitnessTally } from "./witness-tally.js";
 const startMsMax = 400_000;
 /** On a busy machine, even the setup of a cluster can time out. */
 const clustersMax = 3;
-/** Apart from the ports of other tests' clusters. */
+/** Avoids the ports of other tests' clusters. */
 const basePort = 22_000;
 
-/** The witnesses of fixed bugs, which get one round each. */
+/** Reproducers of fixed bugs, which run for one round each. */
 const regressions = new Map<number, readonly FaultName[]>([
   [24, ["flipped-bit"]],
   [1761, ["hung-disk"]],

@@ -1,10 +1,10 @@
-// The checker of load leases on forged histories: what it must accept, and what it must not.
+// The load lease checker accepts legal synthetic histories and rejects illegal ones.
 import { expect, it } from "vitest";
 import { checkLoads } from "../../jepsen-like/invariants/loads.js";
 import { LoadHistory, type LoadRead } from "../../jepsen-like/load-history.js";
 
 /** A history in which the row of `k` went from 1 to 2, which was invalidated from 10 to 20. */
-function changed(): LoadHistory {
+function historyWithChange(): LoadHistory {
   const history = new LoadHistory();
   history.change(["k"], false, 10).invalidatedAt = 20;
   return history;
@@ -26,7 +26,7 @@ function read(at: number, more: Partial<LoadRead> = {}): LoadRead {
 const fill = { client: 1, key: "k", row: 1, status: "STORED" } as const;
 
 it("allows either row during an invalidation, and only the new one afterwards", () => {
-  const history = changed();
+  const history = historyWithChange();
   history.reads.push(read(5, { row: 1 }), read(15, { row: 1 }), read(15, { row: 2 }));
   history.reads.push(read(21, { row: 2 }), read(25, { key: "other", row: 1 }));
   checkLoads(history);
@@ -35,10 +35,10 @@ it("allows either row during an invalidation, and only the new one afterwards", 
 });
 
 it("rejects a row read before it exists, and a miss for an existing row", () => {
-  const early = changed();
+  const early = historyWithChange();
   early.reads.push(read(5, { row: 2 }));
   expect(() => checkLoads(early)).toThrow(/I23/);
-  const negative = changed();
+  const negative = historyWithChange();
   negative.reads.push(read(30, { status: "NEGATIVE" }));
   expect(() => checkLoads(negative)).toThrow(/I23/);
   // The fourth version of the row is a deletion.

@@ -1,4 +1,4 @@
-// The loss records once the deposed primary is back.
+// The loss records after the deposed primary has rejoined.
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";

@@ -68,7 +68,7 @@ describe("gate", () => {
   });
 
   it("kills mutants with their rule's checker, and lets harmless ones survive", async () => {
-    // A program that merely crashes shows nothing about the suite.
+    // A crash does not count as a kill, because no checker detected the mutant.
     const change = followedBy("throw new TypeError('no rule');");
     const crash = { ...harmless, name: "crash", change };
     const mutants = [mutantOf("vote-twice-in-a-term"), mutantOf("no-lease-check"), harmless, crash];

@@ -23,7 +23,7 @@ function historyOf(
 const put = (value: string, at: number, version: number) =>
   [{ f: "set", value } as const, at, { version, stored: true }] as const;
 
-function judge(history: History, version: number, at: number): () => void {
+function check(history: History, version: number, at: number): () => void {
   const answer = { client: 1, namespace: "n", key: "k", value: `red:${version}`, tags: ["red"] };
   const facts = { stalenessMs: 1000, shardOf: () => 0 };
   return () => checkNearAnswers([{ ...answer, version, at }], history, facts);
@@ -32,24 +32,24 @@ function judge(history: History, version: number, at: number): () => void {
 describe("a near cache read", () => {
   it("may be as old as the bound, and no older", () => {
     const history = historyOf(put("red:1", 10, 1), put("red:2", 100, 2));
-    expect(judge(history, 1, 1099)).not.toThrow();
-    expect(judge(history, 1, 1101)).toThrow(/I19.*red:1/);
-    expect(judge(history, 2, 5000)).not.toThrow();
+    expect(check(history, 1, 1099)).not.toThrow();
+    expect(check(history, 1, 1101)).toThrow(/I19.*red:1/);
+    expect(check(history, 2, 5000)).not.toThrow();
   });
 
   it("may not return a value deleted longer ago than the bound", () => {
     const history = historyOf(put("red:1", 10, 1), [{ f: "delete" }, 100, { sequence: 5 }]);
-    expect(judge(history, 1, 1101)).toThrow(/I19/);
+    expect(check(history, 1, 1101)).toThrow(/I19/);
   });
 
   it("may not return a value after an invalidation that waited for that cache", () => {
     const killed = { parts: [{ shard: 0, sequence: 5 }] };
     const some = historyOf(put("red:1", 10, 1), [{ f: "invalidate", tag: "red" }, 100, killed]);
-    expect(judge(some, 1, 1099)).not.toThrow();
-    expect(judge(some, 1, 1101)).toThrow(/I23/);
+    expect(check(some, 1, 1099)).not.toThrow();
+    expect(check(some, 1, 1101)).toThrow(/I23/);
     const action = { f: "invalidate", tag: "red", everywhere: true } as const;
     const all = historyOf(put("red:1", 10, 1), [action, 100, killed]);
-    expect(judge(all, 1, 101)).toThrow(/I23/);
-    expect(judge(all, 9, 101)).not.toThrow();
+    expect(check(all, 1, 101)).toThrow(/I23/);
+    expect(check(all, 9, 101)).not.toThrow();
   });
 });

@@ -1,4 +1,4 @@
-// The pool of processes that run seeds, and the repeatability of a seed in any of them.
+// The worker process pool, and the determinism of a seed across workers.
 import { expect, it } from "vitest";
 import { type FinishedJob, runJobs } from "../../jepsen-like/pool/seed-pool.js";
 import { planOf } from "../../jepsen-like/scenarios/plan.js";

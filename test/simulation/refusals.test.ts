@@ -22,18 +22,18 @@ it.each([
   { timeoutMs: 5000, seed: 2 },
   { timeoutMs: 900, seed: 3 },
   { timeoutMs: 300, seed: 4 },
-])("a minority node definitely refuses keys that another live node owns: %o", (asked) => {
-  const { stage, living } = minority(asked.seed);
-  const [here, there] = living;
-  const { id } = stage.shardWhere(({ primary }) => primary?.node === there.id);
+])("a minority node definitely refuses keys that another live node owns: %o", (testCase) => {
+  const { stage, living } = minority(testCase.seed);
+  const [local, remote] = living;
+  const { id } = stage.shardWhere(({ primary }) => primary?.node === remote.id);
   const key = stage.keyIn(id);
   const startedAt = stage.now;
-  const askings = [setRequest(key, "late"), getRequest(key)].map((request) =>
+  const requests = [setRequest(key, "late"), getRequest(key)].map((request) =>
     // A handler reserves part of the caller's timeout for the response.
-    send(stage, here, { kind: "data", request, epoch: 0 }, asked.timeoutMs),
+    send(stage, local, { kind: "data", request, epoch: 0 }, testCase.timeoutMs),
   );
-  stage.until("answers", () => askings.every(({ answer }) => answer !== undefined));
-  for (const { answer } of askings) {
+  stage.until("answers", () => requests.every(({ answer }) => answer !== undefined));
+  for (const { answer } of requests) {
     expect(answer).toMatchObject({
       kind: "error",
       error: { code: "NO_PRIMARY", outcome: "refused" },

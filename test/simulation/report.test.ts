@@ -29,7 +29,7 @@ function runOf(failures: ShownRun["failures"] = []): ShownRun {
     ending: "ok" | "fail" | "info",
     epoch = 7,
   ) => {
-    const begun = history.begin({
+    const operation = history.begin({
       client: 1,
       namespace: "strict",
       key,
@@ -38,10 +38,10 @@ function runOf(failures: ShownRun["failures"] = []): ShownRun {
       linearizable: true,
       invokedAt: at[0],
     });
-    begun.ending = ending;
-    if (ending !== "info") begun.endedAt = at[1];
+    operation.ending = ending;
+    if (ending !== "info") operation.endedAt = at[1];
     if (ending !== "ok") return;
-    begun.answer = { version: 1, sequence: 1, shard: 0, epoch, stored: true };
+    operation.answer = { version: 1, sequence: 1, shard: 0, epoch, stored: true };
   };
   operation("a", [100, 120], "ok");
   operation("a", [110, 140], "fail");

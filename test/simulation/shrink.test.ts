@@ -1,4 +1,4 @@
-// The shrinker finds the few faults that a failure needs, and keeps the failure the same.
+// The shrinker reduces a plan to the faults that reproduce the same failure.
 import { expect, it } from "vitest";
 import type { FaultName } from "../../jepsen-like/scenarios/faults.js";
 import { type Plan, planOf } from "../../jepsen-like/scenarios/plan.js";
@@ -10,7 +10,7 @@ type Outcome = Pick<SeedReport, "failure">;
 const failing = (by: string): Outcome => ({ failure: { by, message: by } });
 const clean: Outcome = { failure: undefined };
 
-/** A plan with many faults, some of which a planted checker objects to. */
+/** A plan with many faults, some of which trigger a fake checker. */
 function planWith(names: readonly FaultName[]): Plan {
   const plan = planOf(7);
   const faults = Array.from({ length: 40 }, (_, index) => ({
@@ -61,7 +61,7 @@ it("returns its best result at the run limit", () => {
 });
 
 it("shrinks a real run to a plan that fails the same way after saving and loading", () => {
-  /** Objects to any failover, as if the protocol forbade them. */
+  /** Reports every failover as a violation. */
   const run = (plan: Plan): Outcome => {
     const report = runPlan(plan);
     return report.coverage.failover > 0 ? failing("planted") : report;

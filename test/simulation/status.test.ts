@@ -42,7 +42,7 @@ it("is confirmed by the leader, and unconfirmed in a minority", () => {
 it("refuses permanently only on leader-confirmed state", () => {
   const stage = new Stage({ seed: 1, knobs: directedKnobs(1) });
   stage.boot();
-  const ask = (): Changed | undefined => {
+  const send = (): Changed | undefined => {
     let changed: Changed | undefined;
     const { process, clock, admin } = stage.running(stage.node(1));
     process.run("client", () => {
@@ -55,8 +55,8 @@ it("refuses permanently only on leader-confirmed state", () => {
     stage.eventually("an answer", () => changed !== undefined);
     return changed;
   };
-  expect(ask()).toMatchObject({ ok: false, error: { code: "UNKNOWN_NAMESPACE" } });
+  expect(send()).toMatchObject({ ok: false, error: { code: "UNKNOWN_NAMESPACE" } });
   for (const other of stage.others(stage.node(1))) stage.kill(other);
   stage.runFor(2000);
-  expect(ask()).toMatchObject({ ok: false, error: { code: "NO_LEADER", retryable: true } });
+  expect(send()).toMatchObject({ ok: false, error: { code: "NO_LEADER", retryable: true } });
 });

@@ -45,8 +45,8 @@ const message = (text: string): PeerMessage => ({ kind: "raft", payload: utf8(te
 describe("scheduler", () => {
   it("fails on events that never let time pass", () => {
     const scheduler = new Scheduler();
-    const again = (): void => void scheduler.after(0, again);
-    again();
+    const reschedule = (): void => void scheduler.after(0, reschedule);
+    reschedule();
     expect(() => scheduler.runUntil(1)).toThrow("livelock");
   });
 
@@ -260,7 +260,7 @@ describe("disk", () => {
   });
 
   it("keeps at most a prefix of unsynced writes after a crash, and acknowledges none", () => {
-    const kept = new Set<number>();
+    const survived = new Set<number>();
     for (let seed = 0; seed < 40; seed++) {
       const { scheduler, process, disk: one } = disk(seed);
       const store = one.open(process);
@@ -272,8 +272,8 @@ describe("disk", () => {
       scheduler.runUntil(100);
       const { entries } = one.read();
       expect(entries.map(({ index }) => index)).toEqual(entries.map((_, i) => i + 1));
-      kept.add(entries.length);
+      survived.add(entries.length);
     }
-    expect([...kept].sort()).toEqual([0, 1, 2, 3]);
+    expect([...survived].sort()).toEqual([0, 1, 2, 3]);
   });
 });

@@ -40,14 +40,14 @@ it("reads the same packets from chunks of any size", () => {
 });
 
 it("reassembles long packets in a bounded pool of reused buffers", () => {
-  const rooms: Buffer[] = [];
+  const buffers: Buffer[] = [];
   const seen: { buffer: ArrayBufferLike; isWhole: boolean }[] = [];
   const reader = new PacketReader(
     1 << 22,
     (type, payload) => {
       seen.push({ buffer: payload.buffer, isWhole: payload.every((byte) => byte === type) });
     },
-    rooms,
+    buffers,
   );
   reader.read(preface);
   for (const [type, length] of [100_000, 120_000, 20_000, 3_000_000, 100].entries()) {
@@ -58,7 +58,7 @@ it("reassembles long packets in a bounded pool of reused buffers", () => {
   }
   expect(seen.map(({ isWhole }) => isWhole)).toEqual([true, true, true, true, true]);
   expect(new Set(seen.slice(0, 3).map(({ buffer }) => buffer)).size).toBe(1);
-  expect(rooms.filter(({ length }) => length > 1 << 20)).toEqual([]);
+  expect(buffers.filter(({ length }) => length > 1 << 20)).toEqual([]);
 });
 
 it("refuses another protocol at its first wrong byte, and a long packet at its header", () => {

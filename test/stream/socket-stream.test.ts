@@ -7,10 +7,10 @@ import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { CloseStatus } from "../../src/stream/frame-stream.js";
 import { SocketStream, type Timeouts } from "../../src/stream/socket-stream.js";
 
-/** One end of a connection. Like TCP, it takes nothing more while the other end does not read. */
+/** One end of a connection. Like TCP, it blocks writes while the other end does not read. */
 class End extends Duplex {
   other!: End;
-  /** Whether what is written here vanishes. */
+  /** Whether writes are silently dropped. */
   isCut = false;
   writes = 0;
   #takenBytes = 0;
@@ -22,13 +22,13 @@ class End extends Duplex {
 
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
     this.writes++;
-    const taken = (): void => {
+    const accept = (): void => {
       this.#takenBytes += chunk.length;
       done();
     };
     process.nextTick(() => {
-      if (this.isCut || this.other.push(chunk)) taken();
-      else this.#blocked = taken;
+      if (this.isCut || this.other.push(chunk)) accept();
+      else this.#blocked = accept;
     });
   }
 

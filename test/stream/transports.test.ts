@@ -32,16 +32,16 @@ async function addressOf(server: Server): Promise<string> {
 }
 
 /**
- * Proxies HTTP/2 to the node, and raw frames unless `meetFrames` intercepts them. Records the
+ * Proxies HTTP/2 to the node, and raw frames unless `onFrames` intercepts them. Records the
  * transports used.
  */
-async function gateway(meetFrames?: (socket: Socket) => void) {
+async function gateway(onFrames?: (socket: Socket) => void) {
   const passed: string[] = [];
   const server = createServer((inner) => {
     inner.once("data", (first) => {
-      const carrier = first.toString("latin1").startsWith("PRI") ? "grpc" : "socket";
-      if (carrier === "socket" && meetFrames !== undefined) return meetFrames(inner);
-      passed.push(carrier);
+      const transport = first.toString("latin1").startsWith("PRI") ? "grpc" : "socket";
+      if (transport === "socket" && onFrames !== undefined) return onFrames(inner);
+      passed.push(transport);
       const outer = connect(Number(node.address.split(":")[1]), "127.0.0.1");
       outer.on("error", () => undefined).write(first);
       inner.pipe(outer).pipe(inner);
@@ -54,7 +54,7 @@ async function gateway(meetFrames?: (socket: Socket) => void) {
 const get = { namespace: "default", key: Buffer.from("k") };
 
 /** Sends one operation, and returns the response tags or the session's closing status. */
-function ask(address: string): Promise<readonly number[] | CloseStatus> {
+function send(address: string): Promise<readonly number[] | CloseStatus> {
   const pool = new ChannelPool({ socket: () => ({ tls: undefined }) });
   cleanUps.push(() => pool.close());
   const stream = pool.requestStream(address);
@@ -72,7 +72,7 @@ function ask(address: string): Promise<readonly number[] | CloseStatus> {
 
 it("uses only a raw socket on a direct connection", async () => {
   const { address, passed } = await gateway();
-  expect(await ask(address)).toEqual([7]);
+  expect(await send(address)).toEqual([7]);
   expect(passed).toEqual(["socket"]);
 });
 
@@ -81,9 +81,9 @@ it.each<[string, (socket: Socket) => void]>([
   ["closes the connection", (socket) => socket.end()],
   ["resets the connection", (socket) => socket.resetAndDestroy()],
   ["says nothing", () => undefined],
-])("falls back to gRPC behind a proxy that %s", async (_name, meetFrames) => {
-  const { address, passed } = await gateway(meetFrames);
-  expect(await ask(address)).toEqual([7]);
+])("falls back to gRPC behind a proxy that %s", async (_name, onFrames) => {
+  const { address, passed } = await gateway(onFrames);
+  expect(await send(address)).toEqual([7]);
   expect(passed).toEqual(["grpc"]);
 });
 
@@ -98,14 +98,14 @@ it("falls back to gRPC behind a proxy that speaks HTTP/2 itself", async () => {
       outer.pipe(inner);
     });
   });
-  expect(await ask(await addressOf(proxy))).toEqual([7]);
+  expect(await send(await addressOf(proxy))).toEqual([7]);
 });
 
 it("knows that nothing was sent to an address where nobody listens", async () => {
   const server = createServer();
   const address = await addressOf(server);
   await once(server.close(), "close");
-  const error = errorOfCloseStatus((await ask(address)) as CloseStatus, address);
+  const error = errorOfCloseStatus((await send(address)) as CloseStatus, address);
   expect(error).toMatchObject({ outcome: "refused", details: { kind: "unreachable" } });
 });
 

@@ -100,7 +100,7 @@ function parts(reader: FrameReader): { at: number; end: number }[] {
 }
 
 /** Long byte strings are compared as text, which is faster. */
-const brief = (value: Uint8Array): string => Buffer.from(value).toString("latin1");
+const latin1 = (value: Uint8Array): string => Buffer.from(value).toString("latin1");
 
 function readerOf(frame: Uint8Array): FrameReader {
   const reader = new FrameReader();
@@ -125,10 +125,10 @@ describe("operations", () => {
           const item = fieldsOf({ key: set.key, value: set.value });
           writeSet(writer, set, { ...set, common, item, rare: fieldsOf(others ?? {}) });
           const { tag, deadlineMs, load, ...plain } = get;
-          const asked = { ...plain, ...load, sessionToken: set.value };
+          const request = { ...plain, ...load, sessionToken: set.value };
           const { tag: setTag, deadlineMs: setDeadlineMs, ttlMs, ...written } = set;
           const ttl = ttlMs < 0 ? { noTtl: true } : ttlMs > 0 ? { ttlMs } : {};
-          operations.push({ tag, deadlineMs, get: asked, trace: set.key });
+          operations.push({ tag, deadlineMs, get: request, trace: set.key });
           const whole = { ...written, ...ttl, ...others };
           operations.push({ tag: setTag, deadlineMs: setDeadlineMs, set: whole });
         }
@@ -190,8 +190,8 @@ describe("operations", () => {
           };
         });
         expect(seen).toEqual([
-          { ...get, key: brief(get.key) },
-          { ...set, key: brief(set.key), value: brief(set.value) },
+          { ...get, key: latin1(get.key) },
+          { ...set, key: latin1(set.key), value: latin1(set.value) },
           { tag: 3, cancelled: get.tag },
         ]);
       }),
@@ -271,7 +271,7 @@ describe("results", () => {
           return { ...reply, tag: result.tag, value };
         });
         expect(seen).toMatchObject([
-          { ...hit, status: 1, value: brief(hit.value) },
+          { ...hit, status: 1, value: latin1(hit.value) },
           { tag, status: 3, loadStamp: version, ttlMs: -1 },
           { tag, status: 1, version, achieved },
         ]);

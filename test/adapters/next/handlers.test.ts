@@ -193,10 +193,10 @@ describe('the handler of "use cache"', () => {
   it("waits for a pending store, and skips failed or uncacheable results", async () => {
     const { one } = instances();
     let finish = (_entry: ReturnType<typeof entryOf>): void => {};
-    const coming = new Promise<ReturnType<typeof entryOf>>((resolve) => {
+    const pending = new Promise<ReturnType<typeof entryOf>>((resolve) => {
       finish = resolve;
     });
-    void one.set("key", coming);
+    void one.set("key", pending);
     const entry = one.get("key", []);
     finish(entryOf("late"));
     expect(await new Response((await entry)?.value).text()).toBe("late");

@@ -181,7 +181,8 @@ describe.each(handlers)("the handler of %s", (name, create) => {
       for (let read = 0; read < 50; read++) await one.visit(`later-${read}`);
       await outer.store("old", many, "key");
       const next = await two.visit("key", ["_N_T_/blog"]);
-      // The first request of these handlers begins before any stamp, so its result is not stored.
+      // The first request of these handlers begins before any invalidation stamp, so its result is
+      // not stored.
       const isDropped = isFirstRequest && state === "stale" && ["pages", "data"].includes(name);
       const wanted = isDropped ? "miss" : state;
       expect([next.state, next.body]).toEqual([wanted, wanted === "miss" ? undefined : "old"]);
@@ -322,7 +323,8 @@ async function compareWithModel(cache: Cache, instances: Instance[], all: Steps)
       (durations ? softened : expired).set(tag, now);
     }
   }
-  // Serving nothing would pass as well. Records of earlier releases cost one more render.
+  // A cache that never hits would also pass the checks above. Records of earlier releases cost one
+  // extra render.
   const [one, two] = instances as [Instance, Instance];
   await eventually(async () => {
     for (const _round of [1, 2]) await (await one.visit("k1", readerTags)).store("last", ownTags);
@@ -339,7 +341,7 @@ describe("a page from the build", () => {
       writeFileSync(join(build, `app/post.${suffix}`), text);
       utimesSync(join(build, `app/post.${suffix}`), anHourAgo, anHourAgo);
     }
-    return { cache, instance: (of: Cache = cache) => routes(of, build, "APP_PAGE") };
+    return { cache, instance: (client: Cache = cache) => routes(client, build, "APP_PAGE") };
   }
 
   it("is served, whatever was revalidated before the build", async () => {

@@ -59,7 +59,8 @@ describe.skipIf(isMissing)("a connection", () => {
     const db = new Kysely<Tables>({
       dialect: form === "dialect" ? cachedDialect(scene.cache, dialect) : dialect,
     });
-    const through = <Result>(run: () => Promise<Result>) => cached(scene.cache, run, scene.options);
+    const runCached = <Result>(run: () => Promise<Result>) =>
+      cached(scene.cache, run, scene.options);
     const read = (from: Kysely<Tables>) => from.selectFrom("items").select("id").execute();
     const compiled = db.selectFrom("items").select("id").compile();
     const pinned: (() => Promise<unknown>)[] = [
@@ -81,8 +82,8 @@ describe.skipIf(isMissing)("a connection", () => {
         }),
     ];
     for (const run of pinned) {
-      await untilHit(() => through(() => read(db)));
-      expect(await cacheUses(() => through(run))).toEqual([]);
+      await untilHit(() => runCached(() => read(db)));
+      expect(await cacheUses(() => runCached(run))).toEqual([]);
     }
   });
 
@@ -181,11 +182,11 @@ describe.skipIf(isMissing)("a connection", () => {
     const count = (from: typeof db) => from.user["count"]?.() as Promise<unknown>;
     const text = (from: typeof db) => from.$queryRawUnsafe("select id from items");
     for (const read of [count, text]) {
-      const through = (run: () => Promise<unknown>) =>
+      const runCached = (run: () => Promise<unknown>) =>
         prisma.cached(scene.cache, run, { tables: ["items"] });
-      await untilHit(() => through(() => read(db)));
-      expect(await cacheUses(() => through(() => db.$transaction(read)))).toEqual([]);
-      expect(await cacheUses(() => through(() => db.$transaction([read(db)])))).toEqual([]);
+      await untilHit(() => runCached(() => read(db)));
+      expect(await cacheUses(() => runCached(() => db.$transaction(read)))).toEqual([]);
+      expect(await cacheUses(() => runCached(() => db.$transaction([read(db)])))).toEqual([]);
     }
     await db.$disconnect();
   });

@@ -86,10 +86,10 @@ describe.skipIf(isMissing)("cached queries", () => {
     await eventually(async () => expect(await scene.outcomes(first)).toEqual(["hit"]));
     await scene.postgres.crash();
     expect(await first()).toBe("old");
-    // No worker can follow the database by then.
-    const away = ["hit: the database is unreachable"];
+    // The worker cannot stream changes from the database either at that point.
+    const outageHit = ["hit: the database is unreachable"];
     await eventually(async () => {
-      expect((await scene.outcomes(first)).slice(-1)).toEqual(away);
+      expect((await scene.outcomes(first)).slice(-1)).toEqual(outageHit);
     });
     await expect(db.selectFrom("users").select("id").execute()).rejects.toThrow();
     await scene.postgres.begin();

@@ -62,7 +62,7 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
 
   type Read = Pick<Request, "orm" | "action" | "id">;
 
-  /** The lagging standby goes first, so that it could spoil the cache. Returns its outcome. */
+  /** The lagging standby is read first, so that it could poison the cache. Returns its outcome. */
   async function compare(app: ChildProcess, read: Read): Promise<string> {
     const on = (server: Request["server"], isCached: boolean) =>
       send(app, { ...read, server, isCached });

@@ -30,12 +30,12 @@ beforeEach(() => {
 });
 
 function guardOf(demand: AuthRequirement = "all"): Guard {
-  const note = (message: string, fields: unknown) => logged.push(message + JSON.stringify(fields));
+  const log = (message: string, fields: unknown) => logged.push(message + JSON.stringify(fields));
   return new Guard({
     demand,
     users: () => users,
     clock: { now: () => instant(now), wall: () => now },
-    logger: { debug: note, info: note, warn: note, error: note } as never,
+    logger: { debug: log, info: log, warn: log, error: log } as never,
     metrics: {
       count: (_: string, __: number, labels: { reason: string }) => counts.push(labels.reason),
     } as never,
@@ -82,14 +82,14 @@ describe("a guard that demands credentials", () => {
       return guard.authenticate(from({ token: tokenOf(digit) }));
     });
     if (!first || !second) throw new Error();
-    const may = (caller: typeof first) => guard.mayDo(caller, "read", "orders")?.code;
-    expect([may(first), may(second)]).toEqual([undefined, undefined]);
+    const denialCode = (caller: typeof first) => guard.mayDo(caller, "read", "orders")?.code;
+    expect([denialCode(first), denialCode(second)]).toEqual([undefined, undefined]);
     now = 5000;
-    expect([may(first), may(second)]).toEqual([undefined, "UNAUTHENTICATED"]);
+    expect([denialCode(first), denialCode(second)]).toEqual([undefined, "UNAUTHENTICATED"]);
     users = new Map([["ana", { ...ana, grants: [] }]]);
-    expect(may(first)).toBe("PERMISSION_DENIED");
+    expect(denialCode(first)).toBe("PERMISSION_DENIED");
     users = new Map([["ana", { ...ana, tokens: [] }]]);
-    expect(may(first)).toBe("UNAUTHENTICATED");
+    expect(denialCode(first)).toBe("UNAUTHENTICATED");
   });
 
   it("maps a certificate's name to a user, unless it was revoked", () => {
@@ -101,8 +101,8 @@ describe("a guard that demands credentials", () => {
     expect(guard.mayDo(caller, "write", "orders")?.code).toBe("UNAUTHENTICATED");
     const admin = guard.authenticate(from({ certificate: { ...certificate, name: "admin" } }));
     expect(guard.mayDo(admin, "administer")).toBeUndefined();
-    const nobody = from({ certificate: { ...certificate, name: "ben" } });
-    expect(codeOf(() => guard.authenticate(nobody))).toBe("UNAUTHENTICATED");
+    const unknownUser = from({ certificate: { ...certificate, name: "ben" } });
+    expect(codeOf(() => guard.authenticate(unknownUser))).toBe("UNAUTHENTICATED");
   });
 
   it("throttles an address that guesses tokens, but not previously accepted callers", () => {

@@ -37,7 +37,7 @@ afterAll(() => http.close());
 type Reply = { status: number; headers: Record<string, unknown>; text: string; end(): void };
 
 /** Sends a request, and returns the response once `isEnough` holds or, by default, at its end. */
-function ask(
+function send(
   method: string,
   path: string,
   headers: Record<string, string> = {},
@@ -49,12 +49,12 @@ function ask(
     sent.on("response", (response) => {
       let text = "";
       const { statusCode: status = 0, headers: got } = response;
-      const answer = () => resolve({ status, headers: got, text, end: () => sent.destroy() });
+      const finish = () => resolve({ status, headers: got, text, end: () => sent.destroy() });
       response.on("error", () => undefined);
-      response.on("end", answer);
+      response.on("end", finish);
       response.on("data", (part) => {
         text += part;
-        if (isEnough(text)) answer();
+        if (isEnough(text)) finish();
       });
     });
     sent.end(body);
@@ -62,19 +62,19 @@ function ask(
 }
 
 const json = { "content-type": "application/json" };
-const own = (): Record<string, string> => ({ ...json, origin: `http://127.0.0.1:${port}` });
+const sameOrigin = (): Record<string, string> => ({ ...json, origin: `http://127.0.0.1:${port}` });
 const drain = JSON.stringify({ kind: "drain", node: "n2", requestId: "0123456789abcdef" });
 
 it("serves a page of less than 200 KB that loads nothing from elsewhere", async () => {
   let bytes = 0;
   for (const path of ["/", "/console/app.js", "/console/app.css"]) {
-    const { status, headers, text } = await ask("GET", path);
+    const { status, headers, text } = await send("GET", path);
     expect([path, status]).toEqual([path, 200]);
     expect(headers["content-security-policy"]).toContain("default-src 'none'; script-src 'self'");
     expect(headers["content-security-policy"]).toContain(
       "connect-src 'self' http://127.0.0.1:7502;",
     );
-    const again = await ask("GET", path, { "if-none-match": String(headers["etag"]) });
+    const again = await send("GET", path, { "if-none-match": String(headers["etag"]) });
     expect(again.status).toBe(304);
     bytes += text.length;
   }
@@ -84,7 +84,7 @@ it("serves a page of less than 200 KB that loads nothing from elsewhere", async 
 
 it("watches the cluster only while a page is open", async () => {
   const isEnough = (text: string): boolean => text.includes("event: hotKeys");
-  const stream = await ask("GET", "/console/stream", {}, { isEnough });
+  const stream = await send("GET", "/console/stream", {}, { isEnough });
   expect(stream.headers["content-type"]).toBe("text/event-stream");
   expect(stream.text).toMatch(/^event: welcome\ndata: \{"node":"n1"/);
   expect(source.watchers).toBe(1);
@@ -96,7 +96,9 @@ it("accepts requests from its own pages and those of other cluster nodes", async
   for (const origin of [`http://127.0.0.1:${port}`, "http://localhost:7502"]) {
     source.asked.length = 0;
     const headers = { ...json, origin };
-    const { status, headers: got } = await ask("POST", "/console/action", headers, { body: drain });
+    const { status, headers: got } = await send("POST", "/console/action", headers, {
+      body: drain,
+    });
     expect([status, got["access-control-allow-origin"]]).toEqual([200, origin]);
     expect(source.asked).toEqual([JSON.parse(drain)]);
   }
@@ -112,17 +114,19 @@ it("rejects cross-site requests and DNS rebinding", async () => {
     { ...json, origin: "null" },
     { ...json, host, origin: `http://${host}` },
   ]) {
-    const { status, headers: got } = await ask("POST", "/console/action", headers, { body: drain });
+    const { status, headers: got } = await send("POST", "/console/action", headers, {
+      body: drain,
+    });
     expect([status, got["access-control-allow-origin"]]).toEqual([403, undefined]);
   }
   for (const headers of [{ host }, { origin: "http://a.b" }, { "sec-fetch-site": "cross-site" }]) {
-    expect((await ask("GET", "/console/stream", headers as never)).status).toBe(403);
+    expect((await send("GET", "/console/stream", headers as never)).status).toBe(403);
   }
-  const preflight = await ask("OPTIONS", "/console/action", { origin: "http://evil.example" });
+  const preflight = await send("OPTIONS", "/console/action", { origin: "http://evil.example" });
   expect(preflight.status).toBe(403);
-  // A form of another site can send text, but not this type.
-  const form = { ...own(), "content-type": "text/plain" };
-  expect((await ask("POST", "/console/action", form, { body: drain })).status).toBe(400);
+  // A cross-site form can send text/plain, but not JSON.
+  const form = { ...sameOrigin(), "content-type": "text/plain" };
+  expect((await send("POST", "/console/action", form, { body: drain })).status).toBe(400);
   expect(source.asked).toEqual([]);
 });
 
@@ -147,7 +151,7 @@ it("explains why an action is invalid", async () => {
     "the action exceeds": "x".repeat(140_000),
   };
   for (const [message, body] of Object.entries(wrong)) {
-    const { status, text } = await ask("POST", "/console/action", own(), { body });
+    const { status, text } = await send("POST", "/console/action", sameOrigin(), { body });
     expect([status, JSON.parse(text).error.code]).toEqual([400, "INVALID_ARGUMENT"]);
     expect(JSON.parse(text).error.message).toContain(message);
   }
@@ -175,9 +179,9 @@ it("enforces a viewer's roles and closes its stream when they are revoked", asyn
   const token = { authorization: "Bearer hf_reader" };
   const origin = `http://127.0.0.1:${at}`;
   const act = (body: string) =>
-    ask("POST", "/console/action", { ...json, ...token, origin }, { at, body });
-  expect((await ask("GET", "/", {}, { at })).status).toBe(200);
-  expect((await ask("GET", "/console/stream", {}, { at })).status).toBe(401);
+    send("POST", "/console/action", { ...json, ...token, origin }, { at, body });
+  expect((await send("GET", "/", {}, { at })).status).toBe(200);
+  expect((await send("GET", "/console/stream", {}, { at })).status).toBe(401);
   expect(await act(drain)).toMatchObject({ status: 403 });
   const change = { kind: "set-policy", version: 1, config: { eviction: "lru" }, isTrial: false };
   const request = { ...change, requestId: "0123456789abcdef" };
@@ -187,7 +191,7 @@ it("enforces a viewer's roles and closes its stream when they are revoked", asyn
   expect(await act(JSON.stringify({ ...request, namespace: "users" }))).toMatchObject({
     status: 403,
   });
-  const open = ask("GET", "/console/stream", token, { at });
+  const open = send("GET", "/console/stream", token, { at });
   await eventually(() => expect(source.watchers).toBe(1));
   isRevoked = true;
   source.changed();

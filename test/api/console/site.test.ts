@@ -14,9 +14,9 @@ it.each([
   ["evil.example:7501", false, false],
   ["local.evil.example", false, false],
 ])("%s: on loopback %s, on a network %s", (host, here, nearby) => {
-  const isFine = (isLocal: boolean) => {
+  const isAccepted = (isLocal: boolean) => {
     const visit = { headers: { host }, isSecure: false, isLocal, nodes };
     return strangerOf(visit, false) === undefined;
   };
-  expect([isFine(true), isFine(false)]).toEqual([here, nearby]);
+  expect([isAccepted(true), isAccepted(false)]).toEqual([here, nearby]);
 });

@@ -1,5 +1,5 @@
-// The gRPC API as a stub made from the .proto files alone sees it: replies, refusals with their
-// trailer, bad input, health and reflection.
+// The gRPC API through a stub generated from the .proto files: replies, errors and their trailers,
+// invalid input, health checks and reflection.
 import { connect } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
@@ -45,12 +45,12 @@ describe("data", () => {
     const { session_token: first } = await set("seen", "1");
     const bounded = { ...key("seen"), read_mode: "BOUNDED", max_staleness_ms: 100 };
     expect(await node.call("CacheService.Get", bounded)).toMatchObject({ status: "HIT" });
-    const asked = { ...key("seen"), read_mode: "SESSION", session_token: first };
-    const hit = await node.call("CacheService.Get", asked);
+    const request = { ...key("seen"), read_mode: "SESSION", session_token: first };
+    const hit = await node.call("CacheService.Get", request);
     expect(hit).toMatchObject({ status: "HIT", session_token: first });
     const { session_token: second } = await set("seen", "2");
     const both = Buffer.concat([second as Buffer, first as Buffer]);
-    const again = await node.call("CacheService.Get", { ...asked, session_token: both });
+    const again = await node.call("CacheService.Get", { ...request, session_token: both });
     expect(again).toMatchObject({ status: "HIT", session_token: second });
   });
 
@@ -391,8 +391,8 @@ describe("administration", () => {
     const huge = { name: "x", config: { max_bytes: "100gb" } };
     const tooMuch = await node.refused("AdminService.CreateNamespace", huge);
     expect(tooMuch.error.code).toBe("BUDGET_EXCEEDED");
-    const most = /at most max_bytes=(\d+mb) fits/.exec(tooMuch.error.message)?.[1];
-    const fitting = { name: "x", config: { max_bytes: most }, dry_run: true };
+    const max = /at most max_bytes=(\d+mb) fits/.exec(tooMuch.error.message)?.[1];
+    const fitting = { name: "x", config: { max_bytes: max }, dry_run: true };
     expect(await node.call("AdminService.CreateNamespace", fitting)).toMatchObject({ index: 0 });
     const shard = await node.refused("AdminService.FailoverShard", { shard: 99 });
     expect(shard.error.code).toBe("NOT_FOUND");
@@ -422,20 +422,20 @@ describe("topology", () => {
     const updates: Message[] = [];
     const stream = node.stream("TopologyService.WatchTopology", {});
     stream.on("error", () => undefined);
-    const more = (count: number): Promise<void> =>
+    const untilUpdates = (count: number): Promise<void> =>
       new Promise((resolve) => {
-        const look = (): void => {
+        const check = (): void => {
           if (updates.length >= count) resolve();
         };
-        stream.on("data", look);
-        look();
+        stream.on("data", check);
+        check();
       });
     stream.on("data", (update: Message) => updates.push(update));
-    await more(1);
+    await untilUpdates(1);
     expect(updates[0]).toMatchObject({ full: true });
     expect(updates[0]?.["shards"]).toHaveLength(8);
     await node.call("AdminService.CreateNamespace", { name: "watched" });
-    await more(2);
+    await untilUpdates(2);
     expect(updates[1]).toMatchObject({
       full: false,
       shards: [],
@@ -474,7 +474,7 @@ describe("standard services", () => {
     const stream = client.makeServerStreamRequest(path, same, same, Buffer.alloc(0));
     stream.on("data", (reply: Buffer) => statuses.push(reply[1])).on("error", () => undefined);
     await eventually(() => expect(statuses).toContain(1));
-    // Several ticks. On a slow machine the status may change meanwhile, but never to itself.
+    // Wait several ticks. On a slow machine the status may change, but it must never repeat.
     await delay(500);
     stream.cancel();
     client.close();

@@ -101,10 +101,10 @@ it("passes the lease of a unary caller that no longer waits to the next", async 
   };
   const left = load(4000, () => undefined);
   // A response on the same connection proves that the node has received everything before it.
-  const isHeard = () => new Promise<void>((resolve) => void load(0, resolve));
-  await isHeard();
+  const roundTrip = () => new Promise<void>((resolve) => void load(0, resolve));
+  await roundTrip();
   left.cancel();
-  await isHeard();
+  await roundTrip();
   await fill("u", first, { failed: true, unused: true });
   expect(await get("u", { ...wanted, wait_ms: 0 })).toMatchObject({ status: "MISS", lease: {} });
   client.close();
@@ -127,19 +127,19 @@ it("limits concurrent loads to the origin's budget and notifies the other caller
   const namespace = "budgeted";
   const config = { origin_concurrency: "1", max_bytes: "1mb" };
   await eventually(() => node.call("AdminService.CreateNamespace", { name: namespace, config }));
-  const ask = (key: string, more: Message): Promise<Message> =>
+  const send = (key: string, more: Message): Promise<Message> =>
     node.call("CacheService.Get", { namespace, key: Buffer.from(key), ...wanted, ...more });
-  const first = await ask("one", {});
+  const first = await send("one", {});
   expect(first).toMatchObject({ status: "MISS", lease: { expires_ms: 10_000 } });
   const busy = { status: "LOADING", origin_busy: true };
-  expect(await ask("two", { wait_ms: 0 })).toMatchObject(busy);
-  expect(await ask("two", { wait_ms: 50 })).toMatchObject(busy);
-  expect(await ask("one", { wait_ms: 0 })).toMatchObject({ ...busy, origin_busy: false });
+  expect(await send("two", { wait_ms: 0 })).toMatchObject(busy);
+  expect(await send("two", { wait_ms: 50 })).toMatchObject(busy);
+  expect(await send("one", { wait_ms: 0 })).toMatchObject({ ...busy, origin_busy: false });
   const client = await connect({ endpoints: [node.address] });
   const strings = client.namespace(namespace, { codec: text });
   const refused = strings.getOrLoad("three", () => "v", { hardTimeout: 200 });
   await expect(refused).rejects.toMatchObject({ code: "ORIGIN_BUSY", retryable: true });
-  const second = ask("two", {});
+  const second = send("two", {});
   const { token } = first["lease"] as Message;
   const one = { namespace, key: Buffer.from("one"), token };
   await node.call("CacheService.Fill", { ...one, value: Buffer.from("v") });

@@ -22,8 +22,8 @@ type Update = Message & {
   readonly gap: boolean;
 };
 
-/** One stream, and what it received for one shard. */
-class Follower {
+/** A subscription that records the events of one shard. */
+class Subscriber {
   readonly responses: Message[] = [];
   readonly #call: ClientDuplexStream<Message, Message>;
   readonly #shard: number;
@@ -49,7 +49,10 @@ class Follower {
     return this.news.flatMap(({ events }) => events);
   }
 
-  /** Asks for a proof that everything was delivered, and waits for it. */
+  /**
+   * Sends a probe and waits for its response, which confirms that all earlier events were
+   * delivered.
+   */
   async probe(number: number): Promise<void> {
     this.#call.write({ probe: number });
     await this.until(() => this.responses.some(({ answers }) => answers === number));
@@ -79,7 +82,7 @@ async function written(text: string, more: Message = {}): Promise<number> {
 
 it("delivers every change in shard order and signals when it has caught up", async () => {
   const shard = await written("{a}1");
-  const follower = new Follower(shard, start(shard));
+  const follower = new Subscriber(shard, start(shard));
   await follower.probe(7);
   expect(follower.events).toEqual([]);
   expect(follower.news[0]).toMatchObject({ gap: false, slots: { lo: expect.any(Number) } });
@@ -101,27 +104,27 @@ it("delivers every change in shard order and signals when it has caught up", asy
 
 it("resumes after a position or reports a gap", async () => {
   const shard = await written("{b}1");
-  const first = new Follower(shard, start(shard));
+  const first = new Subscriber(shard, start(shard));
   await written("{b}2");
   await first.until(() => first.events.length > 0);
   const { epoch, sequence } = first.news.at(-1) as Update;
   first.close();
   await written("{b}3");
-  const next = new Follower(shard, { positions: [{ shard, epoch, sequence }] });
+  const next = new Subscriber(shard, { positions: [{ shard, epoch, sequence }] });
   await next.until(() => next.events.length > 0);
   expect(next.events.map(({ key }) => `${key}`)).toEqual(["{b}3"]);
   expect(next.news.every(({ gap }) => !gap)).toBe(true);
   next.close();
-  const stranger = new Follower(shard, { positions: [{ shard, epoch: epoch + 1, sequence }] });
-  await stranger.until(() => stranger.news.length > 0);
-  expect(stranger.news[0]).toMatchObject({ gap: true, events: [] });
-  stranger.close();
+  const wrongEpoch = new Subscriber(shard, { positions: [{ shard, epoch: epoch + 1, sequence }] });
+  await wrongEpoch.until(() => wrongEpoch.news.length > 0);
+  expect(wrongEpoch.news[0]).toMatchObject({ gap: true, events: [] });
+  wrongEpoch.close();
 });
 
 it("filters by the requested namespaces", async () => {
   await node.call("AdminService.CreateNamespace", { name: "other" });
   const shard = await written("{c}1");
-  const follower = new Follower(shard, { ...start(shard), namespaces: ["other"] });
+  const follower = new Subscriber(shard, { ...start(shard), namespaces: ["other"] });
   await follower.probe(1);
   await written("{c}1");
   await eventually(() => written("{c}2", { namespace: "other" }));
@@ -131,7 +134,7 @@ it("filters by the requested namespaces", async () => {
 });
 
 it("sends heartbeats while idle", async () => {
-  const follower = new Follower(0, start(0));
+  const follower = new Subscriber(0, start(0));
   await follower.until(() => follower.responses.length > 0);
   const before = follower.responses.length;
   await follower.until(() => follower.responses.length > before + 1);
@@ -139,7 +142,7 @@ it("sends heartbeats while idle", async () => {
 });
 
 it("refuses invalid requests with a specific error", async () => {
-  const follower = new Follower(0, { positions: [{ shard: 70_000 }] });
+  const follower = new Subscriber(0, { positions: [{ shard: 70_000 }] });
   await follower.until(() => follower.ended !== undefined);
   expect(follower.ended).toMatchObject({ code: status.INVALID_ARGUMENT });
 });

@@ -12,7 +12,7 @@ beforeAll(async () => {
 afterAll(async () => listener[Symbol.asyncDispose]());
 
 /** Runs a program as an edge function, and returns what it exports as `result`. */
-async function atTheEdge(program: string): Promise<unknown> {
+async function runInEdgeRuntime(program: string): Promise<unknown> {
   const url = JSON.stringify(listener.url);
   const { outputFiles } = await build({
     stdin: {
@@ -31,7 +31,7 @@ async function atTheEdge(program: string): Promise<unknown> {
 }
 
 it("@upstash/redis works", async () => {
-  const result = await atTheEdge(`
+  const result = await runInEdgeRuntime(`
     import { Redis } from "@upstash/redis/cloudflare";
     async function main() {
       const redis = new Redis({ url, token: "any", enableTelemetry: false });
@@ -45,7 +45,7 @@ it("@upstash/redis works", async () => {
 });
 
 it("@upstash/ratelimit works", async () => {
-  const result = await atTheEdge(`
+  const result = await runInEdgeRuntime(`
     import { Ratelimit } from "@upstash/ratelimit";
     import { Redis } from "@upstash/redis/cloudflare";
     async function main() {
@@ -59,7 +59,7 @@ it("@upstash/ratelimit works", async () => {
 });
 
 it("holdfast-client/fetch works", async () => {
-  const result = await atTheEdge(`
+  const result = await runInEdgeRuntime(`
     import { connect, json, CacheError } from "./src/sdk/fetch.ts";
     async function main() {
       const cache = connect({ endpoints: [url] });

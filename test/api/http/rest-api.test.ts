@@ -16,7 +16,7 @@ afterAll(async () => listener[Symbol.asyncDispose]());
 const json = { "content-type": "application/json" };
 
 /** A plain request, with the token by default. */
-async function ask(path: string, body?: unknown, headers: Record<string, string> = {}) {
+async function send(path: string, body?: unknown, headers: Record<string, string> = {}) {
   const isBytes = typeof body === "string" || body instanceof Uint8Array;
   const response = await fetch(`${listener.url}${path}`, {
     method: body === undefined ? "GET" : "POST",
@@ -73,7 +73,7 @@ describe("@upstash/redis", () => {
   it("runs transactions atomically", async () => {
     const done = await redis.multi().set("{t}a", 1).incr("{t}a").get("{t}a").exec();
     expect(done).toEqual(["OK", 2, 2]);
-    const refused = ask("/multi-exec", [["SET", "{t}a", "9"], ["NOSUCH"]]);
+    const refused = send("/multi-exec", [["SET", "{t}a", "9"], ["NOSUCH"]]);
     expect(await refused).toMatchObject({
       status: 400,
       text: expect.stringContaining("unknown command 'NOSUCH'"),
@@ -104,7 +104,11 @@ describe("@upstash/redis", () => {
     const command = ["MGET", ...keys, "absent"];
     const result = { result: [...values, null] };
     for (const path of ["/", "/pipeline", "/multi-exec"]) {
-      const { headers, text } = await ask(path, path === "/" ? command : [command, ["PING"]], json);
+      const { headers, text } = await send(
+        path,
+        path === "/" ? command : [command, ["PING"]],
+        json,
+      );
       expect(headers.get("transfer-encoding")).toBe("chunked");
       const expected = JSON.stringify(path === "/" ? result : [result, { result: "PONG" }]);
       expect(text === expected, path).toBe(true);
@@ -115,30 +119,30 @@ describe("@upstash/redis", () => {
   it("receives messages as text, although it requests base64", async () => {
     const encoding = new Redis({ url: listener.url, token: "any", responseEncoding: "base64" });
     const subscriber = encoding.subscribe("news");
-    const heard = new Promise((resolve) => subscriber.on("message", resolve));
+    const received = new Promise((resolve) => subscriber.on("message", resolve));
     await new Promise((resolve) => subscriber.on("subscribe", resolve));
     expect(await redis.publish("news", { now: true })).toBe(1);
-    expect(await heard).toEqual({ channel: "news", message: { now: true } });
+    expect(await received).toEqual({ channel: "news", message: { now: true } });
     await subscriber.unsubscribe();
   });
 });
 
 describe("plain requests", () => {
   it("accepts a command in the path, followed by the body and query parameters", async () => {
-    expect(await ask("/set/curl/a%20b%2Fc/EX/100")).toMatchObject({
+    expect(await send("/set/curl/a%20b%2Fc/EX/100")).toMatchObject({
       status: 200,
       text: '{"result":"OK"}',
     });
-    expect((await ask("/get/curl")).text).toBe('{"result":"a b/c"}');
-    await ask("/set/posted?EX=100", "value");
-    expect((await ask("/ttl/posted")).text).toMatch(/"result":(?:99|100)}/);
-    expect((await ask("/get/posted")).text).toBe('{"result":"value"}');
+    expect((await send("/get/curl")).text).toBe('{"result":"a b/c"}');
+    await send("/set/posted?EX=100", "value");
+    expect((await send("/ttl/posted")).text).toMatch(/"result":(?:99|100)}/);
+    expect((await send("/get/posted")).text).toBe('{"result":"value"}');
   });
 
   it("stores binary values and returns them in base64", async () => {
     const bytes = Uint8Array.from({ length: 256 }, (_, at) => at);
-    await ask("/set/bytes", bytes);
-    const { text } = await ask("/get/bytes", undefined, { "upstash-encoding": "base64" });
+    await send("/set/bytes", bytes);
+    const { text } = await send("/get/bytes", undefined, { "upstash-encoding": "base64" });
     const { result } = JSON.parse(text) as { result: string };
     expect(Buffer.from(result, "base64")).toEqual(Buffer.from(bytes));
     const raw = await fetch(`${listener.url}/get/bytes`, {
@@ -149,16 +153,16 @@ describe("plain requests", () => {
   });
 
   it("loses no digit of a large number", async () => {
-    await ask("/", '["SET", "big", 9007199254740993]');
-    expect((await ask("/incr/big")).text).toBe('{"result":9007199254740994}');
+    await send("/", '["SET", "big", 9007199254740993]');
+    expect((await send("/incr/big")).text).toBe('{"result":9007199254740994}');
   });
 
   it("selects a database by path", async () => {
-    await ask("/db/3/set/apart/3");
-    expect((await ask("/get/apart")).text).toBe('{"result":null}');
-    expect((await ask("/db/3", ["GET", "apart"])).text).toBe('{"result":"3"}');
-    expect((await ask("/db/3/pipeline", [["GET", "apart"]])).text).toBe('[{"result":"3"}]');
-    expect((await ask("/db/77/get/apart")).text).toContain("no namespace has redis_db 77");
+    await send("/db/3/set/apart/3");
+    expect((await send("/get/apart")).text).toBe('{"result":null}');
+    expect((await send("/db/3", ["GET", "apart"])).text).toBe('{"result":"3"}');
+    expect((await send("/db/3/pipeline", [["GET", "apart"]])).text).toBe('[{"result":"3"}]');
+    expect((await send("/db/77/get/apart")).text).toContain("no namespace has redis_db 77");
   });
 
   it.each([
@@ -174,13 +178,13 @@ describe("plain requests", () => {
     ["/get", "", "wrong number of arguments"],
     ["/get/%zz", "", "invalid percent-encoding"],
   ])("explains the error in %s %j", async (path, body, reason) => {
-    const { status, text } = await ask(path, body);
+    const { status, text } = await send(path, body);
     expect(status).toBe(400);
     expect((JSON.parse(text) as { error: string }).error).toContain(reason);
   });
 
   it("does not affect other HTTP routes", async () => {
-    expect((await ask("/livez")).text).toBe("alive\n");
+    expect((await send("/livez")).text).toBe("alive\n");
     expect(await fetch(`${listener.url}/favicon.ico`)).toMatchObject({ status: 404 });
   });
 });
@@ -233,8 +237,8 @@ describe("cross-site requests", () => {
   });
 
   it("fail the CORS preflight", async () => {
-    const asked = ["OPTIONS / HTTP/1.1", here, "origin: http://evil.example"];
-    const answer = await raw([...asked, "access-control-request-method: POST"]);
+    const preflight = ["OPTIONS / HTTP/1.1", here, "origin: http://evil.example"];
+    const answer = await raw([...preflight, "access-control-request-method: POST"]);
     expect(answer).toMatch(/^HTTP\/1.1 405 /);
     expect(answer.toLowerCase()).not.toContain("access-control-allow");
   });

@@ -12,7 +12,7 @@ const stepMs = 25;
 const memberOf = (name: string) => ({ node: nodeId(name), incarnation: incarnation(1) });
 const far = memberOf("far");
 
-/** Three primaries with a backup on one node. The first uses all the room that it is granted. */
+/** Three primaries with a backup on one node. The first uses all the memory that it is granted. */
 function fill(roundTripMs: number): { readonly bytes: number; readonly wasSilent: boolean } {
   let now = instant(0);
   const inFlight: { readonly at: number; readonly deliver: () => void }[] = [];

@@ -125,7 +125,7 @@ describe("lru", () => {
     const lone = shard("lru", 3);
     put(lone, "a", "b");
     lone.send(setRequest("c", "v", { ttl: 10 }));
-    // It is noticed about a second later.
+    // The change is detected about a second later.
     lone.now += 2000;
     put(lone, "d");
     expect(evicted(lone)).toBe("c");
@@ -170,7 +170,7 @@ describe("lfu", () => {
     for (let i = 0; i < 40; i++) lone.read("h");
     for (let i = 0; i < 30; i++) put(lone, "x", "y", "z", "u", "v", "w");
     expect(lone.present(["h"])).toEqual(["h"]);
-    // Others are used more than once between evictions: the age rises with them.
+    // Other keys are hit repeatedly between evictions, which raises the LFU cache age.
     for (let round = 0; round < 200 && lone.present(["h"]).length > 0; round++) {
       const key = `k${round}`;
       put(lone, key);
@@ -286,33 +286,33 @@ describe("a replica filled by a catch-up scan", () => {
     return items;
   };
   const copyInto = (from: LoneShard, eviction: EvictionPolicy, hottest = 1000) => {
-    const copy = shard(eviction, 100);
-    copy.store.importTables(from.store.exportTables());
-    copy.last = from.last;
-    copy.now = from.now;
-    copy.store.seed(itemsAt(from.store, from.store.hottest(hottest)));
-    copy.store.seed(from.store.walk(0, 1e9).items);
-    copy.store.checkInvariants();
-    return copy;
+    const replica = shard(eviction, 100);
+    replica.store.importTables(from.store.exportTables());
+    replica.last = from.last;
+    replica.now = from.now;
+    replica.store.seed(itemsAt(from.store, from.store.hottest(hottest)));
+    replica.store.seed(from.store.walk(0, 1e9).items);
+    replica.store.checkInvariants();
+    return replica;
   };
 
   it("evicts by the source's access order, then its own", () => {
     const original = shard("lru", 10);
     put(original, ..."cabdjgfhie");
     original.read("b");
-    const copy = copyInto(original, "lru");
-    expect(copy.read("a")?.value).toBe("v");
-    put(copy, ..."klmnopqrst".repeat(10));
-    expect(evicted(copy).slice(0, 10)).toBe("cdjgfhieba");
+    const replica = copyInto(original, "lru");
+    expect(replica.read("a")?.value).toBe("v");
+    put(replica, ..."klmnopqrst".repeat(10));
+    expect(evicted(replica).slice(0, 10)).toBe("cdjgfhieba");
   });
 
   it("first evicts items that were not in the hot set", () => {
     const original = shard("lru", 10);
     put(original, ..."cabdjgfhie");
-    const copy = copyInto(original, "lru", 4);
-    copy.configure({ version: 11, config: { eviction: "lru", maxItems: 4 } });
-    for (const record of copy.store.overflow(100)) copy.log(record);
-    expect(copy.present([..."cabdjgfhie"])).toEqual([..."fhie"]);
+    const replica = copyInto(original, "lru", 4);
+    replica.configure({ version: 11, config: { eviction: "lru", maxItems: 4 } });
+    for (const record of replica.store.overflow(100)) replica.log(record);
+    expect(replica.present([..."cabdjgfhie"])).toEqual([..."fhie"]);
   });
 
   it.each(["adaptive", "lru", "tinylfu", "s3fifo", "lfu"] as const)(
@@ -350,14 +350,14 @@ describe("a replica filled by a catch-up scan", () => {
     const original = shard("lru", 300);
     const keys = Array.from({ length: 200 }, (_, i) => `k${i}`);
     put(original, ...keys);
-    const copy = copyInto(original, "lru");
+    const replica = copyInto(original, "lru");
     for (const key of keys.slice(0, 150)) {
-      copy.store.remove({ namespace: namespaceId(7), key: utf8(key) });
+      replica.store.remove({ namespace: namespaceId(7), key: utf8(key) });
     }
-    put(copy, "k170");
-    copy.store.checkInvariants();
-    copy.configure({ version: 11, config: { eviction: "lfu", maxItems: 300 } });
-    expect(copy.stats()?.items).toBe(50);
+    put(replica, "k170");
+    replica.store.checkInvariants();
+    replica.configure({ version: 11, config: { eviction: "lfu", maxItems: 300 } });
+    expect(replica.stats()?.items).toBe(50);
   });
 });
 
@@ -366,10 +366,10 @@ describe("a node's counters", () => {
     const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
     put(lone, "a", "b", "c", "d");
     lone.read("d");
-    const past = () => lone.engine.retiredCounters().flatMap(({ stats }) => stats);
-    expect(past()).toEqual([]);
+    const retiredStats = () => lone.engine.retiredCounters().flatMap(({ stats }) => stats);
+    expect(retiredStats()).toEqual([]);
     lone.engine.drop(lone.store.shard);
-    expect(past()).toMatchObject([{ name: "n", items: 0, evictedForBytes: 1, hits: 1 }]);
+    expect(retiredStats()).toMatchObject([{ name: "n", items: 0, evictedForBytes: 1, hits: 1 }]);
   });
 
   it("are dropped with their namespace, whichever shard applies the deletion", () => {

@@ -77,12 +77,12 @@ describe("the node-wide eviction order", () => {
     for (const [at, key] of keys("dirty", 4000).entries()) world.dirty(at, key);
     for (const [at, key] of keys("k", 8000).entries()) world.copy(at, key, 10);
     world.become(0, "primary");
-    const looks = vi.spyOn(DirtyItems.prototype, "has");
-    onTestFinished(() => looks.mockRestore());
+    const lookups = vi.spyOn(DirtyItems.prototype, "has");
+    onTestFinished(() => lookups.mockRestore());
     const costs = keys("new", 2000).map((key, at) => {
-      looks.mockClear();
+      lookups.mockClear();
       expect(world.set(at, key, 10)).toBe("apply");
-      return looks.mock.calls.length;
+      return lookups.mock.calls.length;
     });
     expect(Math.max(...costs)).toBeLessThan(1000);
     expect(costs.reduce((sum, cost) => sum + cost)).toBeLessThan(25_000);
@@ -124,10 +124,10 @@ describe("the node-wide eviction order", () => {
       for (let at = 0; at < 4; at++) world.become(at, "primary");
       world.settle();
       const hot = [...keys("k", 200, 19_000).entries()];
-      const held = () => hot.filter(([at, key]) => world.has(at, key)).length;
-      const before = [held(), held(), held()];
+      const hotKeysCached = () => hot.filter(([at, key]) => world.has(at, key)).length;
+      const before = [hotKeysCached(), hotKeysCached(), hotKeysCached()];
       expect(world.set(1, "large", 80_000)).toBe("apply");
-      expect([...before, held()]).toEqual([200, 200, 200, 200]);
+      expect([...before, hotKeysCached()]).toEqual([200, 200, 200, 200]);
     },
   );
 
@@ -257,10 +257,10 @@ describe("the node-wide eviction order", () => {
       if (step % 200 !== 0) continue;
       world.settle();
       world.held();
-      const led = world.stores.filter(({ shard }) => world.leads(shard));
+      const primaryShards = world.stores.filter(({ shard }) => world.leads(shard));
       // A released replica still lends the unused part of its share to the others.
       const lenders = world.stores.filter(({ shard }) => world.roles[shard] !== "backup").length;
-      const held = led.reduce((sum, { shard }) => sum + world.held(shard).bytes, 0);
+      const held = primaryShards.reduce((sum, { shard }) => sum + world.held(shard).bytes, 0);
       expect(held).toBeLessThanOrEqual((present.maxBytes * lenders * (1 + 1 / 32)) / count);
     }
   });

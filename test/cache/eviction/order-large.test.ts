@@ -14,7 +14,7 @@ import { ranking, TestItems } from "./order-items.js";
 const count = 70_000;
 const segmented = ["tinylfu", "s3fifo", "adaptive"] as const;
 
-function filled(policy: EvictionPolicy, items: ItemAccess): LiveOrder {
+function filledOrder(policy: EvictionPolicy, items: ItemAccess): LiveOrder {
   const order = new LiveOrder(items, policy);
   for (let item = 1; item <= count; item++) order.insert(item);
   return order;
@@ -33,7 +33,7 @@ function evict(order: LiveOrder): Handle {
 
 describe("a large eviction order", () => {
   it.each(segmented)("with policy %s keeps used items and evicts unused ones", (policy) => {
-    const order = filled(policy, new ItemArrays(count + 20_000, undefined));
+    const order = filledOrder(policy, new ItemArrays(count + 20_000, undefined));
     const isUsed = (item: Handle) => item % 4 === 0;
     for (let round = 0; round < 3; round++) {
       for (let item = 4; item <= count; item += 4) order.hit(item);
@@ -51,7 +51,7 @@ describe("a large eviction order", () => {
   it("ranks every item once after any operations, without side effects", () => {
     const random = new Random(3);
     for (const policy of [...segmented, "lru", "lfu"] as const) {
-      const order = filled(policy, new ItemArrays(count, undefined));
+      const order = filledOrder(policy, new ItemArrays(count, undefined));
       for (let i = 0; i < 30_000; i++) {
         order.hit(random.between(1, count));
         if (i % 3 === 0) order.insert(evict(order));
@@ -109,10 +109,10 @@ describe("a large eviction order", () => {
   );
 
   it.each(segmented)("with policy %s has small tables, whichever rule is active", (policy) => {
-    const order = filled(policy, new ItemArrays(2 * count, undefined));
+    const order = filledOrder(policy, new ItemArrays(2 * count, undefined));
     // Most of the remainder is the shadow caches, whose sample has a fixed size.
-    const most = 3 * count + 500_000;
-    expect(order.tableBytes).toBeLessThan(most);
+    const max = 3 * count + 500_000;
+    expect(order.tableBytes).toBeLessThan(max);
     // A loop that is a little too long, then the latest keys repeatedly.
     const held = new Uint8Array(2 * count + 1).fill(1, 1, count + 1);
     const request = (item: Handle) => {
@@ -128,7 +128,7 @@ describe("a large eviction order", () => {
       request(
         1 + (i < 2 * count ? i % (count + 9000) : (Math.floor(i / 3) + (i % 3)) % (2 * count)),
       );
-      if (i % 10_000 === 0) expect(order.tableBytes).toBeLessThan(most);
+      if (i % 10_000 === 0) expect(order.tableBytes).toBeLessThan(max);
     }
   });
 });
@@ -147,8 +147,10 @@ describe("the tables of a large order", () => {
         expect(sketch.estimate(mix32(key))).toBeGreaterThanOrEqual(12);
       }
     }
-    const strangers = Array.from({ length: 1000 }, (_, key) => sketch.estimate(mix32(key + 5000)));
-    expect(strangers.filter((often) => often > 0).length).toBeLessThan(20);
+    const unseenEstimates = Array.from({ length: 1000 }, (_, key) =>
+      sketch.estimate(mix32(key + 5000)),
+    );
+    expect(unseenEstimates.filter((frequency) => frequency > 0).length).toBeLessThan(20);
   });
 
   it("track recently evicted keys with few false positives", () => {

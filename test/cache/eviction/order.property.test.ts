@@ -42,7 +42,7 @@ const switchStep = fc.record({
   policy: fc.constantFrom(...policies),
 });
 
-/** An order, its items, and which keys it has. */
+/** An eviction order, with its items and the expected set of keys. */
 class World {
   readonly items = new TestItems();
   readonly order: LiveOrder;

@@ -14,7 +14,7 @@ import { ItemArrays, OrderCache } from "../../support/traces/order-cache.js";
 const keys = 600;
 const capacity = 100;
 
-/** 20,000 requests for `keys` keys: popular ones, a loop, both, or up and down. */
+/** 20,000 requests for `keys` keys: skewed, looping, mixed, or scanning back and forth. */
 const traces = new Map<string, readonly number[]>(
   Object.entries({
     popular: (random: Random) => zipf(random, keys, 0.9),
@@ -45,21 +45,21 @@ function s3Fifo(requests: readonly number[]): number {
     for (;;) {
       const isSmall = small.length >= capacity / 10 || main.length === 0;
       const key = (isSmall ? small : main).shift() as number;
-      const often = uses.get(key) as number;
-      if (often <= (isSmall ? 1 : 0)) {
+      const frequency = uses.get(key) as number;
+      if (frequency <= (isSmall ? 1 : 0)) {
         uses.delete(key);
         if (isSmall) ghosts.push(key);
         if (ghosts.length > 0.9 * capacity) ghosts.shift();
         return;
       }
       main.push(key);
-      uses.set(key, isSmall ? 0 : often - 1);
+      uses.set(key, isSmall ? 0 : frequency - 1);
     }
   };
   return requests.filter((key) => {
-    const often = uses.get(key);
-    uses.set(key, often === undefined ? 0 : Math.min(3, often + 1));
-    if (often !== undefined) return true;
+    const frequency = uses.get(key);
+    uses.set(key, frequency === undefined ? 0 : Math.min(3, frequency + 1));
+    if (frequency !== undefined) return true;
     uses.delete(key);
     if (uses.size === capacity) evict();
     const ghost = ghosts.indexOf(key);
@@ -74,54 +74,54 @@ function s3Fifo(requests: readonly number[]): number {
 function wTinyLfu(requests: readonly number[]): number {
   const window: number[] = [];
   const probation: number[] = [];
-  const kept: number[] = [];
+  const protectedKeys: number[] = [];
   const counts = new Map<number, number>();
-  let [windowMax, keptMax] = [0.01 * capacity, 0.8 * 0.99 * capacity];
-  let [counted, hits, asked, last, step] = [0, 0, 0, 0, -0.0625 * capacity];
+  let [windowMax, protectedMax] = [0.01 * capacity, 0.8 * 0.99 * capacity];
+  let [counted, hits, sampled, last, step] = [0, 0, 0, 0, -0.0625 * capacity];
   const count = (key: number) => {
     counts.set(key, Math.min(15, (counts.get(key) ?? 0) + 1));
     if (++counted < 10 * capacity) return;
     counted /= 2;
-    for (const [one, often] of counts) counts.set(one, often >>> 1);
+    for (const [one, frequency] of counts) counts.set(one, frequency >>> 1);
   };
   const climb = () => {
-    const ratio = hits / asked;
+    const ratio = hits / sampled;
     if (ratio < last) step = -step;
-    const by = Math.max(-windowMax, Math.min(keptMax, step));
+    const by = Math.max(-windowMax, Math.min(protectedMax, step));
     windowMax += by;
-    keptMax -= by;
+    protectedMax -= by;
     step = Math.abs(ratio - last) >= 0.05 ? Math.sign(step) * 0.0625 * capacity : step * 0.98;
-    [hits, asked, last] = [0, 0, ratio];
+    [hits, sampled, last] = [0, 0, ratio];
     while (window.length > Math.max(1, windowMax)) probation.push(window.shift() as number);
     while (window.length + 1 <= windowMax)
-      window.push((probation.shift() ?? kept.shift()) as number);
+      window.push((probation.shift() ?? protectedKeys.shift()) as number);
   };
   const use = (key: number): boolean => {
-    const list = [window, probation, kept].find((one) => one.includes(key));
+    const list = [window, probation, protectedKeys].find((one) => one.includes(key));
     if (list === undefined) return false;
     list.splice(list.indexOf(key), 1);
-    (list === window ? window : kept).push(key);
-    while (kept.length > keptMax) probation.push(kept.shift() as number);
+    (list === window ? window : protectedKeys).push(key);
+    while (protectedKeys.length > protectedMax) probation.push(protectedKeys.shift() as number);
     return true;
   };
   const add = (key: number) => {
     window.push(key);
     if (window.length <= Math.max(1, windowMax)) return;
     const newcomer = window.shift() as number;
-    const isFull = window.length + probation.length + kept.length === capacity;
-    const rival = isFull ? (probation[0] ?? (kept[0] as number)) : -1;
-    if (isFull && (counts.get(newcomer) ?? 0) <= (counts.get(rival) ?? 0)) return;
-    if (isFull) (probation.length > 0 ? probation : kept).shift();
+    const isFull = window.length + probation.length + protectedKeys.length === capacity;
+    const victim = isFull ? (probation[0] ?? (protectedKeys[0] as number)) : -1;
+    if (isFull && (counts.get(newcomer) ?? 0) <= (counts.get(victim) ?? 0)) return;
+    if (isFull) (probation.length > 0 ? probation : protectedKeys).shift();
     probation.push(newcomer);
   };
   return requests.filter((key) => {
     count(key);
-    const isFull = window.length + probation.length + kept.length >= capacity;
+    const isFull = window.length + probation.length + protectedKeys.length >= capacity;
     const isHit = use(key);
     if (!isHit) add(key);
-    if (isFull) asked++;
+    if (isFull) sampled++;
     if (isFull && isHit) hits++;
-    if (asked === 10 * capacity) climb();
+    if (sampled === 10 * capacity) climb();
     return isHit;
   }).length;
 }
@@ -171,7 +171,7 @@ function arc(requests: readonly number[]): number {
 }
 
 describe.each([...traces])("on a trace of kind %s", (_, requests) => {
-  /** One point of hit ratio. */
+  /** One percentage point of hit ratio. */
   const point = requests.length / 100;
 
   it("s3fifo hits as often as S3-FIFO", () => {

@@ -16,8 +16,8 @@ function shard(options: LoneOptions = {}) {
   return new LoneShard({ limits: { tagStampsMax: 3 }, ...options });
 }
 
-/** Remembers three tags, as the first release does. */
-function floored() {
+/** A shard that retains only three tag stamps, as in the first release. */
+function version1Shard() {
   return shard({ clusterVersion: 1 });
 }
 
@@ -72,12 +72,12 @@ describe("an invalidation", () => {
 describe("a late fill", () => {
   it("is discarded if its tag, namespace or key was invalidated during the load", () => {
     const lone = shard();
-    const begun = lone.last;
-    expect(fill(lone, "a", begun, ["t"])).toBe("apply");
+    const loadStart = lone.last;
+    expect(fill(lone, "a", loadStart, ["t"])).toBe("apply");
     lone.send(invalidateRequest(["t"]));
     const invalidated = lone.last;
-    expect(fill(lone, "b", begun, ["t"])).toBe("CONDITION_NOT_MET");
-    expect(fill(lone, "b", begun, ["u"])).toBe("apply");
+    expect(fill(lone, "b", loadStart, ["t"])).toBe("CONDITION_NOT_MET");
+    expect(fill(lone, "b", loadStart, ["u"])).toBe("apply");
     expect(fill(lone, "b", invalidated, ["t"])).toBe("apply");
     lone.send(deleteRequest("c"));
     expect(fill(lone, "c", invalidated)).toBe("CONDITION_NOT_MET");
@@ -88,27 +88,27 @@ describe("a late fill", () => {
 
   it("waits for the superseding record and reports the current item", () => {
     const lone = shard();
-    const begun = lone.last;
+    const loadStart = lone.last;
     lone.send(deleteRequest("a"));
     const deleted = lone.last;
-    expect(lone.evaluate(setRequest("a", "x", { loadStamp: begun }))).toMatchObject({
+    expect(lone.evaluate(setRequest("a", "x", { loadStamp: loadStart }))).toMatchObject({
       status: "CONDITION_NOT_MET",
       version: 0,
       reveals: deleted,
       insync: true,
     });
     lone.send(setRequest("a", "v"));
-    expect(lone.evaluate(setRequest("a", "x", { loadStamp: begun }))).toMatchObject({
+    expect(lone.evaluate(setRequest("a", "x", { loadStamp: loadStart }))).toMatchObject({
       version: lone.last,
     });
   });
 
   it("that was stored is removed by an invalidation newer than its load", () => {
     const lone = shard();
-    const begun = lone.last;
+    const loadStart = lone.last;
     lone.send(setRequest("x", "v"));
-    expect(fill(lone, "a", begun, ["t"])).toBe("apply");
-    expect(lone.records.at(-1)?.record).toMatchObject({ stamp: begun });
+    expect(fill(lone, "a", loadStart, ["t"])).toBe("apply");
+    expect(lone.records.at(-1)?.record).toMatchObject({ stamp: loadStart });
   });
 
   it("cannot claim a stamp from the future", () => {
@@ -127,7 +127,7 @@ describe("a late fill", () => {
 
 describe("a full tag table in cluster version 1", () => {
   it("evicts the oldest stamp and raises the floor for tagged items only", () => {
-    const lone = floored();
+    const lone = version1Shard();
     lone.send(setRequest("plain", "v"));
     lone.send(tagged("old", "other"));
     for (const tag of ["t1", "t2", "t3"]) lone.send(invalidateRequest([tag]));
@@ -139,20 +139,20 @@ describe("a full tag table in cluster version 1", () => {
   });
 
   it("over-invalidates rather than reviving items of an evicted tag", () => {
-    const lone = floored();
+    const lone = version1Shard();
     lone.send(tagged("a", "t1"));
-    const begun = lone.last;
+    const loadStart = lone.last;
     lone.send(invalidateRequest(["t1"]));
     lone.send(invalidateRequest(["t2", "t3"]));
     lone.send(invalidateRequest(["t4", "t5"]));
     expect(lone.present(["a"])).toEqual([]);
-    expect(fill(lone, "b", begun, ["t1"])).toBe("CONDITION_NOT_MET");
-    expect(fill(lone, "b", begun)).toBe("apply");
+    expect(fill(lone, "b", loadStart, ["t1"])).toBe("CONDITION_NOT_MET");
+    expect(fill(lone, "b", loadStart)).toBe("apply");
   });
 
   it("invalidates the same items whether or not a replica validated them before", () => {
-    const lone = floored();
-    const other = floored();
+    const lone = version1Shard();
+    const other = version1Shard();
     const follow = () => {
       for (const { sequence: at, record } of lone.records.slice(other.records.length)) {
         other.log(record);
@@ -169,7 +169,7 @@ describe("a full tag table in cluster version 1", () => {
   });
 
   it("keeps the current request's tags and evicts the oldest across namespaces", () => {
-    const lone = floored();
+    const lone = version1Shard();
     lone.configure({ id: 8, name: "m" });
     lone.send(invalidateRequest(["low"], "m"));
     lone.send(invalidateRequest(["t1", "t2"]));
@@ -187,12 +187,12 @@ describe("a namespace configuration", () => {
   it("invalidates older items only if its generation is higher", () => {
     const lone = shard();
     lone.send(setRequest("a", "v"));
-    const begun = lone.last;
+    const loadStart = lone.last;
     lone.configure({ version: 11 });
     expect(lone.present(["a"])).toEqual(["a"]);
     lone.configure({ version: 12, generation: 2 });
     expect(lone.present(["a"])).toEqual([]);
-    expect(fill(lone, "b", begun)).toBe("CONDITION_NOT_MET");
+    expect(fill(lone, "b", loadStart)).toBe("CONDITION_NOT_MET");
   });
 
   it("of a lower version is ignored", () => {

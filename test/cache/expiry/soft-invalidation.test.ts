@@ -113,8 +113,8 @@ describe("a soft invalidation", () => {
     shard.put("a", ["red"]);
     shard.soften("red");
     shard.soften();
-    const copy = createCacheEngine().open(shardId(0));
-    copy.importTables(shard.store.exportTables());
-    expect(copy.exportTables()).toEqual(shard.store.exportTables());
+    const replica = createCacheEngine().open(shardId(0));
+    replica.importTables(shard.store.exportTables());
+    expect(replica.exportTables()).toEqual(shard.store.exportTables());
   });
 });

@@ -14,7 +14,7 @@ const hashes = 2 ** 32;
 type Row = { hash: number; expiresAt: number };
 
 /** The distribution of random hashes: uniform, or so clustered that tags and hashes collide. */
-type Spread = "all" | "near" | "one";
+type HashDistribution = "all" | "near" | "one";
 
 /** An index, its items by handle, and a scan that continues between other operations. */
 class World {
@@ -26,7 +26,7 @@ class World {
   now = 0;
   #walked = 0;
   /** Items present since the scan began, by original handle, with their visit counts. */
-  #staying = new Map<Handle, { times: number }>();
+  #survivors = new Map<Handle, { times: number }>();
 
   constructor(seed: number, table = new SegmentTable()) {
     const computeHash = (item: Handle) => this.row(item).hash;
@@ -42,14 +42,14 @@ class World {
     return row;
   }
 
-  #hash(spread: Spread): number {
+  #hash(spread: HashDistribution): number {
     if (spread === "one") return 0x9234_5678;
     return spread === "near"
       ? 0xffff_0000 + this.#random.between(0, 3000)
       : this.#random.between(0, hashes - 1);
   }
 
-  add(count: number, spread: Spread, ttl: number): void {
+  add(count: number, spread: HashDistribution, ttl: number): void {
     for (let i = 0; i < count; i++) {
       const item = this.#next++;
       const hash = this.#hash(spread);
@@ -66,7 +66,7 @@ class World {
   remove(item: Handle): void {
     this.index.remove(this.row(item).hash, item);
     this.rows.delete(item);
-    this.#staying.delete(item);
+    this.#survivors.delete(item);
   }
 
   move(item: Handle): void {
@@ -75,9 +75,9 @@ class World {
     this.rows.set(to, row);
     this.index.moved(row.hash, item, to);
     this.rows.delete(item);
-    const seen = this.#staying.get(item);
-    if (seen !== undefined) this.#staying.set(to, seen);
-    this.#staying.delete(item);
+    const seen = this.#survivors.get(item);
+    if (seen !== undefined) this.#survivors.set(to, seen);
+    this.#survivors.delete(item);
   }
 
   touch(item: Handle, ttl: number): void {
@@ -90,7 +90,7 @@ class World {
     const out: Handle[] = [];
     for (let i = 0; i < steps; i++) {
       if (this.#walked === 0) {
-        this.#staying = new Map([...this.rows.keys()].map((item) => [item, { times: 0 }]));
+        this.#survivors = new Map([...this.rows.keys()].map((item) => [item, { times: 0 }]));
       }
       const max = this.#random.pick([1, 60, Number.POSITIVE_INFINITY]);
       const to = this.index.range(this.#walked, out, max);
@@ -101,12 +101,12 @@ class World {
         before = hash;
       }
       for (const item of out) {
-        const seen = this.#staying.get(item);
+        const seen = this.#survivors.get(item);
         if (seen !== undefined) seen.times++;
       }
       this.#walked = to % hashes;
       if (to < hashes) continue;
-      const times = new Set([...this.#staying.values()].map((seen) => seen.times));
+      const times = new Set([...this.#survivors.values()].map((seen) => seen.times));
       expect([...times].filter((one) => one !== 1)).toEqual([]);
     }
   }
@@ -157,12 +157,12 @@ const step: fc.Arbitrary<(world: World) => void> = fc.oneof(
   fc
     .tuple(
       fc.constantFrom(1, 30, 1500, 2500),
-      fc.constantFrom<Spread>("all", "all", "near", "one"),
+      fc.constantFrom<HashDistribution>("all", "all", "near", "one"),
       ttl,
     )
     .map(([count, spread, ms]) => {
-      const most = spread === "one" ? Math.min(count, 200) : count;
-      return (world: World) => world.add(most, spread, ms);
+      const max = spread === "one" ? Math.min(count, 200) : count;
+      return (world: World) => world.add(max, spread, ms);
     }),
   share.map((percent) => (world: World) => {
     for (const item of world.some(percent)) world.remove(item);

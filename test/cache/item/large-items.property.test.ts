@@ -41,7 +41,7 @@ class World {
     return true;
   }
 
-  /** Frees one at random. */
+  /** Frees a random item. */
   free(): void {
     const item = [...this.items.keys()][this.#random.between(0, this.items.size - 1)];
     if (item === undefined) return;

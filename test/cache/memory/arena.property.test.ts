@@ -56,8 +56,9 @@ class World {
   compact(slotsMax: number): number {
     return this.arena.compact(slotsMax, (from, to) => {
       const written = this.#slots.get(from) ?? 0;
-      const isRight = isAll(this.#bytes(from), written) && isAll(this.#bytes(to), written);
-      if (!isRight || this.#slots.has(to)) expect.fail(`${from} was not moved to ${to}`);
+      const isCorrect =
+        isFilledWith(this.#bytes(from), written) && isFilledWith(this.#bytes(to), written);
+      if (!isCorrect || this.#slots.has(to)) expect.fail(`${from} was not moved to ${to}`);
       this.#slots.delete(from);
       this.#slots.set(to, written);
     });
@@ -72,7 +73,8 @@ class World {
     let used = 0;
     for (const [slot, written] of this.#slots) {
       used += this.arena.slotBytes(slot);
-      if (!isAll(this.#bytes(slot), written)) expect.fail(`slot ${slot} has lost its contents`);
+      if (!isFilledWith(this.#bytes(slot), written))
+        expect.fail(`slot ${slot} has lost its contents`);
     }
     expect(this.arena.usedBytes).toBe(used);
   }
@@ -110,7 +112,7 @@ class World {
   }
 }
 
-function isAll(bytes: Uint8Array, written: number): boolean {
+function isFilledWith(bytes: Uint8Array, written: number): boolean {
   for (const byte of bytes) if (byte !== written) return false;
   return bytes.length > 0;
 }

@@ -25,7 +25,7 @@ function compacted(arena: Arena, slots: readonly number[]): number[] {
 
 describe("an arena with preallocated regions", () => {
   const regionBytes = 128 * pageBytes;
-  const stocked = (buffersMax: number) => {
+  const limitedArena = (buffersMax: number) => {
     const regions: ArrayBuffer[] = [];
     const allocate = (bytes: number) => {
       if (bytes < regionBytes) return new ArrayBuffer(bytes);
@@ -38,7 +38,7 @@ describe("an arena with preallocated regions", () => {
   };
 
   it("allocates no large region while filling, and replaces released ones", () => {
-    const { arena, regions } = stocked(100);
+    const { arena, regions } = limitedArena(100);
     expect([regions.length, arena.heldBytes]).toEqual([4, 0]);
     for (let round = 0; round < 3; round++) {
       const before = regions.length;
@@ -54,7 +54,7 @@ describe("an arena with preallocated regions", () => {
   });
 
   it("works with as much memory as the system provides", () => {
-    const { arena } = stocked(1);
+    const { arena } = limitedArena(1);
     expect(allocateMany(arena, 256, (2 * regionBytes) / 256)).not.toContain(0);
     expect(arena.allocate(256)).toBe(0);
   });
@@ -143,14 +143,14 @@ describe("an arena", () => {
   });
 
   it("does not compact when the system cannot provide enough memory", () => {
-    let bytesMost = Number.POSITIVE_INFINITY;
-    const allocate = (bytes: number) => (bytes > bytesMost ? undefined : new ArrayBuffer(bytes));
+    let bytesMax = Number.POSITIVE_INFINITY;
+    const allocate = (bytes: number) => (bytes > bytesMax ? undefined : new ArrayBuffer(bytes));
     const arena = new Arena({ pageBytes, allocate });
     const slots = allocateMany(arena, 256, 1600);
     for (const slot of slots.splice(0, 16 * 74)) arena.free(slot);
-    bytesMost = 2 * pageBytes;
+    bytesMax = 2 * pageBytes;
     expect(compacted(arena, slots)).toEqual(slots);
-    bytesMost = Number.POSITIVE_INFINITY;
+    bytesMax = Number.POSITIVE_INFINITY;
     expect(compacted(arena, slots)).not.toEqual(slots);
     expect(arena.heldBytes).toBe(arena.usedBytes);
   });

@@ -58,12 +58,12 @@ class Cache {
 
 it("stays within 5 % of live data plus a few pages as value sizes change", () => {
   const cache = new Cache();
-  let most = 0;
+  let max = 0;
   for (const valueBytes of [64, 4096, 200, 1000, 64, 3000, 200]) {
     for (let written = 0; written < 1.5 * liveBytes; written += itemBytes + valueBytes) {
       cache.set(valueBytes);
       cache.compact(0);
-      most = Math.max(most, cache.arena.heldBytes);
+      max = Math.max(max, cache.arena.heldBytes);
     }
     while (cache.compact(1000) > 0);
     const { heldBytes, usedBytes } = cache.arena;
@@ -71,5 +71,5 @@ it("stays within 5 % of live data plus a few pages as value sizes change", () =>
     expect(heldBytes - usedBytes).toBeLessThan(usedBytes / 20 + 6 * pageBytes);
     cache.check();
   }
-  expect(most).toBeLessThan(1.12 * liveBytes);
+  expect(max).toBeLessThan(1.12 * liveBytes);
 });

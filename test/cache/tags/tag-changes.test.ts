@@ -10,7 +10,7 @@ it("returns entries from both ends as it grows and shrinks", () => {
   const expected: TagChange[] = [];
   let next = 2 ** 40;
   for (let step = 0; step < 20_000; step++) {
-    // It grows for a while, then it shrinks.
+    // Alternate between growing and shrinking the queue.
     if (random.chance(step % 4000 < 2000 ? 0.8 : 0.2)) {
       const change = {
         sequence: sequence(next++),

@@ -28,8 +28,8 @@ class Shard extends LoneShard {
   }
 
   /** Returns the outcome of a load that began at a given sequence. */
-  load(key: string, begun: number, ...tags: string[]): string {
-    const evaluation = this.send(setRequest(key, "late", { loadStamp: begun, tags }));
+  load(key: string, loadStart: number, ...tags: string[]): string {
+    const evaluation = this.send(setRequest(key, "late", { loadStamp: loadStart, tags }));
     return evaluation.kind === "refuse" ? evaluation.code : evaluation.outcome.status;
   }
 }
@@ -59,13 +59,13 @@ describe("after many tags were invalidated", () => {
 
   it("the tag table reduces the memory available to items", () => {
     const lone = new LoneShard({ memory: { bytesMax: 2 ** 20 } });
-    const room = () => {
+    const freeBytes = () => {
       lone.engine.allowance(false);
       return 2 ** 20 - lone.engine.bytesHeld();
     };
-    const before = room();
+    const before = freeBytes();
     lone.send(invalidateRequest(many(500)));
-    expect(room()).toBeLessThan(before - 500 * 16);
+    expect(freeBytes()).toBeLessThan(before - 500 * 16);
   });
 });
 
@@ -111,50 +111,50 @@ describe("an invalidated item", () => {
 describe("a load", () => {
   it("is accepted unless one of its tags was invalidated", () => {
     const shard = new Shard({ limits: {} });
-    const begun = shard.last;
+    const loadStart = shard.last;
     shard.invalidate("user", ...many(500));
-    expect(shard.load("a", begun, "catalog")).toBe("STORED");
-    expect(shard.load("a", begun, "user")).toBe("CONDITION_NOT_MET");
+    expect(shard.load("a", loadStart, "catalog")).toBe("STORED");
+    expect(shard.load("a", loadStart, "user")).toBe("CONDITION_NOT_MET");
   });
 
   it("is rejected if it started before a discarded invalidation", () => {
     const shard = new Shard();
-    const begun = shard.last;
+    const loadStart = shard.last;
     shard.invalidate("user", ...many(10));
-    expect(shard.load("a", begun, "user")).toBe("CONDITION_NOT_MET");
-    expect(shard.load("a", begun, "catalog")).toBe("CONDITION_NOT_MET");
-    expect(shard.load("a", begun)).toBe("STORED");
+    expect(shard.load("a", loadStart, "user")).toBe("CONDITION_NOT_MET");
+    expect(shard.load("a", loadStart, "catalog")).toBe("CONDITION_NOT_MET");
+    expect(shard.load("a", loadStart)).toBe("STORED");
     expect(shard.load("a", shard.last, "user")).toBe("STORED");
   });
 
   it("may take ten minutes", () => {
     const shard = new Shard({ limits: {} });
-    const begun = shard.last;
+    const loadStart = shard.last;
     shard.invalidate("user");
     const end = shard.now + limits.loadMsMax;
     shard.now = end - 1;
     shard.invalidate("other");
-    expect(shard.load("a", begun, "catalog")).toBe("STORED");
+    expect(shard.load("a", loadStart, "catalog")).toBe("STORED");
     shard.now = end;
     shard.invalidate("another");
-    expect(shard.load("a", begun, "catalog")).toBe("CONDITION_NOT_MET");
+    expect(shard.load("a", loadStart, "catalog")).toBe("CONDITION_NOT_MET");
   });
 });
 
 describe("other replicas", () => {
   it("learn invalidations and their retention horizon from exported tables", () => {
     const shard = new Shard();
-    const begun = shard.last;
+    const loadStart = shard.last;
     shard.invalidate("user", ...many(10));
     const later = shard.last;
     shard.invalidate("late");
-    const copy = new Shard();
-    copy.store.clear();
-    copy.store.importTables(shard.store.exportTables());
-    [copy.last, copy.now] = [shard.last, shard.now];
-    expect(copy.load("a", begun, "user")).toBe("CONDITION_NOT_MET");
-    expect(copy.load("a", later, "late")).toBe("CONDITION_NOT_MET");
-    expect(copy.load("a", later, "user")).toBe("STORED");
+    const replica = new Shard();
+    replica.store.clear();
+    replica.store.importTables(shard.store.exportTables());
+    [replica.last, replica.now] = [shard.last, shard.now];
+    expect(replica.load("a", loadStart, "user")).toBe("CONDITION_NOT_MET");
+    expect(replica.load("a", later, "late")).toBe("CONDITION_NOT_MET");
+    expect(replica.load("a", later, "user")).toBe("STORED");
   });
 
   it("stay equal although each discards invalidations at a different time", () => {
@@ -169,13 +169,13 @@ describe("other replicas", () => {
   it("created by a split have the same invalidations", () => {
     const pageBytes = 1024;
     const shard = new Shard({ limits: {}, memory: { pageBytes } });
-    const begun = shard.last;
+    const loadStart = shard.last;
     shard.send(tagged("a", "user"));
     shard.send(invalidateRequest(["user"]));
     const slots = { lo: slot(8192), hi: slot(16_383) };
-    const kept = { lo: slot(0), hi: slot(8191) };
-    const [upper] = shard.engine.fork(shardId(0), kept, [{ shard: shardId(1), slots }]);
-    const late = setRequest("b", "late", { loadStamp: begun, tags: ["user"] });
+    const retainedSlots = { lo: slot(0), hi: slot(8191) };
+    const [upper] = shard.engine.fork(shardId(0), retainedSlots, [{ shard: shardId(1), slots }]);
+    const late = setRequest("b", "late", { loadStamp: loadStart, tags: ["user"] });
     const context = { now: shardTime(shard.now), last: sequence(shard.last) };
     for (const store of [shard.store, upper]) {
       expect(store?.copyOf({ namespace: 7 as never, key: utf8("a") })).toBeUndefined();

@@ -10,14 +10,14 @@ import { identityOf, setRequest } from "../requests.js";
 import { type LoneOptions, LoneShard } from "../single-shard.js";
 import { textSteps } from "../text-steps.js";
 
-function step(words: string, more: Partial<StepRequest> = {}): StepRequest {
+function step(command: string, more: Partial<StepRequest> = {}): StepRequest {
   const rest = { isRead: false, writeConcern: undefined, identity: undefined, ...more };
-  return { kind: "step", namespace: "n", key: utf8("{k}"), call: utf8(words), ...rest };
+  return { kind: "step", namespace: "n", key: utf8("{k}"), call: utf8(command), ...rest };
 }
 
 const shardWith = (options: LoneOptions = {}) => new LoneShard({ steps: textSteps, ...options });
 
-/** The result of a step, or the code of its refusal. */
+/** The result or error code of an atomic operation. */
 function outcomeOf(evaluation: Evaluation): string {
   if (evaluation.kind === "refuse") return evaluation.code;
   const result = evaluation.kind === "apply" ? evaluation.step?.result : evaluation.result;
@@ -77,9 +77,9 @@ describe("an atomic operation", () => {
     const request = step("add {k}a", { identity: identityOf("c", 1) });
     expect(outcomeOf(shard.send(request))).toBe("1");
     expect(outcomeOf(shard.send(request))).toBe("1");
-    const copy = shardWith();
-    copy.store.importTables(shard.store.exportTables());
-    expect(outcomeOf(copy.evaluate(request))).toBe("1");
+    const replica = shardWith();
+    replica.store.importTables(shard.store.exportTables());
+    expect(outcomeOf(replica.evaluate(request))).toBe("1");
     const read = step("read {k}a", { identity: identityOf("c", 2) });
     expect(shard.send(read).kind).toBe("apply");
     const long = "v".repeat(5000);

@@ -123,10 +123,10 @@ describe("Failover", () => {
     const good = machine.item(0, machine.member("n2"));
     const stale = machine.item(1, machine.member("n2"));
     const notInSync = machine.item(2, machine.member("n2"));
-    const nowhere = { ...good, expect: { ...good.expect, shard: 99 as never } };
+    const unknownShard = { ...good, expect: { ...good.expect, shard: 99 as never } };
     machine.inSync(1, "n1", "n2");
     const result = machine.apply(
-      machine.failover([stale, good, notInSync, nowhere, good], machine.member("n1")),
+      machine.failover([stale, good, notInSync, unknownShard, good], machine.member("n1")),
     );
     expect(result).toMatchObject({ ok: true, conflicts: [1, 2, 99, 0] });
     expect(machine.shard(0).primary).toEqual(machine.member("n2"));

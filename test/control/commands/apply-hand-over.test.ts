@@ -6,14 +6,14 @@ import { limits } from "../../../src/model/limits.js";
 import { ordinalLimit } from "../../../src/model/sequence.js";
 import { type Machine, threeNodes } from "../machine.js";
 
-const begun = (): Machine => {
+const duringHandover = (): Machine => {
   const machine = threeNodes().serve(0, "n1", "n2", "n3");
   machine.must(machine.begin(0, "n2"));
   return machine;
 };
 
 describe("HandOverShard", () => {
-  const ask = (to?: string, shard = 0): Command => ({
+  const send = (to?: string, shard = 0): Command => ({
     kind: "hand-over-shard",
     shard: shard as ShardId,
     to: to as NodeId | undefined,
@@ -23,18 +23,18 @@ describe("HandOverShard", () => {
   it("starts a handover to an eligible replica from the shard's current state", () => {
     const machine = threeNodes().serve(0, "n1", "n2", "n3");
     machine.must(machine.setState("n2", "DRAINING"));
-    const { value } = machine.must(ask());
+    const { value } = machine.must(send());
     expect(machine.shard(0).pendingOp).toBe(value);
     expect(machine.state.operations.get(value)).toMatchObject({ to: machine.member("n3") });
   });
 
   it("lists the eligible replicas", () => {
     const machine = threeNodes().serve(0, "n1", "n2");
-    expect(machine.conflicts(ask("n3"))).toContain("have: n2");
-    expect(machine.apply(ask("n9"))).toMatchObject({ ok: false, code: "NOT_FOUND" });
-    expect(machine.apply(ask("n2", 99))).toMatchObject({ ok: false, code: "NOT_FOUND" });
+    expect(machine.conflicts(send("n3"))).toContain("have: n2");
+    expect(machine.apply(send("n9"))).toMatchObject({ ok: false, code: "NOT_FOUND" });
+    expect(machine.apply(send("n2", 99))).toMatchObject({ ok: false, code: "NOT_FOUND" });
     machine.must(machine.setState("n2", "DRAINING"));
-    expect(machine.apply(ask())).toMatchObject({ ok: false, code: "NOT_ENOUGH_REPLICAS" });
+    expect(machine.apply(send())).toMatchObject({ ok: false, code: "NOT_ENOUGH_REPLICAS" });
   });
 });
 
@@ -86,14 +86,14 @@ describe("BeginHandOver", () => {
   });
 
   it("allows one handover per shard at a time", () => {
-    const machine = begun();
+    const machine = duringHandover();
     expect(machine.conflicts(machine.begin(0, "n3"))).toContain("operation 1");
   });
 });
 
 describe("Transfer", () => {
   it("makes the target primary at a clean new epoch; the old primary stays in sync", () => {
-    const machine = begun();
+    const machine = duringHandover();
     const before = machine.shard(0);
     machine.must(machine.transfer(0, "n2"));
     expect(machine.shard(0)).toEqual({
@@ -131,7 +131,7 @@ describe("Transfer", () => {
   });
 
   it("goes to the operation's target alone, while that is in sync and may serve", () => {
-    const machine = begun();
+    const machine = duringHandover();
     expect(machine.conflicts(machine.transfer(0, "n3"))).toContain("handed to n2");
     machine.inSync(0, "n1", "n3");
     expect(machine.conflicts(machine.transfer(0, "n2"))).toContain("not in sync");
@@ -150,7 +150,7 @@ describe("Transfer", () => {
   });
 
   it("is refused when the shard's epochs are exhausted", () => {
-    const machine = begun();
+    const machine = duringHandover();
     const [first, ...rest] = machine.state.shards;
     if (first === undefined) throw new Error("no shard");
     const last = { ...first, ordinal: ordinalLimit - 1 };
@@ -164,7 +164,7 @@ describe("Transfer", () => {
 
 describe("AbortHandOver", () => {
   it("installs the old primary again at a new epoch, since it may have released", () => {
-    const machine = begun();
+    const machine = duringHandover();
     const before = machine.shard(0);
     machine.must(machine.abort(0));
     expect(machine.shard(0)).toEqual({
@@ -190,14 +190,14 @@ describe("AbortHandOver", () => {
   });
 
   it("needs a handover and a primary that may serve", () => {
-    const machine = begun();
+    const machine = duringHandover();
     machine.conflicts(machine.abort(1));
     machine.must(machine.failover([], machine.member("n1")));
     expect(machine.conflicts(machine.abort(0))).toContain("fenced");
   });
 
   it("excludes the transfer: whichever is first in the log wins", () => {
-    const machine = begun();
+    const machine = duringHandover();
     const abort = machine.abort(0);
     machine.must(machine.transfer(0, "n2"));
     machine.conflicts(abort);

@@ -6,7 +6,7 @@ import { replicasOf } from "../../../src/model/shard-map.js";
 import { Machine, threeNodes } from "../machine.js";
 
 /** Shard 0 on n1 (primary) and n2, n3 and n4 free. */
-function served(): Machine {
+function servingCluster(): Machine {
   const machine = threeNodes(2).serve(0, "n1", "n2").serve(1, "n2", "n3");
   machine.register("n4");
   return machine;
@@ -47,7 +47,7 @@ const holders = (machine: Machine) => replicasOf(machine.shard(0)).map(({ node }
 
 describe("a move", () => {
   it("is queued, runs while its target joins, and completes with the transfer", () => {
-    const machine = served();
+    const machine = servingCluster();
     const { value: id } = machine.must(move(machine, "n1", "n4"));
     expect(operation(machine, id)).toMatchObject({ kind: "move", phase: "queued", what: "copy" });
     join(machine, "n4");
@@ -60,7 +60,7 @@ describe("a move", () => {
     expect(machine.shard(0).inSync.map(({ node }) => node)).not.toContain("n1");
   });
 
-  /** The shards that n1 hands over once n4 is in sync in all of them, moved there one by one. */
+  /** The shards that n1 hands over after each was moved to n4 and has caught up there. */
   function handedOver(version: 1 | 2, copies = 2): readonly number[] {
     const machine = new Machine().bootstrap(3, { copies });
     for (const node of ["n1", "n2", "n4"]) machine.register(node);
@@ -87,7 +87,7 @@ describe("a move", () => {
   });
 
   it("of a backup is done once its target is in sync", () => {
-    const machine = served();
+    const machine = servingCluster();
     const { value: id } = machine.must(move(machine, "n2", "n4"));
     join(machine, "n4");
     machine.inSync(0, "n1", "n2", "n4");
@@ -96,7 +96,7 @@ describe("a move", () => {
   });
 
   it("keeps the old replica while too few others are in sync", () => {
-    const machine = served();
+    const machine = servingCluster();
     const { value: id } = machine.must(move(machine, "n1", "n4"));
     join(machine, "n4");
     machine.inSync(0, "n1", "n4");
@@ -109,17 +109,17 @@ describe("a move", () => {
   });
 
   it("conflicts with a running move or a replica joining on the target", () => {
-    const machine = served();
+    const machine = servingCluster();
     machine.must(move(machine, "n1", "n4"));
     expect(machine.conflicts(move(machine, "n2", "n3"))).toContain("moved already");
-    const other = served();
+    const other = servingCluster();
     join(other, "n3");
     expect(other.conflicts(move(other, "n1", "n3"))).toContain("has a copy of shard 0 already");
     expect(other.conflicts(move(other, "n4", "n4"))).toContain("has no copy of shard 0");
   });
 
   it("to an in-sync backup moves only the primary role and keeps the old replica", () => {
-    const machine = served();
+    const machine = servingCluster();
     const { value: id } = machine.must(move(machine, "n1", "n2"));
     expect(operation(machine, id)).toMatchObject({ what: "role", phase: "moving" });
     machine.must(machine.begin(0, "n2"));
@@ -144,7 +144,7 @@ describe("a move", () => {
   });
 
   it("ends when its target restarts, but survives a restart of its source", () => {
-    const machine = served();
+    const machine = servingCluster();
     const first = machine.must(move(machine, "n2", "n4")).value;
     join(machine, "n4");
     machine.register("n4");
@@ -163,7 +163,7 @@ describe("a move", () => {
 
 describe("cancelling a move", () => {
   it("drops a joining replica in the same entry, without a new epoch", () => {
-    const machine = served();
+    const machine = servingCluster();
     const { epoch } = machine.shard(0);
     const { value: id } = machine.must(move(machine, "n1", "n4"));
     join(machine, "n4");
@@ -174,7 +174,7 @@ describe("cancelling a move", () => {
   });
 
   it("during the handover pause reinstalls the old primary at a new epoch", () => {
-    const machine = served();
+    const machine = servingCluster();
     const { value: id } = machine.must(move(machine, "n1", "n4"));
     join(machine, "n4");
     machine.inSync(0, "n1", "n2", "n4");
@@ -185,7 +185,7 @@ describe("cancelling a move", () => {
   });
 
   it("is refused once the target serves", () => {
-    const machine = served();
+    const machine = servingCluster();
     const { value: id } = machine.must(move(machine, "n1", "n4"));
     join(machine, "n4");
     machine.inSync(0, "n1", "n4");
@@ -201,7 +201,7 @@ describe("a drain", () => {
   };
 
   it("is idempotent and completes when the node is empty", () => {
-    const machine = served();
+    const machine = servingCluster();
     const { value: id } = machine.must(drain(machine, "n1"));
     expect(machine.must(drain(machine, "n1")).value).toBe(id);
     expect(machine.state.nodes.get(machine.member("n1").node)?.state).toBe("DRAINING");
@@ -213,7 +213,7 @@ describe("a drain", () => {
   });
 
   it("survives restarts and fencing, and the node serves again once undrained", () => {
-    const machine = served();
+    const machine = servingCluster();
     const state = () => machine.state.nodes.get(machine.member("n3").node)?.state;
     const { value: id } = machine.must(drain(machine, "n3"));
     machine.register("n3");
@@ -230,7 +230,7 @@ describe("a drain", () => {
   });
 
   it("cancels moves to the node", () => {
-    const machine = served();
+    const machine = servingCluster();
     const item = { shard: 0 as never, from: machine.member("n1"), to: machine.member("n4") };
     const begin = { kind: "begin-moves", items: [item], together: true, reason: "" } as const;
     const { value: id } = machine.must({ ...begin, parent: 0 });
@@ -246,7 +246,7 @@ describe("a drain", () => {
   });
 
   it("ends with all its moves when the node is undrained", () => {
-    const machine = served();
+    const machine = servingCluster();
     const { value: id } = machine.must(drain(machine, "n1"));
     const item = { shard: 0 as never, from: machine.member("n1"), to: machine.member("n4") };
     const begin = { kind: "begin-moves", items: [item], together: false, reason: "" } as const;
@@ -266,7 +266,7 @@ describe("a drain", () => {
 
 describe("a rebalance", () => {
   it("is one operation for all its moves, ends with the last, and there is one at a time", () => {
-    const machine = served();
+    const machine = servingCluster();
     const items = [
       { shard: 0 as never, from: machine.member("n2"), to: machine.member("n4") },
       { shard: 1 as never, from: machine.member("n3"), to: machine.member("n4") },

@@ -148,14 +148,14 @@ describe("Effective", () => {
 
 describe("budgets", () => {
   // 3 GiB of memory: Σ max_bytes · 2 · 1.12 must fit, default takes 128 MiB of the 1371 MiB.
-  const room = Math.floor((3 * gib) / (2 * 1.12)) - 128 * mib;
+  const availableBytes = Math.floor((3 * gib) / (2 * 1.12)) - 128 * mib;
 
   it("must fit the memory of the ACTIVE nodes to the byte", () => {
     const machine = threeNodes();
-    const refused = machine.apply(create("users", { maxBytes: room + 1 }));
+    const refused = machine.apply(create("users", { maxBytes: availableBytes + 1 }));
     expect(refused).toMatchObject({ ok: false, code: "BUDGET_EXCEEDED" });
     expect(refused.ok ? "" : refused.message).toContain(`${3 * gib}`);
-    machine.must(create("users", { maxBytes: room }));
+    machine.must(create("users", { maxBytes: availableBytes }));
     expect(machine.apply(create("more", { maxBytes: 1 }))).toMatchObject({
       code: "BUDGET_EXCEEDED",
     });
@@ -173,14 +173,14 @@ describe("budgets", () => {
 
   it("do not count nodes that are fenced or draining, and may shrink when they are too large", () => {
     const machine = threeNodes();
-    machine.must(create("users", { maxBytes: room }));
+    machine.must(create("users", { maxBytes: availableBytes }));
     machine.must(machine.failover([], machine.member("n1")));
     machine.must(machine.setState("n2", "DRAINING"));
-    const grown = machine.apply(set("users", { maxBytes: room + 1 }));
+    const grown = machine.apply(set("users", { maxBytes: availableBytes + 1 }));
     expect(grown).toMatchObject({ code: "BUDGET_EXCEEDED" });
     expect(grown.ok ? "" : grown.message).toContain(`${gib}`);
-    machine.must(set("users", { maxBytes: room, writeConcern: "insync" }));
-    machine.must(set("users", { maxBytes: room - 1 }));
+    machine.must(set("users", { maxBytes: availableBytes, writeConcern: "insync" }));
+    machine.must(set("users", { maxBytes: availableBytes - 1 }));
   });
 
   it("have no capacity before a node registers", () => {

@@ -91,21 +91,21 @@ describe("Register", () => {
     const machine = threeNodes().serve(0, "n1", "n2").serve(1, "n2", "n1").serve(2, "n2", "n3");
     const { items } = replicaOn(machine, 2, "n1");
     machine.must({ kind: "change-copies", items });
-    const [led, kept, joined, other] = machine.state.shards;
+    const [asPrimary, asBackup, joined, other] = machine.state.shards;
 
     machine.register("n1");
     const at = machine.index;
     expect(machine.shard(0)).toMatchObject({
       primary: undefined,
-      epoch: led?.epoch,
-      ordinal: led?.ordinal,
+      epoch: asPrimary?.epoch,
+      ordinal: asPrimary?.ordinal,
       configVersion: at,
       backups: [machine.member("n2")],
       inSync: [machine.member("n2")],
     });
     expect(machine.shard(1)).toMatchObject({
-      primary: kept?.primary,
-      epoch: kept?.epoch,
+      primary: asBackup?.primary,
+      epoch: asBackup?.epoch,
       configVersion: at,
       backups: [],
       inSync: [machine.member("n2")],
@@ -269,8 +269,11 @@ describe("a node that restarts with a checkpoint", () => {
   ) => {
     const { slots } = machine.shard(0);
     const last = sequence(2 ** 32 + 7);
-    const copy = { shard: shardId(0), ...slots, last, alone: fields.alone ?? true };
-    return { incarnation: fields.incarnation ?? machine.member("n1").incarnation, copies: [copy] };
+    const replica = { shard: shardId(0), ...slots, last, alone: fields.alone ?? true };
+    return {
+      incarnation: fields.incarnation ?? machine.member("n1").incarnation,
+      copies: [replica],
+    };
   };
 
   it("regains only the replicas that it checkpointed", () => {

@@ -96,13 +96,19 @@ describe("a read replica", () => {
     const n3 = machine.member("n3");
     follow(machine, n3);
     const set = { by: machine.member("n1"), inSync: [machine.member("n1"), n3] };
-    const expect0 = () => machine.expectation(0);
-    expect(machine.conflicts({ kind: "change-in-sync", expect: expect0(), ...set })).toContain(
-      "has no copy",
-    );
-    machine.must({ kind: "change-copies", items: [{ expect: expect0(), join: [n3], drop: [] }] });
+    const shard0Expectation = () => machine.expectation(0);
+    expect(
+      machine.conflicts({ kind: "change-in-sync", expect: shard0Expectation(), ...set }),
+    ).toContain("has no copy");
+    machine.must({
+      kind: "change-copies",
+      items: [{ expect: shard0Expectation(), join: [n3], drop: [] }],
+    });
     expect(followersOf(machine.shard(0))).toEqual([]);
-    machine.must({ kind: "change-copies", items: [{ expect: expect0(), join: [], drop: [n3] }] });
+    machine.must({
+      kind: "change-copies",
+      items: [{ expect: shard0Expectation(), join: [], drop: [n3] }],
+    });
     expect(machine.shard(0)).toMatchObject({ joining: [], followers: [n3] });
   });
 

@@ -19,7 +19,7 @@ const split = (machine: Machine): Command => ({
 });
 
 /** Shard 0 on n1 and n2 has slots 0 to 8191, and will be split at 1000. */
-function asked(): Machine {
+function withPendingSplit(): Machine {
   const machine = threeNodes(2).serve(0, "n1", "n2").serve(1, "n2", "n3");
   machine.must(beginSplit(1000));
   return machine;
@@ -27,16 +27,16 @@ function asked(): Machine {
 
 describe("a split", () => {
   it("creates two shards with the parent's replicas and new epochs in one entry", () => {
-    const machine = asked();
+    const machine = withPendingSplit();
     const before = machine.shard(0);
     machine.must(machine.begin(0, "n1"));
     machine.must(split(machine));
-    const [kept, made] = [machine.shard(0), machine.shard(2)];
-    expect([kept.slots, made.slots]).toEqual([
+    const [parent, child] = [machine.shard(0), machine.shard(2)];
+    expect([parent.slots, child.slots]).toEqual([
       { lo: 0, hi: 999 },
       { lo: 1000, hi: 8191 },
     ]);
-    for (const half of [kept, made]) {
+    for (const half of [parent, child]) {
       const { primary, backups, inSync } = before;
       const ordinal = before.ordinal + 1;
       const epoch = machine.index;
@@ -53,7 +53,7 @@ describe("a split", () => {
   });
 
   it("is refused at an invalid slot or during another split", () => {
-    const machine = asked();
+    const machine = withPendingSplit();
     expect(machine.conflicts(beginSplit(2000))).toContain("operation 1 splits shard 0 already");
     for (const at of [8192, 9000 + 8192]) {
       const refused = machine.apply(beginSplit(at, 1));
@@ -62,7 +62,7 @@ describe("a split", () => {
   });
 
   it("needs the release of a primary that hands the shard over to itself", () => {
-    const machine = asked();
+    const machine = withPendingSplit();
     expect(machine.conflicts(split(machine))).toContain("not released to be split");
     machine.must(machine.begin(0, "n2"));
     expect(machine.conflicts(split(machine))).toContain("not released to be split");
@@ -71,7 +71,7 @@ describe("a split", () => {
   });
 
   it("is tried again after its primary died, and not after it was cancelled", () => {
-    const machine = asked();
+    const machine = withPendingSplit();
     machine.must(machine.begin(0, "n1"));
     const dead = machine.member("n1");
     machine.must(machine.failover([machine.item(0, machine.member("n2"))], dead));

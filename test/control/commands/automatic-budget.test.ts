@@ -7,7 +7,7 @@ import {
 import { gib, type Machine, mib, threeNodes } from "../machine.js";
 
 /** The first namespace's budget for this much memory, with two replicas and the usual reserves. */
-const fitting = (memory: number) => Math.floor((memory * 0.9) / (2 * 1.12) / mib) * mib;
+const budgetFor = (memory: number) => Math.floor((memory * 0.9) / (2 * 1.12) / mib) * mib;
 
 const raise = (to: number) => ({ kind: "raise-version", to, reason: "test" }) as const;
 
@@ -38,11 +38,11 @@ const set = (machine: Machine, config: Partial<NamespaceConfig>) => {
 describe("the default namespace of a new cluster", () => {
   it("tracks total memory as nodes join and leave", () => {
     const machine = fresh();
-    expect(configOf(machine).maxBytes).toBe(fitting(3 * gib));
+    expect(configOf(machine).maxBytes).toBe(budgetFor(3 * gib));
     machine.register("n4");
-    expect(configOf(machine).maxBytes).toBe(fitting(4 * gib));
+    expect(configOf(machine).maxBytes).toBe(budgetFor(4 * gib));
     machine.must(machine.setState("n4", "GONE"));
-    expect(configOf(machine).maxBytes).toBe(fitting(3 * gib));
+    expect(configOf(machine).maxBytes).toBe(budgetFor(3 * gib));
   });
 
   it("keeps its size while a node is temporarily down", () => {
@@ -57,11 +57,11 @@ describe("the default namespace of a new cluster", () => {
   it("yields memory that other namespaces reserve, and reclaims it", () => {
     const machine = fresh();
     machine.must(create("users", { maxBytes: gib }));
-    expect(configOf(machine).maxBytes).toBe(fitting(3 * gib) - gib);
+    expect(configOf(machine).maxBytes).toBe(budgetFor(3 * gib) - gib);
     const tooLarge = machine.apply(create("more", { maxBytes: gib }));
     expect(tooLarge).toMatchObject({ ok: false, code: "BUDGET_EXCEEDED" });
     machine.must({ kind: "delete-namespace", name: "users" });
-    expect(configOf(machine).maxBytes).toBe(fitting(3 * gib));
+    expect(configOf(machine).maxBytes).toBe(budgetFor(3 * gib));
   });
 
   it("keeps a minimum that others cannot reserve", () => {
@@ -77,7 +77,7 @@ describe("the default namespace of a new cluster", () => {
     const machine = fresh();
     machine.must(create("pages", { maxBytesPct: 100 }));
     expect(configOf(machine).maxBytes).toBe(configOf(machine, "pages").maxBytes);
-    expect(configOf(machine).maxBytes * 2).toBeGreaterThan(fitting(3 * gib) - 2 * mib);
+    expect(configOf(machine).maxBytes * 2).toBeGreaterThan(budgetFor(3 * gib) - 2 * mib);
   });
 
   it("keeps an explicitly set size", () => {
@@ -114,7 +114,7 @@ describe("the pool of cluster version 4", () => {
     machine.must(create("third", { maxBytesPct: 30 }));
     machine.must(raise(4));
     const sizes = ["default", "db1", "third"].map((name) => configOf(machine, name).maxBytes);
-    expect(sizes).toEqual([fitting(3 * gib), fitting(3 * gib), fitting(0.9 * gib)]);
+    expect(sizes).toEqual([budgetFor(3 * gib), budgetFor(3 * gib), budgetFor(0.9 * gib)]);
     machine.must(create("users", { maxBytes: Math.floor((3 * gib) / (2 * 1.12)) - 16 * mib }));
     machine.must(create("db2", { redisDb: 2, maxBytesPct: 100 }));
   });
@@ -126,7 +126,7 @@ describe("the pool of cluster version 4", () => {
       machine.must(machine.failover([], machine.member(node)));
       machine.must(machine.setState(node, "GONE"));
     }
-    expect(configOf(machine).maxBytes).toBe(fitting(2 * gib));
+    expect(configOf(machine).maxBytes).toBe(budgetFor(2 * gib));
   });
 
   it("rejects a single-slot namespace that fits the cluster but no node", () => {

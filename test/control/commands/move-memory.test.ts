@@ -43,10 +43,10 @@ it.each<[string, Partial<NamespaceConfig>, ReturnType<typeof move>]>([
   ['no namespace is called "x"', {}, move("pages", "x", mib)],
   ["has changed meanwhile", {}, move("pages", "users", mib, [1, 1])],
   ["max_bytes_pct", { maxBytesPct: 30 }, move("users", "pages", mib)],
-])("refuses with the message %j and changes nothing", (words, pages, command) => {
+])("refuses with the message %j and changes nothing", (message, pages, command) => {
   const machine = cluster(pages);
   const { namespaces } = machine.state;
-  expect(machine.apply(command)).toMatchObject({ message: expect.stringContaining(words) });
+  expect(machine.apply(command)).toMatchObject({ message: expect.stringContaining(message) });
   expect(machine.state.namespaces).toBe(namespaces);
 });
 

@@ -16,7 +16,7 @@ import { type Machine, threeNodes } from "../machine.js";
 import { resolve, type Step, stepArbitrary } from "./random-commands.js";
 
 const steps = fc.array(stepArbitrary, { minLength: 20, maxLength: 120, size: "max" });
-// Shrinking a long sequence may take forever; a shorter one is not worth that.
+// Shrinking a long counterexample can take too long to be worthwhile.
 const parameters = {
   seed: 20_250_101,
   numRuns: 100,
@@ -25,7 +25,7 @@ const parameters = {
 };
 
 /** Three nodes and four served shards, from which a sequence continues. */
-const begun = (): Machine =>
+const servingCluster = (): Machine =>
   threeNodes(4, { onNoReplica: "cold" })
     .serve(0, "n1", "n2")
     .serve(1, "n2", "n3")
@@ -35,7 +35,7 @@ const begun = (): Machine =>
 it("keeps every invariant at every step of any sequence", () => {
   fc.assert(
     fc.property(steps, (sequence) => {
-      const machine = begun();
+      const machine = servingCluster();
       for (const step of sequence) {
         machine.apply(resolve(machine.state, step), logged(step));
         expect(brokenState(machine.state)).toBeUndefined();
@@ -48,7 +48,7 @@ it("keeps every invariant at every step of any sequence", () => {
 it("computes the same state, bytes and hash from a log and from a snapshot and a log", () => {
   fc.assert(
     fc.property(steps, fc.nat(120), (sequence, cut) => {
-      const machine = begun();
+      const machine = servingCluster();
       let twin = machine.state;
       for (const [at, step] of sequence.entries()) {
         const command = resolve(machine.state, step);
@@ -73,7 +73,7 @@ it("computes the same state, bytes and hash from a log and from a snapshot and a
 it("changes only the index and the request table when it refuses a command", () => {
   fc.assert(
     fc.property(steps, (sequence) => {
-      const machine = begun();
+      const machine = servingCluster();
       for (const step of sequence) {
         const before = machine.state;
         const result = machine.apply(resolve(before, step), logged(step));
@@ -89,7 +89,7 @@ it("changes only the index and the request table when it refuses a command", () 
 it("gives no (shard, epoch) two primaries in any history (I6)", () => {
   fc.assert(
     fc.property(steps, (sequence) => {
-      const machine = begun();
+      const machine = servingCluster();
       const primaries = new Map<string, string>();
       for (const step of sequence) {
         machine.apply(resolve(machine.state, step), logged(step));
@@ -108,7 +108,7 @@ it("gives no (shard, epoch) two primaries in any history (I6)", () => {
 it("bumps mapVersion exactly when shards or nodes change", () => {
   fc.assert(
     fc.property(steps, (sequence) => {
-      const machine = begun();
+      const machine = servingCluster();
       for (const step of sequence) {
         const before = machine.state;
         machine.apply(resolve(before, step), logged(step));
@@ -125,7 +125,7 @@ it("covers every outcome, so that the properties are not vacuous", () => {
   const reached = new Map<Command["kind"], number>();
   const sample = fc.sample(steps, { seed: parameters.seed, numRuns: 200 });
   for (const sequence of sample) {
-    const machine = begun();
+    const machine = servingCluster();
     for (const step of sequence) {
       const before = machine.state;
       const { ok } = machine.apply(

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { replicasOf } from "../../../src/model/shard-map.js";
 import { World, type WorldOptions } from "./coordinator-world.js";
 
-function serving(options: WorldOptions = {}): World {
+function servingCluster(options: WorldOptions = {}): World {
   const world = World.serving({ nodes: 5, shards: 20, ...options });
   world.upgrade();
   world.run(1000);
@@ -18,7 +18,7 @@ function replicasOn(world: World, name: string): number[] {
 }
 
 /** The shards that gained a replica on a node that previously had none. */
-function copiedAgain(world: World): number[] {
+function rebuiltShards(world: World): number[] {
   return world
     .commands("change-copies")
     .flatMap(({ items }) => items)
@@ -26,44 +26,44 @@ function copiedAgain(world: World): number[] {
     .map(({ expect: { shard } }) => shard);
 }
 
-function isWhole(world: World): boolean {
+function isFullyReplicated(world: World): boolean {
   return world.state.shards.every(({ inSync }) => inSync.length === 2);
 }
 
 describe("the replicas of a gracefully stopped node", () => {
   it("stay assigned until it returns with them", () => {
-    const world = serving();
+    const world = servingCluster();
     const before = replicasOn(world, "n2");
-    const kept = world.leave("n2");
-    expect(kept.copies.map(({ shard }) => shard)).toEqual(before);
+    const checkpoint = world.leave("n2");
+    expect(checkpoint.copies.map(({ shard }) => shard)).toEqual(before);
     world.run(20_000);
-    expect(copiedAgain(world)).toEqual([]);
-    world.start("n2", "store-n2", kept);
-    world.run(3000, () => isWhole(world));
-    expect(isWhole(world)).toBe(true);
+    expect(rebuiltShards(world)).toEqual([]);
+    world.start("n2", "store-n2", checkpoint);
+    world.run(3000, () => isFullyReplicated(world));
+    expect(isFullyReplicated(world)).toBe(true);
     expect(replicasOn(world, "n2")).toEqual(before);
-    expect(copiedAgain(world)).toEqual([]);
+    expect(rebuiltShards(world)).toEqual([]);
   });
 
   it("are rebuilt elsewhere immediately if it returns without them", () => {
-    const world = serving();
+    const world = servingCluster();
     const before = replicasOn(world, "n2");
     world.leave("n2");
     world.run(5000);
     world.start("n2");
     world.run(1000);
-    expect(copiedAgain(world).sort((a, b) => a - b)).toEqual(before);
+    expect(rebuiltShards(world).sort((a, b) => a - b)).toEqual(before);
   });
 
   it("are rebuilt elsewhere after the timeout, and may rejoin until that completes", () => {
-    const world = serving();
+    const world = servingCluster();
     const before = replicasOn(world, "n2");
-    const kept = world.leave("n2");
+    const checkpoint = world.leave("n2");
     world.catchesUp = false;
     world.run(121_000);
-    expect(copiedAgain(world).sort((a, b) => a - b)).toEqual(before);
+    expect(rebuiltShards(world).sort((a, b) => a - b)).toEqual(before);
     expect(replicasOn(world, "n2")).toEqual(before);
-    world.start("n2", "store-n2", kept);
+    world.start("n2", "store-n2", checkpoint);
     expect(replicasOn(world, "n2")).toEqual(before);
     world.catchesUp = true;
     world.run(10_000);
@@ -71,21 +71,21 @@ describe("the replicas of a gracefully stopped node", () => {
   });
 
   it("keep their timeout across a leader change", () => {
-    const world = serving();
+    const world = servingCluster();
     const from = world.now;
     world.leave("n2");
     for (const at of [50_000, 100_000]) {
       world.run(from + at - world.now);
       world.lead({ hasFollowed: true });
     }
-    expect(copiedAgain(world)).toEqual([]);
+    expect(rebuiltShards(world)).toEqual([]);
     world.run(from + 125_000 - world.now);
-    expect(copiedAgain(world)).not.toEqual([]);
+    expect(rebuiltShards(world)).not.toEqual([]);
   });
 
   it("are not awaited once it is removed or drained", () => {
     for (const end of ["remove", "drain"]) {
-      const world = serving();
+      const world = servingCluster();
       world.leave("n2");
       world.run(5000);
       const node = world.member("n2");
@@ -96,13 +96,13 @@ describe("the replicas of a gracefully stopped node", () => {
           : ({ kind: "set-node-state", node, state: "GONE", resting: false, reason } as const);
       expect(world.commit(command)).toMatchObject({ ok: true });
       world.run(3000);
-      expect(isWhole(world), end).toBe(true);
+      expect(isFullyReplicated(world), end).toBe(true);
       expect(replicasOn(world, "n2"), end).toEqual([]);
     }
   });
 
   it("are rebuilt as soon as a second outage leaves only one replica", () => {
-    const world = serving();
+    const world = servingCluster();
     world.leave("n2");
     world.run(5000);
     const alone = world.state.shards.filter(({ inSync }) => inSync.length === 1);
@@ -113,7 +113,7 @@ describe("the replicas of a gracefully stopped node", () => {
   });
 
   it("are rebuilt immediately if writes would be refused without them", () => {
-    const world = serving();
+    const world = servingCluster();
     const config = world.state.namespaces.get("default")?.config;
     if (config === undefined) throw new Error("there is no first namespace");
     const stricter = { ...config, minInSync: 2 };
@@ -121,27 +121,27 @@ describe("the replicas of a gracefully stopped node", () => {
     expect(world.commit({ ...set, expectVersion: undefined }).ok).toBe(true);
     world.leave("n2");
     world.run(2000);
-    expect(isWhole(world)).toBe(true);
+    expect(isFullyReplicated(world)).toBe(true);
   });
 
   it("are rebuilt elsewhere after a grace period if it crashed", () => {
-    const world = serving();
+    const world = servingCluster();
     world.node("n2").alive = false;
     world.run(4000);
-    expect(isWhole(world)).toBe(true);
+    expect(isFullyReplicated(world)).toBe(true);
   });
 });
 
 it("need no cold start when two nodes stop in quick succession", () => {
-  const world = serving();
+  const world = servingCluster();
   for (const name of ["n2", "n3"]) {
     world.node(name).leaving = true;
     world.node(name).holder.expedite();
     world.run(50);
   }
-  const isStaying = (node: string) => node !== "n2" && node !== "n3";
+  const isSurvivor = (node: string) => node !== "n2" && node !== "n3";
   world.run(3000, () =>
-    world.state.shards.every(({ primary }) => primary && isStaying(primary.node)),
+    world.state.shards.every(({ primary }) => primary && isSurvivor(primary.node)),
   );
   for (const name of ["n2", "n3"]) world.node(name).alive = false;
   world.run(5000);

@@ -10,13 +10,17 @@ import type { Shard } from "../../../src/model/shard-map.js";
 import { Machine } from "../machine.js";
 
 /** Wraps shards to count accesses to one field. */
-function counted(shards: readonly Shard[], field: keyof Shard, look: () => void): Shard[] {
+function withReadCounter(
+  shards: readonly Shard[],
+  field: keyof Shard,
+  onRead: () => void,
+): Shard[] {
   return shards.map((shard) => {
     const value = shard[field];
     return Object.defineProperty({ ...shard }, field, {
       enumerable: true,
       get() {
-        look();
+        onRead();
         return value;
       },
     });
@@ -24,7 +28,7 @@ function counted(shards: readonly Shard[], field: keyof Shard, look: () => void)
 }
 
 /** Three nodes that hold all shards, and one that has none. */
-function grown(shardCount: number): ControlState {
+function withEmptyNode(shardCount: number): ControlState {
   const machine = new Machine().bootstrap(shardCount);
   const members = ["n1", "n2", "n3", "n4"].map((node) => machine.register(node));
   const shards = machine.state.shards.map((shard, at) => {
@@ -39,14 +43,14 @@ function grown(shardCount: number): ControlState {
 it.each([4096, 16_384])(
   "visits a near-constant number of shards per tick with %i shards",
   (count) => {
-    let looks = 0;
-    const shards = counted(grown(count).shards, "backups", () => looks++);
-    let state: ControlState = { ...grown(count), shards };
+    let visits = 0;
+    const shards = withReadCounter(withEmptyNode(count).shards, "backups", () => visits++);
+    let state: ControlState = { ...withEmptyNode(count), shards };
     const coordinator = new Coordinator({ expectedNodes: 4 });
     coordinator.applied(state, instant(0));
     coordinator.becomeLeader(1 as Term, instant(0));
     const ticks = 20;
-    looks = 0;
+    visits = 0;
     for (let tick = 1; tick <= ticks; tick++) {
       const now = instant(tick * 25);
       coordinator.tick(now);
@@ -57,36 +61,36 @@ it.each([4096, 16_384])(
         coordinator.ready();
       }
     }
-    const looksPerShard = 10;
-    expect(looks).toBeGreaterThan(0);
-    expect(looks).toBeLessThan((ticks + 4) * 4096 * looksPerShard);
+    const visitsPerShard = 10;
+    expect(visits).toBeGreaterThan(0);
+    expect(visits).toBeLessThan((ticks + 4) * 4096 * visitsPerShard);
   },
 );
 
 it("visits no shard while nothing changes and no deadline passes", () => {
-  let looks = 0;
-  const state = grown(64);
-  const shards = counted(state.shards, "primary", () => looks++);
+  let visits = 0;
+  const state = withEmptyNode(64);
+  const shards = withReadCounter(state.shards, "primary", () => visits++);
   const coordinator = new Coordinator({ expectedNodes: 4 });
   coordinator.applied({ ...state, shards }, instant(0));
   coordinator.becomeLeader(1 as Term, instant(0));
-  const looksWithin = (from: number, to: number): number => {
-    looks = 0;
+  const visitsBetween = (from: number, to: number): number => {
+    visits = 0;
     for (let now = from; now < to; now += 25) {
       coordinator.tick(instant(now));
       coordinator.ready();
     }
-    return looks;
+    return visits;
   };
-  expect(looksWithin(0, 5000)).toBeGreaterThan(0);
-  expect(looksWithin(5000, 25_000)).toBe(0);
+  expect(visitsBetween(0, 5000)).toBeGreaterThan(0);
+  expect(visitsBetween(5000, 25_000)).toBe(0);
 });
 
 it.each([300, 3000])("plans a rebalance of %i shards with a few visits to each", (count) => {
-  let looks = 0;
-  const state = grown(count);
-  const shards = counted(state.shards, "id", () => looks++);
+  let visits = 0;
+  const state = withEmptyNode(count);
+  const shards = withReadCounter(state.shards, "id", () => visits++);
   const plan = planRebalance({ ...state, shards });
   expect(plan.length).toBeGreaterThan(count / 4);
-  expect(looks).toBeLessThan(50 * count);
+  expect(visits).toBeLessThan(50 * count);
 });

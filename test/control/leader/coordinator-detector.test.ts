@@ -7,11 +7,11 @@ import { incarnation, nodeId } from "../../../src/model/ids.js";
 const member = { node: nodeId("n1"), incarnation: incarnation(3) };
 const other = { node: nodeId("n1"), incarnation: incarnation(4) };
 
-class Bench {
+class Harness {
   now = 0;
   readonly detector = new Detector({ tickGapMaxMs: 250, roundMaxMs: 500 }, 0 as Instant);
 
-  /** Ticks on time, with rounds that succeed. */
+  /** Advances time with punctual ticks and, by default, successful heartbeat rounds. */
   run(milliseconds: number, rounds = true): void {
     for (const end = this.now + milliseconds; this.now < end; ) {
       this.now += 25;
@@ -27,7 +27,7 @@ class Bench {
 
 describe("the failure detector", () => {
   it("counts a process's silence from its last heartbeat", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.detector.recordContact(member);
     bench.run(600);
     expect(bench.silence).toBe(600);
@@ -38,7 +38,7 @@ describe("the failure detector", () => {
   });
 
   it("extends all deadlines by the delay of a late tick ⚑", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.detector.recordContact(member);
     bench.run(600);
     bench.now += 5000;
@@ -47,7 +47,7 @@ describe("the failure detector", () => {
   });
 
   it("does not count time in which its rounds failed ⚑", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.detector.recordContact(member);
     bench.run(600);
     bench.run(3000, false);
@@ -58,7 +58,7 @@ describe("the failure detector", () => {
   });
 
   it("does not count the time of a round that took too long ⚑", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.detector.recordContact(member);
     bench.run(3000, false);
     bench.detector.roundEnded({ tookMs: 2900, ok: true });
@@ -68,7 +68,7 @@ describe("the failure detector", () => {
   });
 
   it("counts a heartbeat received during a period that is later discounted", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.run(400, false);
     bench.detector.recordContact(member);
     bench.detector.roundEnded({ tookMs: 5, ok: false });
@@ -79,7 +79,7 @@ describe("the failure detector", () => {
   });
 
   it("watches processes, not nodes", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.detector.recordContact(member);
     bench.run(500);
     expect(bench.detector.knows(other)).toBe(false);

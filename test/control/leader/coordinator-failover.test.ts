@@ -5,22 +5,22 @@ import type { Sequence } from "../../../src/model/ids.js";
 import { fullLease } from "../../../src/model/settings.js";
 import { World, type WorldOptions } from "./coordinator-world.js";
 
-/** A world in which the leader's first full lease is over. */
-function settled(options: WorldOptions = {}): World {
+/** A cluster whose leader has been elected for longer than one lease duration. */
+function stableCluster(options: WorldOptions = {}): World {
   const world = World.serving(options);
   expect(world.allServe()).toBe(true);
   expect(world.commands("failover")).toHaveLength(1);
   return world;
 }
 
-function ledBy(world: World, name: string): number[] {
+function primariesOn(world: World, name: string): number[] {
   return world.state.shards.filter((one) => one.primary?.node === name).map(({ id }) => id);
 }
 
 describe("a node that dies", () => {
   it("is fenced and loses all its shards in one entry, and all serve again within two leases", () => {
-    const world = settled({ shards: 12 });
-    const lost = ledBy(world, "n1");
+    const world = stableCluster({ shards: 12 });
+    const lost = primariesOn(world, "n1");
     const dead = world.member("n1");
     world.node("n1").alive = false;
     const diedAt = world.now;
@@ -37,7 +37,7 @@ describe("a node that dies", () => {
   });
 
   it("is not suspected before it was silent for a lease", () => {
-    const world = settled();
+    const world = stableCluster();
     world.node("n1").speaks = false;
     const last =
       world
@@ -50,7 +50,7 @@ describe("a node that dies", () => {
   });
 
   it("without shards is fenced too, so that its replicas are rebuilt elsewhere", () => {
-    const world = settled({ shards: 1 });
+    const world = stableCluster({ shards: 1 });
     const backup = world.shard(0).backups[0];
     expect(backup).toBeDefined();
     if (backup === undefined) return;
@@ -63,7 +63,7 @@ describe("a node that dies", () => {
   });
 
   it("together with another is replaced by two entries, one for each", () => {
-    const world = settled({ nodes: 5, shards: 20, settings: { copies: 3 } });
+    const world = stableCluster({ nodes: 5, shards: 20, settings: { copies: 3 } });
     world.node("n1").alive = false;
     world.node("n2").alive = false;
     const diedAt = world.now;
@@ -71,13 +71,13 @@ describe("a node that dies", () => {
     const fences = world.commands("failover", diedAt).map(({ fence }) => fence?.node);
     expect(fences.filter((node) => node !== undefined).sort()).toEqual(["n1", "n2"]);
     world.run(1000);
-    expect(ledBy(world, "n1").length + ledBy(world, "n2").length).toBe(0);
+    expect(primariesOn(world, "n1").length + primariesOn(world, "n2").length).toBe(0);
   });
 });
 
 describe("the lease freeze", () => {
   it("denies a lease to a suspect whose heartbeat arrives during its failover ⚑", () => {
-    const world = settled();
+    const world = stableCluster();
     const suspect = world.node("n1");
     suspect.speaks = false;
     world.holdProposals = true;
@@ -93,8 +93,8 @@ describe("the lease freeze", () => {
   });
 
   it("ends if the suspect sends a heartbeat before anything is proposed", () => {
-    const world = settled();
-    const [shard] = ledBy(world, "n1");
+    const world = stableCluster();
+    const [shard] = primariesOn(world, "n1");
     const suspect = world.node("n1");
     for (const node of world.nodes.values()) node.answersPositions = false;
     suspect.speaks = false;
@@ -106,7 +106,7 @@ describe("the lease freeze", () => {
   });
 
   it("covers the in-flight round of the heartbeat that surrendered the lease ⚑", () => {
-    const world = settled();
+    const world = stableCluster();
     const from = world.now;
     world.holdReads = true;
     world.holdProposals = true;
@@ -123,7 +123,7 @@ describe("the lease freeze", () => {
 
 describe("the choice of a successor", () => {
   it("picks the highest reported position", () => {
-    const world = settled({ nodes: 3, shards: 1, settings: { copies: 3 } });
+    const world = stableCluster({ nodes: 3, shards: 1, settings: { copies: 3 } });
     const shard = world.shard(0);
     const [first, second] = shard.backups;
     if (first === undefined || second === undefined) throw new Error("two backups");
@@ -136,7 +136,7 @@ describe("the choice of a successor", () => {
   });
 
   it("retries when no replica responds, instead of assuming that all are dead", () => {
-    const world = settled();
+    const world = stableCluster();
     for (const node of world.nodes.values()) node.answersPositions = false;
     world.node("n1").alive = false;
     world.run(1300);
@@ -145,11 +145,11 @@ describe("the choice of a successor", () => {
     expect(world.commands("failover")).toHaveLength(1);
     for (const node of world.nodes.values()) node.answersPositions = true;
     world.run(200);
-    expect(ledBy(world, "n1")).toEqual([]);
+    expect(primariesOn(world, "n1")).toEqual([]);
   });
 
   it("ignores responses from older rounds and other terms ⚑", () => {
-    const world = settled({ shards: 1 });
+    const world = stableCluster({ shards: 1 });
     const shard = world.shard(0);
     for (const node of world.nodes.values()) node.answersPositions = false;
     world.node(shard.primary?.node ?? "").alive = false;
@@ -188,8 +188,8 @@ describe("the choice of a successor", () => {
 
 describe("the wait of a new primary", () => {
   it("is the rest of the old primary's lease, sent with the next confirmation", () => {
-    const world = settled();
-    const [shard] = ledBy(world, "n1");
+    const world = stableCluster();
+    const [shard] = primariesOn(world, "n1");
     const lastConfirmed = world
       .messages("confirmation")
       .filter(({ to }) => to === "n1")
@@ -204,8 +204,8 @@ describe("the wait of a new primary", () => {
   });
 
   it("defaults to a full lease if no confirmation specifies it", () => {
-    const world = settled();
-    const [shard] = ledBy(world, "n1");
+    const world = stableCluster();
+    const [shard] = primariesOn(world, "n1");
     world.node("n1").alive = false;
     world.loses = (_, message) => message.kind === "confirmation" && message.serveAfter.length > 0;
     world.run(1500, () => world.commands("failover").length > 1);
@@ -218,7 +218,11 @@ describe("the wait of a new primary", () => {
   });
 
   it("covers every primary since the last clean takeover, even one that died waiting ⚑", () => {
-    const world = settled({ nodes: 3, shards: 1, settings: { copies: 3, leaseWaitMs: 4000 } });
+    const world = stableCluster({
+      nodes: 3,
+      shards: 1,
+      settings: { copies: 3, leaseWaitMs: 4000 },
+    });
     const first = world.node(world.shard(0).primary?.node ?? "");
     const lastConfirmed = world
       .messages("confirmation")
@@ -242,7 +246,7 @@ describe("the wait of a new primary", () => {
 
 describe("a new leader", () => {
   it("waits a full lease before any non-cooperative failover ⚑", () => {
-    const world = settled();
+    const world = stableCluster();
     world.node("n1").alive = false;
     world.run(700);
     world.lead();
@@ -253,8 +257,8 @@ describe("a new leader", () => {
   });
 
   it("lets no promoted replica serve until a full lease after the election ⚑", () => {
-    const world = settled();
-    const [shard] = ledBy(world, "n1");
+    const world = stableCluster();
+    const [shard] = primariesOn(world, "n1");
     // The node relinquishes to the new leader, which does not know the old leader's grants.
     world.lead();
     const electedAt = world.now;
@@ -265,7 +269,7 @@ describe("a new leader", () => {
   });
 
   it("ignores heartbeats missed before its election", () => {
-    const world = settled();
+    const world = stableCluster();
     world.run(5000);
     world.lead();
     world.run(3000);
@@ -276,7 +280,7 @@ describe("a new leader", () => {
 
 describe("a slow leader", () => {
   it("does not fence healthy nodes when its own tick is late ⚑", () => {
-    const world = settled();
+    const world = stableCluster();
     world.now = (world.now + 30_000) as never;
     world.coordinator.tick(world.now);
     world.pump();
@@ -285,7 +289,7 @@ describe("a slow leader", () => {
   });
 
   it("does not fence anybody while its rounds fail ⚑", () => {
-    const world = settled();
+    const world = stableCluster();
     world.holdReads = true;
     for (const node of world.nodes.values()) node.speaks = false;
     world.run(3000);
@@ -299,8 +303,8 @@ describe("a slow leader", () => {
 
 describe("surrendering a lease", () => {
   it("fails over at once, and the successor waits for nothing", () => {
-    const world = settled();
-    const [shard] = ledBy(world, "n1");
+    const world = stableCluster();
+    const [shard] = primariesOn(world, "n1");
     const from = world.now;
     world.node("n1").holder.giveUp();
     world.run(400, () => world.servers(shard ?? -1).length > 0);
@@ -311,8 +315,8 @@ describe("surrendering a lease", () => {
   });
 
   it("results in a new lease if there is no successor", () => {
-    const world = settled({ settings: { copies: 1 } });
-    const [shard] = ledBy(world, "n1");
+    const world = stableCluster({ settings: { copies: 1 } });
+    const [shard] = primariesOn(world, "n1");
     world.node("n1").holder.giveUp();
     world.run(100);
     expect(world.servers(shard ?? -1)).toEqual(["n1"]);
@@ -320,7 +324,7 @@ describe("surrendering a lease", () => {
   });
 
   it("twice within a minute drains the node, until it kept its lease for a minute", () => {
-    const world = settled();
+    const world = stableCluster();
     const node = world.node("n1");
     const state = () => world.state.nodes.get(node.id)?.state;
     node.holder.giveUp();
@@ -329,7 +333,7 @@ describe("surrendering a lease", () => {
     node.holder.giveUp();
     world.run(1000);
     expect(state()).toBe("DRAINING");
-    expect(ledBy(world, "n1")).toEqual([]);
+    expect(primariesOn(world, "n1")).toEqual([]);
     world.run(55_000);
     expect(state()).toBe("DRAINING");
     world.run(6000);
@@ -337,7 +341,7 @@ describe("surrendering a lease", () => {
   });
 
   it("twice drains the node for a minute also when the leader changes meanwhile", () => {
-    const world = settled();
+    const world = stableCluster();
     const node = world.node("n1");
     const state = () => world.state.nodes.get(node.id)?.state;
     node.holder.giveUp();
@@ -353,20 +357,20 @@ describe("surrendering a lease", () => {
   });
 
   it("does not end an operator's drain", () => {
-    const world = settled();
+    const world = stableCluster();
     const node = world.node("n1");
     node.holder.giveUp();
     world.run(3000);
     node.holder.giveUp();
     world.run(1000);
-    const asked = { state: "DRAINING", resting: false, reason: "asked" } as const;
-    world.commit({ kind: "set-node-state", node: node.member, ...asked });
+    const drain = { state: "DRAINING", resting: false, reason: "asked" } as const;
+    world.commit({ kind: "set-node-state", node: node.member, ...drain });
     world.run(70_000);
     expect(world.state.nodes.get(node.id)?.state).toBe("DRAINING");
   });
 
   it("drains no more nodes than can be spared", () => {
-    const world = settled();
+    const world = stableCluster();
     for (const turn of [1, 2, 3]) {
       for (const node of world.nodes.values()) {
         node.holder.giveUp();
@@ -378,7 +382,7 @@ describe("surrendering a lease", () => {
   });
 
   it("respects the drain limit when all nodes surrender at once", () => {
-    const world = settled();
+    const world = stableCluster();
     for (let turn = 0; turn < 2; turn++) {
       for (const node of world.nodes.values()) node.holder.giveUp();
       world.run(3000);

@@ -4,7 +4,7 @@ import { groupOf } from "../../../src/control/leader/placement/departures.js";
 import { expectationOf } from "../../../src/model/shard-map.js";
 import { World } from "./coordinator-world.js";
 
-function ledBy(world: World, name: string): number[] {
+function primariesOn(world: World, name: string): number[] {
   return world.state.shards.filter((one) => one.primary?.node === name).map(({ id }) => id);
 }
 
@@ -25,38 +25,38 @@ function begin(world: World) {
 describe("a node that is shutting down", () => {
   it("is drained once and hands everything over, clean and without a gap", () => {
     const world = World.serving({ shards: 12 });
-    const before = ledBy(world, "n1").length;
+    const before = primariesOn(world, "n1").length;
     expect(before).toBeGreaterThan(1);
     const from = world.now;
     world.node("n1").leaving = true;
     world.node("n1").holder.expedite();
-    world.run(1000, () => ledBy(world, "n1").length === 0);
+    world.run(1000, () => primariesOn(world, "n1").length === 0);
     expect(world.now - from).toBeLessThan(500);
     expect(world.commands("set-node-state", from)).toHaveLength(1);
     expect(world.commands("transfer", from).flatMap(({ items }) => items)).toHaveLength(before);
     expect(world.commands("failover", from)).toEqual([]);
     expect(world.state.losses).toEqual([]);
     expect(world.allServe()).toBe(true);
-    const counts = ["n2", "n3"].map((node) => ledBy(world, node).length);
+    const counts = ["n2", "n3"].map((node) => primariesOn(world, node).length);
     expect(Math.abs((counts[0] ?? 0) - (counts[1] ?? 0))).toBeLessThan(before);
   });
 
   it("hands over a few shards at a time, and stays in sync until it has no primaries", () => {
     const world = World.serving({ shards: 60 });
-    const led = ledBy(world, "n1").length;
+    const primaryCount = primariesOn(world, "n1").length;
     world.node("n1").leaving = true;
     world.node("n1").holder.expedite();
-    let most = 0;
+    let max = 0;
     world.run(2000, () => {
       const inFlight = world.state.shards.filter(({ pendingOp }) => pendingOp !== undefined);
-      most = Math.max(most, inFlight.length);
-      if (ledBy(world, "n1").length === 0) return true;
+      max = Math.max(max, inFlight.length);
+      if (primariesOn(world, "n1").length === 0) return true;
       expect(world.messages("drop-request")).toEqual([]);
       return false;
     });
-    expect(ledBy(world, "n1")).toEqual([]);
-    expect(most).toBe(groupOf(led));
-    expect(most).toBeLessThan(led / 3);
+    expect(primariesOn(world, "n1")).toEqual([]);
+    expect(max).toBe(groupOf(primaryCount));
+    expect(max).toBeLessThan(primaryCount / 3);
     world.run(1000);
     expect(world.messages("drop-request")).not.toEqual([]);
   });
@@ -64,8 +64,8 @@ describe("a node that is shutting down", () => {
   it("with a shard's only replica waits for another to join first", () => {
     const world = World.serving({ shards: 6, settings: { copies: 1 } });
     world.node("n1").leaving = true;
-    world.run(2000, () => ledBy(world, "n1").length === 0);
-    expect(ledBy(world, "n1")).toEqual([]);
+    world.run(2000, () => primariesOn(world, "n1").length === 0);
+    expect(primariesOn(world, "n1")).toEqual([]);
     expect(world.state.losses).toEqual([]);
   });
 
@@ -76,8 +76,8 @@ describe("a node that is shutting down", () => {
     world.run(200);
     const from = world.now;
     world.node("n1").holder.giveUp();
-    world.run(400, () => ledBy(world, "n1").length === 0);
-    expect(ledBy(world, "n1")).toEqual([]);
+    world.run(400, () => primariesOn(world, "n1").length === 0);
+    expect(primariesOn(world, "n1")).toEqual([]);
     expect(world.now - from).toBeLessThan(200);
   });
 });

@@ -47,7 +47,7 @@ function areDone(world: World, items: readonly MoveItem[]): boolean {
 }
 
 /** Every joining replica catches up immediately, except on one node. */
-function catchUpBut(world: World, full: string): void {
+function catchUpExcept(world: World, full: string): void {
   for (const shard of world.state.shards) {
     const ready = shard.joining.filter(({ node }) => node !== full);
     if (ready.length === 0 || shard.primary === undefined) continue;
@@ -71,11 +71,11 @@ describe("move pacing", () => {
       return replicasOn(world, "n2") === 0;
     });
     expect(replicasOn(world, "n2")).toBe(0);
-    const begun = joins(world);
-    expect(begun.map((one) => one.count)).toEqual(Array.from({ length: count }, () => 1));
-    const apart = begun.slice(1).map(({ at }, k) => at - (begun[k]?.at ?? 0));
-    expect(Math.min(...apart)).toBeGreaterThanOrEqual(2 * copyingMs);
-    expect(Math.max(...apart)).toBeLessThan(4 * copyingMs);
+    const started = joins(world);
+    expect(started.map((one) => one.count)).toEqual(Array.from({ length: count }, () => 1));
+    const intervals = started.slice(1).map(({ at }, k) => at - (started[k]?.at ?? 0));
+    expect(Math.min(...intervals)).toBeGreaterThanOrEqual(2 * copyingMs);
+    expect(Math.max(...intervals)).toBeLessThan(4 * copyingMs);
   });
 
   it("starts individually requested moves immediately", () => {
@@ -110,9 +110,10 @@ describe("move pacing", () => {
       const [one, reason] = [[item], "test"];
       world.commit({ kind: "begin-moves", items: one, together: false, parent: 0, reason });
     }
-    const filled = () => world.state.shards.filter(({ joining }) => joining.length > 0).length;
+    const joiningCount = () =>
+      world.state.shards.filter(({ joining }) => joining.length > 0).length;
     world.run(200);
-    expect(filled()).toBe(2);
+    expect(joiningCount()).toBe(2);
     world.catchesUp = true;
     world.run(10_000, () => areDone(world, items));
     expect(areDone(world, items)).toBe(true);
@@ -126,7 +127,7 @@ describe("move pacing", () => {
     world.catchesUp = false;
     const from = world.now;
     world.run(100_000, () => {
-      catchUpBut(world, "n6");
+      catchUpExcept(world, "n6");
       return areDone(world, possible);
     });
     expect(areDone(world, possible)).toBe(true);
@@ -140,8 +141,8 @@ describe("move pacing", () => {
     rebalance(world, [...first, ...second]);
     world.catchesUp = false;
     world.run(50);
-    const rests = { node: world.member("n2"), state: "DRAINING", resting: true } as const;
-    expect(world.commit({ kind: "set-node-state", ...rests, reason: "test" }).ok).toBe(true);
+    const draining = { node: world.member("n2"), state: "DRAINING", resting: true } as const;
+    expect(world.commit({ kind: "set-node-state", ...draining, reason: "test" }).ok).toBe(true);
     world.catchesUp = true;
     world.run(5000, () => areDone(world, second));
     expect(areDone(world, second)).toBe(true);

@@ -70,30 +70,30 @@ describe("a cluster with a home region", () => {
 });
 
 describe("a node that joins a region of read replicas", () => {
-  const follows = (world: World, name: string) =>
+  const readReplicasOn = (world: World, name: string) =>
     world.state.shards.filter((shard) => followersOf(shard).some(({ node }) => node === name));
   /** Each is within a tenth of its share, rounded outwards. */
   const evenly = [5, 4, 3];
   const joined = () => {
     const world = World.serving({ regions: [...regions, "us"], nodes: 5, shards: 12 });
-    expect(follows(world, "n3")).toHaveLength(6);
+    expect(readReplicasOn(world, "n3")).toHaveLength(6);
     world.start("n6");
     return world;
   };
 
   it("gets its share of them, one at a time, and none of another region", () => {
     const world = joined();
-    const ap = follows(world, "n5");
-    let mostAtOnce = 0;
+    const ap = readReplicasOn(world, "n5");
+    let maxConcurrent = 0;
     world.run(20_000, () => {
       const counts = world.state.shards.map((shard) => followersOf(shard).length - 2);
-      mostAtOnce = Math.max(mostAtOnce, counts.filter((more) => more > 0).length);
+      maxConcurrent = Math.max(maxConcurrent, counts.filter((more) => more > 0).length);
       expect(Math.min(...counts)).toBe(0);
       return false;
     });
-    expect(["n3", "n4", "n6"].map((name) => follows(world, name).length)).toEqual(evenly);
-    expect(follows(world, "n5")).toHaveLength(ap.length);
-    expect(mostAtOnce).toBe(1);
+    expect(["n3", "n4", "n6"].map((name) => readReplicasOn(world, name).length)).toEqual(evenly);
+    expect(readReplicasOn(world, "n5")).toHaveLength(ap.length);
+    expect(maxConcurrent).toBe(1);
     const from = world.now;
     world.run(10_000);
     expect(world.commands("change-followers", from)).toEqual([]);
@@ -103,11 +103,11 @@ describe("a node that joins a region of read replicas", () => {
     const world = joined();
     world.node("n6").answersPositions = false;
     world.run(20_000);
-    expect(follows(world, "n6")).toHaveLength(1);
-    expect(["n3", "n4"].map((name) => follows(world, name).length)).toEqual([6, 6]);
+    expect(readReplicasOn(world, "n6")).toHaveLength(1);
+    expect(["n3", "n4"].map((name) => readReplicasOn(world, name).length)).toEqual([6, 6]);
     world.node("n6").answersPositions = true;
     world.run(20_000);
-    expect(["n3", "n4", "n6"].map((name) => follows(world, name).length)).toEqual(evenly);
+    expect(["n3", "n4", "n6"].map((name) => readReplicasOn(world, name).length)).toEqual(evenly);
   });
 });
 
@@ -119,7 +119,7 @@ describe("a home region after an outage", () => {
         world.state.shards.flatMap(({ primary }) => primary ?? []),
       ),
     );
-  const away = () => {
+  const withHomeDown = () => {
     const world = World.serving({ regions, shards: 4, settings: { survive: "region" } });
     for (const name of ["n1", "n2"]) world.node(name).speaks = false;
     world.run(4000);
@@ -129,7 +129,7 @@ describe("a home region after an outage", () => {
   };
 
   it("gets its primaries back once it has been healthy for a while", () => {
-    const world = away();
+    const world = withHomeDown();
     world.run(4000);
     expect(lead(world)).toEqual(new Set(["us"]));
     world.run(12_000);
@@ -138,7 +138,7 @@ describe("a home region after an outage", () => {
   });
 
   it("gets them back later if one of its nodes stays down", () => {
-    const world = away();
+    const world = withHomeDown();
     world.node("n2").speaks = false;
     world.run(30_000);
     expect(lead(world)).toEqual(new Set(["us"]));
@@ -232,7 +232,7 @@ describe("replicas that are reachable only indirectly", () => {
   const coldStarts = (world: World, from: number) =>
     world.commands("failover", from).flatMap(({ items }) => items.filter(({ cold }) => cold));
   /** The leader, which is n3 or n5, no longer reaches the home region. */
-  const cutFrom = (leader: string, settings: Partial<Settings> = {}) => {
+  const partitionedFromHome = (leader: string, settings: Partial<Settings> = {}) => {
     const world = World.serving({
       regions,
       shards: 4,
@@ -247,7 +247,7 @@ describe("replicas that are reachable only indirectly", () => {
   const isHome = (name: string) => name === "n1" || name === "n2";
 
   it("are never abandoned, however long the partition lasts", () => {
-    const { world, from } = cutFrom("n3");
+    const { world, from } = partitionedFromHome("n3");
     const [ap] = [world.node("n5")];
     world.reaches = (node, other) => node === ap || isHome(node.id) === isHome(other.id);
     world.run(60_000);
@@ -259,7 +259,7 @@ describe("replicas that are reachable only indirectly", () => {
   });
 
   it("are abandoned immediately when an operator abandons their region", () => {
-    const { world, from } = cutFrom("n3");
+    const { world, from } = partitionedFromHome("n3");
     world.run(4000);
     world.commit({ kind: "change-settings", change: { ...change, home: "us", givenUp: "eu" } });
     world.run(7000);
@@ -268,7 +268,7 @@ describe("replicas that are reachable only indirectly", () => {
   });
 
   it("move leadership to a voter that reaches them before their leases expire", () => {
-    const { world, from } = cutFrom("n3");
+    const { world, from } = partitionedFromHome("n3");
     world.reaches = (node, other) =>
       node.id === "n5" || other.id === "n5" || isHome(node.id) === isHome(other.id);
     world.run(900);
@@ -277,7 +277,7 @@ describe("replicas that are reachable only indirectly", () => {
   });
 
   it("are awaited for the region timeout even if its other node is back", () => {
-    const { world, from } = cutFrom("n3");
+    const { world, from } = partitionedFromHome("n3");
     world.reaches = (node, other) => node === other;
     world.run(6000);
     world.node("n2").speaks = true;
@@ -288,7 +288,7 @@ describe("replicas that are reachable only indirectly", () => {
   });
 
   it("are also awaited by a new leader that reaches another node in their region", () => {
-    const { world, from } = cutFrom("n3", { regionPatienceMs: 30_000 });
+    const { world, from } = partitionedFromHome("n3", { regionPatienceMs: 30_000 });
     world.reaches = (node, other) => node === other;
     world.run(6000);
     // It has no replica.
@@ -303,7 +303,7 @@ describe("replicas that are reachable only indirectly", () => {
   });
 
   it("count again after catching up, even if their region was abandoned", () => {
-    const { world } = cutFrom("n3");
+    const { world } = partitionedFromHome("n3");
     world.run(4000);
     world.commit({ kind: "change-settings", change: { ...change, home: "us", givenUp: "eu" } });
     world.run(7000);
@@ -314,7 +314,7 @@ describe("replicas that are reachable only indirectly", () => {
   });
 
   it("are no longer marked abandoned once their nodes are removed", () => {
-    const { world } = cutFrom("n3");
+    const { world } = partitionedFromHome("n3");
     world.run(4000);
     world.commit({ kind: "change-settings", change: { ...change, home: "us", givenUp: "eu" } });
     world.run(7000);
@@ -326,7 +326,7 @@ describe("replicas that are reachable only indirectly", () => {
 });
 
 describe("the leader of a cluster with a home region", () => {
-  const led = (leader: string) => {
+  const withLeader = (leader: string) => {
     const world = World.serving({ regions, shards: 4 });
     for (const to of [2, 3]) world.commit({ kind: "raise-version", to, reason: "" });
     world.voters = [leader, ...["n1", "n2", "n3", "n4", "n5"].filter((name) => name !== leader)];
@@ -334,7 +334,7 @@ describe("the leader of a cluster with a home region", () => {
   };
 
   it("transfers leadership to a home voter that has been healthy for a while", () => {
-    const world = led("n4");
+    const world = withLeader("n4");
     world.run(2000);
     expect(world.successors).toEqual([]);
     world.run(3000);
@@ -342,26 +342,26 @@ describe("the leader of a cluster with a home region", () => {
   });
 
   it("keeps leadership while no home voter reaches a quorum", () => {
-    const world = led("n4");
+    const world = withLeader("n4");
     world.reaches = (node, other) => node === other || node.id === "n4";
     world.run(10_000);
     expect(world.successors).toEqual([]);
   });
 
   it("sends indirect probes only to voters, unless a cold start is possible", () => {
-    const world = led("n3");
+    const world = withLeader("n3");
     world.voters = ["n3", "n1", "n5"];
     const from = world.now;
     world.run(1000);
-    const asked = () => new Set(world.messages("hearing-query", from).map(({ to }) => to));
-    expect(asked()).toEqual(new Set(["n1", "n3", "n5"]));
+    const probedNodes = () => new Set(world.messages("hearing-query", from).map(({ to }) => to));
+    expect(probedNodes()).toEqual(new Set(["n1", "n3", "n5"]));
     for (const name of ["n1", "n2"]) world.node(name).speaks = false;
     world.run(4000);
-    expect(asked()).toContain("n4");
+    expect(probedNodes()).toContain("n4");
   });
 
   it("keeps leadership in the home region and sends no probes", () => {
-    const world = led("n2");
+    const world = withLeader("n2");
     const from = world.now;
     world.run(10_000);
     expect(world.successors).toEqual([]);

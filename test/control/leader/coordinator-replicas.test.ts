@@ -75,16 +75,16 @@ describe("surplus replicas", () => {
   it("of a deposed primary stay listed until it returns to report its losses ⚑", () => {
     const world = World.serving({ nodes: 3, shards: 6 });
     const n1 = world.member("n1");
-    const led: number[] = world.state.shards
+    const primaryShards: number[] = world.state.shards
       .filter((one) => one.primary?.node === "n1")
       .map(({ id }) => id);
     world.node("n1").alive = false;
     world.run(6000);
-    for (const id of led) {
+    for (const id of primaryShards) {
       expect(world.shard(id).inSync).toHaveLength(2);
       expect(world.shard(id).backups).toContainEqual(n1);
     }
-    const rest = replicasOn(world, "n1").filter((id) => !led.includes(id));
+    const rest = replicasOn(world, "n1").filter((id) => !primaryShards.includes(id));
     expect(rest).toEqual([]);
   });
 

@@ -46,8 +46,8 @@ function shardAt(ordinal: number, primary: Member | undefined, change: Partial<S
   };
 }
 
-/** Serve times of a leader elected at 0, led from one shard record to the next at given times. */
-class Bench {
+/** Tracks serve times for a leader elected at time 0 while shard records are applied. */
+class Harness {
   #state: ControlState;
   readonly times: ServeTimes;
   readonly #leases = new Map<string, number>();
@@ -85,47 +85,47 @@ class Bench {
 
 describe("a shard's earliest serve time", () => {
   it("is a full lease after the election for shards that a new leader inherits ⚑", () => {
-    expect(new Bench(shardAt(3, p0)).notBefore).toBe(full);
-    expect(new Bench(shardAt(0, undefined)).notBefore).toBe(longAgo);
+    expect(new Harness(shardAt(3, p0)).notBefore).toBe(full);
+    expect(new Harness(shardAt(0, undefined)).notBefore).toBe(longAgo);
   });
 
   it("is the latest lease expiry of all primaries, even those that died waiting ⚑", () => {
-    const bench = new Bench(shardAt(3, p0)).lease(p0, 9000).lease(p1, 7000);
+    const bench = new Harness(shardAt(3, p0)).lease(p0, 9000).lease(p1, 7000);
     bench.to(shardAt(4, p1), 6000).to(shardAt(5, p2), 6500);
     expect(bench.notBefore).toBe(9000);
   });
 
   it("counts a primary that a registration removed, when it is removed", () => {
-    const bench = new Bench(shardAt(3, p0)).lease(p0, 9000);
+    const bench = new Harness(shardAt(3, p0)).lease(p0, 9000);
     bench.to(shardAt(3, undefined), 6000).lease(p0, 0).to(shardAt(4, p1), 6500);
     expect(bench.notBefore).toBe(9000);
   });
 
   it("is cleared by a clean takeover, since a release follows the primary's own wait", () => {
-    const bench = new Bench(shardAt(3, p0)).lease(p0, 9000);
+    const bench = new Harness(shardAt(3, p0)).lease(p0, 9000);
     bench.to(shardAt(4, p1), 6000).to(shardAt(5, p2, { takeover: "clean" }), 9500);
     expect(bench.notBefore).toBe(longAgo);
   });
 
   it("is unchanged when the same process is reinstalled, cleanly or not ⚑", () => {
     for (const takeover of ["clean", "fenced"] as const) {
-      const bench = new Bench(shardAt(3, p0)).lease(p0, 9000).lease(p1, 99_000);
+      const bench = new Harness(shardAt(3, p0)).lease(p0, 9000).lease(p1, 99_000);
       bench.to(shardAt(4, p1), 6000).to(shardAt(5, p1, { takeover }), 6500);
       expect(bench.notBefore).toBe(9000);
     }
   });
 
   it("allows a full lease to a primary that came and went within one batch ⚑", () => {
-    const bench = new Bench(shardAt(3, p0)).lease(p0, 6100);
+    const bench = new Harness(shardAt(3, p0)).lease(p0, 6100);
     bench.to(shardAt(5, p2), 6000);
     expect(bench.notBefore).toBe(6000 + full);
-    const gone = new Bench(shardAt(3, p0)).lease(p0, 6100);
+    const gone = new Harness(shardAt(3, p0)).lease(p0, 6100);
     gone.to(shardAt(4, undefined), 6000);
     expect(gone.notBefore).toBe(6000 + full);
   });
 
   it("is sent only to the primary, as remaining time, until its own wait has passed", () => {
-    const bench = new Bench(shardAt(3, p0)).lease(p0, 6100.5);
+    const bench = new Harness(shardAt(3, p0)).lease(p0, 6100.5);
     bench.to(shardAt(4, p1), 6000);
     const at = { shard: id, epoch: epoch(40) };
     expect(bench.waits(p1, 6050)).toEqual([{ ...at, remainingMs: 51 }]);
@@ -150,7 +150,7 @@ describe("a new leader", () => {
       world.lead();
       const electedAt = world.now;
       if (applied === "after it") world.commit(held.command);
-      // It learns its own full wait already: only the leader could shorten it.
+      // The node is sent the full wait up front; only the leader could shorten it.
       world.run(3000, () => world.servers(0).length > 0);
       expect(world.now - electedAt).toBeGreaterThanOrEqual(full);
     }

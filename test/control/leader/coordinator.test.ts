@@ -148,10 +148,12 @@ describe("a shard whose replicas are all down", () => {
     world.node("n1").speaks = false;
     world.run(20_000);
     expect(world.state.losses).toEqual([]);
-    const led = world.state.shards.filter((one) => one.primary?.node === "n1").map(({ id }) => id);
+    const primaryShards = world.state.shards
+      .filter((one) => one.primary?.node === "n1")
+      .map(({ id }) => id);
     world.node("n1").speaks = true;
     world.run(500);
-    for (const id of led) expect(world.servers(id)).toEqual(["n1"]);
+    for (const id of primaryShards) expect(world.servers(id)).toEqual(["n1"]);
     expect(world.state.losses).toEqual([]);
   });
 });
@@ -162,12 +164,12 @@ describe("a fenced node that comes back", () => {
     world.node("n1").speaks = false;
     world.run(1500);
     expect(world.state.nodes.get(world.node("n1").id)?.state).toBe("FENCED");
-    const led = world.state.shards.filter((one) => one.primary?.node === "n1");
+    const primaryShards = world.state.shards.filter((one) => one.primary?.node === "n1");
     const from = world.now;
     world.node("n1").speaks = true;
     world.run(500);
     expect(world.commands("unfence", from)).toHaveLength(1);
-    for (const { id, epoch, primary } of led) {
+    for (const { id, epoch, primary } of primaryShards) {
       expect(world.shard(id).epoch).toBeGreaterThan(epoch);
       expect(world.shard(id)).toMatchObject({ primary, beginning: "kept" });
       expect(world.servers(id)).toEqual(["n1"]);
@@ -275,13 +277,13 @@ describe("a registration", () => {
     for (const store of ["store-n1", "store-new"]) {
       const world = World.serving({ shards: 6, settings: { leaseWaitMs: 3000 } });
       world.run(3000);
-      const led = world.state.shards
+      const primaryShards = world.state.shards
         .filter((one) => one.primary?.node === "n1")
         .map(({ id }) => id);
       const from = world.now;
       world.start("n1", store);
-      world.run(6000, () => led.every((id) => world.servers(id).length === 1));
-      expect(led.every((id) => world.servers(id).length === 1)).toBe(true);
+      world.run(6000, () => primaryShards.every((id) => world.servers(id).length === 1));
+      expect(primaryShards.every((id) => world.servers(id).length === 1)).toBe(true);
       expect(world.now - from).toBeGreaterThanOrEqual(3000 - world.state.settings.heartbeatMs);
     }
   });

@@ -4,9 +4,13 @@ import { chooseSuccessor, primaryCounts } from "../../../src/control/leader/cand
 import type { NodeId, Sequence } from "../../../src/model/ids.js";
 import { type Machine, threeNodes } from "../machine.js";
 
-type Answers = Readonly<Record<string, number>>;
+type Positions = Readonly<Record<string, number>>;
 
-function choose(machine: Machine, answers: Answers, primaries: Answers = {}): string | undefined {
+function choose(
+  machine: Machine,
+  answers: Positions,
+  primaries: Positions = {},
+): string | undefined {
   const chosen = chooseSuccessor({
     nodes: machine.state.nodes,
     shard: machine.shard(0),

@@ -11,23 +11,23 @@ const machine = threeNodes().serve(0, "n1", "n2", "n3");
 const [near, far] = [machine.member("n2"), machine.member("n3")];
 
 /** Runs rounds until one reaches the distant candidate, whose latency is constant. */
-function roundsUntilHeard(farMs: number): number {
+function roundsUntilResponse(farMs: number): number {
   const rounds = new PositionRounds(term);
   const shard = machine.shard(0);
   let now = instant(1000);
   for (let count = 1; count < 20; count++) {
-    const asked = rounds.begin([{ shard, candidates: [near, far] }], now);
-    const round = asked[0]?.message.round ?? 0;
+    const queries = rounds.begin([{ shard, candidates: [near, far] }], now);
+    const round = queries[0]?.message.round ?? 0;
     const answer = { kind: "position-answer", term, round } as const;
     const report = { shard: shard.id, epoch: shard.epoch, tailEpoch: shard.epoch, staged: false };
     const answers = [{ ...report, position: 5 as Sequence }];
     const receive = ({ node, incarnation }: typeof near) =>
       rounds.answered(node, { ...answer, incarnation, answers });
     receive(near);
-    const answersAt = after(now, farMs);
+    const respondsAt = after(now, farMs);
     while (!rounds.isOver(new PlanTime(now), true)) {
       now = after(now, 10);
-      if (now >= answersAt) receive(far);
+      if (now >= respondsAt) receive(far);
     }
     if (rounds.finish().get(shard.id)?.length === 2) return count;
     rounds.waitLonger();
@@ -36,7 +36,7 @@ function roundsUntilHeard(farMs: number): number {
 }
 
 it("extends the timeout for a distant candidate that alone may have the latest writes", () => {
-  expect(roundsUntilHeard(40)).toBe(1);
-  expect(roundsUntilHeard(150)).toBe(3);
-  expect(roundsUntilHeard(700)).toBe(5);
+  expect(roundsUntilResponse(40)).toBe(1);
+  expect(roundsUntilResponse(150)).toBe(3);
+  expect(roundsUntilResponse(700)).toBe(5);
 });

@@ -25,8 +25,8 @@ const requests: readonly Step["kind"][] = [
   "report-loss",
 ];
 
-/** Changes one thing in the world. */
-function disturb(world: World, random: Random): void {
+/** Injects one random fault or change. */
+function injectFault(world: World, random: Random): void {
   const pick = <T>(values: readonly T[]): T => values[random.between(0, values.length - 1)] as T;
   const name = pick(names);
   const node = world.node(name);
@@ -82,7 +82,7 @@ function disturb(world: World, random: Random): void {
   else pick(faults)();
 }
 
-/** Ends most disturbances, so that the leader can finish what it began. */
+/** Clears most faults, so that the leader can finish its pending operations. */
 function heal(world: World): void {
   world.holdReads = false;
   world.endHeldReads();
@@ -90,16 +90,16 @@ function heal(world: World): void {
   for (const proposal of world.heldProposals.splice(0)) world.endProposal(proposal);
   world.catchesUp = true;
   for (const [id, node] of world.nodes) {
-    const isThere = world.state.nodes.get(id)?.state === "ACTIVE";
-    if (!node.alive || !isThere) world.start(id, `disk-${world.state.appliedIndex}`);
-    const well = { speaks: true, hears: true, answersPositions: true, releases: true };
-    Object.assign(world.node(id), { ...well, leaving: false, lagMs: 0 });
+    const isActive = world.state.nodes.get(id)?.state === "ACTIVE";
+    if (!node.alive || !isActive) world.start(id, `disk-${world.state.appliedIndex}`);
+    const healthy = { speaks: true, hears: true, answersPositions: true, releases: true };
+    Object.assign(world.node(id), { ...healthy, leaving: false, lagMs: 0 });
     world.node(id).namespacesVersion = undefined;
   }
 }
 
 /** A log of the leader's actions, with one line per instant. */
-function deedsOf(seed: number, plansAlways: boolean): readonly string[] {
+function actionsOf(seed: number, plansAlways: boolean): readonly string[] {
   const random = new Random(seed);
   const spread = seed % 2 === 0 ? { regions } : { nodes: names.length, settings: { copies: 3 } };
   const world = new World({ ...spread, shards: 8, plansAlways });
@@ -111,7 +111,7 @@ function deedsOf(seed: number, plansAlways: boolean): readonly string[] {
   while (world.now < end) {
     world.run(random.between(25, 2500));
     if (random.chance(0.2)) heal(world);
-    else disturb(world, random);
+    else injectFault(world, random);
   }
   heal(world);
   world.run(10_000);
@@ -123,8 +123,8 @@ function deedsOf(seed: number, plansAlways: boolean): readonly string[] {
 }
 
 it.each(seeds)("does the same as a leader that always plans (seed %d)", (seed) => {
-  const [always, lazy] = [deedsOf(seed, true), deedsOf(seed, false)];
-  const differs = always.findIndex((deed, at) => deed !== lazy[at]);
+  const [always, lazy] = [actionsOf(seed, true), actionsOf(seed, false)];
+  const differs = always.findIndex((action, at) => action !== lazy[at]);
   expect(lazy[differs], `deed ${differs} of ${always.length}`).toBe(always[differs]);
   expect(lazy).toHaveLength(always.length);
   expect(always.length).toBeGreaterThan(5);

@@ -1,4 +1,4 @@
-// Where votes move when a cluster gets a home region.
+// Voter placement after a home region is configured.
 import { expect, it } from "vitest";
 import { nextSwap, spreadProblem } from "../../../src/control/leader/vote-spread.js";
 import type { NodeRecord } from "../../../src/control/state/control-state.js";
@@ -17,8 +17,8 @@ function nodesIn(...regions: string[]): ReadonlyMap<NodeId, NodeRecord> {
   );
 }
 
-/** The regions of the voters once nothing has to be moved any more. */
-function settled(regions: readonly string[], first: readonly string[]): string[] {
+/** The voters' regions once placement has converged. */
+function finalVoterRegions(regions: readonly string[], first: readonly string[]): string[] {
   const nodes = nodesIn(...regions);
   let voters = first.map(nodeId);
   for (let moves = 0; moves < 10; moves++) {
@@ -37,15 +37,18 @@ it("keeps voters that already suit the home region", () => {
 });
 
 it("moves a vote to the home region, but not from a region that needs it", () => {
-  expect(settled(["eu", "eu", "us", "us", "ap"], ["n3", "n4", "n5"])).toEqual(["ap", "eu", "us"]);
+  expect(finalVoterRegions(["eu", "eu", "us", "us", "ap"], ["n3", "n4", "n5"])).toEqual([
+    "ap",
+    "eu",
+    "us",
+  ]);
 });
 
 it("gives home and any one other region a majority, with many regions", () => {
   const regions = ["eu", "us", "ap", "sa", "af", "eu"];
-  expect(settled(regions, ["n1", "n2", "n3", "n4", "n5"]).filter((one) => one === "eu")).toEqual([
-    "eu",
-    "eu",
-  ]);
+  expect(
+    finalVoterRegions(regions, ["n1", "n2", "n3", "n4", "n5"]).filter((one) => one === "eu"),
+  ).toEqual(["eu", "eu"]);
 });
 
 it("looks at one candidate of each region, however many nodes there are", () => {
@@ -65,7 +68,7 @@ it("looks at one candidate of each region, however many nodes there are", () => 
 
 it("leaves no region a majority alone, except home where there are only two", () => {
   const three = ["eu", "eu", "eu", "us", "ap"];
-  expect(settled(three, ["n1", "n2", "n3"])).not.toEqual(["eu", "eu", "eu"]);
+  expect(finalVoterRegions(three, ["n1", "n2", "n3"])).not.toEqual(["eu", "eu", "eu"]);
   const two = ["eu", "eu", "us", "us", "us"];
-  expect(settled(two, ["n1", "n3", "n4"])).toEqual(["eu", "eu", "us"]);
+  expect(finalVoterRegions(two, ["n1", "n3", "n4"])).toEqual(["eu", "eu", "us"]);
 });

@@ -6,10 +6,10 @@ import { initialControlState } from "../../../src/control/state/control-state.js
 import { nodeId } from "../../../src/model/ids.js";
 
 /** Nodes n1, n2, … in these zones. */
-function stateOf(zones: readonly string[], away: readonly string[] = []): ControlState {
+function stateOf(zones: readonly string[], down: readonly string[] = []): ControlState {
   const nodes = zones.map((zone, at): [ReturnType<typeof nodeId>, NodeRecord] => {
     const id = nodeId(`n${at + 1}`);
-    const state = away.includes(id) ? "DRAINING" : "ACTIVE";
+    const state = down.includes(id) ? "DRAINING" : "ACTIVE";
     return [id, { id, region: "here", zone, state } as NodeRecord];
   });
   return { ...initialControlState, nodes: new Map(nodes) };

@@ -37,7 +37,7 @@ function record(state: NodeState, at: Incarnation): NodeRecord {
   };
 }
 
-class Bench {
+class Harness {
   readonly grantor = new LeaseGrantor();
   now = 1000;
   state: ControlState = { ...initialControlState, settings, appliedIndex: 50 };
@@ -93,7 +93,7 @@ const member = { node: n1, incarnation: incarnation(5) };
 
 describe("a confirmation", () => {
   it("carries the incarnation, heartbeat, grant and the leader's map version", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat();
     bench.round();
     expect(bench.grants()).toEqual([
@@ -111,7 +111,7 @@ describe("a confirmation", () => {
   });
 
   it("needs a round that began after the heartbeat arrived ⚑", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     const early = bench.begin();
     bench.beat();
     bench.grantor.roundConfirmed(early, 50);
@@ -122,7 +122,7 @@ describe("a confirmation", () => {
   });
 
   it("waits until the leader has applied up to the read index ⚑", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat();
     bench.round(51);
     expect(bench.grants()).toEqual([]);
@@ -131,7 +131,7 @@ describe("a confirmation", () => {
   });
 
   it("is not given when the round failed", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat();
     bench.grantor.roundAborted(bench.begin());
     bench.round();
@@ -144,7 +144,7 @@ describe("a confirmation", () => {
       ["GONE", 5],
       ["ACTIVE", 6],
     ] as const) {
-      const bench = new Bench();
+      const bench = new Harness();
       bench.beat();
       bench.round(51);
       expect(bench.grants()).toEqual([]);
@@ -152,7 +152,7 @@ describe("a confirmation", () => {
       bench.state = { ...bench.state, appliedIndex: 51 };
       expect(bench.grants()).toEqual([]);
     }
-    const bench = new Bench();
+    const bench = new Harness();
     bench.state = { ...bench.state, nodes: new Map() };
     bench.beat();
     bench.round();
@@ -160,7 +160,7 @@ describe("a confirmation", () => {
   });
 
   it("is given to a draining node", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.registered("DRAINING", 5);
     bench.beat();
     bench.round();
@@ -168,7 +168,7 @@ describe("a confirmation", () => {
   });
 
   it("is not repeated for a duplicate or reordered heartbeat", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     const heartbeat = bench.beat();
     expect(bench.grantor.arrived(heartbeat)).toBe(false);
     expect(bench.grantor.arrived({ ...heartbeat, heartbeatSeq: 1 })).toBe(false);
@@ -177,7 +177,7 @@ describe("a confirmation", () => {
   });
 
   it("never grants more than the failover wait", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.registered("ACTIVE", 5, { ...settings, leaseMs: 2000, leaseWaitMs: 1500 });
     bench.beat();
     bench.round();
@@ -187,7 +187,7 @@ describe("a confirmation", () => {
 
 describe("a freeze", () => {
   it("stops confirmations, those that await their round included ⚑", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat();
     bench.round(51);
     bench.grantor.freeze(member);
@@ -203,7 +203,7 @@ describe("a freeze", () => {
   });
 
   it("applies to one incarnation, not the next", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.grantor.freeze(member);
     bench.registered("ACTIVE", 9);
     bench.beat({ incarnation: incarnation(9) });
@@ -214,7 +214,7 @@ describe("a freeze", () => {
 
 describe("lease expiry", () => {
   it("is a full lease after the last confirmation was sent", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     expect(bench.grantor.leaseEnd(member)).toBe(longAgo);
     bench.beat();
     bench.now = 1700;
@@ -224,7 +224,7 @@ describe("lease expiry", () => {
   });
 
   it("is not brought forward by a later reduction of the wait", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat();
     bench.round();
     bench.grants();
@@ -236,7 +236,7 @@ describe("lease expiry", () => {
   });
 
   it("still applies to a superseded incarnation until it is proved dead ⚑", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat();
     bench.round();
     bench.grants();
@@ -248,7 +248,7 @@ describe("lease expiry", () => {
   });
 
   it("is cleared by a surrender, along with confirmations up to that heartbeat ⚑", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat();
     bench.round();
     expect(bench.grants()).toHaveLength(1);
@@ -262,7 +262,7 @@ describe("lease expiry", () => {
   });
 
   it("still applies if a heartbeat after the surrendered one was confirmed ⚑", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat();
     bench.beat({ gaveUpThrough: 1 });
     bench.round();
@@ -275,7 +275,7 @@ describe("lease expiry", () => {
 
 describe("a process that sends heartbeats", () => {
   it("counts as reachable while it acknowledges confirmations", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat();
     expect(bench.grantor.isInContact(member)).toBe(true);
     bench.round();
@@ -293,7 +293,7 @@ describe("a process that sends heartbeats", () => {
   });
 
   it("counts as reachable while this leader sends no confirmations", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat();
     bench.round();
     bench.grants();
@@ -302,7 +302,7 @@ describe("a process that sends heartbeats", () => {
   });
 
   it("counts as unreachable while nothing is delivered to it", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat({ heardSeq: 0 });
     for (let beat = 0; beat < 10; beat++) {
       bench.round();
@@ -313,7 +313,7 @@ describe("a process that sends heartbeats", () => {
   });
 
   it("counts as reachable again once its state shows that it is fenced", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat();
     bench.round();
     bench.grants();

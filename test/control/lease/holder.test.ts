@@ -22,7 +22,7 @@ const content: HeartbeatContent = {
 };
 
 /** A holder with its own clock. Wall time advances with it by default. */
-class Bench {
+class Harness {
   readonly holder = new LeaseHolder({ self, settings: settingsForLease(1000) });
   now = 50_000;
   wallAhead = 1_000_000;
@@ -61,7 +61,7 @@ class Bench {
 
 describe("a lease", () => {
   it("is counted from the moment the heartbeat was sent, not from its confirmation", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     const sentAt = bench.now;
     const { heartbeatSeq } = bench.beat();
     bench.now = sentAt + 600;
@@ -73,7 +73,7 @@ describe("a lease", () => {
   });
 
   it("lasts as long as the confirmation grants, whatever the node's settings say", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.confirm(bench.beat().heartbeatSeq, { leaseMs: 300 });
     bench.now += 299;
     expect(bench.holds()).toBe(true);
@@ -82,7 +82,7 @@ describe("a lease", () => {
   });
 
   it("ends by the wall clock when a suspended machine stopped the monotonic one ⚑", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.confirm(bench.beat().heartbeatSeq);
     bench.now += 100;
     bench.wallAhead += 919;
@@ -92,7 +92,7 @@ describe("a lease", () => {
   });
 
   it("is not lengthened by a wall clock that jumps back", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.confirm(bench.beat().heartbeatSeq);
     bench.wallAhead -= 100_000;
     bench.now += 1000;
@@ -100,14 +100,14 @@ describe("a lease", () => {
   });
 
   it("is valid once the node's map has reached the confirmation's version", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.confirm(bench.beat().heartbeatSeq, { mapVersion: mapVersion(11) });
     expect(bench.holds(10)).toBe(false);
     expect(bench.holds(11)).toBe(true);
   });
 
   it("is valid under any unexpired confirmation, not only the latest", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.confirm(bench.beat().heartbeatSeq, { mapVersion: mapVersion(10) });
     bench.now += 500;
     bench.confirm(bench.beat().heartbeatSeq, { mapVersion: mapVersion(20) });
@@ -121,7 +121,7 @@ describe("a lease", () => {
   });
 
   it("is never shortened by reordered confirmations", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     const first = bench.beat().heartbeatSeq;
     bench.now += 400;
     const second = bench.beat().heartbeatSeq;
@@ -132,7 +132,7 @@ describe("a lease", () => {
   });
 
   it("ignores late confirmations and those for another incarnation or an unsent heartbeat", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     const { heartbeatSeq } = bench.beat();
     expect(bench.confirm(heartbeatSeq, { incarnation: incarnation(4) })).toBe("foreign");
     expect(bench.confirm(heartbeatSeq + 1)).toBe("unknown");
@@ -144,7 +144,7 @@ describe("a lease", () => {
 
 describe("heartbeats", () => {
   it("are due immediately, then periodically and on changes", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     expect(bench.holder.heartbeatDue(bench.instant)).toBe(true);
     expect(bench.beat().heartbeatSeq).toBe(1);
     expect(bench.holder.heartbeatDue(bench.instant)).toBe(false);
@@ -156,7 +156,7 @@ describe("heartbeats", () => {
   });
 
   it("follow the interval of changed settings", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.holder.changeSettings(settingsForLease(100));
     bench.beat();
     bench.now += 20;
@@ -166,7 +166,7 @@ describe("heartbeats", () => {
 
 describe("surrendering a lease", () => {
   it("ends the lease and ignores confirmations up to the heartbeat it names ⚑", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.confirm(bench.beat().heartbeatSeq);
     const inFlight = bench.beat().heartbeatSeq;
     bench.holder.giveUp();
@@ -180,7 +180,7 @@ describe("surrendering a lease", () => {
   });
 
   it("is repeated only until a later heartbeat is confirmed", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.beat();
     bench.holder.giveUp();
     expect(bench.beat().gaveUpThrough).toBe(1);
@@ -191,7 +191,7 @@ describe("surrendering a lease", () => {
   });
 
   it("happens at the second lagging sample in a row without a renewal between", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.confirm(bench.beat().heartbeatSeq);
     expect(bench.beat(251).gaveUpThrough).toBe(0);
     expect(bench.holds()).toBe(true);
@@ -200,7 +200,7 @@ describe("surrendering a lease", () => {
   });
 
   it("does not happen when a renewal came between, nor below the threshold", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.confirm(bench.beat(251).heartbeatSeq);
     bench.confirm(bench.beat(251).heartbeatSeq);
     bench.confirm(bench.beat(251).heartbeatSeq);
@@ -212,7 +212,7 @@ describe("surrendering a lease", () => {
   });
 
   it("needs more than 150 ms of lag, however short the lease", () => {
-    const bench = new Bench();
+    const bench = new Harness();
     bench.holder.changeSettings(settingsForLease(200));
     for (let beat = 0; beat < 4; beat++) expect(bench.beat(150).gaveUpThrough).toBe(0);
     bench.beat(151);

@@ -13,8 +13,8 @@ function check(world: HostileWorld, seed: number): number {
     const servers = world.servers(shard);
     served += servers.length;
     if (servers.length > 1) {
-      const story = world.history.slice(-12).join("\n");
-      expect.fail(`seed ${seed}, t ${world.t}, shard ${shard}: ${servers.join(" and ")}\n${story}`);
+      const trace = world.history.slice(-12).join("\n");
+      expect.fail(`seed ${seed}, t ${world.t}, shard ${shard}: ${servers.join(" and ")}\n${trace}`);
     }
   }
   return served;

@@ -11,8 +11,8 @@ import { Machine } from "../machine.js";
 const nodes = 3;
 const noneLost = { permits: 0, until: longAgo };
 
-/** Processes that report what they were granted last, and always want more. */
-function sharedBufferOptions(total: number, unknownUntil: Instant = longAgo) {
+/** Processes that report their latest grant and always request more permits. */
+function permitPool(total: number, unknownUntil: Instant = longAgo) {
   const loans = new Loans(total, unknownUntil);
   const held = new Map<string, number>();
   let seq = 0;
@@ -27,7 +27,7 @@ function sharedBufferOptions(total: number, unknownUntil: Instant = longAgo) {
 }
 
 it("regrants a permit only after its holder acknowledges the revocation", () => {
-  const { beat } = sharedBufferOptions(4);
+  const { beat } = permitPool(4);
   expect(beat("a", 0)).toBe(4);
   expect(beat("b", 1)).toBe(0);
   expect(beat("a", 2)).toBe(2);
@@ -37,7 +37,7 @@ it("regrants a permit only after its holder acknowledges the revocation", () => 
 });
 
 it("rotates a single permit among competing processes", () => {
-  const { beat } = sharedBufferOptions(1);
+  const { beat } = permitPool(1);
   const turns = { a: 0, b: 0, c: 0 };
   for (let now = 0; now < 30_000; now += 100) {
     for (const member of ["a", "b", "c"] as const) turns[member] += beat(member, now);
@@ -46,10 +46,10 @@ it("rotates a single permit among competing processes", () => {
 });
 
 it("counts permits unreported to a new leader until their loads must have ended", () => {
-  const { loans, held, beat } = sharedBufferOptions(6, instant(1000));
+  const { loans, held, beat } = permitPool(6, instant(1000));
   held.set("a", 2);
   held.set("b", 1);
-  // Three are missing. A later leader must learn of them before they are granted again.
+  // Three permits are unreported. A later leader must learn of them before they are granted again.
   expect(beat("a", 0) + beat("b", 0)).toBe(3);
   expect(loans.grant("a", 10, instant(1))?.lost).toEqual({ permits: 3, until: 1000 });
   for (let now = 2; now < 10; now++) beat(now % 2 === 0 ? "a" : "b", now);
@@ -58,7 +58,7 @@ it("counts permits unreported to a new leader until their loads must have ended"
 });
 
 it("replaces the permits of one terminated process, but not those of a second", () => {
-  const { loans, held, beat } = sharedBufferOptions(4);
+  const { loans, held, beat } = permitPool(4);
   const settle = (from: number, ...members: readonly string[]): number => {
     for (let now = from; now < from + 20; now++) for (const member of members) beat(member, now);
     return members.reduce((sum, member) => sum + (held.get(member) ?? 0), 0);
@@ -77,16 +77,16 @@ it("ignores a confirmation older than the latest", () => {
   const machine = new Machine().bootstrap();
   const [namespace] = machine.state.namespaces.values();
   if (namespace === undefined) throw new Error("there is a first namespace");
-  const { id: of, config } = namespace;
+  const { id: namespaceId, config } = namespace;
   const budget = { ...namespace, config: { ...config, originConcurrency: 9 } };
   const origins = new Origins(new Random(1));
   const now = instant(0);
   const namespaces = new Map([["default", budget]]);
   origins.reconfigure({ ...machine.state, namespaces }, now);
   const grant = (seq: number, permits: number): number | undefined => {
-    const grants = [{ namespace: of, permits, lost: 0, lostMs: 0 }];
+    const grants = [{ namespace: namespaceId, permits, lost: 0, lostMs: 0 }];
     origins.granted(seq, grants, { settings: defaultSettings, now });
-    return origins.of(of)?.report.held;
+    return origins.of(namespaceId)?.report.held;
   };
   expect([grant(1, 5), grant(3, 2), grant(2, 7), grant(4, 3)]).toEqual([5, 2, 2, 3]);
 });

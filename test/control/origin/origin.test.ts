@@ -65,14 +65,14 @@ describe("permits", () => {
 
   it("limit loads per second, with a small burst", () => {
     const { load } = origin({ originRate: 100 }, 1000);
-    const begun = (from: number, to: number): number => {
+    const loadsStarted = (from: number, to: number): number => {
       let count = 0;
       for (let now = from; now < to; now++)
         if (load(now * 2, now) || load(now * 2 + 1, now)) count++;
       return count;
     };
-    expect(begun(0, 1000)).toBeGreaterThanOrEqual(100);
-    expect(begun(1000, 2000)).toBe(100);
+    expect(loadsStarted(0, 1000)).toBeGreaterThanOrEqual(100);
+    expect(loadsStarted(1000, 2000)).toBe(100);
   });
 });
 
@@ -81,18 +81,18 @@ it("backs off increasingly on a failing key, and resets on success", () => {
   const pauseMs = (from: number): number => {
     for (let now = from; ; now++) if (load(1, now)) return now - from;
   };
-  const rests: number[] = [];
+  const backoffs: number[] = [];
   let now = 0;
   for (let failures = 0; failures < 5; failures++) {
-    const rested = pauseMs(now);
-    rests.push(rested);
-    now += rested;
+    const backoffMs = pauseMs(now);
+    backoffs.push(backoffMs);
+    now += backoffMs;
     end(1, "failed", now);
   }
-  expect(rests[0]).toBe(0);
-  expect(rests[1]).toBeLessThanOrEqual(50);
-  expect(rests[4]).toBeGreaterThan(500);
-  expect(rests[4]).toBeLessThanOrEqual(1000);
+  expect(backoffs[0]).toBe(0);
+  expect(backoffs[1]).toBeLessThanOrEqual(50);
+  expect(backoffs[4]).toBeGreaterThan(500);
+  expect(backoffs[4]).toBeLessThanOrEqual(1000);
   now += pauseMs(now);
   end(1, "worked", now);
   expect(pauseMs(now)).toBe(0);

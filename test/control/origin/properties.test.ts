@@ -12,7 +12,7 @@ import { HostileWorld, stepMs } from "../lease/lease-world.js";
 
 const timeoutMs = 300;
 /** Long enough for all earlier loads, leases and elections to have no more effect. */
-const calmMs = 2500;
+const settleMs = 2500;
 
 type Running = { readonly node: FakeNode; readonly load: string; readonly endsAt: number };
 
@@ -21,7 +21,7 @@ class Callers {
   readonly #world: HostileWorld;
   readonly #random: Random;
   running: Running[] = [];
-  /** Loads that began at each process, and how long it served. */
+  /** The loads that each process started, and how long it served. */
   readonly begun = new Map<FakeNode, number>();
   readonly servedMs = new Map<FakeNode, number>();
   #loads = 0;
@@ -63,10 +63,10 @@ class Callers {
     now: Parameters<Origin["tick"]>[0],
   ): void {
     const load = `${++this.#loads}`;
-    // By the node's clock, which may be the faster one.
+    // Measured on the node's clock, which may run fast.
     origin.begin(load, address, after(now, timeoutMs * 2), now);
-    const lasts = this.#random.pick([5, 20, 20, 100, timeoutMs]);
-    this.running.push({ node, load, endsAt: this.#world.t + lasts });
+    const durationMs = this.#random.pick([5, 20, 20, 100, timeoutMs]);
+    this.running.push({ node, load, endsAt: this.#world.t + durationMs });
     this.begun.set(node, (this.begun.get(node) ?? 0) + 1);
   }
 }
@@ -86,29 +86,29 @@ function hostile(seed: number, originConcurrency: number) {
 it.each([1, 2, 3, 4, 5, 6])("loads never exceed twice the budget (seed %d)", (seed) => {
   const budget = seed % 2 === 0 ? 2 : 9;
   const { world, callers } = hostile(seed, budget);
-  let most = 0;
+  let max = 0;
   while (world.t < 10_000) {
     world.step();
     if (world.t > 1500 && world.random.chance(0.008)) world.fault();
     callers.step();
-    most = Math.max(most, callers.running.length);
-    if (most <= 2 * budget) continue;
-    const story = world.history.slice(-12).join("\n");
-    expect.fail(`seed ${seed}, t ${world.t}: ${most} loads, the budget is ${budget}\n${story}`);
+    max = Math.max(max, callers.running.length);
+    if (max <= 2 * budget) continue;
+    const trace = world.history.slice(-12).join("\n");
+    expect.fail(`seed ${seed}, t ${world.t}: ${max} loads, the budget is ${budget}\n${trace}`);
   }
-  expect(most).toBeGreaterThanOrEqual(budget);
+  expect(max).toBeGreaterThanOrEqual(budget);
   world.heal();
   callers.begun.clear();
   callers.servedMs.clear();
   let { nodes } = world.state;
-  let calmFrom = world.t + calmMs;
+  let stableFrom = world.t + settleMs;
   for (const end = world.t + 6000; world.t < end; ) {
     world.step();
     callers.step();
     // Messages are still lost, and occasionally a process is fenced as a result.
-    if (nodes !== world.state.nodes) calmFrom = world.t + calmMs;
+    if (nodes !== world.state.nodes) stableFrom = world.t + settleMs;
     nodes = world.state.nodes;
-    if (world.t > calmFrom) expect(callers.running.length).toBeLessThanOrEqual(budget);
+    if (world.t > stableFrom) expect(callers.running.length).toBeLessThanOrEqual(budget);
   }
   // No node starves, although there may be fewer permits than nodes.
   for (const [node, servedMs] of callers.servedMs) {

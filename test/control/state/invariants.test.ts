@@ -5,7 +5,7 @@ import { brokenInvariant, brokenState } from "../../../src/control/state/invaria
 import type { Shard } from "../../../src/model/shard-map.js";
 import { Machine, threeNodes } from "../machine.js";
 
-const served = (): Machine => threeNodes(2).serve(0, "n1", "n2").serve(1, "n2", "n3");
+const servingCluster = (): Machine => threeNodes(2).serve(0, "n1", "n2").serve(1, "n2", "n3");
 
 /** Returns the violation reported if the next entry changed these fields. */
 function output(machine: Machine, change: Partial<ControlState>): string | undefined {
@@ -16,7 +16,7 @@ function output(machine: Machine, change: Partial<ControlState>): string | undef
 }
 
 /** Returns the violation reported for a change to shard 0. */
-function saidOfShard(machine: Machine, change: Partial<Shard>): string | undefined {
+function shardViolation(machine: Machine, change: Partial<Shard>): string | undefined {
   const configVersion = (machine.state.appliedIndex + 1) as never;
   const shard = { ...machine.shard(0), configVersion, ...change };
   return output(machine, { shards: [shard, machine.shard(1)] });
@@ -24,14 +24,14 @@ function saidOfShard(machine: Machine, change: Partial<Shard>): string | undefin
 
 describe("brokenInvariant", () => {
   it("accepts unchanged states", () => {
-    const { state } = served();
+    const { state } = servingCluster();
     expect(brokenInvariant(state, state)).toBeUndefined();
     expect(brokenInvariant(state, { ...state, appliedIndex: 99 })).toBeUndefined();
-    expect(saidOfShard(served(), {})).toBeUndefined();
+    expect(shardViolation(servingCluster(), {})).toBeUndefined();
   });
 
   it("detects decreasing counters", () => {
-    const machine = served();
+    const machine = servingCluster();
     const { appliedIndex, mapVersion } = machine.state;
     expect(output(machine, { appliedIndex: appliedIndex - 1, mapVersion })).toContain("I5");
     expect(output(machine, { mapVersion: 1 as never })).toContain("mapVersion fell");
@@ -46,7 +46,7 @@ describe("brokenInvariant", () => {
   });
 
   it("detects an epoch that decreases, jumps, lacks an ordinal or has two primaries (I6)", () => {
-    const machine = served();
+    const machine = servingCluster();
     machine.must(machine.begin(0, "n2"));
     machine.must(machine.abort(0));
     machine.must({ kind: "flush-namespace", name: "default" });
@@ -54,67 +54,69 @@ describe("brokenInvariant", () => {
     const primary = machine.member("n2");
     const backups = [machine.member("n1")];
     const next = (machine.state.appliedIndex + 1) as never;
-    expect(saidOfShard(machine, { epoch: (epoch - 1) as never })).toContain("I6");
-    expect(saidOfShard(machine, { epoch: (epoch + 1) as never, ordinal: 3 })).toContain("I6");
-    expect(saidOfShard(machine, { epoch: next, ordinal })).toContain("I6");
-    expect(saidOfShard(machine, { ordinal: ordinal + 1 })).toContain("I6");
-    expect(saidOfShard(machine, { primary, backups })).toContain("second primary");
+    expect(shardViolation(machine, { epoch: (epoch - 1) as never })).toContain("I6");
+    expect(shardViolation(machine, { epoch: (epoch + 1) as never, ordinal: 3 })).toContain("I6");
+    expect(shardViolation(machine, { epoch: next, ordinal })).toContain("I6");
+    expect(shardViolation(machine, { ordinal: ordinal + 1 })).toContain("I6");
+    expect(shardViolation(machine, { primary, backups })).toContain("second primary");
     const kept = { epoch: next, ordinal: 3, beginning: "kept" } as const;
-    expect(saidOfShard(machine, { ...kept, primary, backups })).toBeUndefined();
-    expect(saidOfShard(machine, { ...kept, beginning: "cold" })).toContain("coldEpoch");
-    expect(saidOfShard(machine, { ...kept, coldEpoch: next })).toContain("coldEpoch");
-    expect(saidOfShard(machine, { ...kept, coldEpoch: 1 as never })).toContain(
+    expect(shardViolation(machine, { ...kept, primary, backups })).toBeUndefined();
+    expect(shardViolation(machine, { ...kept, beginning: "cold" })).toContain("coldEpoch");
+    expect(shardViolation(machine, { ...kept, coldEpoch: next })).toContain("coldEpoch");
+    expect(shardViolation(machine, { ...kept, coldEpoch: 1 as never })).toContain(
       "coldEpoch decreased",
     );
   });
 
   it("detects a change without a new configVersion", () => {
-    const machine = served();
+    const machine = servingCluster();
     const { configVersion } = machine.shard(0);
-    expect(saidOfShard(machine, { configVersion })).toContain("configVersion");
+    expect(shardViolation(machine, { configVersion })).toContain("configVersion");
   });
 
   it("detects ranges that do not partition the slots (I12)", () => {
-    const machine = served();
+    const machine = servingCluster();
     const { lo, hi } = machine.shard(0).slots;
-    expect(saidOfShard(machine, { slots: { lo, hi: (hi - 1) as never } })).toContain("I12");
-    expect(saidOfShard(machine, { slots: { lo, hi: (hi + 1) as never } })).toContain("I12");
-    expect(saidOfShard(machine, { slots: { lo: 1 as never, hi } })).toContain("I12");
+    expect(shardViolation(machine, { slots: { lo, hi: (hi - 1) as never } })).toContain("I12");
+    expect(shardViolation(machine, { slots: { lo, hi: (hi + 1) as never } })).toContain("I12");
+    expect(shardViolation(machine, { slots: { lo: 1 as never, hi } })).toContain("I12");
     expect(output(machine, { shards: [machine.shard(0)] })).toContain("vanished");
   });
 
   it("detects a stale or removed member anywhere in a shard (I15)", () => {
-    const machine = served();
+    const machine = servingCluster();
     const stale = { ...machine.member("n3"), incarnation: 1 as never };
     const { backups, inSync } = machine.shard(0);
-    expect(saidOfShard(machine, { backups: [...backups, stale] })).toContain("I15");
-    expect(saidOfShard(machine, { joining: [stale] })).toContain("I15");
+    expect(shardViolation(machine, { backups: [...backups, stale] })).toContain("I15");
+    expect(shardViolation(machine, { joining: [stale] })).toContain("I15");
     const node = machine.state.nodes.get("n2" as never);
     if (node === undefined) throw new Error("no node");
     const nodes = new Map([...machine.state.nodes, [node.id, { ...node, state: "GONE" as const }]]);
     expect(output(machine, { nodes })).toContain("I15");
-    expect(saidOfShard(machine, { inSync: [...inSync, stale] })).toContain(
+    expect(shardViolation(machine, { inSync: [...inSync, stale] })).toContain(
       "has no complete replica",
     );
   });
 
   it("detects member sets that are not nested", () => {
-    const machine = served();
+    const machine = servingCluster();
     const [n1, n2, n3] = ["n1", "n2", "n3"].map((name) => machine.member(name));
     if (!(n1 && n2 && n3)) throw new Error("no members");
-    expect(saidOfShard(machine, { inSync: [n2] })).toContain("primary is not in");
-    expect(saidOfShard(machine, { inSync: [n1, n3] })).toContain("complete replica");
-    expect(saidOfShard(machine, { inSync: [n1, n3], joining: [n3] })).toContain("complete replica");
-    expect(saidOfShard(machine, { inSync: [n1, n1] })).toContain("duplicate");
-    expect(saidOfShard(machine, { backups: [n2, n2] })).toContain("two replicas");
-    expect(saidOfShard(machine, { joining: [n2] })).toContain("two replicas");
+    expect(shardViolation(machine, { inSync: [n2] })).toContain("primary is not in");
+    expect(shardViolation(machine, { inSync: [n1, n3] })).toContain("complete replica");
+    expect(shardViolation(machine, { inSync: [n1, n3], joining: [n3] })).toContain(
+      "complete replica",
+    );
+    expect(shardViolation(machine, { inSync: [n1, n1] })).toContain("duplicate");
+    expect(shardViolation(machine, { backups: [n2, n2] })).toContain("two replicas");
+    expect(shardViolation(machine, { joining: [n2] })).toContain("two replicas");
   });
 
   it("detects operations and shards that do not reference each other", () => {
-    const machine = served();
+    const machine = servingCluster();
     machine.must(machine.begin(0, "n2"));
-    expect(saidOfShard(machine, { pendingOp: undefined })).toContain("no shard refers");
-    expect(saidOfShard(machine, { pendingOp: 7 })).toContain("not running");
+    expect(shardViolation(machine, { pendingOp: undefined })).toContain("no shard refers");
+    expect(shardViolation(machine, { pendingOp: 7 })).toContain("not running");
     const pendingOp = 1;
     const configVersion = (machine.index + 1) as never;
     const other = { ...machine.shard(1), pendingOp, configVersion };
@@ -122,18 +124,18 @@ describe("brokenInvariant", () => {
   });
 
   it("detects namespace versions that decrease or run ahead", () => {
-    const machine = served();
+    const machine = servingCluster();
     const record = machine.state.namespaces.get("default");
     if (record === undefined) throw new Error("no default");
     const { mapVersion } = machine.state;
-    const with_ = (change: Partial<NamespaceRecord>) =>
+    const namespaceViolation = (change: Partial<NamespaceRecord>) =>
       output(machine, { mapVersion, namespaces: new Map([["default", { ...record, ...change }]]) });
-    expect(with_({ version: 0 })).toContain("decreased");
-    expect(with_({ generation: 0 })).toContain("decreased");
-    expect(with_({ effectiveVersion: 99 })).toContain("before it is committed");
-    expect(with_({ id: 0 as never })).toContain("older id");
-    expect(with_({ name: "other" })).toContain("is called");
-    expect(with_({ version: 9 })).toBeUndefined();
+    expect(namespaceViolation({ version: 0 })).toContain("decreased");
+    expect(namespaceViolation({ generation: 0 })).toContain("decreased");
+    expect(namespaceViolation({ effectiveVersion: 99 })).toContain("before it is committed");
+    expect(namespaceViolation({ id: 0 as never })).toContain("older id");
+    expect(namespaceViolation({ name: "other" })).toContain("is called");
+    expect(namespaceViolation({ version: 9 })).toBeUndefined();
   });
 
   it("detects vanished nodes and decreasing incarnations", () => {
@@ -142,14 +144,14 @@ describe("brokenInvariant", () => {
     const node = machine.state.nodes.get("n1" as never);
     if (node === undefined) throw new Error("no node");
     expect(output(machine, { nodes: new Map() })).toContain("vanished");
-    const fallen = new Map([[node.id, { ...node, incarnation: 1 as never }]]);
-    expect(output(machine, { nodes: fallen })).toContain("incarnation decreased");
+    const regressed = new Map([[node.id, { ...node, incarnation: 1 as never }]]);
+    expect(output(machine, { nodes: regressed })).toContain("incarnation decreased");
   });
 });
 
 describe("brokenState", () => {
   it("checks a single state", () => {
-    const { state } = served();
+    const { state } = servingCluster();
     expect(brokenState(state)).toBeUndefined();
     expect(brokenState({ ...state, shards: state.shards.slice(1) })).toContain("I12");
     expect(brokenState({ ...state, requests: hugeMap() })).toContain("remembered requests");

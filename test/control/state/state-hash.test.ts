@@ -11,7 +11,7 @@ import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import { threeNodes } from "../machine.js";
 
 /** A record that counts how often its index or version is read. */
-function watched<T extends object>(record: T, name: keyof T, read: () => void): T {
+function withReadCounter<T extends object>(record: T, name: keyof T, read: () => void): T {
   const value = record[name];
   return Object.defineProperty({ ...record }, name, {
     enumerable: true,
@@ -23,18 +23,18 @@ function watched<T extends object>(record: T, name: keyof T, read: () => void): 
 }
 
 /** A state machine with `count` namespaces and stored requests; `reads` counts accesses to them. */
-function filled(count: number) {
+function populatedMachine(count: number) {
   const machine = threeNodes();
   const reads = { namespaces: 0, requests: 0 };
   const config = { ...defaultNamespaceConfig, maxBytes: 1024 };
   const names = Array.from({ length: count }, (_, at): [string, NamespaceRecord] => {
     const identity = { id: namespaceId(100_000 + at), name: `n${at}`, version: 1 };
     const record = { ...identity, effectiveVersion: 1, generation: 1, config };
-    return [record.name, watched(record, "generation", () => reads.namespaces++)];
+    return [record.name, withReadCounter(record, "generation", () => reads.namespaces++)];
   });
   const requests = Array.from({ length: count }, (_, at): [string, RequestRow] => {
     const result = { ok: true, index: 1, conflicts: [], value: 0 } as const;
-    return [`r${at}`, watched({ index: 1, result }, "index", () => reads.requests++)];
+    return [`r${at}`, withReadCounter({ index: 1, result }, "index", () => reads.requests++)];
   });
   const namespaces = SortedMap.of([...machine.state.namespaces, ...names]);
   machine.state = { ...machine.state, namespaces, requests: RequestTable.of(new Map(requests)) };
@@ -46,7 +46,7 @@ function filled(count: number) {
 it.each([90, 900])(
   "rehashes only the changed records among %i namespaces and requests",
   (count) => {
-    const { machine, reads } = filled(count);
+    const { machine, reads } = populatedMachine(count);
     const config = { ...defaultNamespaceConfig, maxBytes: 1024 };
     const commands: Command[] = [
       { kind: "create-namespace", name: "another", config },

@@ -8,7 +8,7 @@ function count(value: number): string {
 }
 
 /** Formats a value in the largest unit that divides it, so that nothing is rounded. */
-function exactly(units: Readonly<Record<string, number>>): (value: number) => string {
+function exactFormatter(units: Readonly<Record<string, number>>): (value: number) => string {
   return (value) => {
     const fitting = Object.entries(units).find(([, size]) => value % size === 0);
     if (fitting === undefined) throw new Error(`no unit divides ${value}`);
@@ -16,8 +16,8 @@ function exactly(units: Readonly<Record<string, number>>): (value: number) => st
   };
 }
 
-const size = exactly({ MiB: 2 ** 20, KiB: 2 ** 10, bytes: 1 });
-const time = exactly({ days: 86_400_000, min: 60_000, s: 1000, ms: 1 });
+const size = exactFormatter({ MiB: 2 ** 20, KiB: 2 ** 10, bytes: 1 });
+const time = exactFormatter({ days: 86_400_000, min: 60_000, s: 1000, ms: 1 });
 
 const sections: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
   "Keys and values": [

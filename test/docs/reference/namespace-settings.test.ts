@@ -11,7 +11,7 @@ import { code, expectSection, table } from "../generated.js";
 
 const kinds = { bytes: "a size", ms: "a duration", percent: "0 to 100", count: "a number" };
 
-function takes(setting: NamespaceSetting): string {
+function acceptedValues(setting: NamespaceSetting): string {
   if (setting.name === "max_bytes") return "a size or `auto`";
   if (setting.name === "trusted_outage") return "a duration, `auto` or `none`";
   if (setting.kind === "toggle") return "`true`, `false`";
@@ -34,7 +34,7 @@ function standard(setting: NamespaceSetting): string {
 
 it("lists every namespace setting with its values and default", () => {
   const rows = settingRows.map(([, setting]) => {
-    return [code(setting.name), setting.help, takes(setting), standard(setting)];
+    return [code(setting.name), setting.help, acceptedValues(setting), standard(setting)];
   });
   const heads = ["Setting", "Meaning", "Values", "Default"];
   expectSection("docs/reference/namespaces.md", "settings", table(heads, rows));

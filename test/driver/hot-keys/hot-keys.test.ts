@@ -18,7 +18,7 @@ const namespace = {
   shareBytes: 0,
   shareItems: 0,
 };
-const viral = utf8("viral");
+const hotKey = utf8("viral");
 
 /** A node that can serve 10,000 small requests per second, and its clock. */
 function node() {
@@ -42,16 +42,16 @@ function node() {
     second(uses: { viral?: number; writes?: number; others?: number; near?: number }): void {
       const { viral: reads = 0, writes = 0, others = 0, near = 0 } = uses;
       for (let i = 0; i < Math.max(reads, writes, others); i++) {
-        if (i < reads) request(viral);
-        if (i < writes) request(viral, "write");
+        if (i < reads) request(hotKey);
+        if (i < writes) request(hotKey, "write");
         if (i < others) request(utf8(`other ${random.between(0, 100_000)}`));
       }
-      if (near > 0) hot.sampler.near(namespace, viral, near);
+      if (near > 0) hot.sampler.near(namespace, hotKey, near);
       now += 1000;
       hot.tick(instant(now));
     },
     get hint() {
-      return hot.hint(namespace, viral);
+      return hot.hint(namespace, hotKey);
     },
   };
 }
@@ -71,17 +71,17 @@ it("finds any item above the sketch's frequency threshold", () => {
 it("estimates each key's share from a small sample", () => {
   const sampler = new KeySampler();
   const requests = 400_000;
-  let looks = 0;
+  let checks = 0;
   for (let i = 0; i < requests; i++) {
     if (!sampler.isNext()) continue;
-    looks++;
-    sampler.read(namespace, i % 4 === 0 ? viral : utf8(`${i}`), 0);
+    checks++;
+    sampler.read(namespace, i % 4 === 0 ? hotKey : utf8(`${i}`), 0);
   }
   const { uses, cost } = sampler.drain();
-  expect(looks).toBeLessThan(12_000);
+  expect(checks).toBeLessThan(12_000);
   expect(cost / requests).toBeCloseTo(1, 1);
   const [costliest] = uses.toSorted((a, b) => b.cost - a.cost);
-  expect(costliest?.key).toEqual(viral);
+  expect(costliest?.key).toEqual(hotKey);
   expect((costliest?.reads ?? 0) / requests).toBeCloseTo(0.25, 1);
 });
 
@@ -91,7 +91,7 @@ describe("a key", () => {
     second({ others: 5000 });
     expect(hot.list).toEqual([]);
     second({ viral: 3000, others: 2000 });
-    expect(hot.list).toMatchObject([{ namespace: "pages", key: viral, isKept: true }]);
+    expect(hot.list).toMatchObject([{ namespace: "pages", key: hotKey, isKept: true }]);
     expect(hot.list[0]?.weight).toBeCloseTo(0.3, 1);
   });
 
@@ -104,7 +104,7 @@ describe("a key", () => {
   it("is not hot at twenty requests a second, whatever else keeps the node busy", () => {
     const hot = new HotKeys(() => 0.1);
     for (let second = 0; second < 5; second++) {
-      for (let i = 0; i < 20; i++) hot.sampler.read(namespace, viral, 200);
+      for (let i = 0; i < 20; i++) hot.sampler.read(namespace, hotKey, 200);
       hot.tick(instant(second * 1000));
     }
     expect(hot.list).toEqual([]);
@@ -134,7 +134,7 @@ describe("a key", () => {
     const { hot, second } = node();
     second({ viral: 5000 });
     const config = { ...defaultNamespaceConfig, nearAllowed: false };
-    expect(hot.hint({ ...namespace, config }, viral)?.keep).toBe(false);
-    expect(hot.hint({ ...namespace, name: "other" }, viral)).toBeUndefined();
+    expect(hot.hint({ ...namespace, config }, hotKey)?.keep).toBe(false);
+    expect(hot.hint({ ...namespace, name: "other" }, hotKey)).toBeUndefined();
   });
 });

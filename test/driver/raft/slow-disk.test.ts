@@ -4,8 +4,8 @@ import { SlowDisk } from "../../../src/driver/raft/slow-disk.js";
 
 it("warns once during a stalled fsync, and logs the recovery", () => {
   const lines: string[] = [];
-  const note = (text: string) => void lines.push(text);
-  const disk = new SlowDisk({ debug: note, info: note, warn: note, error: note });
+  const log = (text: string) => void lines.push(text);
+  const disk = new SlowDisk({ debug: log, info: log, warn: log, error: log });
   disk.wrote(20);
   expect(lines).toEqual([]);
   disk.waits(600);

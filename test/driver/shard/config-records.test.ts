@@ -16,7 +16,7 @@ function namespace(number: number, version = number): NamespaceRecord {
 }
 
 /** A primary with `count` namespaces, which counts its config lookups in the store. */
-function running(count: number) {
+function primaryWith(count: number) {
   const names = Array.from({ length: count }, (_, at) => namespace(100 + at));
   let present: ControlState = {
     ...state,
@@ -36,7 +36,7 @@ function running(count: number) {
     asked.lists++;
     return namespaces.call(store);
   };
-  /** Applies a change as the table of shards does. Returns how many records it took. */
+  /** Applies a change as the shard table does, and returns the number of records logged. */
   const change = (edit: (namespaces: Map<string, NamespaceRecord>) => void): number => {
     const before = present.namespaces;
     const after = new Map(before);
@@ -51,7 +51,7 @@ function running(count: number) {
 }
 
 it.each([10, 100])("visits only the changed ones of %i namespaces", (count) => {
-  const { driver, change, asked } = running(count);
+  const { driver, change, asked } = primaryWith(count);
   expect(driver.store.namespaces()).toHaveLength(count);
   asked.lists = 0;
   expect(change((all) => all.set("n7", namespace(7)))).toBe(1);
@@ -64,7 +64,7 @@ it.each([10, 100])("visits only the changed ones of %i namespaces", (count) => {
 });
 
 it("visits all namespaces after missing a change", () => {
-  const { driver, change, present } = running(3);
+  const { driver, change, present } = primaryWith(3);
   const missed = new Map(present().namespaces).set("n7", namespace(7));
   driver.logConfigs({ ...present(), namespaces: missed }, instant(1));
   expect(change((all) => all.delete("n100"))).toBe(2);
@@ -72,7 +72,7 @@ it("visits all namespaces after missing a change", () => {
 });
 
 it("logs missing configurations at a new epoch, and reduced budgets after a split", () => {
-  const { driver, present } = running(3);
+  const { driver, present } = primaryWith(3);
   const halves = shard(6, [self, backup], {
     slots: { lo: shard(6, []).slots.lo, hi: 8191 as never },
   });

@@ -7,15 +7,15 @@ import { shardId } from "../../../src/model/ids.js";
 
 it("sends evictions to the backups before the write that has waited for them", () => {
   const events: string[] = [];
-  const note = (event: string): boolean => events.push(event) > 0;
+  const log = (event: string): boolean => events.push(event) > 0;
   const ignore = (): void => undefined;
   const engine = { isCrowded: true, endCrowding: ignore };
-  const victim = { trim: () => events.length === 0 && note("evict") };
+  const victim = { trim: () => events.length === 0 && log("evict") };
   const memory = { settle: ignore, accounts: { forgetRequests: ignore } };
   const drivers = new Map([[shardId(0), victim as never]]);
-  const evictor = new Evictor(engine as never, drivers, memory as never, () => note("replicate"));
+  const evictor = new Evictor(engine as never, drivers, memory as never, () => log("replicate"));
   const error = new CacheError("OVERLOADED", "no room");
-  evictor.waits.add({ call: {} as never, bytes: 1, error, again: () => note("write") });
+  evictor.waits.add({ call: {} as never, bytes: 1, error, again: () => log("write") });
   evictor.settle(instant(0));
   expect(events).toEqual(["evict", "replicate", "write"]);
 });

@@ -11,38 +11,38 @@ const map = (...shards: [string | undefined, number, number][]) =>
     ([node, lo, hi], id) => ({ id, slots: { lo, hi }, primary: node && { node } }) as Shard,
   );
 
-function following(...maps: Shard[][]) {
-  const formers = new FormerPrimaries();
+function trackMaps(...maps: Shard[][]) {
+  const tracker = new FormerPrimaries();
   for (const [at, next] of maps.entries()) {
-    formers.follow(next, maps[at - 1] ?? [], (100 * at) as Instant);
+    tracker.follow(next, maps[at - 1] ?? [], (100 * at) as Instant);
   }
-  return (slot: number, now = 0) => [...formers.of(slot as Slot, now as Instant)];
+  return (slot: number, now = 0) => [...tracker.of(slot as Slot, now as Instant)];
 }
 
 it("tracks each successive primary, only for the slots that it owned", () => {
   const chain = ["a", "b", undefined, "c", "d"].map((node) => map([node, 0, 9], ["z", 10, 19]));
-  const of = following(...chain);
-  expect(of(0)).toEqual(["a", "b", "c"]);
-  expect(of(9)).toEqual(["a", "b", "c"]);
-  expect(of(10)).toEqual([]);
+  const primariesOf = trackMaps(...chain);
+  expect(primariesOf(0)).toEqual(["a", "b", "c"]);
+  expect(primariesOf(9)).toEqual(["a", "b", "c"]);
+  expect(primariesOf(10)).toEqual([]);
 });
 
 it("tracks slots through a merge that reassigns their shard id", () => {
-  const of = following(
+  const primariesOf = trackMaps(
     map(["a", 0, 9], ["b", 10, 19], ["b", 20, 29]),
     map(["a", 0, 19], ["b", 20, 29]),
   );
-  expect(of(15)).toEqual(["b"]);
+  expect(primariesOf(15)).toEqual(["b"]);
 });
 
 it("expires each entry after its retention time", () => {
-  const of = following(...["a", "b", "c"].map((node) => map([node, 0, 9])));
-  expect(of(5, 99)).toEqual(["a", "b"]);
-  expect(of(5, 100)).toEqual(["b"]);
-  expect(of(5, 200)).toEqual([]);
+  const primariesOf = trackMaps(...["a", "b", "c"].map((node) => map([node, 0, 9])));
+  expect(primariesOf(5, 99)).toEqual(["a", "b"]);
+  expect(primariesOf(5, 100)).toEqual(["b"]);
+  expect(primariesOf(5, 200)).toEqual([]);
 });
 
 it("evicts the oldest entry when full", () => {
   const flapping = Array.from({ length: 33_000 }, (_, at) => map([at % 2 ? "b" : "c", 0, 9]));
-  expect(following(map(["a", 0, 9]), ...flapping)(5).sort()).toEqual(["b", "c"]);
+  expect(trackMaps(map(["a", 0, 9]), ...flapping)(5).sort()).toEqual(["b", "c"]);
 });

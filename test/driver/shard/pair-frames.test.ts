@@ -122,28 +122,28 @@ it("is not used while a node of an earlier release may be present", () => {
   ]);
 });
 
-/** Every append has a sequence of its own. Returns those that were applied, and those acked. */
+/** Each append has a unique sequence number. Returns the applied and the acknowledged ones. */
 function exchange(random: Random, faults: number) {
-  const [here, there] = [framesOf(sender), framesOf(receiver)];
+  const [local, remote] = [framesOf(sender), framesOf(receiver)];
   const [applied, acked] = [new Set<number>(), new Set<number>()];
   const flights: ReplicationFrame[] = [];
   const arrive = ({ number = 0, answer, messages }: ReplicationFrame) => {
     if (answer !== undefined) {
-      for (const ack of here.acksOf(receiver, answer)) acked.add(ack.sequence);
+      for (const ack of local.acksOf(receiver, answer)) acked.add(ack.sequence);
       return;
     }
     const exceptions = [...messages.keys()].filter(() => random.chance(0.1));
     for (const [place, message] of messages.entries()) {
       if (!exceptions.includes(place)) applied.add((message as Append).previous);
     }
-    there.frames.owe(sender, number, exceptions, random.chance(0.2));
+    remote.frames.owe(sender, number, exceptions, random.chance(0.2));
   };
   for (let step = 0, next = 1; step < 300; step++) {
     for (let left = step < 200 ? random.between(0, 4) : 0; left > 0; left--) {
-      here.frames.add(receiver, heartbeat(random.between(0, 3), next++));
+      local.frames.add(receiver, heartbeat(random.between(0, 3), next++));
     }
-    if (step % 7 === 0) there.frames.respondToAll();
-    flights.push(...here.sent(), ...there.sent());
+    if (step % 7 === 0) remote.frames.respondToAll();
+    flights.push(...local.sent(), ...remote.sent());
     for (let left = random.between(1, 3); left > 0 && flights.length > 0; left--) {
       const at = random.chance(faults) ? random.between(0, flights.length - 1) : 0;
       const [frame] = random.chance(faults) ? flights.slice(at) : flights.splice(at, 1);

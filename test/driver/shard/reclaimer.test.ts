@@ -25,14 +25,14 @@ function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share 
   let now = 0;
   let worked = 0;
   let freedInAll = 0;
-  let mostAtOnce = 0;
+  let maxConcurrent = 0;
   let longestMs = 0;
   const due: { at: number; work: () => void }[] = [];
   const reclaimer = new Reclaimer({
     shards: () => dead.keys(),
     reclaim: (shard, max) => {
       const freed = Math.min(max * share, dead.get(shard) ?? 0);
-      mostAtOnce = Math.max(mostAtOnce, freed);
+      maxConcurrent = Math.max(maxConcurrent, freed);
       dead.set(shard, (dead.get(shard) ?? 0) - freed);
       const began = worked;
       for (let one = 0; one < freed; one++) worked += costMs(freedInAll++);
@@ -59,7 +59,7 @@ function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share 
     }
   };
   const left = () => [...dead.values()].reduce((a, b) => a + b, 0);
-  return { run, left, most: () => mostAtOnce, longestMs: () => longestMs };
+  return { run, left, most: () => maxConcurrent, longestMs: () => longestMs };
 }
 
 it("keeps its pace when one call covers several ticks", () => {
@@ -96,12 +96,12 @@ it("finds sparse dead items in any shard, and tolerates a dropped shard", () => 
 });
 
 it("scans more slowly where few items are dead", () => {
-  const lookedAt = (share: number): number => {
+  const scannedItems = (share: number): number => {
     const { run, left } = node(new Map([[shardId(0), 1_000_000]]), undefined, share);
     run(200);
     return (1_000_000 - left()) / share;
   };
-  expect(lookedAt(1 / 4)).toBeLessThan(lookedAt(1) / 4);
+  expect(scannedItems(1 / 4)).toBeLessThan(scannedItems(1) / 4);
 });
 
 it("keeps up with eight thousand sets a second whose sizes change", () => {

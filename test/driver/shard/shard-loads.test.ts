@@ -59,7 +59,7 @@ function leaseOf(executed: Executed | undefined): number {
 }
 
 /** A primary without backups, whose turns end automatically. */
-function alone() {
+function singlePrimary() {
   const world = primary();
   world.driver.configure(shard(6, [self], { backups: [] }), state, instant(5));
   const send = (request: DataRequest, now?: number, deadline?: number): void => {
@@ -74,7 +74,7 @@ function alone() {
 }
 
 it("grants one lease and serves all waiters from its fill, sharing one buffer", () => {
-  const { send, answers, all } = alone();
+  const { send, answers, all } = singlePrimary();
   for (let i = 0; i < 4; i++) send(load());
   expect(all()).toEqual(["MISS lease"]);
   send(fill(leaseOf(answers[0])));
@@ -84,19 +84,19 @@ it("grants one lease and serves all waiters from its fill, sharing one buffer", 
 });
 
 it("serves a fresh hit immediately and counts each read once", () => {
-  const { driver, send, answers, all } = alone();
+  const { driver, send, answers, all } = singlePrimary();
   const seen: string[] = [];
   const [item, out] = [new PlainItem(), new ReadResult()];
   item.namespace = namespaceId(2);
   item.point(viewOf(utf8("k")), 0, 1);
   const at = (now: number) => {
-    const isAnswered = driver.fastPath.read(item, out, instant(now), true);
-    if (isAnswered) seen.push(out.isHit ? fromUtf8(out.value) : "miss");
-    return isAnswered;
+    const isServed = driver.fastPath.read(item, out, instant(now), true);
+    if (isServed) seen.push(out.isHit ? fromUtf8(out.value) : "miss");
+    return isServed;
   };
   expect(at(10)).toBe(false);
   send(load(), 10);
-  // Loads take 100 ms from now on, so the end of a second is near.
+  // Loads now take 100 ms, so a read in the last 100 ms of the TTL counts as close to expiry.
   send(fill(leaseOf(answers[0]), { ttl: 60_000 }), 110);
   expect([at(120), at(59_900)]).toEqual([true, false]);
   send(load(), 59_900);
@@ -107,7 +107,7 @@ it("serves a fresh hit immediately and counts each read once", () => {
 });
 
 it("keeps ticking while a caller waits, to enforce its deadline", () => {
-  const { driver, send, marks, all } = alone();
+  const { driver, send, marks, all } = singlePrimary();
   send(load());
   driver.tick(instant(20));
   const before = marks.count;
@@ -119,7 +119,7 @@ it("keeps ticking while a caller waits, to enforce its deadline", () => {
 });
 
 it("grants the next waiter a lease after a failure, expiry or delete", () => {
-  const { send, answers, all, tick } = alone();
+  const { send, answers, all, tick } = singlePrimary();
   for (let i = 0; i < 4; i++) send(load({ waitMs: 5000 }), 10, 10_000);
   send(fill(leaseOf(answers[0]), { loaded: { kind: "failed" } }));
   expect(all()).toEqual(["MISS lease", "ENDED", "MISS lease"]);
@@ -131,7 +131,7 @@ it("grants the next waiter a lease after a failure, expiry or delete", () => {
 });
 
 it("serves waiters from any write, and a late load only to its own caller", () => {
-  const { send, answers, all } = alone();
+  const { send, answers, all } = singlePrimary();
   send(load());
   send(load());
   const set = {
@@ -148,7 +148,7 @@ it("serves waiters from any write, and a late load only to its own caller", () =
 });
 
 it("tells a waiter before its deadline that the load is still running", () => {
-  const { send, tick, all } = alone();
+  const { send, tick, all } = singlePrimary();
   send(load());
   send(load({ waitMs: 0 }));
   expect(all()).toEqual(["MISS lease", "LOADING"]);
@@ -162,7 +162,7 @@ it("tells a waiter before its deadline that the load is still running", () => {
 });
 
 it("serves a stale value during a reload to callers that accept one", () => {
-  const { send, answers, all, tick } = alone();
+  const { send, answers, all, tick } = singlePrimary();
   send(load());
   send(fill(leaseOf(answers[0]), { ttl: 100, graceMs: 10_000 }));
   tick(200);
@@ -177,7 +177,7 @@ it("serves a stale value during a reload to callers that accept one", () => {
 });
 
 it("caches a negative result for loading reads only", () => {
-  const { send, answers, all } = alone();
+  const { send, answers, all } = singlePrimary();
   send(load());
   send(load());
   send(fill(leaseOf(answers[0]), { loaded: { kind: "not-found" } }));
@@ -199,7 +199,7 @@ it("serves no waiter from a fill that replicas have not acknowledged (I11)", () 
 });
 
 it("rejects all waiters when the primary changes", () => {
-  const { driver, send, all } = alone();
+  const { driver, send, all } = singlePrimary();
   send(load());
   send(load());
   const taken = { epoch: epoch(9), ordinal: 2, primary: backup, beginning: "kept" } as const;
@@ -211,7 +211,7 @@ it.each([
   ["clean", "STORED"],
   ["fenced", "SUPERSEDED"],
 ] as const)("honours the previous epoch's leases after a %s takeover: %s", (takeover, end) => {
-  const { driver, send, answers, all } = alone();
+  const { driver, send, answers, all } = singlePrimary();
   send(load());
   const next = { epoch: epoch(9), ordinal: 2, takeover, beginning: "kept", backups: [] } as const;
   driver.configure(shard(9, [self], next), state, instant(30));
@@ -220,7 +220,7 @@ it.each([
 });
 
 it("grants no lease to a caller that has left", () => {
-  const { driver, send, answers, all } = alone();
+  const { driver, send, answers, all } = singlePrimary();
   send(load());
   const gone: Executed[] = [];
   const call = { deadline: instant(1000), now: instant(10), isWanted: () => false };
@@ -232,7 +232,7 @@ it("grants no lease to a caller that has left", () => {
 });
 
 it("revokes a load lease that was not delivered because the node's lease expired", () => {
-  const { driver, send, tick, lease, answers, all } = alone();
+  const { driver, send, tick, lease, answers, all } = singlePrimary();
   for (let i = 0; i < 3; i++) send(load({ waitMs: 5000, leaseMs: 5000 }), 10, 10_000);
   const before = driver.replica.last();
   // The lease ends after the next caller is granted the load, but before the response.
@@ -246,7 +246,7 @@ it("revokes a load lease that was not delivered because the node's lease expired
 });
 
 it("keeps the queue of one key bounded", () => {
-  const { send, answers } = alone();
+  const { send, answers } = singlePrimary();
   send(load());
   for (let i = 0; i < limits.loadWaitersPerKeyMax; i++) send(load());
   expect(answers).toHaveLength(1);
@@ -255,14 +255,14 @@ it("keeps the queue of one key bounded", () => {
 });
 
 it("raises concurrency while loads store nothing, so that no waiter starves", () => {
-  const { send, answers, all } = alone();
+  const { send, answers, all } = singlePrimary();
   const callers = 15;
   for (let i = 0; i < callers; i++) send(load());
   const rounds: number[] = [];
-  for (let heard = 0; heard < callers; ) {
+  for (let received = 0; received < callers; ) {
     const gets = answers.filter((one) => one.ok && one.reply.kind === "get");
-    rounds.push(gets.length - heard);
-    heard = gets.length;
+    rounds.push(gets.length - received);
+    received = gets.length;
     const holder = gets.findLast((one) => !Number.isNaN(leaseOf(one)));
     send(fill(leaseOf(holder), { loaded: { kind: "failed" } }));
   }
@@ -271,7 +271,7 @@ it("raises concurrency while loads store nothing, so that no waiter starves", ()
 });
 
 it("returns to one loader once a load is stored", () => {
-  const { send, answers, all } = alone();
+  const { send, answers, all } = singlePrimary();
   const fail = () => send(fill(leaseOf(answers.at(-1)), { loaded: { kind: "failed" } }));
   for (let i = 0; i < 9; i++) send(load());
   fail();

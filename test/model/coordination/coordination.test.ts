@@ -71,31 +71,31 @@ describe("a lock", () => {
   it("has one holder at a time, in FIFO order, with increasing tokens", () => {
     let state: LockState = free;
     let fence = 0;
-    const ask = (owner: string, now: number, want: "take" | "renew" | "leave" = "take") => {
+    const send = (owner: string, now: number, want: "take" | "renew" | "leave" = "take") => {
       const answer = decide(state, { ...request, owner, want }, { now, nextFence: ++fence });
       state = answer.state ?? state;
       return answer;
     };
-    expect(ask("a", 0).fence).toBe(1);
-    expect(ask("b", 1)).toMatchObject({ fence: 0, ahead: 1, heldMs: 999 });
-    expect(ask("c", 2)).toMatchObject({ fence: 0, ahead: 2 });
-    expect(ask("a", 3).fence).toBe(1);
-    ask("a", 4, "leave");
+    expect(send("a", 0).fence).toBe(1);
+    expect(send("b", 1)).toMatchObject({ fence: 0, ahead: 1, heldMs: 999 });
+    expect(send("c", 2)).toMatchObject({ fence: 0, ahead: 2 });
+    expect(send("a", 3).fence).toBe(1);
+    send("a", 4, "leave");
     // A delayed attempt arrives after its caller has left.
-    expect(ask("a", 4)).toMatchObject({ fence: 0 });
-    expect(ask("c", 5)).toMatchObject({ fence: 0, ahead: 1 });
-    expect(ask("b", 6).fence).toBeGreaterThan(1);
+    expect(send("a", 4)).toMatchObject({ fence: 0 });
+    expect(send("c", 5)).toMatchObject({ fence: 0, ahead: 1 });
+    expect(send("b", 6).fence).toBeGreaterThan(1);
     // The third caller has stopped polling, and loses its place.
-    ask("d", 400);
-    ask("b", 500, "leave");
-    expect(ask("d", 501).fence).toBe(0);
-    expect(ask("d", 600).fence).toBeGreaterThan(0);
+    send("d", 400);
+    send("b", 500, "leave");
+    expect(send("d", 501).fence).toBe(0);
+    expect(send("d", 600).fence).toBeGreaterThan(0);
     // A holder whose TTL has expired loses the lock, even without contention.
-    expect(ask("d", 1600, "renew").fence).toBe(0);
-    expect(ask("e", 1601).fence).toBeGreaterThan(0);
-    expect(ask("d", 1602, "renew")).toMatchObject({ fence: 0 });
-    ask("e", 1603, "leave");
-    expect(ask("e", 1604).fence).toBe(0);
+    expect(send("d", 1600, "renew").fence).toBe(0);
+    expect(send("e", 1601).fence).toBeGreaterThan(0);
+    expect(send("d", 1602, "renew")).toMatchObject({ fence: 0 });
+    send("e", 1603, "leave");
+    expect(send("e", 1604).fence).toBe(0);
   });
 
   it("is refused in a namespace that could lose it, naming the required settings", () => {
@@ -106,7 +106,7 @@ describe("a lock", () => {
       ttlMaxMs: 0,
       ttlJitterPct: 0,
     } as const;
-    let kept: unknown;
+    let state: unknown;
     const outcomeOf = (config: Partial<NamespaceConfig>): string => {
       const items = {
         namespace: { name: "jobs", config: { ...right, ...config } },
@@ -115,7 +115,7 @@ describe("a lock", () => {
         last: 77,
         get: () => undefined,
         set: (_key: unknown, _value: unknown, how: unknown) => {
-          kept = how;
+          state = how;
         },
       } as unknown as StepItems;
       const query: CoordinationRequest = { kind: "lock", owner: "a", ...request };
@@ -132,6 +132,6 @@ describe("a lock", () => {
     expect(outcomeOf({ minInSync: 1 })).toContain(fix);
     expect(outcomeOf({ ttlMaxMs: 500 })).toContain("expire too early; run: cachectl namespace set");
     expect(outcomeOf({ ttlJitterPct: 50 })).toContain('"fenceToken":78');
-    expect(kept).toMatchObject({ ttl: 2 * request.ttlMs });
+    expect(state).toMatchObject({ ttl: 2 * request.ttlMs });
   });
 });

@@ -15,7 +15,7 @@ afterEach(() => {
 /** A cache whose even slots are served by node a, and odd ones by node b. */
 function cacheWith(invalidate: (node: string, names: readonly string[]) => Promise<void>) {
   const requests: { readonly node: string; readonly names: readonly string[] }[] = [];
-  const ask = (node: string, names: readonly string[]) => {
+  const send = (node: string, names: readonly string[]) => {
     requests.push({ node, names });
     return invalidate(node, names);
   };
@@ -25,9 +25,9 @@ function cacheWith(invalidate: (node: string, names: readonly string[]) => Promi
       shards: [{ primary: { node: "a" } }, { primary: { node: "b" } }],
     },
     namespace: () => ({
-      invalidateKeys: (keys: string[]) => ask(nodeOf(keys[0] ?? ""), keys),
-      invalidateTags: (tags: string[]) => ask("tags", tags),
-      invalidateAll: () => ask("whole", []),
+      invalidateKeys: (keys: string[]) => send(nodeOf(keys[0] ?? ""), keys),
+      invalidateTags: (tags: string[]) => send("tags", tags),
+      invalidateAll: () => send("whole", []),
     }),
   };
   return { requests, invalidations: new Invalidations(cache as unknown as InvalidationsCache) };
@@ -95,16 +95,16 @@ it("batches and deduplicates queued invalidations", async () => {
 
 it("keeps in-flight requests within a node's limit", async () => {
   let running = 0;
-  let most = 0;
+  let max = 0;
   const { requests, invalidations } = cacheWith(async () => {
-    most = Math.max(most, ++running);
+    max = Math.max(max, ++running);
     await new Promise((resolve) => setTimeout(resolve, 5));
     running--;
   });
   const sent = invalidations.send(keys(...Array.from({ length: 5000 }, (_, at) => `${at}`)), terms);
   await vi.advanceTimersByTimeAsync(1000);
   await sent;
-  expect(most).toBe(4);
+  expect(max).toBe(4);
   expect(Math.max(...requests.map(({ names }) => names.length))).toBe(256);
   expect(new Set(requests.flatMap(({ names }) => names)).size).toBe(5000);
 });

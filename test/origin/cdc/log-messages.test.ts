@@ -62,7 +62,7 @@ it.each([
     mixed,
     ["7", "org:3", "org:4"],
   ],
-  // The library leaves out NULL where the published table names a key.
+  // The library omits NULL columns when the published table has a key.
   [
     "only the partition has the identity FULL",
     { key: { id: "7", org: undefined } },

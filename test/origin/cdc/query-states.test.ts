@@ -72,9 +72,9 @@ it("never shows a lower watermark, even after evictions and late writes", async 
     await watermark.raise(position);
     if (random.chance(0.1)) await remove();
     if (random.chance(0.3)) late.shift()?.();
-    const shown = store.item?.value.position;
-    if (shown === undefined) continue;
-    expect(logPosition(shown)).toBe(position);
+    const published = store.item?.value.position;
+    if (published === undefined) continue;
+    expect(logPosition(published)).toBe(position);
     visible++;
   }
   expect(visible).toBeGreaterThan(250);

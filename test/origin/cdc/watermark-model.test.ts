@@ -54,14 +54,20 @@ it("never keeps a stale result from a standby", () => {
   expect(staleStateOf({})).toBeUndefined();
 });
 
-const elsewhere: Step = ({ other }) => ({ replayed: other });
-const trusting: Step = ({ watermark }) => ({ required: watermark });
+const readOtherStandby: Step = ({ other }) => ({ replayed: other });
+const trustWatermark: Step = ({ watermark }) => ({ required: watermark });
 it.each([
   ["the worker invalidates first", { worker: [receive, invalidate, publish] }],
   ["the watermark is read before the lease", { reader: [mark, lease, position, query, fill] }],
   ["the position is read after the query", { reader: [lease, mark, query, position, fill] }],
-  ["another connection reads the position", { reader: [lease, mark, elsewhere, query, fill] }],
-  ["an absent watermark counts as reached", { reader: [lease, trusting, position, query, fill] }],
+  [
+    "another connection reads the position",
+    { reader: [lease, mark, readOtherStandby, query, fill] },
+  ],
+  [
+    "an absent watermark counts as reached",
+    { reader: [lease, trustWatermark, position, query, fill] },
+  ],
 ])("keeps a stale result if %s", (_name, rule) => {
   expect(staleStateOf(rule)).toBeDefined();
 });

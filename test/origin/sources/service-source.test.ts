@@ -7,12 +7,12 @@ import { eventually } from "../../eventually.js";
 
 let server: Server;
 let answer: RequestListener;
-let asked = 0;
+let requestCount = 0;
 let source: ServiceSource;
 
 beforeAll(async () => {
   server = createServer((request, response) => {
-    asked++;
+    requestCount++;
     answer(request, response);
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -22,14 +22,14 @@ afterAll(() => {
   server?.close();
 });
 beforeEach(() => {
-  asked = 0;
+  requestCount = 0;
   const headers = { Authorization: "Bearer x" };
   source = new ServiceSource({ url: `${urlOf(server)}/v1/{key}`, headers });
 });
 
 const urlOf = (one: Server) => `http://127.0.0.1:${(one.address() as AddressInfo).port}`;
 const load = (signal = new AbortController().signal) => source.load("a", signal);
-const gives = (status: number, headers: Record<string, string>, body = "body") => {
+const respondWith = (status: number, headers: Record<string, string>, body = "body") => {
   answer = (_request, response) => void response.writeHead(status, headers).end(body);
 };
 
@@ -60,7 +60,7 @@ it.each([
   ["not at all if it is private", { "cache-control": "private, max-age=60" }, 0],
   ["not at all if it must always be revalidated", { "cache-control": "no-cache", etag: "1" }, 0],
 ])("caches a response %s", async (_how, headers, ttlMs) => {
-  gives(200, headers as Record<string, string>);
+  respondWith(200, headers as Record<string, string>);
   const item = await load();
   expect(item && Buffer.from(item.value).toString()).toBe("body");
   if (ttlMs === undefined) expect(item?.ttlMs).toBeUndefined();
@@ -69,11 +69,11 @@ it.each([
 });
 
 it("honours Retry-After", async () => {
-  gives(429, { "retry-after": "30" });
+  respondWith(429, { "retry-after": "30" });
   await expect(load()).rejects.toThrow("the origin service returned HTTP 429");
-  gives(200, {});
+  respondWith(200, {});
   await expect(load()).rejects.toThrow(/sent Retry-After; loads resume in (?:30|29) s/);
-  expect(asked).toBe(1);
+  expect(requestCount).toBe(1);
 });
 
 it("keeps honouring Retry-After when an older request completes later", async () => {
@@ -82,8 +82,8 @@ it("keeps honouring Retry-After when an older request completes later", async ()
     finish = () => void response.writeHead(500).end();
   };
   const older = load();
-  await eventually(() => expect(asked).toBe(1));
-  gives(429, { "retry-after": "30" });
+  await eventually(() => expect(requestCount).toBe(1));
+  respondWith(429, { "retry-after": "30" });
   await expect(load()).rejects.toThrow("the origin service returned HTTP 429");
   finish();
   await expect(older).rejects.toThrow("the origin service returned HTTP 500");
@@ -125,28 +125,28 @@ it("requests only the key's own resource", async () => {
 });
 
 it("retries after a failure without Retry-After", async () => {
-  gives(503, {});
+  respondWith(503, {});
   await expect(load()).rejects.toThrow("the origin service returned HTTP 503");
-  gives(200, {});
+  respondWith(200, {});
   expect(await load()).toBeDefined();
 });
 
 it("follows no redirect, so that its headers do not leak", async () => {
-  gives(302, { location: `${urlOf(server)}/elsewhere` });
+  respondWith(302, { location: `${urlOf(server)}/elsewhere` });
   await expect(load()).rejects.toThrow("HTTP 302; redirects are not followed");
-  expect(asked).toBe(1);
+  expect(requestCount).toBe(1);
 });
 
 it("stops reading an endless response at the item size limit", async () => {
   let sent = 0;
   answer = (_request, response) => {
-    const more = () => {
+    const writeMore = () => {
       if (response.destroyed) return;
       sent += 65_536;
-      response.write(Buffer.alloc(65_536), (error) => error || setImmediate(more));
+      response.write(Buffer.alloc(65_536), (error) => error || setImmediate(writeMore));
     };
     response.on("close", () => response.destroy());
-    more();
+    writeMore();
   };
   await expect(load()).rejects.toThrow("exceeds 8 MiB");
   expect(sent).toBeLessThan(64 * 1024 * 1024);

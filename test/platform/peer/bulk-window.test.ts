@@ -3,10 +3,10 @@
 import { expect, it } from "vitest";
 import { BulkWindow } from "../../../src/platform/peer/bulk-window.js";
 
-type Line = { readonly bytesPerMs: number; readonly roundTripMs: (now: number) => number };
+type Link = { readonly bytesPerMs: number; readonly roundTripMs: (now: number) => number };
 
-/** Sends all that the window allows for 20 s. Returns figures of the second half. */
-function flood({ bytesPerMs, roundTripMs }: Line): { share: number; queuedMsMax: number } {
+/** Saturates the window for 20 s, and returns measurements of the last 10 s. */
+function flood({ bytesPerMs, roundTripMs }: Link): { share: number; queuedMsMax: number } {
   const window = new BulkWindow();
   const receipts: { at: number; bytes: number }[] = [];
   let [freeAt, bytes, queuedMsMax] = [0, 0, 0];
@@ -41,7 +41,7 @@ it.each([
   expect(queuedMsMax).toBeLessThan(line.queuedMsMax);
 });
 
-/** Sends small frames that the window never holds back, with a receipt at once when one is due. */
+/** Sends small frames that never fill the window. Receipts arrive as soon as they are due. */
 function trickle(bytesPerMs: number): BulkWindow {
   const window = new BulkWindow();
   let due = 0;

@@ -1,5 +1,5 @@
-// Two nodes' transports on loopback: what is sent arrives in order, a restarted peer is found
-// again, and a peer that does not read costs bounded memory.
+// Two peer transports on loopback: in-order delivery, reconnection after a restart, and bounded
+// memory when a peer stops reading.
 import { hash, randomBytes } from "node:crypto";
 import { connect as connectHttp2 } from "node:http2";
 import { connect as connectTcp, createServer, type Socket } from "node:net";
@@ -54,10 +54,10 @@ it.each(["n1", "n2", "both"])(
   async (first) => {
     const a = await startNode(n1);
     const b = await startNode(n2);
-    const nowhere = "127.0.0.1:1";
+    const unreachable = "127.0.0.1:1";
     if (first !== "both") {
-      a.transport.setAddress(n2, first === "n1" ? `127.0.0.1:${b.port}` : nowhere);
-      b.transport.setAddress(n1, first === "n2" ? `127.0.0.1:${a.port}` : nowhere);
+      a.transport.setAddress(n2, first === "n1" ? `127.0.0.1:${b.port}` : unreachable);
+      b.transport.setAddress(n1, first === "n2" ? `127.0.0.1:${a.port}` : unreachable);
       await eventually(() => {
         expect([a.transport.isConnected(n2), b.transport.isConnected(n1)]).toEqual([true, true]);
       });
@@ -99,11 +99,11 @@ it("talks both ways where only one side can dial, but does not count the other a
 
 it("sends nothing to an unverified caller that claims the peer's id", async () => {
   const a = await startNode(n1);
-  const stranger = await startNode(n2);
+  const foreignNode = await startNode(n2);
   a.transport.onMeeting(() => "beside");
   a.transport.setAddress(n2, "127.0.0.1:1");
-  stranger.transport.setAddress(n1, `127.0.0.1:${a.port}`);
-  stranger.transport.send(n1, "control", raft("it is me"));
+  foreignNode.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+  foreignNode.transport.send(n1, "control", raft("it is me"));
   await eventually(() => expect(a.received).toHaveLength(1));
   expect(a.transport.isConnected(n2)).toBe(false);
 });
@@ -111,16 +111,16 @@ it("sends nothing to an unverified caller that claims the peer's id", async () =
 it("delivers a dialed peer's messages only after the node accepts that process", async () => {
   const a = await startNode(n1);
   const b = await startNode(n2);
-  let meetings = 0;
-  a.transport.onMeeting(() => (++meetings < 4 ? "later" : "welcome"));
+  let handshakes = 0;
+  a.transport.onMeeting(() => (++handshakes < 4 ? "later" : "welcome"));
   a.transport.setAddress(n2, `127.0.0.1:${b.port}`);
   b.transport.setAddress(n1, "127.0.0.1:1");
   await eventually(() => {
-    b.transport.send(n1, "control", raft(String(meetings)));
+    b.transport.send(n1, "control", raft(String(handshakes)));
     expect(a.received.length).toBeGreaterThan(0);
   });
   expect(a.received.map(({ message }) => text(message))).not.toContain("3");
-  expect(meetings).toBe(4);
+  expect(handshakes).toBe(4);
 });
 
 it("lets a control message overtake megabytes of bulk data on a slow link", async () => {
@@ -314,7 +314,7 @@ it("finds a peer again that restarts on the same address, whichever release it r
 });
 
 it("connects at once to a peer that came back and connects here", async () => {
-  // The longest pause after an attempt, so that one cannot be due by chance.
+  // Force the maximum backoff, so that no retry happens by chance.
   const random = vi.spyOn(Math, "random").mockReturnValue(0.999);
   try {
     const a = await startNode(n1);
@@ -363,7 +363,7 @@ it("leaks nothing from attempts to reach a peer that is not up yet", async () =>
   await delay(2000);
   await listening(later, port);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
-  // Longer than the first pause of grpc-js by default.
+  // Longer than the default initial backoff of grpc-js.
   await delay(1500);
   const connections = open.size;
   for (const socket of open) socket.destroy();
@@ -424,21 +424,21 @@ it.each(carriers)(
   "rejects a node of another cluster, even at a former peer's address (%s)",
   async (carrier) => {
     const a = await startNode(n1);
-    const stranger = await startNode(n2, 0, { carrier });
+    const foreignNode = await startNode(n2, 0, { carrier });
     const peer = await startNode(n2, 0, { carrier });
     for (const { transport } of [a, peer]) transport.setCluster("ours" as ClusterId);
-    a.transport.setAddress(n2, `127.0.0.1:${stranger.port}`, `127.0.0.1:${peer.port}`);
+    a.transport.setAddress(n2, `127.0.0.1:${foreignNode.port}`, `127.0.0.1:${peer.port}`);
     await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
-    // A node that does not know its cluster yet may be one of ours.
+    // A node without a cluster id may be about to join this cluster.
     a.transport.send(n2, "control", raft("one"));
-    await eventually(() => expect(stranger.received).toHaveLength(1));
-    stranger.transport.setCluster("theirs" as ClusterId);
+    await eventually(() => expect(foreignNode.received).toHaveLength(1));
+    foreignNode.transport.setCluster("theirs" as ClusterId);
     await eventually(() => {
       a.transport.send(n2, "control", raft("two"));
       expect(peer.received.length).toBeGreaterThan(0);
     });
-    expect(stranger.received).toHaveLength(1);
-    expect(stranger.transport.successor()).toBeUndefined();
+    expect(foreignNode.received).toHaveLength(1);
+    expect(foreignNode.transport.successor()).toBeUndefined();
   },
 );
 
@@ -520,24 +520,24 @@ it("closes an unresponsive connection, but not an idle one", async () => {
   await settled(a, b);
   vi.useFakeTimers({ toFake: ["performance"] });
   try {
-    const talk = async (from: Node, to: Node, name: NodeId) => {
+    const expectDelivery = async (from: Node, to: Node, name: NodeId) => {
       const before = to.received.length;
       from.transport.send(name, "control", raft("hello"));
       await eventually(() => expect(to.received.length).toBe(before + 1));
     };
     for (let second = 0; second < 5; second++) {
       vi.advanceTimersByTime(900);
-      await talk(a, b, n2);
-      await talk(b, a, n1);
+      await expectDelivery(a, b, n2);
+      await expectDelivery(b, a, n1);
     }
     vi.advanceTimersByTime(60_000);
-    await talk(a, b, n2);
+    await expectDelivery(a, b, n2);
     vi.advanceTimersByTime(900);
-    await talk(a, b, n2);
+    await expectDelivery(a, b, n2);
     a.transport.setLease(3000);
     for (let second = 0; second < 2; second++) {
       vi.advanceTimersByTime(900);
-      await talk(a, b, n2);
+      await expectDelivery(a, b, n2);
     }
     expect(a.transport.isConnected(n2)).toBe(true);
     vi.advanceTimersByTime(900);

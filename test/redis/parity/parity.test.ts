@@ -17,7 +17,7 @@ import { sameTogether } from "./single-slot.js";
 import { sameStreams } from "./streams.js";
 
 /** Returns a server's replies to these lines. The last line's reply marks the end. */
-function ask(port: number, lines: readonly string[]): Promise<string[]> {
+function send(port: number, lines: readonly string[]): Promise<string[]> {
   return new Promise((resolve, reject) => {
     let output = "";
     const last = "the last one";
@@ -33,7 +33,7 @@ function ask(port: number, lines: readonly string[]): Promise<string[]> {
 }
 
 /** Strips the source location from a script error. */
-function withoutPlace(reply: string): string {
+function withoutLocation(reply: string): string {
   return reply.replace(/ script: [0-9a-f]{40}.*$/, "");
 }
 
@@ -76,10 +76,10 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
     }),
   )("gives the same replies: %s", async (_name, text) => {
     const lines = text.trim().split(/\s*\n\s*/);
-    const alike = (reply: string) => withDoubles(withoutPlace(reply));
+    const normalize = (reply: string) => withDoubles(withoutLocation(reply));
     const compare = async (): Promise<void> => {
-      const [theirs, ours] = [await ask(port, lines), await ask(listener.proxy, lines)];
-      expect(ours.map(alike)).toEqual(theirs.map(alike));
+      const [theirs, ours] = [await send(port, lines), await send(listener.proxy, lines)];
+      expect(ours.map(normalize)).toEqual(theirs.map(normalize));
     };
     // SCAN returns early on a busy machine, and while a flush has not freed its items.
     await (lines[0]?.startsWith("SCAN") ? eventually(compare) : compare());
@@ -88,7 +88,7 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
   it.skipIf(redis8 === undefined)("matches Redis 8 on hash field expiry", async () => {
     await using newer = await RedisProcess.start({ program: redis8?.program });
     const lines = sameFieldExpiry.trim().split(/\s*\n\s*/);
-    expect(await ask(listener.proxy, lines)).toEqual(await ask(newer.port, lines));
+    expect(await send(listener.proxy, lines)).toEqual(await send(newer.port, lines));
   });
 
   it("exchanges HyperLogLogs of every size with it, as strings", async () => {
@@ -128,14 +128,14 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
       lines.push(`GEOSEARCH g FROMLONLAT ${centre} ${area} km ASC WITHDIST WITHHASH`);
       lines.push(`MSET {s}a ${text()} {s}b ${text()}`, "LCS {s}a {s}b", "LCS {s}a {s}b IDX");
     }
-    expect(await ask(listener.proxy, lines)).toEqual(await ask(port, lines));
+    expect(await send(listener.proxy, lines)).toEqual(await send(port, lines));
   });
 
   it("matches on random transactions across slots and databases", async () => {
     const random = seeded(60);
     const pick = <T>(all: readonly T[]): T => all[Math.floor(random() * all.length)] as T;
     const key = () => `{${pick(["a", "b", "c"])}}${pick([1, 2])}`;
-    const makers = [
+    const generators = [
       ...["INCR", "GET", "LPOP", "DEL"].map((name) => () => `${name} ${key()}`),
       ...["MGET", "DEL", "EXISTS"].map((name) => () => `${name} ${key()} ${key()} ${key()}`),
       () => `MSET ${key()} 1 ${key()} 2`,
@@ -146,11 +146,12 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
       () => pick(["PING", "DBSIZE", "SELECT 0", "SELECT 1", "UNWATCH", "PUBLISH c m"]),
     ];
     const lines = Array.from({ length: 200 }, () => {
-      return ["MULTI", ...Array.from({ length: random() * 10 }, () => pick(makers)()), "EXEC"];
+      return ["MULTI", ...Array.from({ length: random() * 10 }, () => pick(generators)()), "EXEC"];
     }).flat();
-    const alike = (reply: string) => reply.replace(/ script: [0-9a-f]{40}(?:, on @[^.]*\.)?/g, "");
-    const [theirs, ours] = [await ask(port, lines), await ask(listener.proxy, lines)];
-    expect(ours.map(alike)).toEqual(theirs.map(alike));
+    const normalize = (reply: string) =>
+      reply.replace(/ script: [0-9a-f]{40}(?:, on @[^.]*\.)?/g, "");
+    const [theirs, ours] = [await send(port, lines), await send(listener.proxy, lines)];
+    expect(ours.map(normalize)).toEqual(theirs.map(normalize));
   });
 
   it("needs the permission to write for every command that Redis flags as a write", async () => {
@@ -175,9 +176,9 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
         events.push(`${channel} ${message}`),
       );
       await subscriber.psubscribe("__key*");
-      await ask(at, ["CONFIG SET notify-keyspace-events KEAn", ...lines]);
+      await send(at, ["CONFIG SET notify-keyspace-events KEAn", ...lines]);
       await eventually(() => expect(events.at(-1)).toBe("__keyevent@0__:expired {k}last"));
-      await ask(at, ['CONFIG SET notify-keyspace-events ""']);
+      await send(at, ['CONFIG SET notify-keyspace-events ""']);
       subscriber.disconnect();
       return events;
     };
@@ -191,9 +192,9 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
       const config = { one_slot: "true", redis_db: "9" };
       await client.admin.createNamespace("together", config).catch(() => undefined);
       const lines = ["SELECT 9", ...text.trim().split(/\s*\n\s*/)];
-      const [theirs, ours] = [await ask(port, lines), await ask(listener.proxy, lines)];
+      const [theirs, ours] = [await send(port, lines), await send(listener.proxy, lines)];
       // The error includes the script location, and Redis adds the command called.
-      expect(ours.map(withoutPlace)).toEqual(theirs.map(withoutPlace));
+      expect(ours.map(withoutLocation)).toEqual(theirs.map(withoutLocation));
     },
   );
 });

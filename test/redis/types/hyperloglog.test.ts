@@ -10,8 +10,9 @@ it("edits sparse and dense sketches", () => {
     const element = utf8(`visitor:${n}`);
     const next = withElements(value, [element]);
     const isCompared = n < 1500 || n % 2000 === 0;
-    const isRight = sketch.add(element) === (next !== value);
-    if (!isRight || (isCompared && !bytesEqual(next, sketch.encode()))) expect.fail(`element ${n}`);
+    const isCorrect = sketch.add(element) === (next !== value);
+    if (!isCorrect || (isCompared && !bytesEqual(next, sketch.encode())))
+      expect.fail(`element ${n}`);
     value = next;
   }
   expect(value).toEqual(sketch.encode());

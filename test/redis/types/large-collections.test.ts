@@ -74,20 +74,20 @@ describe("a collection", () => {
 
   it("replicates a change in a small record, and is identical on replicas", () => {
     const shard = new LoneShard({ steps });
-    const copy = new LoneShard({ steps });
+    const replica = new LoneShard({ steps });
     run(shard, "ZADD", "{k}z", ...members.flatMap((one, at) => [`${at}`, one]));
     for (let round = 0; round < 300; round++) {
       run(shard, "ZINCRBY", "{k}z", `${(round * 31) % 99}`, `member:${(round * 7) % 600}`);
     }
-    for (const { record } of shard.records.slice(copy.records.length)) copy.log(record);
-    expect(copy.digest()).toBe(shard.digest());
+    for (const { record } of shard.records.slice(replica.records.length)) replica.log(record);
+    expect(replica.digest()).toBe(shard.digest());
     const edits = shard.records.slice(-200).flatMap(({ record }) => {
       return record.kind === "paged-group" ? record.pages : [];
     });
     const whole = edits.filter(({ kind }) => kind === "write");
     expect(edits.length).toBeGreaterThan(400);
     expect(whole.length).toBeLessThan(20);
-    expect(shardTime(copy.now)).toBe(shardTime(shard.now));
+    expect(shardTime(replica.now)).toBe(shardTime(shard.now));
   });
 });
 
@@ -116,13 +116,13 @@ describe("a full read of a collection", () => {
     expect(scored.slice(-2)).toEqual(["member:10500", "10500"]);
     expect(scored).toHaveLength(11_002);
     expect(Object.keys(await redis.hgetall("h"))).toHaveLength(12_000);
-    let isOver = false;
+    let isDone = false;
     const writer = listener.client();
     const writing = (async () => {
-      for (let at = 0; !isOver; at++) await writer.rpush("l", `more:${at}`);
+      for (let at = 0; !isDone; at++) await writer.rpush("l", `more:${at}`);
     })();
     const read = await redis.lrange("l", 0, -1);
-    isOver = true;
+    isDone = true;
     await writing;
     expect(read.slice(0, 12_000)).toEqual(all);
     expect(read.slice(12_000)).toEqual(read.slice(12_000).map((_, at) => `more:${at}`));

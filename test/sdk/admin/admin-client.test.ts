@@ -57,8 +57,8 @@ describe("a query", () => {
     await expect(client.admin.namespace("nope")).rejects.toMatchObject({
       code: "UNKNOWN_NAMESPACE",
     });
-    const asked = cluster.nodes.flatMap((node) => node.calls);
-    expect(asked.filter(({ method }) => method === "getNamespace")).toHaveLength(1);
+    const calls = cluster.nodes.flatMap((node) => node.calls);
+    expect(calls.filter(({ method }) => method === "getNamespace")).toHaveLength(1);
   });
 });
 
@@ -84,15 +84,15 @@ describe("a change", () => {
   });
 
   it("that conflicts is returned to the caller", async () => {
-    let asked = 0;
+    let calls = 0;
     cluster.change = () => {
-      asked++;
+      calls++;
       throw new Refusal("CONFLICT", "it changed");
     };
     await expect(client.admin.flushNamespace("default")).rejects.toMatchObject({
       code: "CONFLICT",
     });
-    expect(asked).toBe(1);
+    expect(calls).toBe(1);
   });
 
   it("that flushes is done when every shard has done it", async () => {
@@ -105,14 +105,14 @@ describe("a change", () => {
   });
 
   it("is retried until its deadline while there is no leader", async () => {
-    let asked = 0;
+    let calls = 0;
     cluster.change = () => {
-      asked++;
+      calls++;
       throw new Refusal("NO_LEADER", "no leader");
     };
     const change = client.admin.flushNamespace("default", { timeoutMs: 700 });
     await expect(change).rejects.toMatchObject({ code: "NO_LEADER", outcome: "refused" });
-    expect(asked).toBeGreaterThan(2);
+    expect(calls).toBeGreaterThan(2);
   });
 
   it("is not sent to hung nodes, so that the others' refusal is definite", async () => {

@@ -30,7 +30,7 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
-const tries = (): number => node.connections.reduce((sum, one) => sum + (one ?? 0), 0);
+const attempts = (): number => node.connections.reduce((sum, one) => sum + (one ?? 0), 0);
 
 const connect = (): void => void pool.channel("n1").getChannel().getConnectivityState(true);
 
@@ -39,7 +39,7 @@ it("connects once for all calls", () => {
   connect();
   time.passUntil(100);
   expect(node.linked.size).toBe(1);
-  expect(tries()).toBe(1);
+  expect(attempts()).toBe(1);
 });
 
 it("keeps reconnecting to a dead node until it leaves the cluster", () => {
@@ -48,11 +48,11 @@ it("keeps reconnecting to a dead node until it leaves the cluster", () => {
   node.alive = false;
   node.disconnect();
   time.passUntil(60_000);
-  expect(tries()).toBeGreaterThan(4);
+  expect(attempts()).toBeGreaterThan(4);
   pool.forget("n1");
-  const before = tries();
+  const before = attempts();
   time.passUntil(200_000);
-  expect(tries()).toBe(before);
+  expect(attempts()).toBe(before);
   expect(health.anySuspect(time.now)).toBe(false);
 });
 
@@ -61,5 +61,5 @@ it("dials a non-member only on demand", () => {
   node.alive = false;
   connect();
   time.passUntil(60_000);
-  expect(tries()).toBe(1);
+  expect(attempts()).toBe(1);
 });

@@ -31,8 +31,8 @@ function streamOver(connection: Duplex, turn = new SetTurn()): NodeStream {
   });
 }
 
-/** A stream whose connection takes everything, and the tags of what was written to it. */
-function taking() {
+/** A stream without backpressure, and the tags of the requests written to it. */
+function unblockedStream() {
   const connection = new Duplex({
     objectMode: true,
     read: () => undefined,
@@ -119,7 +119,7 @@ it("allows a large operation time for the data ahead of it, then retries elsewhe
     stream.sweep(time);
     return overdue;
   };
-  // 183 ms for each of them, on the slowest link that counts.
+  // Each takes 183 ms at the minimum supported bandwidth.
   expect(at(780)).toEqual([]);
   expect(at(1000)).toEqual([0, 1]);
   expect(at(2400)).toHaveLength(9);
@@ -127,7 +127,7 @@ it("allows a large operation time for the data ahead of it, then retries elsewhe
 });
 
 it("starts with a small window that grows with responses, and sends retries immediately", async () => {
-  const { connection, stream, tags, write } = taking();
+  const { connection, stream, tags, write } = unblockedStream();
   const operation = {
     kind: "delete",
     slot: slot(1),
@@ -141,19 +141,19 @@ it("starts with a small window that grows with responses, and sends retries imme
   const route = { address: "a:1", epoch: 1, settled: true };
   const attempt = () => new Attempt(owner, operation, route, 0, 1e12);
   for (let n = 0; n < 5000; n++) stream.submit(attempt());
-  const atFirst = tags.length;
-  expect(atFirst).toBeLessThan(1000);
+  const initialCount = tags.length;
+  expect(initialCount).toBeLessThan(1000);
   const repeated = attempt();
   repeated.isRepetition = true;
   stream.submit(repeated);
-  expect(tags.length).toBe(atFirst + 1);
+  expect(tags.length).toBe(initialCount + 1);
   const results = tags.map((tag) => ({ tag, delete: { existed: true } }));
   connection.push(Buffer.from(cache.v1.SessionResponse.encode({ results }).finish()));
-  await expect.poll(() => tags.length).toBeGreaterThan(2.9 * atFirst);
+  await expect.poll(() => tags.length).toBeGreaterThan(2.9 * initialCount);
 });
 
 it("counts load waiters against the window until the node has accepted them", async () => {
-  const { connection, stream, tags, write } = taking();
+  const { connection, stream, tags, write } = unblockedStream();
   const operation = {
     kind: "get",
     slot: slot(1),
@@ -171,11 +171,11 @@ it("counts load waiters against the window until the node has accepted them", as
     attempt.isRepetition = n % 2 === 0;
     stream.submit(attempt);
   }
-  const atFirst = tags.length;
-  expect(atFirst).toBeLessThan(1000);
+  const initialCount = tags.length;
+  expect(initialCount).toBeLessThan(1000);
   // Only the presence check behind them gets a response.
-  const results = [{ tag: atFirst, get: {} }];
+  const results = [{ tag: initialCount, get: {} }];
   connection.push(Buffer.from(cache.v1.SessionResponse.encode({ results }).finish()));
-  await expect.poll(() => tags.length).toBeGreaterThan(1.9 * atFirst);
+  await expect.poll(() => tags.length).toBeGreaterThan(1.9 * initialCount);
   expect(tags.length).toBeLessThan(2000);
 });

@@ -13,12 +13,13 @@ import { CacheError } from "../../../src/sdk/index.js";
 import { Router } from "../../../src/sdk/map/router.js";
 
 it("sends nothing after reporting a refusal to its caller", async () => {
-  const asked: string[] = [];
+  const contacted: string[] = [];
   const submit = (attempt: Attempt): void => {
-    asked.push(attempt.address);
+    contacted.push(attempt.address);
     const { owner, address } = attempt;
     // The first address is unreachable, and the second has too many queued requests.
-    if (asked.length === 1) queueMicrotask(() => owner.failed(attempt, unsentError(address, "no")));
+    if (contacted.length === 1)
+      queueMicrotask(() => owner.failed(attempt, unsentError(address, "no")));
     else owner.failed(attempt, new CacheError("OVERLOADED", "too many wait"));
   };
   const health = new NodeHealth();
@@ -45,5 +46,5 @@ it("sends nothing after reporting a refusal to its caller", async () => {
     new OperationRun(parts, operation, {}, resolve, reject).begin();
   });
   await expect(done).rejects.toMatchObject({ code: "OVERLOADED", outcome: "refused" });
-  expect(asked).toHaveLength(2);
+  expect(contacted).toHaveLength(2);
 });

@@ -1,4 +1,4 @@
-// Backoff, budget and identities as plain values: no clock, no network.
+// Backoff, the retry budget and request ids, without a clock or network.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { IdentitySource } from "../../../src/model/identity-source.js";

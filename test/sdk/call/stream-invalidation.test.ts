@@ -1,4 +1,5 @@
-// Tag invalidations share a request stream to their home node, where they may wait for long.
+// Tag invalidations share a request stream to their home node, where they may block for a long
+// time.
 import { expect, it } from "vitest";
 import { utf8 } from "../../../src/base/bytes.js";
 import { connect } from "../../../src/sdk/index.js";

@@ -37,8 +37,8 @@ it("releases the lock on failure, and leaves the queue when the caller aborts", 
   const held = locks.lock("a", { signal: holder.signal }, untilAborted);
   const once = locks.lock("a", { wait: 0 }, () => "never");
   await expect(once).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED" });
-  const impatient = locks.lock("a", { signal: AbortSignal.timeout(30) }, () => "never");
-  await expect(impatient).rejects.toMatchObject({ name: "TimeoutError" });
+  const aborted = locks.lock("a", { signal: AbortSignal.timeout(30) }, () => "never");
+  await expect(aborted).rejects.toMatchObject({ name: "TimeoutError" });
   const next = locks.lock("a", {}, () => "next");
   holder.abort();
   await held;

@@ -14,12 +14,14 @@ beforeAll(async () => {
 });
 afterAll(async () => listener[Symbol.asyncDispose]());
 
-const here = (more: Partial<FetchOptions> = {}) => connect({ endpoints: [listener.url], ...more });
+const localClient = (more: Partial<FetchOptions> = {}) =>
+  connect({ endpoints: [listener.url], ...more });
 
-describe("conformance", () => clientConformance(() => here({ timeoutMs: 60_000 }), { json, text }));
+describe("conformance", () =>
+  clientConformance(() => localClient({ timeoutMs: 60_000 }), { json, text }));
 
 it("reads and writes what the SDK does", async () => {
-  const items = here().namespace("default", { codec: text });
+  const items = localClient().namespace("default", { codec: text });
   const first = await items.set("a", "grüße", { ttl: "10m", tags: ["t"] });
   expect(first).toMatchObject({ stored: true, achieved: 1 });
   expect(await items.get("a")).toBe("grüße");
@@ -41,8 +43,8 @@ it("reads and writes what the SDK does", async () => {
 });
 
 it("coalesces loads, caches negative results and invalidates by tag", async () => {
-  const items = here().namespace("default", { codec: json<string>() });
-  const others = here().namespace("default", { codec: json<string>() });
+  const items = localClient().namespace("default", { codec: json<string>() });
+  const others = localClient().namespace("default", { codec: json<string>() });
   let loads = 0;
   const load = async () => {
     await new Promise((resolve) => setTimeout(resolve, 30));
@@ -52,14 +54,14 @@ it("coalesces loads, caches negative results and invalidates by tag", async () =
   expect(await Promise.all(all)).toEqual(["loaded 1", "loaded 1", "loaded 1"]);
   await items.invalidateTags(["x"]);
   expect(await others.getOrLoad("k", load)).toBe("loaded 2");
-  let asked = 0;
+  let requestCount = 0;
   const nothing = () => {
-    asked++;
+    requestCount++;
     return undefined;
   };
   expect(await items.getOrLoad("none", nothing)).toBeUndefined();
   expect(await others.getOrLoad("none", nothing)).toBeUndefined();
-  expect(asked).toBe(1);
+  expect(requestCount).toBe(1);
   const failing = items.getOrLoad("bad", () => Promise.reject(new Error("no database")));
   await expect(failing).rejects.toThrow("no database");
   // The next caller may load at once.
@@ -67,15 +69,15 @@ it("coalesces loads, caches negative results and invalidates by tag", async () =
 });
 
 it("serves the stale value while reloading in the background", async () => {
-  const behind: Promise<unknown>[] = [];
-  const waitUntil = (work: Promise<unknown>) => void behind.push(work);
-  const items = here({ waitUntil }).namespace("default", { codec: text });
+  const proxyReturning: Promise<unknown>[] = [];
+  const waitUntil = (work: Promise<unknown>) => void proxyReturning.push(work);
+  const items = localClient({ waitUntil }).namespace("default", { codec: text });
   const options = { ttl: 50, grace: "10m", ttlJitterPct: 0 };
   expect(await items.getOrLoad("old", () => "1", options)).toBe("1");
-  await Promise.all(behind);
+  await Promise.all(proxyReturning);
   await new Promise((resolve) => setTimeout(resolve, 80));
   expect(await items.getOrLoad("old", () => "2", { ...options, ttl: "10m" })).toBe("1");
-  await Promise.all(behind);
+  await Promise.all(proxyReturning);
   await eventually(async () => expect(await items.get("old")).toBe("2"));
 });
 
@@ -93,7 +95,7 @@ it("fails over to the next node, and to the origin when all are down", async () 
 });
 
 it("gives nobody the value of a load that began before an invalidation", async () => {
-  const items = here().namespace("default", { codec: text });
+  const items = localClient().namespace("default", { codec: text });
   let finish: ((value: string) => void) | undefined;
   const slow = () =>
     new Promise<string>((resolve) => {
@@ -127,14 +129,15 @@ it("fails over from an endpoint that does not respond, and later clients avoid i
 it("loads once while the cache is unavailable, and gives each caller its own value", async () => {
   const options = { fetch: () => Promise.reject(new Error("down")), timeoutMs: 10 };
   const load = vi.fn(async () => ({ id: 1 }));
-  const visit = () => here(options).namespace("default", { codec: json() }).getOrLoad("k", load);
+  const visit = () =>
+    localClient(options).namespace("default", { codec: json() }).getOrLoad("k", load);
   const values = await Promise.all(Array.from({ length: 20 }, visit));
   expect([...new Set(values)]).toEqual(Array(20).fill({ id: 1 }));
   expect(load).toHaveBeenCalledTimes(1);
 });
 
 it("releases the lease when the node rejects the loaded value", async () => {
-  const items = here({ timeoutMs: 60_000 }).namespace("default");
+  const items = localClient({ timeoutMs: 60_000 }).namespace("default");
   const huge = new Uint8Array(9 * 1024 * 1024);
   expect((await items.getOrLoad("huge", () => huge, { hardTimeout: "1m" }))?.length).toBe(
     huge.length,
@@ -143,13 +146,13 @@ it("releases the lease when the node rejects the loaded value", async () => {
 });
 
 it("fails over from a proxy whose node is down, and rejects unrelated responses", async () => {
-  const behind = (status: number): typeof fetch => {
+  const proxyReturning = (status: number): typeof fetch => {
     return async (url, request) =>
       `${url}`.startsWith(listener.url) ? fetch(url, request) : new Response("<html>", { status });
   };
   const endpoints = ["http://127.0.0.1/proxy", listener.url];
   const get = (status: number) =>
-    connect({ endpoints, fetch: behind(status) })
+    connect({ endpoints, fetch: proxyReturning(status) })
       .namespace("default")
       .get("absent");
   expect(await get(502)).toBeUndefined();
@@ -157,12 +160,12 @@ it("fails over from a proxy whose node is down, and rejects unrelated responses"
 });
 
 it("describes an invalid argument", async () => {
-  const items = here().namespace("default", { codec: text });
+  const items = localClient().namespace("default", { codec: text });
   await expect(items.get("")).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
   await expect(items.set("a", 1 as never)).rejects.toThrow("expected a string, not number");
   await expect(items.set("a", "b", { ttl: "soon" })).rejects.toThrow(/^ttl must .*, not "soon"/);
   await expect(items.set("a", "b", { tags: "t" as never })).rejects.toThrow("an array of strings");
-  await expect(here().namespace("nowhere").get("a")).rejects.toMatchObject({
+  await expect(localClient().namespace("nowhere").get("a")).rejects.toMatchObject({
     code: "UNKNOWN_NAMESPACE",
     outcome: "refused",
   });

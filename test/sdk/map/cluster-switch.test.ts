@@ -1,4 +1,4 @@
-// Which cluster a client follows, for every history of what two endpoints report.
+// Which cluster a client uses, for every sequence of cluster ids that two endpoints report.
 import type { ServiceError } from "@grpc/grpc-js";
 import { expect, it } from "vitest";
 import { NodeHealth } from "../../../src/sdk/call/node-health.js";
@@ -14,7 +14,7 @@ const unavailable = { code: 14, details: "No connection established" } as Servic
  * @param phases for each endpoint, a letter for its cluster, or "-" while it is down. R is the
  * result of `raft recover` on A
  */
-async function followedAfter(phases: readonly string[]): Promise<string> {
+async function clusterAfter(phases: readonly string[]): Promise<string> {
   let phase = "";
   let time = 0;
   const channel = (address: string) => ({
@@ -63,5 +63,5 @@ it.each([
   ["follows a tunnel there and back", "A- B- A-", "A"],
   ["does not return to a leftover of the old cluster", "AA B- -A", "B"],
 ])("%s: %s", async (_, phases, followed) => {
-  expect(await followedAfter(phases.split(" "))).toBe(followed);
+  expect(await clusterAfter(phases.split(" "))).toBe(followed);
 });

@@ -1,4 +1,4 @@
-// The router alone: where attempts go, and what it learns from maps, refusals and silence.
+// The router in isolation: target selection, and updates from shard maps, errors and timeouts.
 import { describe, expect, it } from "vitest";
 import {
   configVersion,

@@ -21,10 +21,10 @@ afterAll(async () => {
 
 const hits = (): number => near.near?.hits ?? 0;
 const items = () => near.namespace("default", { codec: text });
-const far = () => other.namespace("default", { codec: text });
+const otherItems = () => other.namespace("default", { codec: text });
 
 /** Reads until the near cache serves the value. */
-async function kept(key: string): Promise<string | undefined> {
+async function untilCached(key: string): Promise<string | undefined> {
   return eventually(async () => {
     const before = hits();
     const value = await items().get(key);
@@ -34,27 +34,27 @@ async function kept(key: string): Promise<string | undefined> {
 }
 
 /** Reads until the value changes. */
-const changed = (key: string, from: string | undefined): Promise<void> =>
+const untilChanged = (key: string, from: string | undefined): Promise<void> =>
   eventually(async () => expect(await items().get(key)).not.toBe(from));
 
 beforeEach(async () => {
-  await far().set("warm", "1");
-  await kept("warm");
+  await otherItems().set("warm", "1");
+  await untilCached("warm");
 });
 
 it("serves a cached value until another client changes it", async () => {
-  await far().set("a", "one", { tags: ["red"] });
-  expect(await kept("a")).toBe("one");
+  await otherItems().set("a", "one", { tags: ["red"] });
+  expect(await untilCached("a")).toBe("one");
   expect(await items().lookup("a")).toMatchObject({ status: "HIT", value: "one", node: "n1" });
-  await far().set("a", "two", { tags: ["red"] });
-  await changed("a", "one");
-  expect(await kept("a")).toBe("two");
-  await far().invalidateTags(["red"]);
-  await changed("a", "two");
-  await far().set("a", "three");
-  expect(await kept("a")).toBe("three");
-  await far().invalidateAll();
-  await changed("a", "three");
+  await otherItems().set("a", "two", { tags: ["red"] });
+  await untilChanged("a", "one");
+  expect(await untilCached("a")).toBe("two");
+  await otherItems().invalidateTags(["red"]);
+  await untilChanged("a", "two");
+  await otherItems().set("a", "three");
+  expect(await untilCached("a")).toBe("three");
+  await otherItems().invalidateAll();
+  await untilChanged("a", "three");
 });
 
 it("never serves a value that this client has since changed", async () => {
@@ -63,21 +63,21 @@ it("never serves a value that this client has since changed", async () => {
     expect(await items().get("own")).toBe(`${i}`);
     expect(await items().get("own")).toBe(`${i}`);
   }
-  await kept("own");
+  await untilCached("own");
   await items().invalidateTags(["own"]);
   expect(await items().get("own")).toBeUndefined();
   await items().set("own", "1");
-  await kept("own");
+  await untilCached("own");
   await items().increment("own");
   expect(await items().get("own")).toBe("2");
-  await kept("own");
+  await untilCached("own");
   await items().delete("own");
   expect(await items().get("own")).toBeUndefined();
 });
 
 it("bypasses the near cache on request, and caches values per codec", async () => {
-  await far().set("b", "7");
-  await kept("b");
+  await otherItems().set("b", "7");
+  await untilCached("b");
   const before = hits();
   await items().get("b", { readMode: "linearizable" });
   expect(hits()).toBe(before);

@@ -9,8 +9,8 @@ import { Router } from "../../../src/sdk/map/router.js";
 import { NearCache } from "../../../src/sdk/near/near-cache.js";
 import { NearReader } from "../../../src/sdk/near/near-reader.js";
 
-/** A near cache that follows its only shard. */
-function followed(): NearCache {
+/** A near cache that is subscribed to its only shard. */
+function subscribedCache(): NearCache {
   const near = new NearCache({
     settings: { maxBytes: 100_000, maxStalenessMs: 1000, namespaces: [] },
     clientId: "c1",
@@ -29,7 +29,7 @@ const slots = { lo: slot(0), hi: slot(16_383) };
 const times = { ttlMs: -1, ageMs: 0, nearTtlMs: 1000 };
 
 it("drops a key whose receipt part is not the first for its shard", () => {
-  const near = followed();
+  const near = subscribedCache();
   const reader = new NearReader(near, near.table.namespace("users"), text);
   reader.begin("b", slotOf(utf8("b")))?.(
     { valueLength: 3, version: 7, tags: [], ...times },
@@ -45,7 +45,7 @@ it("drops a key whose receipt part is not the first for its shard", () => {
 });
 
 it("gives each reader a value of its own, unless the application has asked for a near cache", () => {
-  const near = followed();
+  const near = subscribedCache();
   const table = near.table.namespace("users");
   const seen: Record<string, unknown> = {};
   for (const isShared of [true, false]) {

@@ -15,7 +15,7 @@ import { OwnPostgres, postgresPrograms } from "../../origin/own-postgres.js";
 import { PortBlock } from "../../support/port-block.js";
 import { RedisProcess, redisVersion } from "../../support/redis-server.js";
 
-/** By flag; `true` is a flag without a value. */
+/** Values by flag name; `true` is a flag without a value. */
 type Flags = Readonly<Record<string, string | true>>;
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-fields-"));
@@ -37,7 +37,7 @@ function start(...args: string[]): Said {
 const errorsOf = (program: Said): string =>
   program.errors().replace(/^holdfast: --tls-optional: .*\n/m, "");
 
-/** The output of a program that ends without an error. */
+/** The output of a program that exits successfully. */
 async function outputOf(program: Said): Promise<string> {
   expect({ code: await endOf(program), stderr: errorsOf(program) }).toEqual({
     code: 0,
@@ -51,8 +51,8 @@ async function stop(program: Said): Promise<void> {
   await outputOf(program);
 }
 
-/** Waits for a check to pass, but not for a program that has ended. */
-async function running(program: Said, check: () => unknown): Promise<void> {
+/** Retries a check until it passes or the program exits. */
+async function whileRunning(program: Said, check: () => unknown): Promise<void> {
   await eventually(async () => void (program.isOver() || (await check())));
   expect({ isOver: program.isOver(), stderr: errorsOf(program) }).toEqual({
     isOver: false,
@@ -92,7 +92,7 @@ async function runWorker(command: string, config: { readonly http: string }): Pr
   const file = join(folder, `${command}.yaml`);
   writeFileSync(file, stringify(config));
   const worker = start(command, "--config", file);
-  await running(worker, async () => {
+  await whileRunning(worker, async () => {
     const response = await fetch(`http://${config.http}/readyz`);
     expect(response.ok, await response.text()).toBe(true);
   });
@@ -146,9 +146,9 @@ it.each(["flags", "a file"])("a node takes every setting from %s", async (form) 
   const startNode = (flags: Flags) => start(...argsOf(form === "flags" ? flags : inFile(flags)));
   const endpoints = [local(ports.base)];
   const first = startNode(founder);
-  await running(first, () => setAndGet({ endpoints }));
+  await whileRunning(first, () => setAndGet({ endpoints }));
   const second = startNode(joiner);
-  await running(second, async () => {
+  await whileRunning(second, async () => {
     await using client = await connect({ endpoints });
     expect((await client.admin.status()).nodes.map(({ id }) => id)).toEqual(ids);
   });
@@ -170,7 +170,7 @@ it("holdfast dev links the clusters of several regions", async () => {
   await using ports = await PortBlock.reserve(11);
   const place = { data: join(folder, "linked"), "base-port": `${ports.base}` };
   const regions = start("dev", ...argsOf({ ...linkedFlags, ...place }));
-  await running(regions, () => expect(regions.output()).toContain("2 linked clusters"));
+  await whileRunning(regions, () => expect(regions.output()).toContain("2 linked clusters"));
   {
     await using eu = await connect({ endpoints: [local(ports.base)] });
     await using us = await connect({ endpoints: [local(ports.base + 10)] });
@@ -200,7 +200,9 @@ describe("with a local cluster", () => {
       ...{ memory: "1gb", "lease-ms": "10000", secure: true },
     };
     cluster = launch(programs.node, ["dev", ...argsOf(flags)], folder);
-    await running(cluster, () => setAndGet({ endpoints: [local(ports.base)], ...credentials() }));
+    await whileRunning(cluster, () =>
+      setAndGet({ endpoints: [local(ports.base)], ...credentials() }),
+    );
   });
   afterAll(async () => {
     await stop(cluster);

@@ -92,9 +92,9 @@ it.each([
   ["a@b", true],
   ["a,b", true],
   ["p%23ss%2F%25", true],
-])("names the field whose password is invalid in a URL: %s", (password, isRight) => {
+])("names the field whose password is invalid in a URL: %s", (password, isCorrect) => {
   const environment = { DATABASE_URL: `postgres://app:${password}@db.internal:5432/shop?x=a@b` };
-  if (isRight) expect(read(whole, environment).options.postgres).toBe(environment.DATABASE_URL);
+  if (isCorrect) expect(read(whole, environment).options.postgres).toBe(environment.DATABASE_URL);
   else expect(() => read(whole, environment)).toThrow(/postgres is not a valid URL.*%23 for #/);
 });
 

@@ -28,8 +28,8 @@ const request = (more: Partial<ClusterSpec> = {}): ClusterSpec => ({
 });
 
 async function prepared(more: Partial<ClusterSpec>) {
-  const asked = request(more);
-  const ignored = await prepareCluster(asked, planCluster(asked));
+  const requested = request(more);
+  const ignored = await prepareCluster(requested, planCluster(requested));
   const read = (id: string) => JSON.parse(readFileSync(join(data, id, "config.json"), "utf8"));
   return { ignored, read };
 }
@@ -84,9 +84,9 @@ it("the banner counts the nodes that are alive", () => {
   const nodes = planCluster(request({ nodes: 3 }));
   const facts = { shards: 64, seconds: 1, data, basePort: 15_101, started: 3 };
   expect(banner({ ...facts, nodes })).toContain("3 nodes, 64 shards");
-  const living = banner({ ...facts, nodes: nodes.slice(0, 2) });
-  expect(living).toContain("2 of 3 nodes, 64 shards");
-  expect(living).not.toContain("127.0.0.1:15103");
+  const alive = banner({ ...facts, nodes: nodes.slice(0, 2) });
+  expect(alive).toContain("2 of 3 nodes, 64 shards");
+  expect(alive).not.toContain("127.0.0.1:15103");
 });
 
 it("a node that died is started again; one whose store is damaged gets an empty one first", () => {

@@ -1,4 +1,4 @@
-// When a node watches its event loop closely, and that it still lengthens leases when it must.
+// When a node monitors its event loop delay, and when it extends leases.
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { Duration, Instant } from "../../../src/base/time.js";
 import { defaultSettings } from "../../../src/model/settings.js";
@@ -11,7 +11,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** An idle leader, whose clock the test moves. */
+/** An idle leader with a fake clock. */
 function leader(settings = defaultSettings) {
   let now = 1000;
   let receive = (_now: Instant, _lateMs: Duration): void => undefined;

@@ -28,7 +28,7 @@ afterAll(async () => {
   rmSync(data, { recursive: true, force: true });
 });
 
-/** Starts a node as one template does for all. */
+/** Starts a node from the configuration template that all nodes share. */
 async function start(id: string): Promise<RunningNode> {
   const voters = ["n1", "n2", "n3"].map((name) => `${name}@127.0.0.1:${ports.get(name)}`);
   const own = { id, data: join(data, id), listen: `127.0.0.1:${ports.get(id)}` };

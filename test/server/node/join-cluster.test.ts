@@ -1,4 +1,4 @@
-// A node that joins a cluster which it knows by one address alone.
+// Joining a cluster through a single seed address.
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -40,9 +40,9 @@ describe("--join", () => {
     const config = await joined(await configOf("n2", first.address));
     expect(config.voters).toMatchObject([{ id: "n1", address: first.address }]);
     const second = await startNode(config, (reason) => expect.unreachable(reason));
-    const copies = () =>
+    const completeReplicas = () =>
       [...second.node.copies()].filter(({ replica }) => replica.position().complete);
-    await eventually(() => expect(copies()).toHaveLength(8));
+    await eventually(() => expect(completeReplicas()).toHaveLength(8));
     await second.leave(3000);
     await second.stop();
   });
@@ -69,8 +69,8 @@ describe("--join", () => {
     );
     expect(output).toEqual([expect.stringMatching(/^n3 is waiting to join: 127.0.0.1:\d+: /)]);
     const running = await openLogStore(config.data);
-    const there = { ...config, join: first.address };
-    await expect(joined(there)).rejects.toThrow(/is in use by another process/);
+    const joinConfig = { ...config, join: first.address };
+    await expect(joined(joinConfig)).rejects.toThrow(/is in use by another process/);
     expect(existsSync(join(config.data, "cluster.json"))).toBe(false);
     await running.close();
   });

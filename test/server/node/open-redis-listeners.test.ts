@@ -7,8 +7,8 @@ afterEach(() => vi.useRealTimers());
 it("binds the port once it is free, and logs hourly until then", async () => {
   vi.useFakeTimers();
   const lines: string[] = [];
-  const note = (text: string) => void lines.push(text);
-  const logger = { debug: note, info: note, warn: note, error: note };
+  const log = (text: string) => void lines.push(text);
+  const logger = { debug: log, info: log, warn: log, error: log };
   const listen = vi.fn().mockRejectedValue(new Error("EADDRINUSE"));
   const end = await openRedisListeners(
     { listen },

@@ -66,7 +66,7 @@ it("runs two nodes of one cluster, restarts a crashed one and stops both on SIGT
   const group = launch(programs.node, [...args, ...more]);
   const client = new CacheClient({ endpoints: [listen] });
   try {
-    const whole = async (without?: number | null): Promise<number | null | undefined> => {
+    const expectHealthy = async (without?: number | null): Promise<number | null | undefined> => {
       const { nodes, shards } = await client.admin.status();
       expect(nodes.map(({ id, zone, pid }) => [id, zone, pid !== null])).toEqual([
         ["a", "a", true],
@@ -76,9 +76,9 @@ it("runs two nodes of one cluster, restarts a crashed one and stops both on SIGT
       expect(nodes[1]?.pid).not.toBe(without);
       return nodes[1]?.pid;
     };
-    const second = await eventually(() => whole());
+    const second = await eventually(() => expectHealthy());
     process.kill(second ?? 0, "SIGKILL");
-    await eventually(() => whole(second));
+    await eventually(() => expectHealthy(second));
     expect(group.errors()).toContain("holdfast: a-2 exited (SIGKILL); restarting it\n");
     await client.close();
     group.child.kill("SIGTERM");

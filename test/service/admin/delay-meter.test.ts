@@ -1,4 +1,4 @@
-// Which delays the health report names.
+// Event loop delays in the health report.
 import { expect, it } from "vitest";
 import { instant } from "../../../src/base/time.js";
 import { slowNodeProblems } from "../../../src/model/slow-nodes.js";
@@ -16,14 +16,14 @@ function problemsOf(...nodes: ((second: number, meter: DelayMeter) => number)[])
   return slowNodeProblems(delays).map(({ text }) => text);
 }
 
-const quick = (): number => 2;
+const punctual = (): number => 2;
 const slow = (): number => 80;
 
 it("names a node that stays slower than its peers, but not one pause or a busy machine", () => {
-  expect(problemsOf(quick, slow, quick)).toEqual([
+  expect(problemsOf(punctual, slow, punctual)).toEqual([
     "n2 is slow: its event loop lags 80 ms, its peers' 2 ms",
   ]);
-  expect(problemsOf(quick, (second) => (second === 8 ? 5000 : 2))).toEqual([]);
+  expect(problemsOf(punctual, (second) => (second === 8 ? 5000 : 2))).toEqual([]);
   expect(problemsOf(slow, slow, slow)).toEqual([]);
 });
 

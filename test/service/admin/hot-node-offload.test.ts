@@ -1,4 +1,4 @@
-// Which shards are taken off a node with a hot key, and who gets them.
+// Which shards move off a node with a hot key, and to which nodes.
 import { expect, it } from "vitest";
 import type { ControlState } from "../../../src/control/state/control-state.js";
 import type { NodeId, ShardId } from "../../../src/model/ids.js";

@@ -1,4 +1,4 @@
-// The users and settings that stay although a policy omits them.
+// Users and settings that are preserved when a policy omits them.
 import { expect, it } from "vitest";
 import { newNamespace } from "../../../src/control/commands/namespaces.js";
 import { newNamespaceConfig } from "../../../src/model/namespace-config.js";
@@ -24,7 +24,7 @@ it.each([
   [{}, {}, { max_bytes: "1gb", redis_db: "1" }],
   [{ max_bytes_pct: "none" }, { redis_db: "1" }, { max_bytes: "1gb" }],
   [{ max_bytes_pct: "50" }, { redis_db: "1" }, {}],
-])("completes %j beside a namespace with %j", (settings, other, kept) => {
+])("completes %j beside a namespace with %j", (settings, other, preserved) => {
   const config = { ...newNamespaceConfig, maxBytes: 2 ** 30, redisDb: 1 };
   const present = new Map([["a", newNamespace(1, "a", config)]]);
   const declared = [
@@ -33,6 +33,6 @@ it.each([
   ];
   expect(keepRiskySettings(declared, present).entries[0]?.settings).toEqual({
     ...settings,
-    ...kept,
+    ...preserved,
   });
 });

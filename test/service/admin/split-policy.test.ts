@@ -1,4 +1,4 @@
-// Which shards are split automatically, and that the splitting ends.
+// Which shards are split automatically, and that splitting terminates.
 import { expect, it } from "vitest";
 import type { ShardId, Slot } from "../../../src/model/ids.js";
 import {
@@ -19,7 +19,7 @@ type Situation = {
   readonly above?: number;
 };
 
-/** Lets a cluster of 64 shards on nodes of 1 GB follow the policy; returns the splits. */
+/** Runs the policy on 64 shards and 1 GB nodes, and returns the splits. */
 function splitsIn(situation: Situation): { readonly look: number; readonly shard: number }[] {
   const { load, nodes = 3, isOverloaded = true, isAutomatic = true, above } = situation;
   const policy = new SplitPolicy({ above });
@@ -42,7 +42,7 @@ function splitsIn(situation: Situation): { readonly look: number; readonly shard
   return splits;
 }
 
-function evenly(bytes: number): Situation["load"] {
+function uniformLoad(bytes: number): Situation["load"] {
   return (lo, hi) => ({ bytes: (bytes * (hi - lo + 1)) / slots });
 }
 
@@ -52,8 +52,8 @@ const hotRange: Situation["load"] = (lo, hi) => ({
 });
 
 it("splits every shard once when a grown cluster has made them too large for a node", () => {
-  expect(splitsIn({ load: evenly(1300 * mb) })).toEqual([]);
-  const splits = splitsIn({ load: evenly(12_000 * mb), nodes: 30 });
+  expect(splitsIn({ load: uniformLoad(1300 * mb) })).toEqual([]);
+  const splits = splitsIn({ load: uniformLoad(12_000 * mb), nodes: 30 });
   expect(new Set(splits.map(({ shard }) => shard)).size).toBe(64);
   expect(splits).toHaveLength(64);
 });
@@ -94,7 +94,7 @@ it("stays within its limit while a hot spot moves", () => {
     return { requestsPerSecond: lo <= spot && spot <= hi ? 9_000_000 / (sample + 100) : 10 };
   };
   expect(splitsIn({ load }).length).toBeLessThanOrEqual(64);
-  expect(splitsIn({ load: evenly(500_000 * mb) })).toHaveLength(64);
+  expect(splitsIn({ load: uniformLoad(500_000 * mb) })).toHaveLength(64);
 });
 
 it("obeys --split-above without the setting, but not for small loads", () => {

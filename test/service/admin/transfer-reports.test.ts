@@ -31,7 +31,7 @@ it("queries only the primaries of the requested moves' shards", () => {
     one.kind === "move" ? [one.id] : [],
   );
 
-  const ask = (shardsIn?: (state: ControlState) => ReadonlySet<ShardId>) => {
+  const send = (shardsIn?: (state: ControlState) => ReadonlySet<ShardId>) => {
     // Nodes also poll each other, so wait until such a round has finished.
     let calls = 0;
     cluster.network.intercept = ({ message }) => {
@@ -40,10 +40,10 @@ it("queries only the primaries of the requested moves' shards", () => {
     };
     for (let ms = 0; calls === 0 && ms < 10_000; ms += 10) cluster.runFor(10);
     cluster.runFor(20);
-    const asked = new Set<string>();
+    const contacted = new Set<string>();
     let shards: ShardId[] | undefined;
     cluster.network.intercept = ({ message, from, to }) => {
-      if (message.kind === "call" && from === driver.self) asked.add(to);
+      if (message.kind === "call" && from === driver.self) contacted.add(to);
       return false;
     };
     listener.process.run("client", () => {
@@ -53,13 +53,13 @@ it("queries only the primaries of the requested moves' shards", () => {
       resharding.reports(deadline(), take, shardsIn);
     });
     cluster.runFor(50);
-    return { shards, asked: [...asked] };
+    return { shards, asked: [...contacted] };
   };
-  expect(ask((state) => shardsReadFor({ ids, ended: false }, state))).toEqual({
+  expect(send((state) => shardsReadFor({ ids, ended: false }, state))).toEqual({
     shards: [shard?.id],
     asked: [to],
   });
-  const inFlight = ask((state) => shardsReadFor({ ids: [], ended: false }, state));
+  const inFlight = send((state) => shardsReadFor({ ids: [], ended: false }, state));
   expect(inFlight).toEqual({ shards: [], asked: [] });
-  expect(ask().shards).toHaveLength(12);
+  expect(send().shards).toHaveLength(12);
 });

@@ -24,7 +24,7 @@ const shardCount = 8;
 const slotsEach = 16_384 / shardCount;
 const [requester, ...others] = ["n1", "n2", "n3"].map(nodeId);
 
-/** Shards of n2 and n3 in turns. */
+/** Primaries alternate between n2 and n3. */
 const shards = Array.from({ length: shardCount }, (_, at): Shard => {
   const primary = { node: nodeId(`n${2 + (at % 2)}`), incarnation: incarnation(1) };
   return {
@@ -58,7 +58,7 @@ function invalidated(request: DataRequest): Executed {
 }
 
 /** Three nodes. n3 is unreachable, and n2 rejects shard `refused` in a combined request. */
-function stand(refused: number, clusterVersion: number) {
+function setUp(refused: number, clusterVersion: number) {
   let now: Instant = instant(0);
   const sent: string[] = [];
   const alone: number[] = [];
@@ -119,7 +119,7 @@ function stand(refused: number, clusterVersion: number) {
 it.each([3, 4, 5])(
   "asks each node once, and retries failed shards (version %i)",
   async (version) => {
-    const { fanOut, sent, alone, pass } = stand(4, version);
+    const { fanOut, sent, alone, pass } = setUp(4, version);
     const received: number[] = [];
     fanOut.execute(shared, { deadline: instant(5000), isBarrier: true }, (parts) => {
       for (const { shard, ...part } of parts) {

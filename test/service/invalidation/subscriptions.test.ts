@@ -268,6 +268,8 @@ it("delivers all changes of an atomic operation together", () => {
   } as const;
   driver.execute(request, { deadline: instant(1000), now, respond: () => undefined });
   progress();
-  const heard = news().map(({ events }) => events.map((one) => "key" in one && fromUtf8(one.key)));
-  expect(heard.filter((one) => one.length > 0)).toEqual([["{k}a", "{k}b"]]);
+  const received = news().map(({ events }) =>
+    events.map((one) => "key" in one && fromUtf8(one.key)),
+  );
+  expect(received.filter((one) => one.length > 0)).toEqual([["{k}a", "{k}b"]]);
 });

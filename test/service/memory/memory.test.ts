@@ -126,7 +126,7 @@ describe("the balancer", () => {
 
 describe("paced work", () => {
   /** A node with work that takes 100 ms in steps of a tenth of a millisecond. */
-  function paced() {
+  function pacedNode() {
     const world = { now: 0, busyMs: 0, longestMs: 0, timers: [] as (() => void)[] };
     const clock = { now: () => world.now as Instant } as Clock;
     const timers = {
@@ -162,14 +162,14 @@ describe("paced work", () => {
   }
 
   it("uses under 0.5 % of the time at one query per second", () => {
-    const { world, ask } = paced();
+    const { world, ask } = pacedNode();
     for (; world.now < 600_000; world.now += 1000) expect(ask("same")).toBe("done");
     expect(world.busyMs / world.now).toBeLessThan(0.005);
     expect(world.longestMs).toBeLessThan(2.2);
   });
 
   it("refuses a flood of distinct queries and recovers later", () => {
-    const { world, ask } = paced();
+    const { world, ask } = pacedNode();
     const answers = Array.from({ length: 100 }, (_, at) => ask(`question ${at}`));
     expect(answers.filter((answer) => answer === "done").length).toBeLessThan(60);
     expect(answers.at(-1)).toBeInstanceOf(CacheError);

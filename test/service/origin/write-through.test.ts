@@ -5,7 +5,7 @@ import type { DataRequest, SetRequest } from "../../../src/model/data-request.js
 import { OriginWorkers } from "../../../src/service/origin/origin-workers.js";
 import { WriteThrough } from "../../../src/service/origin/write-through.js";
 
-/** A node's listener for writes, on a clock that the test moves. */
+/** A node's write listener, with a fake clock. */
 function listenerWith() {
   let now = instant(1000);
   let tick = (_now: Instant): void => undefined;

@@ -19,11 +19,11 @@ describe("latencies", () => {
   });
 
   it("have percentiles that are off by at most a bucket", () => {
-    const seen = new Latencies();
-    for (let i = 1; i <= 1000; i++) seen.add(i / 10);
-    expect(latencyAt(0.5, seen.counts)).toBeGreaterThan(40);
-    expect(latencyAt(0.5, seen.counts)).toBeLessThan(60);
-    expect(latencyAt(0.99, seen.counts)).toBeGreaterThan(90);
+    const counts = new Latencies();
+    for (let i = 1; i <= 1000; i++) counts.add(i / 10);
+    expect(latencyAt(0.5, counts.counts)).toBeGreaterThan(40);
+    expect(latencyAt(0.5, counts.counts)).toBeLessThan(60);
+    expect(latencyAt(0.99, counts.counts)).toBeGreaterThan(90);
     expect(latencyAt(0.5, new Latencies().counts)).toBeUndefined();
   });
 });
@@ -65,21 +65,21 @@ it("sums node reports, counting closed intervals once and refreshing open ones",
   traffic.take(n1, { present: 8, slots });
   traffic.take(n2, { present: 8, slots: [{ at: 8, rows: rows(2) }] });
   expect(traffic.wantedOf(n1)).toBe(8);
-  const seen = (revision: number) =>
+  const counts = (revision: number) =>
     traffic.since(revision, () => true).map(({ at, all }) => [at, all.requests, all.items]);
-  expect(seen(0)).toEqual([
+  expect(counts(0)).toEqual([
     [7, 10, 5],
     [8, 3, 10],
   ]);
   const { revision } = traffic;
   traffic.take(n1, { present: 8, slots: [{ at: 8, rows: rows(4) }] });
-  expect(seen(revision)).toEqual([[8, 6, 10]]);
+  expect(counts(revision)).toEqual([[8, 6, 10]]);
   const over = [
     { at: 8, rows: rows(5) },
     { at: 9, rows: rows(1) },
   ];
   traffic.take(n1, { present: 9, slots: over });
-  expect(seen(revision)).toEqual([
+  expect(counts(revision)).toEqual([
     [8, 7, 10],
     [9, 1, 5],
   ]);

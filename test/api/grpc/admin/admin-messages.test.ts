@@ -1,4 +1,4 @@
-// Facts for operators that the control state does not hold in one place.
+// Admin API fields that are derived from several parts of the control state.
 import { expect, it } from "vitest";
 import { lossMessages } from "../../../../src/api/grpc/admin/admin-messages.js";
 import { operationMessages } from "../../../../src/api/grpc/admin/operation-messages.js";

@@ -16,11 +16,11 @@ afterAll(async () => {
 
 type Result = Message & { readonly tag: number };
 
-/** One stream and all that it received. */
+/** A stream that records its responses. */
 class Stream {
   readonly results: Result[] = [];
   readonly envelopes: Message[] = [];
-  /** How many results came with each frame. */
+  /** The number of results in each frame. */
   readonly counts: number[] = [];
   readonly #call: ClientDuplexStream<Message, Message>;
   ended: Message | undefined;
@@ -152,7 +152,7 @@ describe("a request stream", () => {
   it("does not let one slow operation hold back the others", async () => {
     const stream = new Stream();
     const epoch = await epochOf("slow");
-    // Waits until this node's map knows the epoch, which never comes.
+    // This request blocks on an epoch that the node never reaches.
     stream.send(
       { tag: 1, deadline_ms: 1500, get: { ...item("slow"), epoch: epoch + 1_000_000 } },
       { tag: 2, get: { ...item("slow"), epoch } },
@@ -219,13 +219,13 @@ describe("a request stream", () => {
     await node.call("CacheService.Get", { ...item("loaded"), lease: "IF_MISS", lease_ms: 60_000 });
     const get = { ...item("loaded"), lease: "IF_MISS", wait_ms: 60_000 };
     const waiting = { deadline_ms: 60_000, get };
-    const most = limits.sessionOperationsMax;
-    stream.send(...Array.from({ length: most + 1 }, (_, n) => ({ tag: n + 1, ...waiting })));
-    const [refused] = await stream.of(most + 1);
+    const max = limits.sessionOperationsMax;
+    stream.send(...Array.from({ length: max + 1 }, (_, n) => ({ tag: n + 1, ...waiting })));
+    const [refused] = await stream.of(max + 1);
     expect(refused).toMatchObject({ error: { code: "OVERLOADED" } });
-    stream.send(...Array.from({ length: most }, (_, n) => ({ cancel: n + 1 })));
+    stream.send(...Array.from({ length: max }, (_, n) => ({ cancel: n + 1 })));
     await stream.end();
-    expect(stream.results).toHaveLength(most + 1);
+    expect(stream.results).toHaveLength(max + 1);
   });
 
   it("answers reads whose values are more than one frame may hold", async () => {

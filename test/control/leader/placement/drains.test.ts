@@ -20,7 +20,7 @@ function drain(world: World, name: string): void {
   expect(world.commit({ kind: "begin-drain", node, reason: "test" }).ok).toBe(true);
 }
 
-/** A shard that one node leads, with its other replica on another. */
+/** A shard with the given primary and backup. */
 function shardOn(world: World, primary: string, backup: string): Shard {
   const match = world.state.shards.find(
     (shard) => shard.primary?.node === primary && shard.backups[0]?.node === backup,
@@ -30,7 +30,7 @@ function shardOn(world: World, primary: string, backup: string): Shard {
 }
 
 /** Maintains in-sync sets as primaries do, except that some shards never fit on `full`. */
-function careBut(world: World, full: string, misfits: ReadonlySet<number>): void {
+function catchUpExcept(world: World, full: string, oversizedShards: ReadonlySet<number>): void {
   for (const { id } of world.state.shards) {
     const shard = world.shard(id);
     const primary = shard.primary && world.nodes.get(shard.primary.node);
@@ -38,7 +38,8 @@ function careBut(world: World, full: string, misfits: ReadonlySet<number>): void
     const by = primary.member;
     const inSync = replicasOf(shard).filter((member) => {
       if (sameMember(member, by)) return true;
-      if (misfits.has(id) && member.node === full && !hasMember(shard.inSync, member)) return false;
+      if (oversizedShards.has(id) && member.node === full && !hasMember(shard.inSync, member))
+        return false;
       const isFenced = world.state.nodes.get(member.node)?.state === "FENCED";
       const isAlive = world.nodes.get(member.node)?.alive === true;
       return isAlive && !isFenced && !primary.wasToldToDrop(shard, member);
@@ -52,14 +53,14 @@ function careBut(world: World, full: string, misfits: ReadonlySet<number>): void
 describe("a move whose source replica cannot be dropped yet", () => {
   it("does not block the rest of a drain", () => {
     const world = World.serving({ nodes: 6, shards: 48 });
-    const misfit = shardOn(world, "n1", "n6");
+    const oversized = shardOn(world, "n1", "n6");
     world.catchesUp = false;
     const by = world.member("n1");
-    const alone = { expect: expectationOf(misfit), by, inSync: [by] };
+    const alone = { expect: expectationOf(oversized), by, inSync: [by] };
     expect(world.commit({ kind: "change-in-sync", ...alone }).ok).toBe(true);
     drain(world, "n1");
     world.run(60_000, () => {
-      careBut(world, "n6", new Set([misfit.id]));
+      catchUpExcept(world, "n6", new Set([oversized.id]));
       return replicasOn(world, "n1") === 0;
     });
     expect(replicasOn(world, "n1")).toBeLessThanOrEqual(1);
@@ -81,16 +82,16 @@ describe("a move whose source replica cannot be dropped yet", () => {
     const world = World.serving({ nodes: 4, shards: 24, settings: { copies: 3 } });
     world.catchesUp = false;
     const all = new Set<number>(world.state.shards.map(({ id }) => id));
-    const isWhole = (): boolean => {
-      careBut(world, "n4", all);
+    const isFullyReplicated = (): boolean => {
+      catchUpExcept(world, "n4", all);
       const isShort = world.state.shards.some(({ inSync }) => inSync.length < 3);
       return !isShort && world.state.underWay.size === 0;
     };
     world.node("n3").alive = false;
-    world.run(40_000, () => isWhole() && false);
+    world.run(40_000, () => isFullyReplicated() && false);
     world.start("n3");
-    world.run(300_000, isWhole);
-    expect(isWhole()).toBe(true);
+    world.run(300_000, isFullyReplicated);
+    expect(isFullyReplicated()).toBe(true);
   });
 });
 
@@ -114,13 +115,13 @@ describe("a drain", () => {
     const world = World.serving({ nodes: 7, shards: 140, settings: { copies } });
     for (const name of drained) drain(world, name);
     world.catchesUp = false;
-    let most = 0;
+    let max = 0;
     world.run(500, () => {
       const joining = world.state.shards.reduce((sum, shard) => sum + shard.joining.length, 0);
-      most = Math.max(most, joining);
+      max = Math.max(max, joining);
       return false;
     });
-    expect(most).toBeGreaterThan(0);
-    expect(most).toBeLessThanOrEqual(4);
+    expect(max).toBeGreaterThan(0);
+    expect(max).toBeLessThanOrEqual(4);
   });
 });

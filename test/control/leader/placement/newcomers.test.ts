@@ -20,7 +20,7 @@ function replicasOn(world: World, node: string): number {
   return world.state.shards.filter((shard) => holders(shard).includes(node)).length;
 }
 
-function ledBy(world: World, node: string): number {
+function primariesOn(world: World, node: string): number {
   return world.state.shards.filter(({ primary }) => primary?.node === node).length;
 }
 
@@ -37,7 +37,7 @@ function settle(world: World): void {
 }
 
 /** Moves a node's replica to the first other node that has none, as `cachectl shard move` does. */
-function moveByHand(world: World, shard: Shard, from: string): string {
+function moveManually(world: World, shard: Shard, from: string): string {
   const to = ["n1", "n2", "n3"].find((node) => !holders(shard).includes(node)) ?? "";
   const items = [{ shard: shard.id, from: world.member(from), to: world.member(to) }];
   const command: Command = { kind: "begin-moves", items, together: false, parent: 0, reason: "" };
@@ -56,7 +56,7 @@ it.each([4, 6, 12])(
     world.run(10_000);
     for (const name of names) {
       expect(Math.abs(replicasOn(world, name) - 72 / count)).toBeLessThanOrEqual(2);
-      expect(ledBy(world, name)).toBeGreaterThan(0);
+      expect(primariesOn(world, name)).toBeGreaterThan(0);
     }
     const moves = world.proposed.flatMap(({ command }) =>
       command.kind === "begin-moves" ? command.items : [],
@@ -80,8 +80,8 @@ it.each([
   settle(world);
   const widths = world.state.shards.map(({ slots }) => slots.hi - slots.lo + 1);
   expect(widths).toEqual(Array(expected).fill(16_384 / expected));
-  const most = Math.max(...names.map((name) => replicasOn(world, name)));
-  expect(most).toBeLessThanOrEqual(Math.ceil((1.15 * 2 * expected) / count));
+  const max = Math.max(...names.map((name) => replicasOn(world, name)));
+  expect(max).toBeLessThanOrEqual(Math.ceil((1.15 * 2 * expected) / count));
 });
 
 it.each([17, 24, 31])("leaves the %i shards that an operator chose as they are", (shards) => {
@@ -129,9 +129,10 @@ it("does not wait to split a shard whose replica fits nowhere", () => {
   world.run(40_000);
   expect(world.shard(0).joining).toHaveLength(1);
   world.start("n5");
-  const isGiven = () => world.proposed.some(({ command }) => command.kind === "begin-moves");
-  world.run(longMs, isGiven);
-  expect([isGiven(), world.state.shards.length]).toEqual([true, 61]);
+  const hasProposedMoves = () =>
+    world.proposed.some(({ command }) => command.kind === "begin-moves");
+  world.run(longMs, hasProposedMoves);
+  expect([hasProposedMoves(), world.state.shards.length]).toEqual([true, 61]);
 });
 
 it("gives nothing to a node that does not stay up", () => {
@@ -179,7 +180,7 @@ it("leaves replicas and primaries where an operator put them", () => {
   const requests = world.state.shards.map((shard) => {
     // Shards 0, 2, … get another primary, the others another backup.
     const from = holders(shard)[shard.id % 2] ?? "";
-    return moveByHand(world, shard, from);
+    return moveManually(world, shard, from);
   });
   for (const name of ["n4", "n5", "n6"]) world.start(name);
   settle(world);
@@ -192,7 +193,7 @@ it("does not refill a node that an operator empties after it got its share", () 
   world.start("n4");
   settle(world);
   for (const shard of world.state.shards) {
-    if (holders(shard).includes("n4")) moveByHand(world, shard, "n4");
+    if (holders(shard).includes("n4")) moveManually(world, shard, "n4");
   }
   world.run(20_000);
   expect(replicasOn(world, "n4")).toBe(0);

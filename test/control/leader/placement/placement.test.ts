@@ -111,9 +111,9 @@ describe("placeShards", () => {
         const plan = placeShards({ nodes, shardCount, copies: 2 });
         const check = (counts: ReadonlyMap<unknown, number>, share: number) => {
           expect(counts.size).toBe(nodes.length);
-          const [least, most] = [share * (1 - tolerance), share * (1 + tolerance)];
+          const [least, max] = [share * (1 - tolerance), share * (1 + tolerance)];
           expect(Math.min(...counts.values())).toBeGreaterThanOrEqual(Math.floor(least));
-          expect(Math.max(...counts.values())).toBeLessThanOrEqual(Math.ceil(most));
+          expect(Math.max(...counts.values())).toBeLessThanOrEqual(Math.ceil(max));
         };
         check(count(plan.map((owners) => owners[0])), shardCount / nodes.length);
         check(count(plan.flat()), (2 * shardCount) / nodes.length);

@@ -28,7 +28,7 @@ function placed(options: {
     machine.register(name, { zone: zones === undefined ? "" : `z${at % zones}`, memoryBytes: gib });
   }
   for (let id = 0; id < shards; id++) {
-    // In turn around the ring of names: even from the start.
+    // Round-robin placement, so that the cluster starts balanced.
     const holders = Array.from(
       { length: copies },
       (_, replica) =>
@@ -77,8 +77,8 @@ describe("adding a node", () => {
   });
 });
 
-/** The state once the plan was carried out. */
-function carriedOut(state: ControlState, plan: readonly PlannedMove[]): ControlState {
+/** The state after all planned moves. */
+function applyPlan(state: ControlState, plan: readonly PlannedMove[]): ControlState {
   const moves = new Map(plan.map((move) => [move.shard, move]));
   const shards = state.shards.map((shard): Shard => {
     const move = moves.get(shard.id);
@@ -127,7 +127,7 @@ it("plans deterministically and converges", () => {
       for (let round = 0; round < 3; round++) {
         const plan = planRebalance(state);
         expect(planRebalance(decodeControlState(encodeControlState(state)))).toEqual(plan);
-        const after = carriedOut(state, plan);
+        const after = applyPlan(state, plan);
         expect(loadsOf(state, plan)).toEqual(loadsOf(after));
         state = after;
       }
@@ -141,13 +141,13 @@ it("keeps replicas of a shard in different zones", () => {
   const machine = placed({ nodes: names(6), shards: 48, copies: 2, zones: 3 });
   machine.register("new", { zone: "z0", memoryBytes: gib });
   const zoneOf = (node: string) => machine.state.nodes.get(node as never)?.zone;
-  const apart = (holders: readonly string[]) => new Set(holders.map(zoneOf)).size;
+  const zoneCount = (holders: readonly string[]) => new Set(holders.map(zoneOf)).size;
   const moves = planRebalance(machine.state);
   expect(moves.length).toBeGreaterThan(0);
   for (const { shard, from, to } of moves) {
     const before = replicasOf(machine.shard(shard)).map(({ node }) => node);
     const after = before.map((node) => (node === from.node ? to.node : node));
-    expect(apart(after)).toBeGreaterThanOrEqual(apart(before));
+    expect(zoneCount(after)).toBeGreaterThanOrEqual(zoneCount(before));
   }
 });
 

@@ -12,7 +12,7 @@ import { PageTree } from "../../../../src/redis/types/paged/page-tree.js";
 
 class PagesInMemory implements StepPages {
   readonly pages = new Map<number, Uint8Array>();
-  /** Bytes that were written since this was set to 0. */
+  /** Bytes written since the last reset. */
   written = 0;
 
   get(page: number): Uint8Array | undefined {
@@ -61,7 +61,7 @@ function pairsIn(tree: PageTree, index = 0, count = tree.size, isReverse = false
   });
 }
 
-/** Every page that is there belongs to the tree. */
+/** Asserts that no page has leaked. */
 function checkPages(tree: PageTree, { pages }: PagesInMemory): void {
   const leaves = new Set<number>();
   for (let index = 0; index < tree.size; ) {
@@ -82,7 +82,7 @@ describe("a paged tree", () => {
     const tree = treeIn(pages);
     let model: Pair[] = [];
     for (let round = 0; round < 3000; round++) {
-      // It grows, shrinks, and grows again.
+      // The tree grows, shrinks and grows again.
       const isGrowing = round % 2000 < 1300;
       const name = `${random.between(0, 4999)}`.padStart(random.chance(0.5) ? 4 : 9, "key");
       const value = "v".repeat(
