@@ -16,7 +16,7 @@ export function assert(condition: unknown, what: string | (() => string)): asser
 }
 
 /**
- * Closes a tagged union. Only reached when a case was forgotten.
+ * The exhaustiveness check for a tagged union. Only reached when a case was forgotten.
  * @throws {AssertionError} always
  */
 export function unreachable(value: never): never {

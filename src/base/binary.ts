@@ -34,15 +34,15 @@ export class Writer {
   #length = 0;
   /** Whether `#bytes` is one of the reusable buffers. */
   #isScratch: boolean;
-  /** The version of the readers. Later fields are left out. */
+  /** The target format version. Fields of later versions are omitted. */
   #version = 1;
   /** A view of `#viewed`, made when a range is written into it. */
   #view: DataView = emptyView;
   #viewed: Uint8Array | undefined = undefined;
 
   /**
-   * @param room the least capacity in bytes, or memory to write into from `start` on, as long as it
-   * suffices
+   * @param room the minimum capacity in bytes, or memory to write into from `start` on, as long as
+   * it suffices
    */
   constructor(room: number | Uint8Array = 64, start = 0) {
     this.#isScratch = typeof room === "number" && room <= scratchBytes;
@@ -78,7 +78,7 @@ export class Writer {
     return this;
   }
 
-  /** The version of the readers. */
+  /** The target format version. */
   get version(): number {
     return this.#version;
   }
@@ -375,7 +375,7 @@ export class Reader {
     return utf8In(this.#bytes, start, this.#at);
   }
 
-  /** Text that mostly repeats. */
+  /** Reads text that often repeats, and interns it. */
   repeatedText(texts: InternedTexts): string {
     const length = this.varint();
     const start = this.#take(length);

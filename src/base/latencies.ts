@@ -4,7 +4,6 @@
 /** Covers 1 µs to about 33 s. Values out of range fall into the first or last bucket. */
 export const latencyBuckets = 50;
 
-/** A latency histogram. */
 export class Latencies {
   /** Counts per bucket; see {@link latencyBucketOf}. */
   readonly counts = new Float64Array(latencyBuckets);

@@ -1,5 +1,5 @@
-// Removes passwords from text that users gave, before a message quotes it. A mistyped URL is the
-// one that gets quoted, so nothing here relies on a URL parser, and in doubt more is hidden.
+// Removes passwords from user input, before a message quotes it. A mistyped URL is the one that
+// gets quoted, so nothing here relies on a URL parser, and in doubt more is hidden.
 
 const mask = "***";
 /** Also matches with a missing colon or slash, or after a flag or field name. */

@@ -12,7 +12,7 @@ export class SpaceSaving {
     this.#weights = new Float64Array(capacity);
   }
 
-  /** The number of places in use: 0 to `used` − 1. */
+  /** The number of counters in use: 0 to `used` − 1. */
   get used(): number {
     return this.#used;
   }

@@ -324,7 +324,7 @@ function applyClean(state: ShardState, record: CleanRecord, sequence: Sequence):
       state.take(item, false);
     } else if (row.expiresAt !== 0) state.touch(namespace, item, row.expiresAt);
   }
-  // They may have kept a shrunken budget exceeded.
+  // Dirty items may have kept the namespace over a reduced budget.
   const used = state.used(id);
   if (used !== undefined) state.suspects.add(used);
 }
@@ -356,7 +356,7 @@ function applySoftenKey(state: ShardState, record: SoftenKeyRecord, context: App
   const end = Math.max(context.now, neverFresh + 1) as ShardTime;
   const expiresAt = item === none ? 0 : state.items.expiresAt(item);
   if (item !== none) {
-    // The origin may have the value by now.
+    // Drop a negative entry, since the origin may now have the value.
     if (expiresAt === neverFresh) state.take(item, false);
     else if (expiresAt === 0 || expiresAt > end) state.touch(state.ownerOf(item), item, end);
   }

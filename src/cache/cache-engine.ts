@@ -25,7 +25,7 @@ export type CacheEngineOptions = {
   readonly limits?: Partial<CacheLimits>;
   /** The source and the limit of the items' memory. */
   readonly memory?: ArenaOptions;
-  /** Runs the calls of steps. Without it, steps are refused. */
+  /** Executes atomic operations. If absent, they are refused. */
   readonly steps?: StepProgram;
 };
 

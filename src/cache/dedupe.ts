@@ -34,7 +34,10 @@ type Session = {
   floor: number;
   /** The highest number seen. */
   highest: number;
-  /** The time of the first TIME record after the session's last mutation, if any. */
+  /**
+   * The start of the idle period: the time of the first TIME record after the session's last
+   * mutation, if any.
+   */
   silentSince: ShardTime | undefined;
   readonly rows: OutcomeRows;
   /** Its neighbours in the order of the last mutation. */
@@ -55,7 +58,7 @@ export class DedupeTable {
   /** Both ends of the list of sessions, in the order of their last mutations. */
   #oldest: Session | undefined;
   #newest: Session | undefined;
-  /** Clients with ended sessions → their highest request number, in the order of the ends. */
+  /** The highest request number of each client whose session has expired, in order of expiry. */
   readonly #forgotten = new Map<string, number>();
   /** When this replica first saw sessions without a TIME record. Not replicated. */
   #awaitedSince: ShardTime | undefined;
@@ -109,7 +112,7 @@ export class DedupeTable {
     }
   }
 
-  /** Whether a TIME record is needed, to end a session or to start counting its silence. */
+  /** Whether a TIME record is needed, to expire a session or to start its idle period. */
   due(now: ShardTime): boolean {
     if (this.#oldest === undefined) return false;
     const { silentSince } = this.#oldest;
@@ -126,7 +129,7 @@ export class DedupeTable {
       recent.silentSince = now;
     }
     this.#awaitedSince = undefined;
-    // In the order of activity, later sessions were silent for less time.
+    // Sessions are ordered by last activity, so stop at the first that has not expired.
     for (let oldest = this.#oldest; oldest !== undefined; oldest = this.#oldest) {
       if ((oldest.silentSince ?? now) + this.#limits.sessionMs > now) break;
       this.#forget(oldest);

@@ -7,7 +7,7 @@ import type { NamespaceId } from "../model/ids.js";
 import type { ItemRoom } from "./item/item-room.js";
 import type { Reservations } from "./item/reservations.js";
 
-/** The most that a primary has yet to add to a namespace that rejects writes when full. */
+/** An upper bound on the deferred growth of a namespace that rejects writes when full. */
 export type Uncounted = { readonly namespace: NamespaceId; readonly bytes: number };
 
 export type DeferredWritesParts = {

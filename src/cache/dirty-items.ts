@@ -17,7 +17,7 @@ const dirtyRow = struct({
   isKilled: flag,
   /** The expiry that it gets once it is clean; 0 means never. */
   expiresAt: double<ShardTime>(),
-  /** Shard time of the first change that the origin lacks. */
+  /** The shard time of the oldest unflushed change. */
   since: double<ShardTime>(),
   /** The item's footprint. */
   bytes: counter(),
@@ -98,7 +98,7 @@ export class DirtyItems {
     this.#namespaces.set(id, rows);
   }
 
-  /** The key was invalidated. */
+  /** Marks a dirty item as invalidated. */
   kill(id: NamespaceId, key: Uint8Array): void {
     const row = this.get(id, key);
     if (row !== undefined) this.note(id, { ...row, isKilled: true });

@@ -21,7 +21,7 @@ export type ItemLengths = {
   readonly key: number;
   readonly value: number;
   readonly tags: readonly string[];
-  /** Whether the item has any of the kept fields of model/data-record.ts. */
+  /** Whether the item has any of the optional fields of model/data-record.ts. */
   readonly rare: boolean;
   /** The item's pages, which have their own footprint. */
   readonly pages?: PagesOf | undefined;

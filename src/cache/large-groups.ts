@@ -23,7 +23,7 @@ type Group = {
   readonly record: GroupRecord;
   /** The new contents of its pages. */
   readonly written: readonly NewItem[];
-  /** Those, and the items that it writes. */
+  /** Those pages plus the items that the record writes. */
   readonly sets: readonly NewItem[];
   readonly sequence: Sequence;
   readonly now: ShardTime;

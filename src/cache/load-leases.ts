@@ -16,7 +16,7 @@ const leaseRow = struct({
 });
 type LeaseRow = ValueOf<typeof leaseRow>;
 
-/** Leases with the hashes of their keys, in the order in which they were given. */
+/** Leases with the hashes of their keys, in the order in which they were granted. */
 export const leaseRows = list(pair(bits32, leaseRow));
 type LeaseRows = ValueOf<typeof leaseRows>;
 
@@ -26,10 +26,10 @@ type LeaseRows = ValueOf<typeof leaseRows>;
  */
 export class LoadLeases {
   readonly #max: number;
-  /** In the order in which they were given. */
+  /** In grant order. */
   readonly #rows = new Map<number, LeaseRow>();
 
-  /** @param max the most leases. If there are more, the oldest is dropped */
+  /** @param max the lease limit, beyond which the oldest is dropped */
   constructor(max: number, rows: LeaseRows = []) {
     this.#max = max;
     for (const [hash, row] of rows) this.give(hash, row);

@@ -7,10 +7,10 @@ import type { Sequence, Slot } from "../model/ids.js";
 import type { StoreHistory } from "../model/shard-store.js";
 import { WriteTimes } from "./write-times.js";
 
-/** Slots that have always been in one shard: from `lo` up to the next strand. */
+/** A slot range that has never been divided between shards, from `lo` up to the next range. */
 const strand = struct({
   lo: counter<Slot>(),
-  /** Steps see the shard's time less this, since their values have times of the earlier clock. */
+  /** The offset subtracted from shard time for steps, whose stored values use the earlier clock. */
   behindMs: counter(),
   /** The sequence ranges that a failover may have lost. */
   lost: list(struct({ after: counter<Sequence>(), before: counter<Sequence>() })),
@@ -20,7 +20,7 @@ type Strand = ValueOf<typeof strand>;
 export const historyTables = struct({
   /** Later sequences belong to the merged shard. */
   through: counter<Sequence>(),
-  /** In the order of their slots. */
+  /** Sorted by slot. */
   strands: list(strand),
 });
 type HistoryTables = ValueOf<typeof historyTables>;
@@ -30,7 +30,7 @@ const unmerged: Strand = { lo: 0 as Slot, behindMs: 0, lost: [] };
 
 export class MergeHistory {
   readonly tables: HistoryTables;
-  /** When the items up to `through` were written, by the first slot of their strand. */
+  /** When the items up to `through` were written, by the first slot of their range. */
   readonly #writeTimes: Map<Slot, WriteTimes>;
 
   /** @param before the history of the same items, whose write times stay */

@@ -13,13 +13,13 @@ import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 import { WaitingItems } from "./waiting-items.js";
 
-/** A shard that is no longer used. */
+/** A source shard of a merge. */
 export type MergedState = StoreHistory & { readonly state: ShardState };
 
 /**
  * Merges the parts' tables into an empty shard, and returns their items. The result depends only on
  * state that is equal on all replicas of the parts.
- * @param at no part has a later sequence or time
+ * @param at a position at or after those of all sources
  */
 export function mergeInto(
   merged: ShardState,
@@ -62,7 +62,7 @@ function mergeNamespaces(merged: ShardState, parts: readonly MergedState[], last
       const namespace = droppedAt === 0 ? merged.namespace(id) : undefined;
       if (namespace === undefined) continue;
       namespace.loadMs = Math.max(namespace.loadMs, loadMs);
-      // The part keeps its share, which decides how much it may pass on.
+      // The source keeps its own budget share, which limits how much it may transfer.
       const view = { ...namespace.settings, shareBytes: settings.shareBytes };
       // ⚑ merged-parts-are-flushed
       state.namespaces.configure(view, next);
@@ -113,7 +113,7 @@ function expiryOf(state: ShardState, namespace: Namespace, item: Handle): ShardT
   // ⚑ merged-stale-stays-stale
   const softened = state.isDirty(namespace, item) ? undefined : namespace.softenedBy(item);
   if (softened === undefined) return expiresAt;
-  // The origin may have the value by now.
+  // Drop a negative entry, since the origin may now have the value.
   if (expiresAt === neverFresh) return undefined;
   const staleAt = Math.max(softened.time, neverFresh + 1);
   return (expiresAt === 0 ? staleAt : Math.min(expiresAt, staleAt)) as ShardTime;

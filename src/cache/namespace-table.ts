@@ -41,7 +41,9 @@ export class NamespaceTable {
   /** Whether an older namespace with the same name as a newer one is still here. */
   #hasDuplicateNames = false;
   #allowance = 1;
-  /** Whether they use the node's common budgets and orders. */
+  /**
+   * Whether the replica is primary, so that namespaces use the node's shared budgets and orders.
+   */
   #leads = false;
   #mayEvict = true;
   /** Caches the last lookup in `#used`, since consecutive requests usually share a namespace. */
@@ -61,7 +63,10 @@ export class NamespaceTable {
     return this.#used.values();
   }
 
-  /** Returns a namespace for use; undefined when the shard has none with this id. */
+  /**
+   * Returns a namespace, instantiating it if needed; undefined when the shard has none with this
+   * id.
+   */
   use(id: NamespaceId): Namespace | undefined {
     if (this.#recent?.id !== id) this.#recent = this.#used.get(id);
     const used = this.#recent;
@@ -228,10 +233,7 @@ export class NamespaceTable {
     for (const namespace of this.#used.values()) namespace.countOn(from.#used.get(namespace.id));
   }
 
-  /**
-   * Ends the replacement of all namespaces by those added since. Reduces unused ones to their
-   * configs.
-   */
+  /** Completes a replacement of all namespaces, and reduces the unused ones to their configs. */
   replaced(): void {
     this.#recent = undefined;
     this.#idle.clear();

@@ -63,7 +63,7 @@ export class Namespace {
   readonly stamps: InvalidationStamps;
   readonly soft = new SoftStamps();
   readonly order: ShardOrder;
-  /** The number that marks its items in the node's memory; 0 until it has some. */
+  /** The owner id of its items in the node's memory; 0 until it has some. */
   owner = 0;
   /** The owner id of its items' pages. */
   pageOwner = 0;
@@ -74,14 +74,14 @@ export class Namespace {
   readonly #memory: NodeMemory;
   readonly #items: ItemLayout;
   #settings: ResolvedNamespace;
-  /** A policy that was chosen by name is followed exactly. */
+  /** False for explicitly chosen policies, which are applied exactly. */
   #maySample: boolean;
   #chance = 0;
   #leads = false;
   #mayEvict = true;
   /** The estimated share of items awaiting transfer, as charged to the budget. */
   readonly #awaited = { bytes: 0, items: 0 };
-  /** After a split or merge: the namespaces that wait for its items. */
+  /** After a split or merge: the namespaces that will receive its items. */
   readonly #successors: Namespace[] = [];
   /**
    * The record that dropped it, or 0. A dropped namespace is invisible. Its items are freed like
@@ -107,7 +107,7 @@ export class Namespace {
   readonly counts: { -readonly [name in keyof NamespaceCounts]: number } = { ...noCounts };
   /** The recent load duration in ms, measured while this replica was primary; 0 if unknown. */
   loadMs = 0;
-  /** After a split or merge: where its items wait, and this shard's estimated part of them. */
+  /** After a split or merge: the sources of unmigrated items, and this shard's estimated share. */
   waiting: { readonly among: readonly Namespace[]; readonly part: number } | undefined = undefined;
 
   constructor(id: NamespaceId, settings: NamespaceSettings, host: Host) {
@@ -151,7 +151,7 @@ export class Namespace {
     return !this.evicts || this.isVolatile;
   }
 
-  /** Whether such items take memory of the pool, on a primary. */
+  /** Whether unevictable items use pooled memory on a primary. */
   get mayPinPool(): boolean {
     return this.budget.weight > 0 && this.mayRefuse;
   }
@@ -219,7 +219,9 @@ export class Namespace {
     for (let i = 0; i < this.#successors.length; i++) this.#successors[i]!.#countAwaited();
   }
 
-  /** Sets where its items wait after a split or merge; undefined means all have arrived. */
+  /**
+   * Sets the sources of unmigrated items after a split or merge; undefined once all have arrived.
+   */
   await(waiting: Namespace["waiting"]): void {
     this.waiting = waiting;
     for (const source of waiting?.among ?? []) source.#successors.push(this);
@@ -350,7 +352,7 @@ export class Namespace {
     const { maxBytes } = this.config;
     const maxItemBytes = isPaged ? 0 : this.config.maxItemBytes;
     const { share, isCommon } = this.budget;
-    // An item that is larger than this node's part of the budget may be there alone.
+    // A single item may exceed this node's share of the budget.
     const bytes = isCommon ? maxBytes : share.bytes;
     if (maxItemBytes > 0 && maxItemBytes < bytes) {
       return { bytes: maxItemBytes, limit: "max_item_bytes" };

@@ -20,7 +20,7 @@ import { Arena, type ArenaOptions } from "./memory/arena.js";
 import { SharedViews } from "./shared-views.js";
 import { TagNames } from "./tags/tag-names.js";
 
-/** A record's item does not fit into memory, so this replica cannot follow its shard. */
+/** Thrown when a record's item does not fit into memory, so that the replica cannot apply it. */
 class OutOfMemory extends Error {
   override readonly name = "OutOfMemory";
 }
@@ -61,7 +61,7 @@ const tagsMin = 256;
 
 /** The approximate number of slots that one step of {@link NodeMemory.tidy} moves or frees. */
 const slotsPerStep = 64;
-/** Slots that are moved at once when a write needs memory. Most pages are empty after that. */
+/** Slots compacted per step when a write needs memory, which is enough to empty most pages. */
 const slotsPerPush = 2048;
 /** After this many steps, memory is not checked again until everything is compacted. */
 const pushesMax = 512;
@@ -157,7 +157,10 @@ export class NodeMemory {
     return this.#bytesMax;
   }
 
-  /** The order of the shards that the node leads; undefined if no replica here has had an item. */
+  /**
+   * The eviction order shared by the node's primaries; undefined if no local replica has had an
+   * item.
+   */
   orderOf(namespace: NamespaceId): NodeOrder | undefined {
     return this.#orders.get(namespace);
   }
@@ -174,7 +177,7 @@ export class NodeMemory {
   }
 
   /**
-   * Assigns a number to an owner of items. The hashes of its keys start with `seed`.
+   * Allocates an owner id. `seed` is the hash seed for the owner's keys.
    * @throws {OutOfMemory} when all numbers are taken
    */
   addOwner(owner: Owner, seed: number): number {
@@ -236,7 +239,7 @@ export class NodeMemory {
     return layout.room.covers(contents());
   }
 
-  /** The error of a replica that cannot follow, since a group of items does not fit. */
+  /** The error for a group record whose items do not fit into memory. */
   groupTooLarge(items: number): Error {
     return new OutOfMemory(`out of memory: cannot allocate ${items} items for an atomic operation`);
   }

@@ -91,18 +91,17 @@ export class ShardState {
   readonly pages = new PageGroups();
   /** The namespaces that replicas journal, in ascending order. */
   durable: readonly NamespaceId[] = [];
-  /** Whether those only take the writes that a full namespace takes. It is local to this node. */
+  /** Whether durable namespaces reject growth because the disk is full. Not replicated. */
   isDiskFull = false;
   /** The record that is being applied, or was applied last. */
   last = 0 as Sequence;
-  /**
-   * Whether this replica has decided a mutation since the last item was written. That item was then
-   * requested here, not only copied.
-   */
+  /** Whether this replica evaluated the write being applied, as opposed to only replicating it. */
   asked = false;
   /** Whether it counts evictions, expirations and invalidations. Only one replica does. */
   counts = true;
-  /** Whether this replica leads the shard, so that its items count in the node's common budgets. */
+  /**
+   * Whether this replica is the primary, so that its items count against the node's shared budgets.
+   */
   leads = false;
   /** On a primary, the memory account for each node with a replica. The local node is last. */
   accounts: readonly RoomAccount[] = noAccounts;
@@ -144,13 +143,13 @@ export class ShardState {
     this.leases = new LoadLeases(limits.loadLeasesMax);
   }
 
-  /** The namespace with this name, for use. */
+  /** Returns the namespace with this name, instantiating it if it was unused. */
   named(name: string): Namespace | undefined {
     const view = this.namespaces.named(name);
     return view && this.namespaces.use(view.id);
   }
 
-  /** A namespace that is not dropped, for use. */
+  /** Returns a namespace that is not dropped, instantiating it if it was unused. */
   namespace(id: NamespaceId): Namespace | undefined {
     return this.namespaces.use(id);
   }
@@ -169,8 +168,8 @@ export class ShardState {
   }
 
   /**
-   * The replica here that an item belongs to, or waits for after a split or merge; undefined if it
-   * has none.
+   * The local replica that owns an item, or will after a split or merge; undefined if there is
+   * none.
    */
   successorOf(item: Handle): Holder | undefined {
     const holder = this.holders[this.items.owner(item)];
@@ -203,7 +202,7 @@ export class ShardState {
     // ⚑ lookup-stores-deferred
     this.deferred?.write(hash);
     const owner = isPageKey(key) ? namespace.pageOwner : namespace.owner;
-    // Most writes look for the same item twice: when they are decided, and when they are applied.
+    // Most writes look for the same item twice: when they are evaluated, and when they are applied.
     const last = items.foundLast(hash);
     if (last !== none && items.matches(last, owner, key, hash)) return last;
     let item = index.seek(hash);
@@ -231,7 +230,7 @@ export class ShardState {
   }
 
   /**
-   * The greatest sequence that a miss reveals: a delete in the key's bucket, or the record that
+   * The highest sequence that a miss depends on: a delete in the key's bucket, or the record that
    * invalidated the current item. Keys in the same bucket may wait unnecessarily, but never too
    * little.
    */
@@ -263,7 +262,7 @@ export class ShardState {
     return root === none || this.isDead(namespace, root);
   }
 
-  /** Whether the origin does not have the item's last change yet. */
+  /** Whether the item has a change that is not yet flushed to the origin. */
   isDirty(namespace: Namespace, item: Handle): boolean {
     return !this.dirty.isEmpty && this.dirty.has(namespace.id, this.items.key(item));
   }
@@ -405,7 +404,7 @@ export class ShardState {
    * Transfers an item to another local shard, ranked after earlier items. If that shard lacks the
    * namespace, frees the item and returns false.
    * @param isContinued whether that shard continues from this one's records. If not, an item that
-   * has left here may still be there, and need its pages.
+   * was removed here may still exist there, and need its pages.
    * @param retimed how far this shard's clock is behind, and the item's expiry by the other one
    */
   give(
@@ -424,7 +423,8 @@ export class ShardState {
     const isPage = this.isPage(from, item);
     // ⚑ kept-pages-await-their-item
     const isAlone = isContinued && isPage && this.#hasItemLeft(item);
-    // The item may have gone there first, and have left by a record that can still be undone.
+    // The owning item may have migrated first, and been removed by a record that can be rolled
+    // back.
     const leftAt = isAlone ? (Math.max(this.last, to.last) as Sequence) : undefined;
     const pages = isPage ? undefined : this.#pagesOf(item);
     if (isPage) to.#ownPages(namespace);
@@ -528,8 +528,8 @@ export class ShardState {
   }
 
   /**
-   * Uses the common budgets and orders of the shards that the node leads, or the shard's own.
-   * Replicas that only follow evict nothing.
+   * Selects the node's shared budgets and orders on a primary, or else the shard's own. Other
+   * replicas evict nothing.
    */
   chooseBudgets(): void {
     const leads = this.leads && this.rules.clusterVersion >= commonBudgetsSince;
@@ -572,7 +572,7 @@ export class ShardState {
     const end = this.waitingItems?.claimFrom(from) ?? walkEnd;
     const to = this.index.range(from, out, max);
     if (to <= end) return to;
-    // Behind the claimed items, others may still be missing.
+    // Beyond the migrated hash range, items may still be missing.
     for (let last = out.at(-1); last !== undefined; last = out.at(-1)) {
       if (this.items.computeHash(last) < end) break;
       out.pop();

@@ -243,7 +243,7 @@ export class CacheShardStore implements ShardStore {
     const { leases } = this.#state;
     const hash = hashOf(name.namespace, name.key);
     const lease = leases.at(hash);
-    // A lease from before an invalidation of the namespace could not be redeemed.
+    // A lease from before a namespace invalidation could never store its value.
     const namespace = this.#state.namespace(name.namespace);
     const all = Math.max(namespace?.stamps.allLoads ?? 0, namespace?.soft.all ?? 0);
     // ⚑ void-load-lease-is-free
@@ -403,7 +403,7 @@ export class CacheShardStore implements ShardStore {
     const left = this.#giveUpState();
     this.#dropAside();
     this.#aside = left;
-    // Stamps are kept for the items in use.
+    // Tag stamps are needed only for the active state.
     left.tags.clear();
     return true;
   }
@@ -583,7 +583,7 @@ export class CacheShardStore implements ShardStore {
       store.#state.ledSince = left.ledSince;
       store.#sweeper.restart();
     }
-    // The new owners decide about the items that wait.
+    // The new shards check unmigrated items against their own tag stamps.
     left.tags.clear();
     this.#state.namespaces.countOn(left.namespaces);
     return WaitingItems.ofSplit(

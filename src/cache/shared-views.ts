@@ -5,7 +5,10 @@ import type { NamespaceId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
 
-/** Configs kept for one namespace. Shards differ by one slot, and during changes. */
+/**
+ * The number of configs interned per namespace. They differ with a shard's slot count, and during
+ * changes.
+ */
 const retained = 4;
 
 export class SharedViews {

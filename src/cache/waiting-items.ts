@@ -15,7 +15,7 @@ export type ItemSource = {
   readonly give: (item: Handle) => ShardState | undefined;
 };
 
-/** A new shard without items, and the part of all items that it will probably get. */
+/** A new, empty shard and its expected fraction of the items. */
 type Successor = { readonly state: ShardState; readonly part: number };
 
 /** The maximum number of items checked to make room for one write. */
@@ -26,7 +26,7 @@ export class WaitingItems implements ItemSupply {
   readonly #sources: readonly ItemSource[];
   readonly #successors: readonly Successor[];
   readonly #range: Handle[] = [];
-  /** Below this hash, a source has nothing left. */
+  /** The hash up to which each source has been migrated. */
   readonly #movedTo = new Map<ItemSource, number>();
 
   constructor(sources: readonly ItemSource[], successors: readonly Successor[]) {

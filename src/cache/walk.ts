@@ -25,7 +25,7 @@ import type { ShardState } from "./shard-state.js";
  * ms.
  */
 const itemsMax = 512;
-/** Items that are taken from the index at once: a chunk of large ones needs few. */
+/** The number of items read from the index at a time. A chunk of large items needs few. */
 const itemsPerCheck = 64;
 
 const everything: HeldRange = { to: walkEnd, isHeld: () => false };

@@ -14,12 +14,12 @@ const errorMin = 1 / 128;
  * different times. The ages of others are at most 3 % too long, and never too short.
  */
 export class WriteTimes {
-  /** The sequences from which another time applies, ascending. */
+  /** The first sequence of each entry, ascending. */
   #sequences = new Float64Array(1);
   #times = new Float64Array(1);
   #count = 0;
 
-  /** A record was written at this time. */
+  /** Records the write time of a sequence. */
   note(sequence: Sequence, time: ShardTime): void {
     const whole = Math.floor(time);
     const last = this.#count - 1;
@@ -51,7 +51,7 @@ export class WriteTimes {
 
   #insert(at: number, sequence: number, time: number): void {
     if (this.#count === this.#times.length) this.#grow();
-    // Nearly always the latest record, with nothing behind it to be moved.
+    // This is nearly always the latest record, so no entries need shifting.
     if (at < this.#count) {
       this.#sequences.copyWithin(at + 1, at, this.#count);
       this.#times.copyWithin(at + 1, at, this.#count);
@@ -71,14 +71,16 @@ export class WriteTimes {
     this.#times.set(times);
   }
 
-  /** Drops entries whose records may take the time of the one before. Keeps the first and last. */
+  /**
+   * Drops entries that their predecessor approximates within `error`, except the first and last.
+   */
   #downsample(error: number): void {
     const [sequences, times] = [this.#sequences, this.#times];
     const last = this.#count - 1;
     let retained = last;
     for (let at = last - 1; at >= 0; at--) {
       const longer = times[retained]! - times[Math.max(0, at - 1)]!;
-      // Time may be behind after a change of the primary.
+      // Shard time may go backwards after a primary change.
       const age = Math.abs(times[last]! - times[retained]!);
       if (at > 0 && longer <= (1 + age) * error) continue;
       retained--;

@@ -40,12 +40,12 @@ export type ChangeFeedOptions = {
 
 /** Targets in a full batch. */
 const batchMax = 4096;
-/** A transaction with fewer targets in a namespace invalidates each by its name. */
+/** A transaction with fewer targets in a namespace invalidates each individually. */
 const coveredMin = 4096;
 const namedMax = 4096;
 /** Reading the WAL pauses above this many unsent targets. */
 const unsentMax = 20_000;
-/** A transaction that needs a second invalidation of more targets names whole namespaces. */
+/** Above this many targets, a transaction's second invalidation covers whole namespaces. */
 const retainedMax = 10_000;
 
 export class ChangeFeed {
@@ -53,7 +53,7 @@ export class ChangeFeed {
   readonly #transactions: Transaction[] = [];
   readonly #full: Batch[] = [];
   #filling: Batch = { id: 1, targets: new Targets() };
-  /** Targets in transactions that readers do not see. */
+  /** The number of targets in transactions that are not yet visible. */
   #hidden = 0;
   /** The item counts of the namespaces that the last transaction changes. */
   readonly #items = new Map<string, number>();
@@ -63,7 +63,9 @@ export class ChangeFeed {
   readonly #early = new Set<number>();
   readonly #hasSuccessors: boolean;
   #confirmed: LogPosition;
-  /** Up to here, everything is invalidated for readers of the primary database. */
+  /**
+   * The WAL position up to which all changes are invalidated for readers of the primary database.
+   */
   #invalidated: LogPosition;
   #read: LogPosition;
 
@@ -75,17 +77,22 @@ export class ChangeFeed {
     this.#replicas = Array.from({ length: replicas }, () => new ReplicaWait(from));
   }
 
-  /** Up to here, everything is invalidated. */
+  /** The WAL position up to which all changes are invalidated for all readers. */
   get confirmed(): LogPosition {
     return this.#confirmed;
   }
 
-  /** Up to here, everything is invalidated for readers of the primary database. */
+  /**
+   * The WAL position up to which all changes are invalidated for readers of the primary database.
+   */
   get invalidated(): LogPosition {
     return this.#invalidated;
   }
 
-  /** Once {@link confirmed} is here, so is every transaction that has been read, even in part. */
+  /**
+   * The position that {@link confirmed} must reach to cover every transaction read so far, even in
+   * part.
+   */
   get barrier(): LogPosition {
     const last = this.#transactions.at(-1);
     return last !== undefined && last.end === undefined ? this.#read + 1n : this.#read;
@@ -98,7 +105,7 @@ export class ChangeFeed {
     return this.#hasSuccessors ? this.#confirmed : this.#invalidated;
   }
 
-  /** The last known end of the log. If it is shorter later, it is another log. */
+  /** The last known end of the WAL. A lower end later indicates a different history. */
   get reached(): LogPosition {
     return this.#read;
   }
@@ -113,7 +120,7 @@ export class ChangeFeed {
     return this.#read > this.#confirmed ? this.#read - this.#confirmed : 0n;
   }
 
-  /** Whether to read no further for now. */
+  /** Whether reading the WAL should pause. */
   get isFull(): boolean {
     let unsent = this.#hidden + this.#filling.targets.size;
     for (const { targets } of this.#full) unsent += targets.size;
@@ -125,7 +132,7 @@ export class ChangeFeed {
     return this.#awaitedItems;
   }
 
-  /** Whether changes wait until a snapshot shows them. */
+  /** Whether any changes are waiting to become visible in a snapshot. */
   get awaitsSnapshot(): boolean {
     return this.#hidden > 0;
   }
@@ -155,7 +162,10 @@ export class ChangeFeed {
     return this.#transactions.at(-1)?.covered.has(namespace) ?? false;
   }
 
-  /** A change of the last transaction. `add` adds its targets, and may be called several times. */
+  /**
+   * Records a change in the last transaction. `add` adds its targets, and may be called several
+   * times.
+   */
   change(namespace: string, add: (to: Targets) => void): void {
     const transaction = this.#transactions.at(-1);
     if (transaction === undefined || transaction.end !== undefined) return;
@@ -203,7 +213,7 @@ export class ChangeFeed {
     this.#settle();
   }
 
-  /** The log contains nothing else up to this position. */
+  /** Advances to this WAL position, before which there are no further changes. */
   advanceTo(end: LogPosition): void {
     const last = this.#transactions.at(-1);
     // The position counts once the transaction before it has ended.
@@ -231,7 +241,7 @@ export class ChangeFeed {
     this.#settle();
   }
 
-  /** A replica has the log up to this position. */
+  /** Records a database replica's replay position. */
   replayed(replica: number, position: LogPosition): void {
     // Another one may be far behind, or gone, while loaders read old rows here ⚑.
     // ⚑ each-replica-for-itself
@@ -249,7 +259,7 @@ export class ChangeFeed {
     return { id, targets };
   }
 
-  /** The receipts of a batch have arrived. */
+  /** Records that the cache has acknowledged a batch. */
   received({ id }: Batch): void {
     this.#early.add(id);
     while (this.#early.delete(this.#received + 1)) this.#received++;

@@ -35,7 +35,7 @@ const idRange = 1n << 32n;
 /** Whether a committed transaction is visible, given its 32-bit id from the WAL. */
 export function isShown({ oldest, next, running }: Snapshot, transaction: number): boolean {
   let id = next - (next % idRange) + BigInt(transaction);
-  // The log and the snapshot are about the same time, so the nearest id is meant.
+  // The WAL record and the snapshot are close in time, so choose the nearest 64-bit id.
   if (id - next > idRange / 2n) id -= idRange;
   else if (next - id > idRange / 2n) id += idRange;
   return id < oldest || (id < next && !running.has(id));

@@ -12,7 +12,7 @@ export type QueriedTable = {
   readonly namespace: string;
   /** The tag of results that any row may change. */
   readonly any: string;
-  /** The tag of results that have only tags of single rows. */
+  /** The table-wide tag of results that otherwise have only row tags. */
   readonly all: string;
   /** The columns that identify a row. If empty, rows have no tags. */
   readonly key: readonly string[];

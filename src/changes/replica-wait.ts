@@ -7,7 +7,7 @@ import { Targets } from "./targets.js";
 type Waiting = {
   /** The position that the replica has to reach. */
   end: LogPosition;
-  /** Up to here, nothing else waits. */
+  /** The position up to which no other change is pending. */
   until: LogPosition;
   readonly targets: Targets;
   /**
@@ -16,7 +16,7 @@ type Waiting = {
   batch: number | undefined;
 };
 
-/** Later changes join the last entry when there are this many. */
+/** The entry limit, beyond which changes are merged into the last entry. */
 const entriesMax = 256;
 /** An entry with more targets falls back to whole namespaces. */
 const targetsMax = 10_000;
@@ -57,7 +57,10 @@ export class ReplicaWait {
     last.targets.limitTo(targetsMax);
   }
 
-  /** The replica has the log up to `position`. `send` takes targets and returns their batch. */
+  /**
+   * Records that the replica has replayed up to `position`. `send` takes targets and returns their
+   * batch.
+   */
   reached(position: LogPosition, send: (targets: Targets) => number): void {
     for (const one of this.#waiting) {
       if (one.end > position) return;

@@ -11,9 +11,7 @@ export type StoredPart = {
   readonly kind: string;
   /** Whether its changes appear in the WAL. False for UNLOGGED tables. */
   readonly isLogged: boolean;
-  /**
-   * The table under whose number the log has its changes; null means that they are not published.
-   */
+  /** The OID under which its changes are published; null means that they are not published. */
   readonly loggedAs: string | null;
   /** Whether the publication leaves out some rows. */
   readonly isFiltered: boolean;
@@ -39,10 +37,7 @@ export type SchemaSnapshot = {
   readonly shape: string;
   /** The labels of enumerations in its columns. */
   readonly labels: readonly string[];
-  /**
-   * The publication, and which of its entries concern the table; null means that there is no such
-   * one.
-   */
+  /** The publication, and which of its entries concern the table; null if it does not exist. */
   readonly publication: string | null;
   /** Whether the publication has all kinds of changes. */
   readonly isComplete: boolean;

@@ -23,8 +23,8 @@ export type LogHistory = {
 };
 
 /**
- * The name of a slot that the cache is up to date with, for a history and a schema snapshot: one of
- * the {@link slotLine}, so that the next snapshot's slot can continue from there.
+ * The name of the replication slot for a history and a schema snapshot. It starts with {@link
+ * slotLine}, so that the next snapshot's slot can continue from it.
  */
 export function slotName(prefix: string, history: LogHistory, tables: string): string {
   // ⚑ slot-names-its-tables
@@ -54,7 +54,7 @@ export type SlotFacts = {
   /** The end of the database's log, and how far this worker has followed it before. */
   readonly end: LogPosition;
   readonly followed: LogPosition;
-  /** Whether this connection has created a new slot, which ends with it unless it is kept. */
+  /** Whether this connection has created a temporary slot. */
   readonly isCreated: boolean;
 };
 

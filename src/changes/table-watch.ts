@@ -10,7 +10,7 @@ export type Reach = (typeof reaches)[keyof typeof reaches];
  * - read: use the current schema snapshot from now on
  * - clear: invalidate the namespaces whose rows may have changed
  * - wait: check again soon
- * - name: copy the slot under the name that belongs to the tables
+ * - name: copy the slot under the name for the current schema
  * - rest: nothing to do; check again later
  */
 export type WatchStep = "read" | "clear" | "wait" | "name" | "rest";
@@ -21,10 +21,11 @@ export type WatchFacts = {
   /** Which readers see all transactions that began before that snapshot. */
   readonly reach: Reach;
   /**
-   * The reach when the namespaces were last invalidated for the snapshot; undefined means never.
+   * The visibility level when the namespaces were last invalidated for the snapshot; undefined
+   * means never.
    */
   readonly cleared: Reach | undefined;
-  /** Whether the slot's name belongs to the snapshot, or the slot ends with its connection. */
+  /** Whether the slot's name matches the snapshot, or the slot is temporary. */
   readonly isNamed: boolean;
 };
 

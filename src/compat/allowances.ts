@@ -13,7 +13,7 @@ export type Holding = {
   readonly evicts: boolean;
 };
 
-/** A holding below this fraction of its allowance needs little more than it has. */
+/** A namespace below this fraction of its allowance is assumed not to need much more. */
 const fullFrom = 0.9;
 /**
  * Every namespace keeps this fraction of its share. If memory is still short, new replicas are not
@@ -78,7 +78,7 @@ export function nextAllowance(allowance: number, contents: Contents): number {
     : Math.min(fair, allowance * allowanceStep);
 }
 
-/** The parts of their shares, above 0 and at most 1, that processes have memory for. */
+/** The fraction of their shares, in (0, 1], that each process has memory for. */
 export class Allowances {
   /** This process's allowance. */
   own = 1;

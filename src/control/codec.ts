@@ -26,7 +26,7 @@ export function versionNeeded(bytes: Uint8Array): ClusterVersion {
 
 /**
  * Encodes the data of a log entry.
- * @param version the cluster's, as applied where the command is proposed
+ * @param version the cluster version applied on the proposing node
  */
 export function encodeLoggedCommand(
   logged: LoggedCommand,

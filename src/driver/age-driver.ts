@@ -40,7 +40,7 @@ export class AgeDriver {
   readonly #options: AgeDriverOptions;
   readonly #proofs = new AgeProofs();
   readonly #responses: AgeResponses;
-  /** Requests of this turn. */
+  /** Requests received in this turn, awaiting a response. */
   #open: {
     readonly from: NodeId;
     readonly question: AgeRequest;
@@ -87,7 +87,7 @@ export class AgeDriver {
 
   #isDue(now: Instant): boolean {
     if (this.isUsed(now)) return now >= after(this.#requestedAt, pollMs);
-    // Together with the heartbeats of idle replicas.
+    // Poll in the same tick as the heartbeats of idle replicas.
     return !isSameBeat(this.#requestedAt, now, contactMs);
   }
 

@@ -32,7 +32,7 @@ export function logDecisions(after: ControlState, before: ControlState, logger: 
   }
 }
 
-/** Decisions that begin a new epoch of their shards. The epoch is the entry's index. */
+/** Decisions that start a new epoch for their shards. The epoch is the entry's index. */
 const installing: ReadonlySet<string> = new Set<HistoryKind>([
   "install",
   "failover",

@@ -73,7 +73,9 @@ function isActive(node: { readonly state: string } | undefined): boolean {
   return node?.state === "ACTIVE";
 }
 
-/** Whether the node leads the shard, or another primary would wait for its acknowledgements. */
+/**
+ * Whether the node is the shard's primary, or another primary would wait for its acknowledgements.
+ */
 function wouldMiss({ primary, inSync }: Shard, self: NodeId, state: ControlState): boolean {
   // A replica is about to take over, perhaps this node.
   if (primary === undefined) return inSync.some((member) => member.node === self);

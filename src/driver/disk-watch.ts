@@ -34,7 +34,7 @@ const backgroundMs: Duration = 8000;
 const blockedMs: Duration = 1000;
 
 export class DiskWatch {
-  /** The node's ports, observed. */
+  /** The node's storage ports, wrapped to measure their latency. */
   readonly logStore: LogStore;
   readonly journalFiles: JournalFiles;
   readonly journalSyncs = new Latencies();
@@ -45,7 +45,7 @@ export class DiskWatch {
   /** For each open file, the appends not yet covered by a started sync. */
   readonly #unsynced = new Map<number, Unsynced>();
   #unsyncedBytes = 0;
-  /** The hung sync that made the node give up its shards. */
+  /** The hung sync for which the node is withholding heartbeats. */
   #hanging: Sync | undefined;
 
   constructor(ports: DiskPorts) {
@@ -92,7 +92,7 @@ export class DiskWatch {
     return all.reduce((oldest, { since }) => Math.max(oldest, now - since), 0);
   }
 
-  /** Whether the process should let its lease expire. Silence never endangers safety. */
+  /** Whether the process should let its lease expire. Doing so is always safe. */
   withholdsHeartbeats({ shards, nodes }: ControlState, self: Member, now: Instant): boolean {
     const sync = this.#findHanging(now);
     if (sync === undefined) return false;

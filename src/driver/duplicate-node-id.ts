@@ -20,7 +20,9 @@ export type DuplicateNodeIdsOptions = {
   readonly isBootstrapping: (guest: NodeId) => boolean;
   /** Whether the leader confirmed this process within a lease. */
   readonly holdsLease: () => boolean;
-  /** Whether this process was asked to stop: another one may already be there to replace it. */
+  /**
+   * Whether this process is shutting down, in which case its replacement may already be running.
+   */
   readonly isLeaving: () => boolean;
   /** Whether this node is the leader and the process may still be alive. */
   readonly mayLive: (member: Member) => boolean;
@@ -42,7 +44,7 @@ type Conflict = {
   refusal: string | undefined;
 };
 
-/** The response timeout, and how long a peer's suspicion of this process lasts. */
+/** The response timeout, and how long a peer's report of a duplicate id stays valid. */
 const responseMsMax: Duration = 400;
 const doubtMs: Duration = 1500;
 /** The limits on tracked conflicts, and on addresses per node. */
@@ -58,7 +60,7 @@ export class DuplicateNodeIds {
   readonly #options: DuplicateNodeIdsOptions;
   /** Keyed by the connecting process, oldest first. */
   readonly #conflicts = new Map<string, Conflict>();
-  /** Peers that know another process of this name, and when they last reported it. */
+  /** Peers that have reported another process with this node id, and when they last did. */
   readonly #conflictReports = new Map<NodeId, Instant>();
   /** The processes that this node has reached and their addresses, most recent last. */
   readonly #observations = new Map<
@@ -81,8 +83,8 @@ export class DuplicateNodeIds {
   }
 
   /**
-   * Whether a peer may know another process of this name. This one then takes no part in Raft: a
-   * copied voter could vote a second time ⚑.
+   * Whether a peer may know another process with this node id. This one then takes no part in Raft:
+   * a cloned voter could vote a second time ⚑.
    */
   get isSuspected(): boolean {
     if (this.#conflictReports.size === 0) return false;
@@ -93,7 +95,7 @@ export class DuplicateNodeIds {
     );
   }
 
-  /** Whether this node itself reached that process, at an address that it examined. */
+  /** Whether this node has dialed that process itself. */
   isReached(node: NodeId, process: string): boolean {
     const facts = this.#options.node.ports.transport.factsOf(node);
     return facts?.address !== undefined && (facts.process ?? "") === process;
@@ -170,7 +172,7 @@ export class DuplicateNodeIds {
     { now, silenceMs }: { readonly now: Instant; readonly silenceMs: Duration },
   ): Conflict {
     const existing = this.#conflicts.get(process);
-    // While the newcomer was away, the other process was not probed.
+    // The existing process was not probed while the new one was disconnected.
     if (existing !== undefined && now < after(existing.cameAt, silenceMs)) {
       existing.cameAt = now;
       return existing;
@@ -186,7 +188,7 @@ export class DuplicateNodeIds {
     return conflict;
   }
 
-  /** Asks the process that this node has as a peer whether it is the node. */
+  /** Sends an identity probe to the connected process with that node id. */
   #ask({ node, process }: PeerProcess, conflict: Conflict): void {
     if (conflict.isAsking) return;
     conflict.isAsking = true;

@@ -11,7 +11,7 @@ const lateShare = 1.25;
 
 type Holder = {
   lastContactAt: Instant;
-  /** The heartbeat whose confirmation can wait; 0 means none. */
+  /** The sequence number of the heartbeat whose confirmation may be deferred; 0 means none. */
   patientSeq: number;
   held: Confirmation | undefined;
 };
@@ -25,8 +25,8 @@ export class HeldConfirmations {
   }
 
   /**
-   * Records a heartbeat that needs no round. Its confirmation can wait if the previous confirmation
-   * has arrived, and is recent: then most of the lease is left.
+   * Records a heartbeat that needs no ReadIndex round. Its confirmation can wait if the previous
+   * confirmation has arrived, and is recent: then most of the lease is left.
    */
   onHeartbeat(heartbeat: Heartbeat, now: Instant, heartbeatMs: Duration): void {
     const { node, heartbeatSeq, heardSeq } = heartbeat;

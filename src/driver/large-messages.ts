@@ -11,7 +11,7 @@ import type { Clock } from "../ports/clock.js";
 
 type Kind = "call" | "answer";
 
-/** A larger payload needs this transfer. */
+/** Larger payloads must be split into parts. */
 export const wholeMessageBytesMax = limits.messageBytesMax - 1024;
 const partBytes = 256 * 1024;
 const partsInFlight = 8;
@@ -97,7 +97,7 @@ export class LargeMessages {
     this.#options.deliver(from, kind, incoming.whole);
   }
 
-  /** Drops messages whose sender has given up. */
+  /** Drops incomplete messages that have timed out. */
   tick(now: Instant): void {
     for (const [name, { until }] of this.#incoming) if (until <= now) this.#incoming.delete(name);
   }

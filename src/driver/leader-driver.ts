@@ -41,13 +41,13 @@ export type LeaderDriverOptions = {
 
 type Seen = { readonly state: ControlState; readonly membership: Membership };
 
-/** The leader's duties on one node. Idle while another node leads. */
+/** Does nothing while another node is the leader. */
 export class LeaderDriver {
   readonly #options: LeaderDriverOptions;
   readonly #coordinator: Coordinator;
   readonly #held: HeldConfirmations;
   #leading = false;
-  /** The term in which the coordinator leads. */
+  /** The Raft term for which the coordinator was started. */
   #term: Term | undefined;
   #bootstrapping = false;
   #isRecording = false;
@@ -66,7 +66,7 @@ export class LeaderDriver {
     return this.#leading;
   }
 
-  /** When a tick is needed for a heartbeat that waits. */
+  /** When the next tick is needed to process a pending heartbeat. */
   get dueAt(): Instant {
     return this.#coordinator.dueAt;
   }
@@ -74,7 +74,7 @@ export class LeaderDriver {
   /** Handles a change of this node's role. */
   changeRole(leading: boolean, term: Term, now: Instant): void {
     this.#held.end();
-    // A node may lead two terms with no other role in between. That is a new start, too.
+    // A node may win two consecutive terms without a role change. Restart the coordinator then too.
     if (leading && this.#term !== term) this.#coordinator.becomeLeader(term, now);
     if (leading !== this.#leading) this.#options.upgrade.changeRole(leading);
     if (!leading && this.#leading) this.#coordinator.stepDown();
@@ -126,7 +126,7 @@ export class LeaderDriver {
     this.settle(now);
   }
 
-  /** Starts work on the group and the cluster's version, which only a leader may start. */
+  /** Starts due membership changes and cluster version upgrades. */
   maintain(now: Instant): void {
     if (!this.#leading) return;
     this.#bootstrapOnce(now);

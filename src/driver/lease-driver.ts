@@ -43,7 +43,7 @@ export class LeaseDriver {
   #lagMs = 0;
   #confirmedAt: Instant = longAgo;
   #held = false;
-  /** When this process had to stop serving its shards; undefined means that it serves. */
+  /** When this process had to stop serving its shards; undefined while it is serving. */
   #silentSince: Instant | undefined;
 
   constructor(options: LeaseDriverOptions) {
@@ -73,7 +73,7 @@ export class LeaseDriver {
     return this.#holder.holds({ now: after(now, ms), wall: clock.wall() + ms, mapVersion });
   }
 
-  /** Whether it held one at the last tick. */
+  /** Whether this process held a lease at the last tick. */
   get wasHeld(): boolean {
     return this.#held;
   }
@@ -85,7 +85,7 @@ export class LeaseDriver {
 
   /**
    * Whether the leader's last confirmation is recent enough: newer than the last message of any
-   * replica that now counts as silent.
+   * replica that now counts as unresponsive.
    */
   confirmedRecently(): boolean {
     const { clock, state } = this.#options;

@@ -10,7 +10,7 @@ export class LossNotices {
   readonly #send: (to: NodeId, lastCall: number) => boolean;
   /** The id of each peer's latest call. */
   readonly #received = new Map<NodeId, number>();
-  /** At most one for each peer. */
+  /** Pending notices, at most one per peer. */
   readonly #unsent = new Map<NodeId, number>();
 
   /** @param send returns whether the transport has accepted the notice */

@@ -49,26 +49,26 @@ export type NodeOptions = {
    * as hot.
    */
   readonly busyShare?: () => number;
-  /** A lower bound of the small requests that it can serve per second, for slow machines. */
+  /** A lower bound on the node's capacity in small requests per second, for slow machines. */
   readonly requestsPerSecondMin?: number;
   /** Whether items stay fresh after an outage of any length, regardless of namespace settings. */
   readonly trustsOutages?: boolean;
   /**
-   * The first voters of the cluster, the same on every node. Empty if only their names are known.
+   * The initial voters of the cluster, the same on every node. Empty if only their names are known.
    */
   readonly voters: readonly { readonly id: NodeId; readonly storeId: StoreId }[];
   /** Whether `voters` are the current voters, as reported by the cluster that this node joined. */
   readonly joined: boolean;
   /**
-   * The names of all initial voters of the cluster, this node included. Empty means that it exists
-   * already.
+   * The names of all initial voters of the cluster, this node included. Empty if the cluster
+   * already exists.
    */
   readonly founders: readonly NodeId[];
   /** Addresses for reaching peers, which override the registry. */
   readonly peers: ReadonlyMap<NodeId, string>;
   /** The voters' configured addresses. The registry and the voters themselves know newer ones. */
   readonly firstAddresses: ReadonlyMap<NodeId, string>;
-  /** Nodes that the first placement of shards waits for, but only briefly. */
+  /** The number of nodes for which the initial shard placement briefly waits. */
   readonly expectedNodes: number;
   /** Only for a new cluster: the initial settings and the number of shards. */
   readonly settings: Settings;

@@ -46,7 +46,7 @@ import type { ShardDriver } from "./shard/shard-driver.js";
 import type { ShardTable } from "./shard/shard-table.js";
 import { type TickDepth, Ticker } from "./ticker.js";
 
-/** The part of an admin command's time that may pass without a leader, so it is refused in time. */
+/** The fraction of an admin command's timeout after which it is rejected if there is no leader. */
 const leaderWaitShare = 0.5;
 /** How long a node keeps trying to report a deposed primary's lost records. */
 const lossReportMs = 60_000;
@@ -154,7 +154,7 @@ export class NodeDriver {
     this.#resume(now);
   }
 
-  /** The restored state counts, too: the timing and the leader's waits depend on it. */
+  /** Applies the restored state, on which Raft's timing and the leader's waits depend. */
   #resume(now: Instant): void {
     const { state } = this;
     this.#pacing.retime(state);
@@ -444,9 +444,9 @@ export class NodeDriver {
     const isScheduled = this.#scheduled;
     this.#scheduled = true;
     this.#pacing.ticked(lateMs);
-    // Heartbeats for the lease come first: the leader's own one begins a ReadIndex round, which
-    // also serves as Raft's heartbeat. And if the shards' tick completes a release, it must be
-    // reported only after the held replies have left (I13).
+    // Lease heartbeats come first: the leader's own starts a ReadIndex round, which also serves as
+    // Raft's heartbeat. And if the shards' tick completes a release, it must be reported only after
+    // the held replies are sent (I13).
     this.#process?.leases.tick(now, lateMs);
     this.#leaderDriver.tick(now);
     if (depth === "tend") this.#leaderDriver.maintain(now);
@@ -458,7 +458,7 @@ export class NodeDriver {
     if (!isScheduled) this.#settle();
   }
 
-  /** Everything but heartbeats. */
+  /** Runs all periodic work other than heartbeats. */
   #tickAll(now: Instant, lateMs: Duration, depth: TickDepth): void {
     this.#hasActivity = true;
     if (depth === "tend") this.#maintain(now);
@@ -477,7 +477,7 @@ export class NodeDriver {
     if (!this.#bootstrap.isOpen) this.#registration.tick(now);
   }
 
-  /** Schedules a turn that settles everything. */
+  /** Schedules a turn that performs all pending effects. */
   #wake(): void {
     this.#hasActivity = true;
     this.#schedule();

@@ -36,15 +36,15 @@ export class Pacing {
   readonly #raft: Pick<Raft, "dueAt" | "retime">;
   readonly #listeners: TickListener[] = [];
   readonly #waiters: (() => boolean)[] = [];
-  /** Whether a listener asked to be called again, and how late the latest tick since was. */
+  /** Whether any listener returned "again", and the longest tick delay since then. */
   #isWatched = false;
   #lateMs: Duration = 0;
   /** The settings from which Raft's current timing was derived. */
   #timedFor: Pick<Settings, "leaseMs" | "home"> & { readonly mayIdle: boolean };
-  /** Whether that timing lets heartbeats be as rare as those for leases. */
+  /** Whether that timing allows Raft heartbeats to slow to the lease heartbeat interval. */
   #mayBeQuiet = false;
 
-  /** @param settings those that Raft's first timing is based on */
+  /** @param settings the settings from which Raft's initial timing was derived */
   constructor(node: PacedNode, raft: Pick<Raft, "dueAt" | "retime">, settings: Settings) {
     this.#node = node;
     this.#raft = raft;
@@ -87,7 +87,8 @@ export class Pacing {
     if (state.underWay.size > 0 || calls.isAwaited) return "busy";
     for (const isWaiting of this.#waiters) if (isWaiting()) return "busy";
     const isUsed = this.#isWatched || hotKeys.busy > quietShareMax || process.ages.isUsed(now);
-    // Permits for origins travel with heartbeats and confirmations, which must not wait then.
+    // Origin permits are piggybacked on heartbeats and confirmations, which then must not be
+    // delayed.
     const mayWait = this.#mayBeQuiet && process.leases.wasHeld && !process.origins.areBudgeted;
     return mayWait && !isUsed ? "quiet" : "watchful";
   }

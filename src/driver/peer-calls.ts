@@ -100,7 +100,7 @@ type Pending = {
 type OpenCall<Result = unknown> = {
   readonly question: PeerCall<Result>;
   readonly done: (outcome: CallOutcome<Result>) => void;
-  /** The last reason that the caller was given. */
+  /** The last reason passed to `onResend`. */
   resend: ResendReason | undefined;
 };
 
@@ -209,7 +209,7 @@ export class PeerCalls {
     }
   }
 
-  /** Sets the server of a method. */
+  /** Registers a method's handler. */
   serve(method: CallMethod, server: CallServer): void {
     this.#servers.set(method, server);
   }
@@ -280,7 +280,7 @@ export class PeerCalls {
     if (question.isComplete?.() === true) this.#close(id, pending);
   }
 
-  /** Whether a call other than the regular ones waits for its response. */
+  /** Whether any call other than periodic polling is in flight. */
   get isAwaited(): boolean {
     for (const { call } of this.#pending.values()) if (call?.question.method !== "age") return true;
     return false;

@@ -13,8 +13,8 @@ import type { Submitter } from "./raft/submitter.js";
 /** Milliseconds for one attempt. */
 const attemptMs = 2000;
 /**
- * Milliseconds until a logged registration that has not arrived here is repeated. The delay doubles
- * each time, since each repetition may add an entry to the log that this node is waiting for.
+ * The retry delay for a registration that is logged but not yet applied locally. The delay doubles
+ * each time, since each retry may add an entry to the log that this node is waiting for.
  */
 const arrivalMs = { first: 2000, max: 60_000 };
 /** The retry delay while the node's previous process may still be alive. */
@@ -37,15 +37,15 @@ export class Registration {
   #ledAt: Instant = longAgo;
   /** When this process lost track of the leader; undefined while a leader is known. */
   #aloneSince: Instant | undefined;
-  /** The random name of this process, and how often it has registered as a new one. */
+  /** The random id of this process, and the number of times that it has registered anew. */
   readonly #process: string;
   #bootId: string;
   #beginnings = 0;
-  /** The marks that this process registers with; see {@link Restart}. */
+  /** The checkpoint summary to register with; see {@link Restart}. */
   #sealed: (() => SealedReplicas | undefined) | undefined;
   #wasRegistered = false;
   #busyUntil: Instant = longAgo;
-  /** Logged registrations that have not arrived here. */
+  /** The number of registrations that are logged but not yet applied locally. */
   #awaited = 0;
 
   constructor(
@@ -124,8 +124,9 @@ export class Registration {
       onFatal(`${reason}; it can rejoin with an empty data directory`);
       return;
     }
-    // A first voter sees the cluster begin. Other nodes receive the log only after registering. So
-    // does a node with a voter's name but another store, since the cluster may have removed it.
+    // An initial voter has the log from bootstrap on. Other nodes receive the log only after
+    // registering. So does a node with a voter's name but another store, since the cluster may have
+    // removed it.
     // ⚑ voter-by-store
     const voter = this.#voters().some((one) => one.id === own.id && one.storeId === own.storeId);
     if ((voter && state.clusterId === undefined) || now < this.#busyUntil) return;
@@ -161,8 +162,8 @@ export class Registration {
         this.#busyUntil = after(this.#options.ports.clock.now(), timeout);
         return;
       }
-      // The node was removed, perhaps by an entry that has not arrived here. It ends when its vote
-      // is not needed.
+      // The node was removed, perhaps by an entry that has not been applied locally. It exits once
+      // its vote is no longer needed.
       if (this.#votes() && this.#knowsLeader()) return;
       if (submitted.result.code === "CONFLICT") {
         this.#busyUntil = after(this.#options.ports.clock.now(), refusedMs);

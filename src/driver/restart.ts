@@ -26,7 +26,7 @@ export const checkpointSummary = message(
   }),
 );
 
-/** How long the disk may take for the next part of the checkpoint. */
+/** The timeout for reading the next part of the checkpoint. */
 const silenceMs: Duration = 30_000;
 const unusable = "cannot read the shutdown checkpoint; starting empty";
 
@@ -152,7 +152,7 @@ export class Restart {
     const { checkpoints, clock, logger } = this.#ports;
     const { clusterId } = state;
     this.#reading = undefined;
-    // Others could not read the registration that brings them back.
+    // Before this cluster version, peers cannot decode a registration that lists replicas.
     const isRetained =
       checkpoints !== undefined && clusterId !== undefined && state.clusterVersion > 1;
     const sealed = shards.seal(clock.now());

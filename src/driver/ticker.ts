@@ -20,7 +20,7 @@ import type { Timer, Timers } from "../ports/timers.js";
  */
 export type Pace = "busy" | "watchful" | "quiet";
 
-/** `beat`: heartbeats only. `full`: all deadlines. `tend`: also look for work to begin. */
+/** `beat`: heartbeats only. `full`: all deadlines. `tend`: also maintenance. */
 export type TickDepth = "beat" | "full" | "tend";
 
 /** The tick interval of a busy node, and the longest interval of a watchful node. */
@@ -56,7 +56,7 @@ export class Ticker {
     this.#options = options;
   }
 
-  /** Does the first tick. */
+  /** Runs the first tick. */
   start(): void {
     this.#tickAt = this.#options.clock.now();
     this.#tick();
@@ -66,7 +66,7 @@ export class Ticker {
     this.#isStopped = true;
   }
 
-  /** Makes the next tick look for work to begin. */
+  /** Makes the next tick a maintenance tick. */
   scheduleMaintenance(): void {
     this.#maintainedAt = longAgo;
   }

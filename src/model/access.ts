@@ -63,7 +63,7 @@ function denialOfUser(
   namespace: string | undefined,
 ): string | undefined {
   if (action === "peer") return `user ${name} is not a node: this requires a node certificate`;
-  // Clients need the topology, which names no namespace that its reader may not see.
+  // Clients need the topology, which omits the namespaces that they may not see.
   if (action === "see" && namespace === undefined) return undefined;
   const sufficient = allowing[action];
   const isAllowed = grants.some(

@@ -65,7 +65,7 @@ export type ClusterHealth = {
   readonly problems: readonly string[];
 };
 
-/** A grave problem makes the cluster unhealthy. */
+/** A severe problem makes the cluster unhealthy. */
 type Problem = { readonly text: string; readonly isGrave: boolean };
 
 const severe = (text: string): Problem => ({ text, isGrave: true });

@@ -32,7 +32,7 @@ export type SettingsChange = {
   /** A region that is permanently lost; empty means none. */
   readonly givenUp?: string | undefined;
   readonly returnWaitMs?: Duration | undefined;
-  /** With leaseMs: the usual lease, to which a slow machine returns. */
+  /** With leaseMs: the base lease duration, restored once the machine is no longer slow. */
   readonly leaseUsualMs?: Duration | undefined;
   readonly journal?: JournalMode | undefined;
   readonly recoveryTimeoutMs?: Duration | undefined;

@@ -90,7 +90,7 @@ export type PagesOf = ValueOf<typeof pagesOf>;
 
 /**
  * Fields that few items have. Records, replicas and stored items carry them by this description, so
- * a new one needs only its row at the end, and the code that sets and obeys it (see
+ * a new one needs only its row at the end, and the code that sets and uses it (see
  * docs/internals/contributing.md). Declare it `omittable` to leave it out elsewhere.
  */
 const itemFields = {
@@ -142,7 +142,9 @@ export const namespaceSettings = struct({
 
 export const keyName = struct({ namespace, key: itemKey });
 
-/** One item, as catch-up and rewind transfer it. Walks do so by hand; see item-run.ts. */
+/**
+ * One item, as catch-up and rewind transfer it. Scans use a hand-written codec; see item-run.ts.
+ */
 export const itemCopy = joined(
   struct({
     namespace,
@@ -239,7 +241,7 @@ export const dataRecord = union({
   /** Removes items that expire by this shard time, and expires idle client sessions. */
   time: struct({ now: recordTime }),
   /**
-   * Remembers that an identified mutation had no effect, because a condition failed or a touch
+   * Records that an identified mutation had no effect, because a condition failed or a touch
    * missed. Otherwise a delayed retry could take effect after that response.
    */
   outcome: struct({ dedupe, insync: flag }),
@@ -283,9 +285,9 @@ export const dataRecord = union({
    */
   group,
   /**
-   * Writes an item that its origin does not have yet, and marks it as dirty (PROTOCOL §14). Until a
-   * `clean` names this record's sequence, nothing but another such record replaces or removes it.
-   * Used since cluster version 2, like all further kinds.
+   * Writes an item that is not yet flushed to its origin, and marks it as dirty (PROTOCOL §14).
+   * Until a `clean` refers to this record's sequence, nothing but another such record replaces or
+   * removes it. Used since cluster version 2, like all further kinds.
    */
   dirty: struct({
     namespace,
@@ -297,9 +299,11 @@ export const dataRecord = union({
     expiresAt: recordTime,
     dedupe: optional(dedupe),
   }),
-  /** Names a batch of dirty items by its sequence. Changes nothing. */
+  /** Identifies a batch of dirty items by its sequence. It has no other effect. */
   flush: struct({}),
-  /** The origin has these items as these records wrote them. A newer change of them stays dirty. */
+  /**
+   * Marks these item versions as flushed to the origin. Items that have changed since stay dirty.
+   */
   clean: struct({
     namespace,
     items: sized(list(struct({ key: itemKey, version: stamp })), 0, limits.flushItemsMax),

@@ -30,7 +30,7 @@ export function setAsideNotices(disks: readonly DiskStatus[]): string[] {
     .map(({ node }) => `${node} has set aside a journal that may have lost writes`);
 }
 
-/** Undefined means neither damage nor a lack of memory holds the recovery up. */
+/** Undefined means neither damage nor a lack of memory blocks the recovery. */
 export function journalProblem(
   name: string,
   { damage = [], failures = [] }: JournalProblems,

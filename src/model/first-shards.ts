@@ -1,8 +1,8 @@
 // The number of shards that a new cluster gets unless its operator chooses one.
 
 /**
- * Each shard costs memory, messages, and a record for each invalidation. But with fewer than four a
- * node, some nodes hold a quarter more than others, and run out of memory first.
+ * Each shard costs memory, messages, and a record for each invalidation. But with fewer than four
+ * per node, some nodes hold a quarter more than others, and run out of memory first.
  */
 export function firstShardsFor(nodes: number): number {
   return nodes <= 4 ? 16 : 64;

@@ -7,14 +7,14 @@ import type { ClientId } from "./ids.js";
 /** A power of two. */
 const flagsMin = 1024;
 
-/** Hands out identities in order and tracks which are concluded. */
+/** Issues sequential request identities, and tracks which have completed. */
 export class IdentitySource {
   readonly clientId: ClientId;
   #last = 0;
   #ackedUpTo = 0;
   /**
-   * A ring with 1 for each number that is not concluded. Responses arrive out of order, and a Set
-   * would be rehashed constantly.
+   * A ring buffer with 1 for each number that is still in flight. Responses arrive out of order,
+   * and a Set would be rehashed constantly.
    */
   #areOpen = new Uint8Array(flagsMin);
   #pending = 0;

@@ -37,7 +37,7 @@ export class ItemRun implements Iterable<ItemCopy> {
     return new ItemRun(items.length, writer.finish());
   }
 
-  /** The bytes that it counts for in the size of a chunk and in the pace of a catch-up. */
+  /** The size charged against the chunk limit and the catch-up rate. */
   get weight(): number {
     return this.bytes.length + this.length * itemWeight;
   }

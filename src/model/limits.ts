@@ -45,7 +45,7 @@ export const limits = {
   invalidateTargetsMax: 1024,
   /** Bytes of one gRPC message, with room for the largest value and its envelope. */
   messageBytesMax: 16 * mib,
-  /** Clients that may follow one node's invalidations: each gets a copy of every event. */
+  /** Clients that may subscribe to one node's invalidations: each gets a copy of every event. */
   subscriptionsMax: 4096,
   /**
    * Milliseconds without a message from a shard after which a near cache must not serve its keys.
@@ -128,7 +128,7 @@ export const limits = {
   dedupeRowsPerClientMax: 16_384,
   /** Clients whose outcomes a shard remembers. */
   dedupeClientsMax: 8192,
-  /** Milliseconds of shard time after which a silent client's outcomes are forgotten. */
+  /** Milliseconds of shard time after which an idle client's outcomes are discarded. */
   clientSessionMs: 10 * 60_000,
   /** Load leases of a shard at the same time: each is a row of its tables. */
   loadLeasesPerShardMax: 16_384,
@@ -162,7 +162,7 @@ export const limits = {
    * behind when another primary takes over. About a second of small writes.
    */
   spareRecordsBytesMax: 32 * mib,
-  /** Bytes that a replica sets aside while it rewinds. */
+  /** Bytes that a replica stages while it rewinds. */
   rewindBytesMax: 16 * mib,
   /** Bytes of records in flight to one backup of one shard. */
   replicationInFlightBytesMax: mib,
@@ -232,7 +232,7 @@ export const limits = {
   /** Namespaces in one sample of a node's items, and the largest items listed for each. */
   sampledNamespacesMax: 64,
   largestItemsMax: 10,
-  /** The most events that a rate limit lets pass within its period. */
+  /** The most events that a rate limit admits within its period. */
   limitMax: 1_000_000_000,
   /** Callers that wait for one lock. Each change of the lock rewrites their names. */
   lockWaitersMax: 1000,

@@ -5,7 +5,10 @@ import { counter, flag, list, struct, text, type ValueOf } from "../base/shape.j
 import type { Sequence } from "./ids.js";
 import { formatDuration } from "./quantity.js";
 
-/** The cluster version that introduced stored positions, incoming links and sparing gaps. */
+/**
+ * The cluster version that introduced stored positions, incoming links and gaps that spare
+ * unevictable items.
+ */
 export const linkStateSince = 5;
 
 /** The most links in each direction. */
@@ -68,7 +71,7 @@ export function positionIn(position: StoredPosition | undefined, namespace: stri
   return (held ?? position)?.sequence ?? (0 as Sequence);
 }
 
-/** Combines a position with a worker's report. Both are true, so the later one counts. */
+/** Combines a position with a worker's report. Both are valid, so the higher one wins. */
 export function advanced(
   before: StoredPosition | undefined,
   report: {
@@ -97,7 +100,10 @@ export const linkHealth = struct({
 });
 export type LinkHealth = ValueOf<typeof linkHealth>;
 
-/** The lag at which a link counts as late. With an error, it only has to outlast a restart. */
+/**
+ * The lag at which a link counts as late. A link with an error has a lower threshold, just above a
+ * restart's duration.
+ */
 const lateMs = 30_000;
 const failingMs = 10_000;
 

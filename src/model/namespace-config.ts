@@ -357,8 +357,8 @@ type Settings = typeof namespaceSettings;
 export type NamespaceConfig = { readonly [Key in keyof Settings]: Settings[Key]["default"] };
 
 /**
- * The settings that a shard's records carry, and so all that its store obeys. Whatever obeys a
- * later setting reads it from the control state, as `ShardDriver` does.
+ * The settings that a shard's records carry, which are the only ones that its store sees. Code that
+ * uses a later setting reads it from the control state, as `ShardDriver` does.
  */
 export type StoredConfig = Pick<NamespaceConfig, keyof typeof firstSettings>;
 

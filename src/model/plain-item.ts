@@ -15,7 +15,7 @@ const always = { kind: "none" } as const;
 /** The client of a set that cannot be retried. */
 export const noClient = "" as ClientId;
 
-/** A listener reuses its object, so that one is valid only during the call that it is passed to. */
+/** Listeners reuse the object, so it is valid only during the call that it is passed to. */
 export class PlainItem implements SetRecord, Dedupe {
   view: DataView = emptyView;
   keyAt = 0;

@@ -29,7 +29,7 @@ import type {
   StoreId,
 } from "./ids.js";
 
-/** The facts about itself and its node that a process registers with. */
+/** The process and node attributes in a registration. */
 export const registration = struct({
   storeId: text<StoreId>(),
   /** Random per process start: a process recognizes its own registration by it. */
@@ -65,7 +65,7 @@ const someMembers = sentAs<readonly Member[] | undefined, readonly Member[]>(lis
 
 /** Why the leader must not move a shard, however unbalanced the nodes become. */
 export const choice = struct({
-  /** The node that led the shard before. */
+  /** The shard's previous primary. */
   over: text<NodeId>(),
   /**
    * An operator's choice is permanent; a node that was offloaded for a hot key gets its shards
@@ -144,7 +144,10 @@ const recovery = struct({
   isForced: flag,
 });
 
-/** More about a recovery, whose own type is part of the client library's released interface. */
+/**
+ * Additional recovery state, kept separate because the recovery type is part of the SDK's released
+ * API.
+ */
 const recoveryNotes = struct({
   /** Identifies the recovery. These notes do not apply to any other. */
   since: counter<Epoch>(),
@@ -189,7 +192,8 @@ export const shard = struct({
   beginning: word<Beginning>(["kept", "cold"]),
   /**
    * The epoch of the last cold start or merge, where the history of every valid replica begins. A
-   * process that missed that epoch and leads later can thus tell that its data is invalid.
+   * process that missed that epoch and later becomes primary can thus tell that its data is
+   * invalid.
    */
   coldEpoch: counter<Epoch>(),
   /** Replicas besides the primary that were in sync once. Those not in `inSync` catch up again. */

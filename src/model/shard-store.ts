@@ -138,7 +138,9 @@ export type Evaluation =
       readonly message: string;
       /** To be logged anyway: the lease of a fill ends if its value can never be stored. */
       readonly records?: readonly DataRecord[];
-      /** Whether the write will fit once other items have left; see {@link ShardStore.overflow}. */
+      /**
+       * Whether the write will fit once other items are evicted; see {@link ShardStore.overflow}.
+       */
       readonly isEarly?: boolean;
     };
 
@@ -203,7 +205,7 @@ export type DirtyItem = {
   readonly version: Sequence;
   /** Whether it was deleted. */
   readonly isGone: boolean;
-  /** Shard time of the first change that the origin lacks. */
+  /** The shard time of the oldest unflushed change. */
   readonly since: ShardTime;
 };
 
@@ -275,7 +277,7 @@ export type ShardStore = {
   /** The namespace with this name, according to the configs logged so far. */
   resolve(name: string): ResolvedNamespace | undefined;
   namespaces(): readonly ResolvedNamespace[];
-  /** The namespace with this id; undefined when this shard does not run it. */
+  /** The namespace with this id; undefined when this shard has no config for it. */
   configOf(id: NamespaceId): ResolvedNamespace | undefined;
 
   /**
@@ -310,7 +312,7 @@ export type ShardStore = {
   tagsOf(name: KeyName): readonly string[];
   /**
    * Call this after a {@link read} that missed. Returns whether there is an expired value within
-   * its grace, or the knowledge that the origin has no value. Fills `out` if so.
+   * its grace, or a negative entry. Fills `out` if so.
    */
   readStale(
     namespace: NamespaceId,
@@ -385,8 +387,8 @@ export type ShardStore = {
   /** The items at these hashes, until about `maxBytes` are reached. `room` as in {@link walk}. */
   pick(hashes: readonly number[], maxBytes: number, room?: Uint8Array): PickedItems;
   /**
-   * The items from hash `from` on, whole hashes, until about `maxBytes` are reached. Items that
-   * another replica has are only named.
+   * The items from hash `from` on, without splitting a hash, until about `maxBytes` are reached.
+   * Items that another replica has are only listed by hash.
    * @param room a buffer for the items, used while it suffices; by default they are allocated
    */
   walk(from: number, maxBytes: number, other?: HeldRange, room?: Uint8Array): WalkChunk;
@@ -396,7 +398,7 @@ export type ShardStore = {
   dropEvictableCollections(): void;
   /** The namespaces that replicas journal, by the last `durable` record, in ascending order. */
   readonly durable: readonly NamespaceId[];
-  /** While it is set, {@link evaluate} only lets those take writes that work off their data. */
+  /** While set, {@link evaluate} accepts only writes that help drain the durable namespaces. */
   setDiskFull(isFull: boolean): void;
   /** The namespaces that may have items here, dead or alive. */
   populated(): readonly NamespaceId[];
@@ -407,8 +409,8 @@ export type ShardStore = {
   /** The keys of live items from hash `from` on. Never splits a hash. */
   keys(namespace: NamespaceId, from: number, query: KeyQuery, now: ShardTime): KeyPage;
   /**
-   * A sample of each namespace's items, which stands for all of them. It counts as no use. Empty
-   * unless this replica leads the same shard from the first step to the last.
+   * A representative sample of each namespace's items. It does not count as an access. Empty unless
+   * this replica stays the shard's primary throughout.
    */
   sample(request: SampleOptions): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>>;
   /** The current item under each name, or undefined. */
@@ -443,7 +445,7 @@ export type ShardStore = {
    * without effect, if some nodes do not support comparing items.
    */
   setAside(): boolean;
-  /** Up to `max` items that are aside, from a hash on, and the hash after them. */
+  /** Up to `max` items that were set aside, from a hash on, and the hash after them. */
   aside(
     from: number,
     max: number,
@@ -463,10 +465,9 @@ export type ShardStore = {
   /** @param isExact whether deferred items count, which stores them first */
   stats(isExact?: boolean): readonly NamespaceStats[];
   /**
-   * Whether this replica leads the shard. Only the primary counts evictions, expirations and
-   * invalidations, for all replicas. Every replica counts the reads that it answers. The shards
-   * that a node leads have their budgets together; before the first call, a shard has only its
-   * shares.
+   * Sets whether this replica is the primary. Only the primary counts evictions, expirations and
+   * invalidations; every replica counts the reads that it serves. A node's primaries pool their
+   * budgets; before the first call, a shard has only its own shares.
    * @param isReleased whether a handover has begun, so that no other shard may evict its items
    */
   countFor(leads: boolean, isReleased?: boolean): void;
@@ -511,8 +512,8 @@ export type CacheEngine = {
   drop(shard: ShardId): void;
   /**
    * Splits a shard's store, which keeps the slots in `retained`, and returns the new parts' stores.
-   * Each part starts with equal tables and the items of its slots. The call takes as long as the
-   * tables are large. Items move when they are used, and gradually in {@link CacheEngine.tidy}.
+   * Each part starts with equal tables and the items of its slots. The cost is proportional to the
+   * size of the tables. Items move when they are used, and gradually in {@link CacheEngine.tidy}.
    */
   fork(shard: ShardId, retained: SlotRange, parts: readonly StorePart[]): readonly ShardStore[];
   /**
@@ -532,7 +533,7 @@ export type CacheEngine = {
   readonly reads: { readonly isEmpty: boolean; take(): ReadonlyMap<ShardId, readonly number[]> };
   /** Evaluates a step that only reads as if its namespace existed and were empty. */
   readNothing(request: StepRequest): Evaluation;
-  /** Notifies the listener of the items that leave the shards that this node leads. */
+  /** Notifies the listener of items removed from this node's primaries. */
   listen(listener: RemovalListener): void;
   /** Sets the source of the lag that limits TTL renewals. */
   boundRenewals(linkLagMs: LinkLag): void;
@@ -547,13 +548,13 @@ export type CacheEngine = {
   bytesHeld(): number;
   /** Segments of the index that shards own, for checkers. */
   segmentsHeld(): number;
-  /** Whether a common budget is exceeded, or a write waits for room there. */
+  /** Whether a shared budget is exceeded, or a write is waiting for space in one. */
   readonly isCrowded: boolean;
-  /** {@link ShardStore.overflow} has no more to evict in any shard here. */
+  /** Call this when {@link ShardStore.overflow} has nothing more to evict in any local shard. */
   endCrowding(): void;
   /**
-   * Runs a change of the shards that the node leads. If common budgets are exceeded by that, no
-   * item has to leave until {@link endOverdrafts}. Returns whether that call is needed.
+   * Applies a change to the node's set of primaries. If shared budgets are then exceeded, eviction
+   * is deferred until {@link endOverdrafts}. Returns whether that call is needed.
    * @param areCopiesAwaited whether more replicas, and their room, are about to be read from the
    * disk
    */
@@ -566,7 +567,7 @@ export type CacheEngine = {
   /** Sets the namespaces that share the nodes' free memory, with their `max_bytes_pct`. */
   setPool(weights: ReadonlyMap<NamespaceId, number>): void;
   /**
-   * The bytes that items may be charged here at present. Call this a few times a second.
+   * The current limit on the total footprint of local items. Call this a few times a second.
    * @param passedMs since the last call
    * @param memoryBytes the memory that the node has announced
    */

@@ -5,7 +5,7 @@ import { DecodeError, Reader, Writer } from "../base/binary.js";
 import type { Shape } from "../base/shape.js";
 import { type ClusterVersion, spokenVersions } from "./cluster-version.js";
 
-/** Valid bytes of a later release. */
+/** Thrown for data written in a later release's format. */
 export class NewerFormatError extends DecodeError {
   /** The cluster version that a release must support to read them. */
   readonly needed: ClusterVersion;
@@ -17,7 +17,7 @@ export class NewerFormatError extends DecodeError {
   }
 }
 
-/** One kind of bytes, such as "command" or "snapshot". */
+/** The versioned encoding of one kind of data, such as "command" or "snapshot". */
 export class VersionedFormat<T> {
   readonly #what: string;
   readonly #first: number;

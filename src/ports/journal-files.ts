@@ -47,6 +47,6 @@ export type JournalFiles = {
   listSetAside(): readonly SetAsideJournal[];
   /** The approximate free space. Cheap to call. */
   freeBytes(): number;
-  /** For messages. */
+  /** The file's path, for log and error messages. */
   pathOf(file: number): string;
 };

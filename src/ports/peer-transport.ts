@@ -21,7 +21,7 @@ export type PeerFacts = {
   readonly versions: SpokenVersions;
   /** Whether its operator asked not to raise the cluster version automatically. */
   readonly holdsVersion: boolean;
-  /** The random name of the process; absent means an earlier release. */
+  /** The random id of the process; absent means an earlier release. */
   readonly process?: string;
   /** The address at which this node reached the peer; absent if only the peer has connected. */
   readonly address?: string;
@@ -68,16 +68,17 @@ export type PeerTransport = {
   setAddress(node: NodeId, ...addresses: readonly string[]): void;
   /** Sets whether a node is in another region, so that messages to it should be compressed. */
   setFar?(node: NodeId, isFar: boolean): void;
-  /** Sets the duration of leases. With long ones, a silent peer is disconnected later. */
+  /** Sets the duration of leases. With long ones, an unresponsive peer is disconnected later. */
   setLease?(ms: number): void;
   /** Bytes sent to a node so far, as they crossed the network. */
   sentBytesTo?(node: NodeId): number;
   /**
    * Sets the callback that decides whether to admit each connecting process. `others` are the
-   * connected processes of the same name. Call this once; without a host, all are welcome.
+   * connected processes with the same node id. Call this once; without a callback, all are
+   * admitted.
    */
   onMeeting(receive: (guest: PeerProcess, others: readonly PeerProcess[]) => Admission): void;
-  /** Sets the listener for how other nodes receive this process. Call this once. */
+  /** Sets the listener for peers' decisions on admitting this process. Call this once. */
   onAdmission?(receive: (by: NodeId, admission: Admission) => void): void;
   /**
    * The facts that the connected process reported; undefined without a connection. For this node:

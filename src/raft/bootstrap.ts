@@ -74,7 +74,7 @@ export class ClusterBootstrap {
   /** The value of `known` when each request was sent. */
   readonly #knownAtRequest = new Map<NodeId, readonly GroupMember[]>();
   /**
-   * The nodes that each other initial voter has met; undefined means its release does not report
+   * The peers that each other initial voter has reached; undefined if its release does not report
    * them.
    */
   readonly #meetings = new Map<NodeId, readonly GroupMember[] | undefined>();
@@ -157,7 +157,7 @@ export class ClusterBootstrap {
     if (freshOf(this.#statuses.get(from)) !== undefined) this.#statuses.delete(from);
   }
 
-  /** The voters are durably stored. */
+  /** Call this once the agreed voters are durable. */
   agreed(voters: readonly GroupMember[]): void {
     this.#agreed = voters;
   }
@@ -302,7 +302,7 @@ export class ClusterBootstrap {
   }
 
   /**
-   * Whether another initial voter has met all voters itself: it may have been given other
+   * Whether another initial voter has reached all voters itself: it may have been given other
    * addresses.
    */
   #hasMet(name: NodeId, voters: readonly GroupMember[]): boolean {

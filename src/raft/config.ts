@@ -10,7 +10,7 @@ const mib = 1024 * kib;
 export type RaftConfig = {
   /** Interval of a leader's heartbeats; it is longer while nothing happens. Default: 75. */
   readonly heartbeatMs: Duration;
-  /** That longer interval. Default: a third more. */
+  /** The heartbeat interval while idle. Default: a third longer. */
   readonly restMs?: Duration | undefined;
   /**
    * Range of the election timeout; each term draws a new one. Default: [300, 600]. For the minimum
@@ -56,7 +56,7 @@ export const defaultRaftConfig: RaftConfig = {
   maxPendingReads: 65_536,
 };
 
-/** The minimum and maximum election timeout as shares of a lease (PROTOCOL R5). */
+/** The minimum and maximum election timeout as fractions of a lease (PROTOCOL R5). */
 const electionShare = { min: 0.3, max: 0.6 };
 
 /** Heartbeats per minimum election timeout when the voters are far apart. */
@@ -79,7 +79,7 @@ export function idleTimingFor(leaseMs: Duration, isWide: boolean): RaftTiming {
 
 /**
  * Keeps elections shorter than a lease. From one second on, the defaults are used, unless the
- * voters are in regions far from each other: then elections take their whole part of the lease.
+ * voters are in regions far from each other: then elections take their full fraction of the lease.
  */
 export function timingForLease(leaseMs: Duration, isWide = false): RaftTiming {
   if (isWide) {

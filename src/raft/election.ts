@@ -16,9 +16,9 @@ import type { Candidacy, RaftState } from "./raft-state.js";
  */
 const timeoutFactors = [1, 2, 8, 16] as const;
 
-/** The election timeout has passed: asks whether this node could win an election. */
+/** After the election timeout, checks whether this node could win an election. */
 export function startPreVote(state: RaftState): void {
-  // A learner cannot campaign either, but it must stop naming a silent leader.
+  // A learner cannot campaign either, but it must stop reporting an unresponsive leader.
   state.leader = undefined;
   if (!state.isLegitimate) return;
   begin(state, { preVote: true, transfer: false, votes: new Map([[state.self.id, true]]) });

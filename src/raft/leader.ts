@@ -73,7 +73,7 @@ export function tickLeader(state: RaftState, leadership: RaftLeadership): void {
   }
   const { transfer } = leadership;
   if (transfer !== undefined && state.now >= transfer.deadline) leadership.transfer = undefined;
-  // The round of a read that waits may be lost.
+  // Repeat the round if a read is pending, since its messages may have been lost.
   const isRoundOld = state.now >= after(leadership.heartbeatsSentAt, state.config.heartbeatMs);
   const isDue =
     isRoundOld && (leadership.reads.pending > 0 || state.now >= heartbeatDueAt(state, leadership));
@@ -123,7 +123,7 @@ export function answeredBy(
   return progress;
 }
 
-/** A follower's log agrees with the leader's up to an index, and is durable there. */
+/** Handles a successful append: the follower's log matches and is durable up to an index. */
 export function onAppendAccepted(
   state: RaftState,
   leadership: RaftLeadership,
@@ -141,7 +141,7 @@ export function onAppendAccepted(
     progress.countedMatch = matchIndex;
     advanceCommit(state, leadership);
   }
-  // A snapshot is no longer needed once it is installed, or the log alone reaches the follower.
+  // A snapshot is no longer needed once it is installed, or the follower can catch up from the log.
   const snapshotIndex = progress.sender?.snapshot.meta.lastIndex ?? 0;
   const needed = Math.min(snapshotIndex, state.log.purgedIndex);
   const arrived = progress.flow === "snapshot" && progress.match >= needed;
@@ -150,7 +150,7 @@ export function onAppendAccepted(
 }
 
 /**
- * A follower's log differs: probes where the logs may agree, skipping whole terms (§5.3). If it
+ * Handles a rejected append: probes where the logs may agree, skipping whole terms (§5.3). If it
  * lost entries that it had acknowledged, it gets them again. Earlier acknowledgements still count.
  */
 export function onAppendRejected(
@@ -221,7 +221,7 @@ export function startTransfer(state: RaftState, leadership: RaftLeadership, to: 
   return true;
 }
 
-/** After a pause of this process: followers are not blamed for silence during the pause. */
+/** Resets the followers' activity timers after a pause of this process. */
 export function forgiveSilence(state: RaftState, leadership: RaftLeadership): void {
   leadership.silenceFrom = later(leadership.silenceFrom, state.now);
 }

@@ -41,7 +41,7 @@ export function isLegitimateVoter(membership: Membership, member: GroupMember): 
   return named(membership.voters, member) || named(membership.votersOutgoing ?? [], member);
 }
 
-/** Whether the id belongs to a voter with another storeId: an impostor (R9). */
+/** Whether the id belongs to a voter with a different storeId (R9). */
 export function isImpostor(membership: Membership, member: GroupMember): boolean {
   if (isLegitimateVoter(membership, member)) return false;
   const sameId = (other: GroupMember): boolean => other.id === member.id;
@@ -57,7 +57,7 @@ export function allMembers(membership: Membership): GroupMember[] {
   return members;
 }
 
-/** The membership after the change, or undefined if the change does not fit. */
+/** The membership after the change, or undefined if the change is invalid. */
 export function changed(membership: Membership, change: MembershipChange): Membership | undefined {
   const { learners } = membership;
   const isJoint = membership.votersOutgoing !== undefined;

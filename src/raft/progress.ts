@@ -99,7 +99,7 @@ export class PeerProgress {
     this.becomeProbe(logIndex(lastIndex + 1));
   }
 
-  /** The follower has everything up to the index. */
+  /** Records that the follower's log matches up to the index. */
   accepted(index: LogIndex): void {
     this.match = logIndex(Math.max(this.match, index));
     if (this.#flow === "replicate") this.#free(index);

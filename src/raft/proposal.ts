@@ -18,7 +18,7 @@ export type RefusedReason =
   | "TRANSFERRING"
   /** An earlier membership change, or this term's no-op, is not committed yet. */
   | "CHANGE_IN_FLIGHT"
-  /** The change does not fit the membership. */
+  /** The change is invalid for the current membership. */
   | "INVALID_CHANGE"
   /** The leader would lose its own vote. It must transfer leadership first. */
   | "LEADER_LEAVES";

@@ -48,7 +48,7 @@ export type RaftLeadership = {
   heartbeatsSentAt: Instant;
   /** When to repeat messages that may be lost: a transfer request, a snapshot's chunks. */
   retryDueAt: Instant;
-  /** Silence counts from here at the earliest: the election, or the end of a pause. */
+  /** The earliest time from which check-quorum counts: the election, or the end of a pause. */
   silenceFrom: Instant;
   transfer: LeadershipTransfer | undefined;
 };
@@ -196,7 +196,7 @@ export class RaftState {
     return this.now < this.yieldsUntil && this.now < after(lastContactAt, timeoutMs);
   }
 
-  /** Records a sign of life of this term's leader. R5 counts from here. */
+  /** Records contact with this term's leader, which starts the vote denial period of R5. */
   recordLeaderContact(leader: NodeId): void {
     this.campaigns = 0;
     if (this.role !== "follower") this.becomeFollower(this.term, leader);
@@ -205,7 +205,7 @@ export class RaftState {
     this.postponeElection();
   }
 
-  /** Follows in the same or a later term. A leader's pending reads fail (R4). */
+  /** Becomes a follower in the same or a later term. A leader's pending reads fail (R4). */
   becomeFollower(term: Term, leader: NodeId | undefined): void {
     if (term !== this.term) {
       this.votedFor = undefined;
@@ -222,7 +222,7 @@ export class RaftState {
     this.postponeElection();
   }
 
-  /** The log up to this index, which must be in this log, is committed. */
+  /** Records that the log is committed up to this index, which must be in the local log. */
   learnCommit(index: LogIndex): void {
     this.knownCommit = logIndex(Math.max(this.knownCommit, index));
     this.raiseCommit();

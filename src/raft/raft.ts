@@ -87,7 +87,7 @@ export class Raft {
     const { leadership, config, electionDeadline, lastTickAt } = this.#state;
     // A lost ReadIndex round is repeated sooner, but only if the caller ticks anyway.
     if (leadership !== undefined) return heartbeatDueAt(this.#state, leadership);
-    // Longer pauses would look as if this process had slept.
+    // A longer tick interval would be mistaken for a process pause.
     return earlier(electionDeadline, after(lastTickAt, (2 / 3) * config.electionTimeoutMs[0]));
   }
 
@@ -105,7 +105,7 @@ export class Raft {
       // This process was paused. The leader's messages from that time may still be unread.
       state.postponeElection();
     } else if (state.now >= state.electionDeadline) {
-      // A campaign of this node's own would overtake the vote that it has just given.
+      // Campaigning now would supersede the vote that this node has just granted.
       // ⚑ written-vote-first
       if (!state.isVoteUnwritten && !state.yields) startPreVote(state);
       else state.leader = undefined;

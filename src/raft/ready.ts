@@ -35,7 +35,7 @@ export type StoredState = {
   /** Without gaps. May begin at or below the snapshot's last index. */
   readonly entries: readonly LogEntry[];
   readonly snapshot: Snapshot | undefined;
-  /** The membership at index 0, the same on all first voters. */
+  /** The membership at index 0, the same on all initial voters. */
   readonly bootstrap: Membership;
 };
 

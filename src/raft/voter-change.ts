@@ -26,7 +26,7 @@ const lagMax = 1000;
 
 /**
  * Plans a change of voters at the leader.
- * @param activeSince members without contact since then count as silent
+ * @param activeSince members without contact since then count as unresponsive
  */
 export function planVoters(
   status: RaftStatus,

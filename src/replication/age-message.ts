@@ -16,9 +16,9 @@ export type ShardPosition = ValueOf<typeof shardPosition>;
 
 const responseShape = struct({
   from: counter<Incarnation>(),
-  /** Counts the responses of this process from 1. */
+  /** The response's sequence number within this process, from 1. */
   number: counter(),
-  /** Milliseconds of the node's monotonic clock, at which the times of its shards run. */
+  /** The sender's monotonic clock in milliseconds, which drives its shard clocks. */
   at: double(),
   /** The positions that the requester may not know yet. All others are still the same. */
   positions: list(shardPosition),

@@ -12,7 +12,7 @@ export type RequestTime = { readonly now: Instant; readonly wall: number };
 export type AgeProof = {
   readonly epoch: Epoch;
   readonly requestedAt: RequestTime;
-  /** The shard's time when the response arrived was at least this. */
+  /** A lower bound on the shard time when the response arrived. */
   readonly time: number;
   readonly lastContactAt: Instant;
 };
@@ -38,7 +38,7 @@ type Row = {
   readonly older: readonly Closed[];
 };
 
-/** Earlier positions that are remembered for each shard: three seconds of them. */
+/** The number of earlier positions retained per shard, about three seconds' worth. */
 const olderMax = 16;
 const none: readonly Closed[] = [];
 
@@ -93,7 +93,7 @@ export class AgeProofs {
   #record(source: Source, position: TimedPosition): void {
     const { shard, epoch, last } = position;
     const previous = this.#rows.get(shard);
-    // Another node's late messages about a shard that it has lost.
+    // Ignore late messages from a former primary.
     if (previous !== undefined && previous.source !== source && previous.position.epoch > epoch)
       return;
     const isSame = previous?.position.epoch === epoch && previous.position.last === last;
@@ -112,7 +112,7 @@ function proofOf(position: TimedPosition, source: Source): AgeProof {
   return { epoch: position.epoch, requestedAt, time, lastContactAt };
 }
 
-/** The row's proofs, once its source has another position. */
+/** The row's proofs, frozen when its source reports a new position. */
 function closed({ position, source, older }: Row): readonly Closed[] {
   if (position.epoch === 0) return older;
   const present = { ...proofOf(position, source), last: position.last };
@@ -120,7 +120,7 @@ function closed({ position, source, older }: Row): readonly Closed[] {
 }
 
 /**
- * How old the data behind a proof is at most, in milliseconds. While a machine is suspended, only
+ * An upper bound on the age of a proof's data, in milliseconds. While a machine is suspended, only
  * its wall clock advances ⚑.
  * @param slackMs by how much the two clocks may differ without a suspension
  */

@@ -9,7 +9,6 @@ import type { AgeRequest, AgeResponse, ShardPosition } from "./age-message.js";
 /** A position, the first response that contained it, and the last one that confirmed it. */
 type SentPosition = { epoch: Epoch; last: Sequence; since: number; confirmed: number };
 
-/** The responses of one process. */
 export class AgeResponses {
   readonly #self: Incarnation;
   readonly #sent = new Map<NodeId, Map<ShardId, SentPosition>>();
@@ -21,8 +20,8 @@ export class AgeResponses {
 
   /**
    * Responds to a node's request.
-   * @param positions of all shards that this process serves and the node has replicas of, read
-   * after the request arrived
+   * @param positions read after the request arrived, for every local primary that the node
+   * replicates
    */
   respond(
     requester: NodeId,
@@ -67,7 +66,7 @@ function rowOf(
 
 /**
  * The shards that this response no longer confirms. The requester must be notified: otherwise it
- * would count later responses as proofs of a position that another primary has left behind ⚑.
+ * would count later responses as proofs of a position that another primary has moved past ⚑.
  */
 function endedIn(sent: Map<ShardId, SentPosition>, number: number, heard: number): ShardPosition[] {
   const ended: ShardPosition[] = [];

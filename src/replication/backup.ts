@@ -59,7 +59,6 @@ export type BackupOptions = {
   readonly now: Instant;
 };
 
-/** A follower of one epoch's primary. */
 export class Backup {
   readonly #data: ReplicaData;
   readonly #outbox: Outbox;
@@ -74,7 +73,7 @@ export class Backup {
   /** Why the replica cannot continue from its position. */
   #needsFull: FullReason | undefined;
   #itemsWalked = 0;
-  /** Where the ranges end whose items were listed for the primary, from the walk's cursor on. */
+  /** The end cursors of the ranges listed for the primary, from the scan cursor on. */
   #namedTo: number[] = [walkEnd];
   /** How long the replica backs off after its next failure to apply a record. */
   #backoffMs = backoffMs.first;
@@ -85,7 +84,7 @@ export class Backup {
   /** Whether the resume waits for the journal, since the primary counts it as an ack. */
   #isResumeHeld = false;
 
-  /** Starts to follow: reports the replica's position. */
+  /** Starts replication by reporting the replica's position. */
   constructor(options: BackupOptions) {
     this.#data = options.data;
     this.#outbox = options.outbox;
@@ -135,7 +134,8 @@ export class Backup {
 
   /**
    * Discards the items to free memory, and asks for them again after a backoff. A complete replica
-   * keeps them until its primary has stopped counting on it. False means that it has begun already.
+   * keeps them until its primary no longer requires its acks. Returns false if this is already in
+   * progress.
    */
   shed(now: Instant): boolean {
     if (this.#needsFull === "no-room") return false;
@@ -208,7 +208,7 @@ export class Backup {
     return true;
   }
 
-  /** The journal allows more acknowledgements. */
+  /** Call this when the journal has advanced, so that more can be acknowledged. */
   journalAdvanced(now: Instant): void {
     if (this.#isResumeHeld) this.#sendResume(now);
     else if (this.#resumedAt === undefined) this.#served();
@@ -239,7 +239,10 @@ export class Backup {
     });
   }
 
-  /** Rejects messages of an earlier resume, and sends a new one if the primary knows none. */
+  /**
+   * Rejects messages from an earlier round, and resends the resume if the primary has received
+   * none.
+   */
   #isOfThisRound(message: ReplicationMessage, now: Instant): boolean {
     if (message.kind === "append") this.#data.clock.receive(message.time, now);
     if (message.round === this.#rounds.round) return true;
@@ -398,7 +401,8 @@ export class Backup {
       this.#drop(message, "not-asked-for");
       return;
     }
-    // Its view of the set may be old, so a replica that may be promoted never discards its data.
+    // The local view of the in-sync set may be stale, so a promotable replica never discards its
+    // data.
     if (hasMember(this.#shard.inSync, this.#data.self)) {
       this.#drop(message, "in-sync");
       return;
@@ -409,7 +413,7 @@ export class Backup {
     if (tables !== undefined) this.#beginWalk(tables, now);
   }
 
-  /** Empties the replica and begins the walk at the tables' sequence. */
+  /** Clears the replica and starts the scan at the tables' sequence. */
   #beginWalk(tables: Tables, now: Instant): void {
     const data = this.#data;
     const isShed = this.#needsFull === "no-room" && data.complete;
@@ -471,7 +475,8 @@ export class Backup {
 
   #switch(now: Instant): void {
     if (this.#attempt(() => this.#rewind.switch(), now)) this.#served();
-    // A half-switched replica is useless: it must be neither promoted nor walked over.
+    // A half-switched replica is inconsistent: it must be neither promoted nor reused for a
+    // resynchronization.
     else this.#data.clear();
   }
 
@@ -481,7 +486,7 @@ export class Backup {
   }
 
   /**
-   * The primary's stream continues at the replica's position.
+   * Records that the primary's stream continues at the replica's position.
    * @param canWait whether no caller waits for the acknowledgement
    */
   #served(canWait = false): void {
@@ -496,12 +501,12 @@ export class Backup {
     this.#needsFull = reason;
     this.#rewind.abandon();
     this.#outbox.note({ kind: "needs-full", reason, detail });
-    // The primary must learn at once of a replica that it may wait for.
+    // Skip the backoff if the primary may be waiting for this replica's acks.
     if ((reason !== "cannot-apply" && reason !== "no-room") || this.#data.complete) {
       this.#resume(now);
       return;
     }
-    // A partial replica is useless and takes room from others.
+    // A partial replica is useless, so free its memory.
     this.#data.clear();
     this.#beginRound();
     this.#resumedAt = after(now, this.#backoffMs);
@@ -529,7 +534,7 @@ export class Backup {
     this.#sendResume(now);
   }
 
-  /** From now on, messages of earlier rounds do not count. */
+  /** Starts a new round, after which messages of earlier rounds are ignored. */
   #beginRound(): void {
     this.#rounds.round++;
     this.#incoming = undefined;

@@ -3,7 +3,7 @@
 
 import type { NodeId, ShardId } from "../model/ids.js";
 
-/** Bytes between two refills, each 25 ms. */
+/** Bytes per refill interval (25 ms). */
 export type CatchUpPace = {
   /** The initial allowance, which is small because many shards may start at once. */
   readonly first: number;
@@ -18,13 +18,13 @@ const kib = 1024;
 /** 40 MiB a second at first, and up to 160, which keeps the sender's processor busy. */
 const defaultPace: CatchUpPace = { first: 1024 * kib, most: 4096 * kib, least: 128 * kib };
 
-/** The difference from one refill to the next, as a fraction of the first allowance. */
+/** The additive increase per refill, as a fraction of the initial allowance. */
 const step = 1 / 16;
 
 /** The growth factor of the resynchronization rate until the first sign of overload. */
 const growth = 1.25;
 
-/** An allowance of bytes that is refilled regularly and never exceeds one refill. */
+/** A token bucket of bytes whose capacity is one refill. */
 export class CatchUpPacer {
   readonly #pace: CatchUpPace;
   #allowance: number;
@@ -33,7 +33,7 @@ export class CatchUpPacer {
   /** The slow-start threshold for resynchronization: the rate after the last backoff. */
   #slowStartThreshold: number;
   #isUsed = false;
-  /** Whether a node has no room yet for its replica of a shard. */
+  /** Whether a shard's catch-up to a node is paused for lack of memory. */
   isPaused: (node: NodeId, shard: ShardId) => boolean = () => false;
 
   constructor(pace = defaultPace) {

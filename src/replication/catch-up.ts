@@ -12,13 +12,13 @@ import type { Outbox } from "./outbox.js";
 import type { ReplicaProgress } from "./progress.js";
 import type { ReplicaData } from "./replica-data.js";
 
-/** Walk chunks in flight to one replica: two keep it busy while it installs one. */
+/** The maximum scan chunks in flight to one replica: it receives one while installing the other. */
 const chunksInFlightMax = 2;
 
-/** The memory of every chunk: a message is encoded before `send` returns (ADR 37). */
+/** A scratch buffer for all chunks, which is safe because `send` encodes synchronously (ADR 37). */
 const room = new Uint8Array(2 * limits.catchUpChunkBytes);
 
-/** Bytes of tables that a replica accepts: far above what the limits of their parts allow. */
+/** The size limit for received tables, far above that of any valid export. */
 const tablesBytesMax = 1024 * 1024 * 1024;
 
 export type CatchUpContext = {
@@ -95,8 +95,8 @@ function sentAhead({ sentAhead: hashes }: ReplicaProgress): HeldRange | undefine
 }
 
 /**
- * The next of the hottest items that still exist, until about `chunkBytes` are exceeded. The chunk
- * also walks over one hash, so that its loss is detected.
+ * Takes about `chunkBytes` of the hottest remaining items. The chunk also advances the scan by one
+ * hash, so that its loss is detected.
  */
 function takeHottest(
   progress: ReplicaProgress,
@@ -112,7 +112,7 @@ function takeHottest(
   return { items, skipped: [], to: from + 1 };
 }
 
-/** Joins the parts of a table export at a replica; parts of one export arrive in order. */
+/** Reassembles the parts of a table export at a replica; parts of one export arrive in order. */
 export class TablesAssembly {
   #at: Sequence | undefined;
   #bytes = new Uint8Array(0);

@@ -9,7 +9,7 @@ import { noSequence } from "../model/sequence.js";
 import type { ShardStore } from "../model/shard-store.js";
 import { type Head, part, type Records, type RestoredReplica } from "./sealed-replica.js";
 
-/** A replica of which some parts were read. */
+/** A partially read replica. */
 type Reading = {
   readonly head: Head;
   readonly store: ShardStore;

@@ -33,7 +33,7 @@ export type ReplicationFrame = {
   readonly from: Incarnation;
   /** The receiver's incarnation; any other one drops the frame. */
   readonly to: Incarnation;
-  /** The fraction of their shares that shards may fill, by the sender's memory; 0 to 1. */
+  /** The fraction (0 to 1) of their budget shares that the sender has memory for. */
   readonly allowance: number;
   /**
    * The frame's number in the stream to that process; 0 if each replica acknowledges individually.
@@ -56,17 +56,17 @@ const ackCode = 1;
 const format = { plain: 3, numbered: 4 };
 /** The allowance is sent in these units, rounded down. */
 const allowanceParts = 1000;
-/** Room for the bytes before a frame's first message, which are written last. */
+/** Space reserved for the frame header, which is written last. */
 const headRoom = new Uint8Array(32);
 /** An encoder's initial buffer size, and the largest buffer that it reuses. */
 const roomBytes = { first: 1024, most: 512 * 1024 };
 
-/** Writes one frame after the other into the same memory. */
+/** Encodes successive frames into a reused buffer. */
 export class FrameEncoder {
   #room: Uint8Array = new Uint8Array(roomBytes.first);
   readonly #writer = new Writer(this.#room);
   #messages = 0;
-  /** The memory of a frame with a large value. */
+  /** A separate buffer for a frame with a large value. */
   #large: ArrayBuffer | undefined;
 
   /** Bytes of the messages so far. */
@@ -83,7 +83,7 @@ export class FrameEncoder {
     encodeMessage(this.#writer, message);
   }
 
-  /** The bytes of the last frame are no longer needed. */
+  /** Releases the last frame's buffer for reuse. */
   release(): void {
     if (this.#large !== undefined) giveLargeBuffer(this.#large);
     this.#large = undefined;
@@ -248,7 +248,7 @@ function decodeRecords(
 ): StreamRecord[] {
   const count = reader.varint();
   if (count > reader.remaining) throw new DecodeError(`frame is too short for ${count} records`);
-  // An array that grows would take room for sixteen, and most appends have two or three.
+  // Preallocate: a growing array reserves sixteen elements, and most appends have two or three.
   const records = new Array<StreamRecord>(count);
   for (let at = 0; at < count; at++) {
     const item = plain.read(reader.offset);

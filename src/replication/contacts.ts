@@ -59,11 +59,11 @@ export class Contacts {
     if (silentSince !== undefined && now - silentSince > everyMs) return false;
     // Replicas that are due share the heartbeat being sent now.
     if (requestedAt === now) return now - sentAt < ownMs;
-    // Next to a busy shard, there may be no heartbeat to join.
+    // If a busy shard shares the node, there may be no heartbeat to coalesce with.
     return isSameBeat(requestedAt, now, contactMs) && now - sentAt < ownMs + contactMs;
   }
 
-  /** Whether a process has owed a response for longer than `everyMs`. */
+  /** Whether any response has been outstanding for longer than `everyMs`. */
   isAnswerOwed(now: Instant, everyMs: Duration): boolean {
     for (const { silentSince } of this.#contacts.values()) {
       if (silentSince !== undefined && now - silentSince > everyMs) return true;
@@ -71,7 +71,7 @@ export class Contacts {
     return false;
   }
 
-  /** Returns when the process began to owe a response, or undefined if it owes none. */
+  /** When the oldest outstanding request to the process was sent; undefined if there is none. */
   silentSince({ node, incarnation }: Member): Instant | undefined {
     return this.#of(node, incarnation)?.silentSince;
   }

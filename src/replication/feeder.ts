@@ -31,12 +31,15 @@ import type { ResolvedSettings } from "./settings.js";
 const recordsPerAppendMax = 1024;
 const noRecords: StreamRecords = [];
 
-/** Milliseconds without progress after which a replica that passes records on counts as lost. */
+/** Milliseconds without progress after which a relay counts as failed. */
 const relayMsMax = 1000;
 /** How long the receiver is then fed directly by the primary. */
 const directMs = 10_000;
 
-/** Items sent to a new replica before the walk; finding them takes a fraction of a millisecond. */
+/**
+ * The number of hot items sent to a new replica before the scan. Finding them takes a fraction of a
+ * millisecond.
+ */
 const hottestMax = 4096;
 
 export type FeederOptions = {
@@ -51,7 +54,7 @@ export type FeederOptions = {
   readonly regionOf: (member: Member) => string | undefined;
 };
 
-/** Feeds the replicas of one epoch. */
+/** Streams records to the replicas for one epoch. */
 export class Feeder {
   readonly #data: ReplicaData;
   readonly #outbox: Outbox;
@@ -60,7 +63,7 @@ export class Feeder {
   readonly #contacts: Contacts;
   readonly #acked: () => Sequence;
   readonly #regionOf: FeederOptions["regionOf"];
-  /** The least position of replicas that have not reported yet but may be promoted. */
+  /** The lowest position of replicas that have not reported yet but may be promoted. */
   readonly #inherited: Sequence;
   #replicas: readonly ReplicaProgress[] = [];
   #shard: Shard;
@@ -84,8 +87,8 @@ export class Feeder {
   }
 
   /**
-   * Every replica has all records up to here that the log may still send it. A replica that the log
-   * has left behind does not count: it gets all items again.
+   * The sequence up to which no replica needs the log. Replicas that have fallen out of the log are
+   * excluded, since they need a full resynchronization.
    */
   settled(): Sequence {
     const { log, sweepable } = this.#data;
@@ -96,7 +99,7 @@ export class Feeder {
     return settled;
   }
 
-  /** Whether a replica lacks something that it may be sent. */
+  /** Whether there is data to send to any replica. */
   get isFeeding(): boolean {
     const { end } = this.#data.log;
     for (const { fed, next, state } of this.#replicas) {
@@ -105,19 +108,19 @@ export class Feeder {
     return false;
   }
 
-  /** Whether every replica has everything, and has acknowledged it. */
+  /** Whether every replica has acknowledged the whole log. */
   get isLevel(): boolean {
     for (const progress of this.#replicas) if (!this.#isCaughtUp(progress)) return false;
     return true;
   }
 
-  /** This process's progress; undefined if the shard's record names no such replica (I15). */
+  /** The member's progress; undefined if it is not a replica in the shard's record (I15). */
   progressOf(member: Member): ReplicaProgress | undefined {
     for (const progress of this.#replicas) if (sameMember(progress.member, member)) return progress;
     return undefined;
   }
 
-  /** Follows the record's lists. Returns the members that are no longer replicas. */
+  /** Applies the shard record's replica lists. Returns the members that are no longer replicas. */
   configure(shard: Shard, now: Instant): readonly Member[] {
     this.#shard = shard;
     const before = this.#replicas;
@@ -174,7 +177,8 @@ export class Feeder {
   }
 
   /**
-   * Sends everything: tables now, then the walk. The replica must be in no in-sync set.
+   * Starts a full resynchronization: the tables, then the scan. The replica must be in no in-sync
+   * set.
    * @param hasItems the replica was complete once, and will list its items
    */
   beginFull(progress: ReplicaProgress, hasItems: boolean, now: Instant): void {
@@ -195,7 +199,7 @@ export class Feeder {
     this.#isAckAwaited = true;
   }
 
-  /** Sends everything that the replicas may be sent now. */
+  /** Sends as much as flow control allows. */
   pump(now: Instant): void {
     const isAckAwaited = this.#isAckAwaited;
     this.#isAckAwaited = false;
@@ -268,7 +272,7 @@ export class Feeder {
         this.#sendBy(relay, progress, previous, now);
       else if (records !== undefined) this.#sendAppend(progress, now, records, previous);
       else {
-        // Nothing is in flight, so there is room; then the log no longer has the next record. The
+        // With nothing in flight the window is open, so the next record must have left the log. The
         // replica must report its position again.
         if (progress.inFlightBytes === 0) progress.state = "probing";
         return;
@@ -285,12 +289,12 @@ export class Feeder {
     return entry !== undefined;
   }
 
-  /** Sends as many parts as the window allows. Returns whether the last one has left. */
+  /** Sends as many parts as the window allows. Returns whether the last one was sent. */
   #sendParts(progress: ReplicaProgress, now: Instant): boolean {
     const { outgoing } = progress;
     if (outgoing === undefined || progress.awaitsRelay) return false;
     const { inFlightBytesMax, chunkBytes } = this.#settings();
-    // What follows must not overtake the parts through a relay.
+    // Later records must not overtake the parts through a relay.
     progress.directUntil = after(now, directMs);
     while (!outgoing.isSent && outgoing.inFlightBytes < inFlightBytesMax) {
       this.#sendPart(progress, outgoing.take(chunkBytes), now);
@@ -377,7 +381,7 @@ export class Feeder {
     progress.recordRequested(now);
     this.#contacts.recordRequest(progress.member, now);
     progress.ackedSent = this.#acked();
-    // A replica that waits for its relay lacks nothing yet.
+    // Records still in flight through a relay must not appear as a gap.
     const sent = progress.awaitsRelay ? progress.received : progress.sent;
     this.#outbox.send(progress.member, {
       kind: "append",

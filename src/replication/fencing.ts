@@ -9,7 +9,10 @@ import type { ReplicationMessage } from "./message.js";
 /** How a message's epoch compares with the current one. */
 export type Verdict = "current" | "lower" | "higher";
 
-/** Waiting messages of a higher epoch; more are dropped, and resumes repair that. */
+/**
+ * The limit on buffered messages of a higher epoch. Further ones are dropped and recovered by a
+ * resume.
+ */
 const heldMessagesMax = 16;
 
 type Held = { readonly from: Member; readonly message: ReplicationMessage };

@@ -20,26 +20,30 @@ import type { InSyncProposal } from "./ready.js";
 /** A replica whose acks are needed although it has not been proposed yet. */
 type Candidate = {
   readonly member: Member;
-  /** The last sequence when it began to count: an ack of it covers everything acked before. */
+  /**
+   * The last sequence when it became a candidate. Acking it covers all earlier acknowledged writes.
+   */
   readonly bar: Sequence;
 };
 
 /** A proposal of unknown outcome: only a newer configVersion resolves it, never a timeout. */
 type Unresolved = {
   readonly expect: ShardExpectation;
-  /** Every member of every set that was proposed under this expectation. */
+  /** The union of all sets proposed at this configVersion. */
   readonly members: Member[];
   readonly sets: (readonly Member[])[];
   repeatAt: Instant;
 };
 
-/** A replica that the leader wants dropped: not added again until then, so that it can go. */
+/** A replica that the leader asked to drop. It is not re-added before `until`. */
 type Excluded = { readonly member: Member; readonly until: Instant };
 
 export type InSyncView = {
   /** The sequence a replica has acked; `noSequence` means not at this epoch, or not complete. */
   readonly ackedBy: (member: Member) => Sequence;
-  /** Whether a replica was silent or stuck for too long, or must be removed to be rebuilt. */
+  /**
+   * Whether a replica was unresponsive or stalled for too long, or must be removed to be rebuilt.
+   */
   readonly lagging: (member: Member) => boolean;
   /** False while the shard is being handed over. */
   readonly mayAdd: boolean;
@@ -53,9 +57,7 @@ export class InSyncSet {
   #candidates: Candidate[] = [];
   #excluded: readonly Excluded[] = [];
   #unresolved: Unresolved | undefined;
-  /**
-   * The other members that an acknowledgement needs; undefined means that they may have changed.
-   */
+  /** The cached members whose acks are required; undefined if they must be recomputed. */
   #needed: readonly Member[] | undefined;
 
   constructor(self: Member, shard: Shard, repeatMs: Duration) {
@@ -68,7 +70,7 @@ export class InSyncSet {
     return this.#shard.inSync;
   }
 
-  /** Every set that may be the committed one by now. */
+  /** Every in-sync set that may currently be committed. */
   get possible(): readonly (readonly Member[])[] {
     return this.#unresolved === undefined
       ? [this.committed]
@@ -88,7 +90,7 @@ export class InSyncSet {
     return this.#unresolved !== undefined;
   }
 
-  /** Whether no replica is about to enter or to leave. */
+  /** Whether no change to the set is pending. */
   get isSettled(): boolean {
     return !this.unresolved && this.#candidates.length + departedOf(this.#shard).length === 0;
   }
@@ -102,17 +104,17 @@ export class InSyncSet {
       this.#unresolved = undefined;
     }
     this.#candidates = this.#candidates.filter(({ member }) => !hasMember(shard.inSync, member));
-    // A replica dropped since may join again, and must count then.
+    // A replica that has since been dropped may rejoin, and must not be excluded then.
     const replicas = replicasOf(shard);
     this.#excluded = this.#excluded.filter(({ member }) => hasMember(replicas, member));
   }
 
-  /** Whether an acknowledgement needs no other member. */
+  /** Whether no backup's ack is required. */
   get isAlone(): boolean {
     return (this.#needed ?? this.#recount()).length === 0;
   }
 
-  /** Whether an acknowledgement needs this member. */
+  /** Whether this member's ack is required. */
   needs(member: Member): boolean {
     return this.mayBePromoted(member) || this.isCandidate(member);
   }
@@ -122,7 +124,7 @@ export class InSyncSet {
     return hasMember(this.committed, member) || hasMember(this.#proposed(), member);
   }
 
-  /** Whether the replica counts ahead of a proposal. */
+  /** Whether the replica's acks are required although it has not been proposed yet. */
   isCandidate(member: Member): boolean {
     for (const one of this.#candidates) if (sameMember(one.member, member)) return true;
     return false;
@@ -138,20 +140,20 @@ export class InSyncSet {
     this.dropCandidate(member);
   }
 
-  /** Begins to count a replica that has nearly caught up. */
+  /** Starts requiring the acks of a replica that has nearly caught up. */
   addCandidate(member: Member, last: Sequence): void {
     if (this.needs(member) || this.#isExcluded(member)) return;
     this.#candidates.push({ member, bar: last });
     this.#needed = undefined;
   }
 
-  /** Stops counting a replica ahead of a proposal; a proposed one still counts. */
+  /** Stops requiring a candidate's acks, unless it has already been proposed. */
   dropCandidate(member: Member): void {
     this.#candidates = this.#candidates.filter((one) => !sameMember(one.member, member));
     this.#needed = undefined;
   }
 
-  /** The sequence that every needed member has; `last` is this primary's own. */
+  /** The highest sequence acked by all required members; `last` is the primary's own. */
   ackedByAll(last: Sequence, ackedBy: (member: Member) => Sequence): Sequence {
     let min = last;
     for (const member of this.#needed ?? this.#recount()) {
@@ -182,8 +184,8 @@ export class InSyncSet {
     if (now < unresolved.repeatAt) return undefined;
     unresolved.repeatAt = after(now, this.#repeatMs);
     this.#needed = undefined;
-    // Another set may be proposed under the same expectation: the first to commit resolves both,
-    // and until then the members of both count.
+    // Another set may be proposed at the same configVersion: the first to commit resolves both, and
+    // until then the members of both are required.
     for (const member of wanted) {
       if (!hasMember(unresolved.members, member)) unresolved.members.push(member);
     }
@@ -193,7 +195,7 @@ export class InSyncSet {
 
   #recount(): readonly Member[] {
     const candidates = this.#candidates.map(({ member }) => member);
-    // A recovery would treat their journals as complete.
+    // Require departed members too, since a recovery would treat their journals as complete.
     // ⚑ departed-members-count
     const departed = departedOf(this.#shard);
     this.#needed = withoutMember(

@@ -30,7 +30,7 @@ export function assertNotReleased(released: Release | undefined, what: string): 
   );
 }
 
-/** I15: only the exact process that the shard's record names counts. */
+/** I15: only acks from the incarnation in the shard's record count. */
 export function assertSameProcess(named: Member, counted: Member): void {
   assert(
     sameMember(named, counted),

@@ -6,7 +6,7 @@ import { after, type Duration, type Instant, longAgo } from "../base/time.js";
 import type { Sequence } from "../model/ids.js";
 
 export const slowFromMs: Duration = 500;
-/** A backup that catches up after a pause is far behind for a tick or two. */
+/** Several late acks are required, since a backup briefly lags after any pause. */
 const confirmations = 3;
 /** Backups that acknowledge nothing for this long are stalled. */
 const stalledMs: Duration = 1000;

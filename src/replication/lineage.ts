@@ -43,8 +43,8 @@ export function lastCommon(a: LineagePoint, b: LineagePoint): Sequence | undefin
 }
 
 /**
- * Up to which sequence this replica has the reader's records, if the reader got everything up to
- * `sequence` from the primary of `epoch`; undefined if this replica's history lacks that epoch.
+ * The last sequence that this replica shares with a reader that received everything up to
+ * `sequence` in `epoch`; undefined if this replica's history lacks that epoch.
  */
 export function sharedWithReader(
   replica: LineagePoint,

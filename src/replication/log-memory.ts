@@ -9,14 +9,15 @@ const neededPart = 1 / 4;
 /** The fraction of the limit for records that every replica already has. */
 const sparePart = 1 / 16;
 
-/** Bytes of the pieces in which logs keep their records, except small logs and large records. */
+/** The size of a log buffer, except for small logs and large records. */
 export const pieceMax = 32 * 1024;
-/** Pieces that are kept for reuse. New ones cause collections of the whole heap. */
+/** The maximum number of pooled buffers. Allocating new ones triggers full garbage collections. */
 const sparePiecesMax = 16;
-/** Larger pieces that are kept for reuse may take this fraction of the limit for spare records. */
+/**
+ * The size of the pool of large buffers, as a fraction of the limit for fully replicated records.
+ */
 const largePart = 1 / 8;
 
-/** Counts the bytes of the logs that share it. */
 export class LogMemory {
   readonly #neededMax: number;
   readonly #spareMax: number;
@@ -90,7 +91,7 @@ export class LogMemory {
     return prepared;
   }
 
-  /** Takes back a piece that nothing refers to. */
+  /** Returns an unreferenced buffer to the pool. */
   giveBack(piece: DataView): void {
     const bytes = piece.byteLength;
     if (bytes === pieceMax && this.#free.length < sparePiecesMax) this.#free.push(piece);
@@ -103,7 +104,7 @@ export class LogMemory {
     }
   }
 
-  /** Sizes are rounded up by at most a sixteenth, so that similar records use the same pieces. */
+  /** Sizes are rounded up by at most a sixteenth, so that similar records can reuse buffers. */
   #largePiece(min: number): DataView {
     const step = 2 ** (27 - Math.clz32(min));
     const bytes = Math.ceil(min / step) * step;

@@ -10,7 +10,7 @@ import type { ReplicaData } from "./replica-data.js";
 /** Beyond this many, whole namespaces are invalidated instead. */
 const changesMax = 10_000;
 
-/** The changes of this replica after `common`, as the invalidations that they amount to. */
+/** Converts this replica's changes after `common` into invalidations. */
 export function lostChanges(data: ReplicaData, common: Sequence): readonly DataRecord[] {
   const byKey = new Map<string, DataRecord>();
   const isWhole = data.log.indexAfter(common) !== undefined;
@@ -45,8 +45,8 @@ function invalidationOf(record: DataRecord): DataRecord | undefined {
 }
 
 /**
- * Whether a named change still concerns this replica: its namespace was not deleted meanwhile, and
- * its key not reloaded.
+ * Whether a reported change still needs an invalidation: its namespace has not been deleted, nor
+ * its key reloaded.
  */
 export function isStillMissing(
   record: DataRecord,

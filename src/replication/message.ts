@@ -56,9 +56,9 @@ export type Append = MessageHead & {
   readonly kind: "append";
   readonly previous: Sequence;
   readonly records: StreamRecords;
-  /** How far the walk was sent before this message; `walkEnd` for a complete replica. */
+  /** The scan cursor sent before this message; `walkEnd` for a complete replica. */
   readonly walked: number;
-  /** Every member that an acknowledgement needs has everything up to here. */
+  /** The highest sequence acknowledged by all required replicas. */
   readonly acked: Sequence;
   /** The primary's shard time now. */
   readonly time: ShardTime;
@@ -70,7 +70,7 @@ export function lastOf({ records, previous }: Append): Sequence {
   return "last" in records ? records.last : (records[records.length - 1]?.sequence ?? previous);
 }
 
-/** Process → process: the acks of all appends in these frames, both included. */
+/** Process → process: acknowledges all appends in an inclusive range of frames. */
 export type Result = {
   readonly first: number;
   readonly last: number;
@@ -78,13 +78,11 @@ export type Result = {
   readonly exceptions: readonly number[];
 };
 
-/**
- * Replica → primary: what the replica has, cumulative; for all that no {@link Result} stands for.
- */
+/** Replica → primary: a cumulative ack, for anything that no {@link FrameAck} covers. */
 export type Ack = MessageHead & {
   readonly kind: "ack";
   readonly sequence: Sequence;
-  /** Received and set aside by a rewinding replica; for flow control only, promises nothing. */
+  /** The last sequence staged by a rewinding replica. For flow control only; it is not an ack. */
   readonly staged: Sequence;
   /** The replica's cursor in its walk; `walkEnd` when it is complete. */
   readonly cursor: number;
@@ -97,7 +95,10 @@ export const walkCursor = within(0, walkEnd);
 /** A key that a rewinding replica asks for. */
 const rewindName = struct({
   name: keyName,
-  /** This replica overwrote it as the deposed primary, with a set it may have acked alone. */
+  /**
+   * Whether this replica, as the deposed primary, may have acknowledged an unreplicated set of the
+   * key.
+   */
   lost: flag,
 });
 export type RewindName = ValueOf<typeof rewindName>;
@@ -106,19 +107,19 @@ export type RewindName = ValueOf<typeof rewindName>;
 export const rareMessage = union(
   {
     /**
-     * Replica → primary: the replica's position; asks for what follows. Repeated until answered.
+     * Replica → primary: requests the records after the replica's position. Retried until answered.
      */
     resume: struct({
       ...head,
       lineage,
       last: streamSequence,
       cursor: walkCursor,
-      /** While rewinding: how much of the stream is set aside, to continue from there; else 0. */
+      /** The last staged sequence, from which a rewinding replica continues; otherwise 0. */
       staged: streamSequence,
       /** The replica cannot continue from its position (log too short, staging too large). */
       full: flag,
     }),
-    /** Primary → replica: you hold records after `common` that this lineage lacks; rewind. */
+    /** Primary → replica: the replica has diverged after `common` and must rewind. */
     diverged: struct({
       ...head,
       /** The last sequence that both replicas share. */
@@ -133,7 +134,7 @@ export const rareMessage = union(
       names: list(rewindName),
     }),
     /**
-     * Primary → replica: answers for the first of the requested names; undefined = no such item.
+     * Primary → replica: the items for a prefix of the requested keys; undefined for an absent key.
      */
     "rewind-answer": struct({
       ...head,
@@ -178,7 +179,7 @@ export const rareMessage = union(
         }),
       ),
     }),
-    /** Primary → replica: like a chunk, but without the named items that are still the same. */
+    /** Primary → replica: like a chunk, but without the listed items that are unchanged. */
     changes: struct({
       ...head,
       at: streamSequence,
@@ -190,15 +191,15 @@ export const rareMessage = union(
       kept: list(bits32),
     }),
     /**
-     * Primary → replica: this epoch's history lacks your records after `common`. List them before
-     * you discard them. Only since a follower took over a shard, in cluster version 2.
+     * Primary → replica: requests the changes after `common`, which this epoch's history lacks,
+     * before they are discarded. Sent only after a read replica's promotion (cluster version 2).
      */
     "name-lost": struct({ ...head, common: streamSequence }),
     /** Replica → primary: these changes, as invalidations to be logged again. */
     lost: struct({ ...head, common: streamSequence, records: list(dataRecord) }),
     /**
-     * Primary → replica: pass the records after `previous` up to `last`, which you have, on to
-     * another replica of your region. Only to followers, so in cluster version 2.
+     * Primary → replica: relay the records in (`previous`, `last`] to another replica in the same
+     * region. Sent only to read replicas (cluster version 2).
      */
     relay: struct({
       ...head,
@@ -221,7 +222,7 @@ export const rareMessage = union(
       bytes,
       time,
     }),
-    /** Replica → primary: it has this many bytes of that record. Only for flow control. */
+    /** Replica → primary: the bytes received of that record. Only for flow control. */
     "part-ack": struct({ ...head, sequence: streamSequence, received: counter() }),
   },
   2,

@@ -13,7 +13,7 @@ import type {
   Send,
 } from "./ready.js";
 
-/** Reports of one kind that wait for the driver; later ones are dropped. */
+/** The queue limit per kind of report; further ones are dropped. */
 const reportsMax = 1024;
 
 class Reports implements ReplicaReady {

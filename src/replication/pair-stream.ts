@@ -7,20 +7,20 @@ import type { Epoch, Sequence, ShardId } from "../model/ids.js";
 import { walkEnd } from "../model/shard-store.js";
 import { type Ack, type Append, lastOf, type Result } from "./message.js";
 
-/** The numbers of an entry: frame, shard, epoch, round and sequence. */
+/** The fields per entry: frame, shard, epoch, round and sequence. */
 const entryLength = 5;
 /** The maximum appends in a ledger. Heartbeats recover the acks of discarded entries. */
 const entriesMax = 32_768;
 const noExceptions: readonly number[] = [];
 
-/** The sender's side: which appends the unanswered frames had. */
+/** The sender's side: the appends in unacknowledged frames. */
 export class Ledger {
   readonly #entries = new NumberQueue();
   /** The number of the frame that is being written. */
   #frame = 1;
   #hasEntry = false;
 
-  /** Enters an append of the frame that is being written. */
+  /** Records an append in the current frame. */
   enter(append: Append): void {
     const entries = this.#entries;
     entries.push(this.#frame);
@@ -36,7 +36,7 @@ export class Ledger {
     if (!this.#hasEntry) return 0;
     this.#hasEntry = false;
     const entries = this.#entries;
-    // Whole frames, since exceptions count from their first append.
+    // Drop whole frames, since exceptions are indexed from a frame's first append.
     while (entries.length > entriesMax * entryLength) this.#forgetBefore(entries.at(0) + 1);
     return this.#frame++;
   }
@@ -102,7 +102,7 @@ export class PendingAck {
     this.#exceptions = exceptions;
   }
 
-  /** Undefined means none is owed. */
+  /** Returns and clears the pending acknowledgement, if any. */
   take(): Result | undefined {
     if (!this.isOwed) return undefined;
     const response = { first: this.#first, last: this.#last, exceptions: this.#exceptions };

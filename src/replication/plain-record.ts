@@ -15,7 +15,7 @@ const two28 = 2 ** 28;
 /** The maximum number of bytes of a record besides key, value and client. */
 const fieldBytesMax = 104;
 
-/** The maximum number of items that are kept for the next frame. */
+/** The maximum number of item objects pooled between frames. */
 const reusedMax = 1024;
 
 const clients = new InternedTexts();
@@ -104,7 +104,7 @@ function putLarge(to: DataView, at: number, value: number): number {
 export class PlainReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
-  /** Beyond the frame's end once a number was malformed. */
+  /** The read offset. A malformed number moves it past the end of the frame. */
   #at = 0;
   /** The last record with a client id. Most of a frame's records come from a few clients. */
   #last: PlainItem | undefined = undefined;

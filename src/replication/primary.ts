@@ -56,7 +56,6 @@ export type PrimaryOptions = {
   readonly now: Instant;
 };
 
-/** The primary of one epoch. */
 export class Primary {
   readonly lag = new LagWatch();
   readonly #data: ReplicaData;
@@ -67,7 +66,7 @@ export class Primary {
   readonly #feeder: Feeder;
   readonly #start: Sequence;
   readonly #early = new EarlyResumes();
-  /** Replicas that were dropped as too slow, with the last sequence at some time since. */
+  /** Replicas dropped as too slow, each with a recent sequence that it must reach to rejoin. */
   readonly #droppedAsSlow = new WeakMap<ReplicaProgress, { last: Sequence; at: Instant }>();
   #shard: Shard;
   #acked: Sequence = noSequence;
@@ -109,7 +108,10 @@ export class Primary {
     this.#count();
   }
 
-  /** Every needed member has everything up to here; inherited records count once EPOCH does. */
+  /**
+   * The highest sequence acked by all required members. Inherited records count once EPOCH is
+   * acked.
+   */
   get acked(): Sequence {
     return this.#acked;
   }
@@ -119,7 +121,7 @@ export class Primary {
     return this.#inSync.ackedByAll(this.#data.last, this.#ackedBy);
   }
 
-  /** No replica will ask again for a record up to here. */
+  /** The sequence up to which no replica needs the log. */
   get settled(): Sequence {
     return this.#feeder.settled();
   }
@@ -149,7 +151,7 @@ export class Primary {
     return this.#releasing !== undefined;
   }
 
-  /** Whether a replica lacks something that it may be sent. */
+  /** Whether there is data to send to any replica. */
   get isFeeding(): boolean {
     return this.#feeder.isFeeding;
   }
@@ -204,7 +206,7 @@ export class Primary {
     this.#tickedAt = later(this.#tickedAt, now);
   }
 
-  /** Stops appends; the release is complete once every needed member has everything. */
+  /** Stops appends; the release is complete once all required members have caught up. */
   beginRelease(operation: number): void {
     if (this.#releasing !== undefined) return;
     this.#releasing = operation;
@@ -313,7 +315,7 @@ export class Primary {
     return true;
   }
 
-  /** Logs the invalidations again that only a replica of a lost region had. */
+  /** Logs the invalidations that only a replica in a lost region had. */
   receiveLost(from: Member, message: Lost, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress === undefined || message.round !== progress.round || progress.hasNamedLost) {
@@ -379,14 +381,14 @@ export class Primary {
     if (!answered) this.#outbox.drop(from, fetch, "released");
   }
 
-  /** The journal allows more acknowledgements. */
+  /** Call this when the journal has advanced, so that more can be acknowledged. */
   journalAdvanced(): void {
     this.#count();
   }
 
-  /** Sends everything that the replicas may be sent now. */
+  /** Sends as much as flow control allows. */
   pump(now: Instant): void {
-    // Plain sets leave this for the end of their turn, and so does the journal.
+    // Fast path sets and journaled writes defer recomputing `acked` to the end of the turn.
     const isOwnTurn = this.#inSync.isAlone || this.#data.store.durable.length > 0;
     if (this.#acked < this.#data.last && isOwnTurn) this.#count();
     this.#feeder.pump(now);
@@ -400,7 +402,7 @@ export class Primary {
     });
   }
 
-  /** Why an ack does not count; undefined if it does. */
+  /** Why an ack must be ignored; undefined if it is valid. */
   #faultOf(ack: Ack, progress: ReplicaProgress | undefined): string | undefined {
     if (progress === undefined) return "not-a-copy";
     if (ack.round !== progress.round || !progress.fed) return "stale-round";
@@ -413,7 +415,7 @@ export class Primary {
     const before = this.#data.last;
     for (const record of records) this.#log(record, nextSequence(this.#data.last), now);
     this.#logged(before, now);
-    // Otherwise an ack has to come first.
+    // With backups, `acked` advances only when an ack arrives.
     if (this.#inSync.isAlone) this.#count();
     return this.#data.last;
   }
@@ -429,7 +431,10 @@ export class Primary {
     this.#data.apply({ sequence, time: this.#data.clock.now(now), record });
   }
 
-  /** Sends everything, once the replica is in no set that could promote it (PROTOCOL §6.5). */
+  /**
+   * Starts a full resynchronization once the replica is in no set that could promote it (PROTOCOL
+   * §6.5).
+   */
   #catchUpInFull(progress: ReplicaProgress, { cursor, last }: Resume, now: Instant): void {
     this.#inSync.dropCandidate(progress.member);
     if (!this.#inSync.mayBePromoted(progress.member)) {
@@ -485,7 +490,7 @@ export class Primary {
     }
   }
 
-  /** The part of a replica's ack that counts: none before it has this epoch's EPOCH record. */
+  /** A replica's acked sequence, which counts only once it includes this epoch's EPOCH record. */
   readonly #ackedBy = (member: Member): Sequence => {
     const progress = this.#feeder.progressOf(member);
     if (progress === undefined || !progress.complete) return noSequence;
@@ -522,7 +527,7 @@ export class Primary {
     this.append([{ kind: "time", now: time }], now);
   }
 
-  /** Time in which this primary itself did not run does not count as silence of its replicas. */
+  /** Excludes the primary's own pauses from its replicas' timeouts. */
   #discountOwnPause(now: Instant): void {
     const gap = now - this.#tickedAt - pauseMsMin;
     this.#tickedAt = now;

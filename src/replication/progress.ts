@@ -13,7 +13,6 @@ import type { OutgoingRecord } from "./record-parts.js";
 import type { RecordRun } from "./replication-log.js";
 import type { RetainedItems } from "./retained-items.js";
 
-/** The progress of one replica. */
 export class ReplicaProgress {
   readonly member: Member;
   /** Whether this is a read replica, whose acks are never required. */
@@ -25,12 +24,12 @@ export class ReplicaProgress {
   state: ReplicaProgressStatus["state"] = "probing";
   /** The round of the last resume that was answered; 0 means none yet. */
   round = 0;
-  /** A message of this round has shown that the response arrived. */
+  /** Whether a message of this round has confirmed that the response arrived. */
   confirmed = false;
   answeredAt: Instant | undefined;
   /** Cumulative, and only what the replica itself reported at this epoch. */
   acked: Sequence = noSequence;
-  /** Acked, or set aside by a rewinding replica. */
+  /** The last sequence acked, or staged by a rewinding replica. */
   received: Sequence = noSequence;
   /**
    * In a new round, the replica would resume after this record or request a full resynchronization.
@@ -50,7 +49,7 @@ export class ReplicaProgress {
   relayed: Sequence = noSequence;
   /** The primary streams to this replica directly until this time, because its relay failed. */
   directUntil: Instant = longAgo;
-  /** How far the walk was sent. */
+  /** The scan cursor sent so far. */
   walkSent = walkEnd;
   /** Hashes of items to send before the walk reaches them, hottest first. */
   hottest: readonly number[] = [];
@@ -72,7 +71,7 @@ export class ReplicaProgress {
   /** Alternating entries: the last sequence and the size of each message in flight. */
   readonly #inFlight = new NumberQueue();
   #sentAt: Instant;
-  /** When the replica began to owe a response; undefined if it owes none. */
+  /** When the oldest outstanding request was sent; undefined if there is none. */
   #requestedAt: Instant | undefined;
   #progressAt: Instant;
 
@@ -104,13 +103,13 @@ export class ReplicaProgress {
     return this.relayed > this.received;
   }
 
-  /** Begins to send the walk from a cursor. */
+  /** Starts sending the scan at a cursor. */
   walkFrom(cursor: number): void {
     this.cursor = cursor;
     this.walkSent = cursor;
     this.retained = undefined;
     this.#chunks = [];
-    // Some of it may have been lost.
+    // Some of the items sent ahead may have been lost.
     // ⚑ sent-ahead-may-be-lost
     this.sentAhead.clear();
     if (cursor > 0) return;
@@ -153,7 +152,7 @@ export class ReplicaProgress {
     if (ack.sequence > this.resumesFrom) this.resumesFrom = ack.sequence;
     if (received > this.received) this.received = received;
     if (ack.cursor > this.cursor) this.cursor = ack.cursor;
-    // Nothing is left to walk, and the list may be long.
+    // The scan is complete, so free the set, which may be large.
     if (this.cursor === walkEnd && this.sentAhead.size > 0) this.sentAhead.clear();
     if (this.#chunks.length > 0) this.#chunks = this.#chunks.filter((to) => to > this.cursor);
     const inFlight = this.#inFlight;
@@ -179,7 +178,7 @@ export class ReplicaProgress {
     if (moved) this.#progressAt = now;
   }
 
-  /** Records that a replica that had everything now has something to ack. */
+  /** Restarts the progress timeout when a caught-up replica falls behind. */
   recordBehind(now: Instant): void {
     this.#progressAt = now;
   }

@@ -5,7 +5,7 @@ import type { Epoch, Sequence, ShardId } from "../model/ids.js";
 import type { Member, ShardExpectation } from "../model/shard-map.js";
 import type { ReplicationMessage } from "./message.js";
 
-/** This replica's role by the control state's last record. */
+/** This replica's role according to the latest shard record. */
 export type ReplicaRole = "primary" | "backup" | "joining" | "follower" | "none";
 
 /** Sends messages in order, without retaining their bytes or calling back into a replica. */
@@ -17,7 +17,10 @@ export type InSyncProposal = {
   readonly inSync: readonly Member[];
 };
 
-/** Every in-sync replica has everything, and this primary never serves at this epoch again. */
+/**
+ * States that all in-sync replicas are caught up, and that this primary will never serve at this
+ * epoch again.
+ */
 export type Release = {
   /** The handover's operation id. */
   readonly operation: number;
@@ -31,7 +34,7 @@ export type LossReport = {
   readonly fromEpoch: Epoch;
   /** The first epoch of the surviving lineage, which took over without them. */
   readonly toEpoch: Epoch;
-  /** Distinct keys that clients had changed only there. */
+  /** The number of distinct keys whose changes were lost. */
   readonly lostCount: number;
 };
 
@@ -39,7 +42,7 @@ export type LossReport = {
 export type FullReason =
   /** Its records, or the names of the keys they touched, do not go back far enough. */
   | "log-too-short"
-  /** The rewind would set aside more than allowed. */
+  /** The rewind would exceed the staging limit. */
   | "staging-too-large"
   /** It was restored without some of its evictable items. */
   | "partial-checkpoint"

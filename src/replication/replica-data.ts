@@ -29,16 +29,16 @@ export class ReplicaData {
   lineage: Lineage = [];
   last: Sequence = noSequence;
   cursor = 0;
-  /** Below this the log does not name every changed key: no rewind goes further back. */
+  /** The rewind limit: below this sequence the log does not list every changed key. */
   namesFrom: Sequence = noSequence;
-  /** Every replica that may be promoted has everything up to here; never decreases. */
+  /** The highest sequence known to be on all promotable replicas. It never decreases. */
   sweepable: Sequence = noSequence;
   /**
    * The last SPLIT record. Earlier records also concern another shard now: no other replica may
    * continue from before it ⚑.
    */
   splitAt: Sequence = noSequence;
-  /** Epochs in its records whose primary was this process, or the one that it continues. */
+  /** The epochs in which this process, or the one whose checkpoint it restored, was primary. */
   readonly led = new Set<Epoch>();
   /**
    * How long the shard was unserved before this process started; undefined once records show that a
@@ -66,12 +66,12 @@ export class ReplicaData {
     journal.attach(this);
   }
 
-  /** Whether it holds every item of its sequence. */
+  /** Whether the replica holds all items as of its last sequence. */
   get complete(): boolean {
     return this.cursor === walkEnd;
   }
 
-  /** The epoch of its last records, if this process led it and no later one is known. */
+  /** The epoch of its last records, if this process was its primary and no later one is known. */
   get ledLast(): Epoch | undefined {
     const epoch = this.lineage.at(-1)?.epoch;
     return epoch !== undefined && this.led.has(epoch) ? epoch : undefined;
@@ -107,7 +107,7 @@ export class ReplicaData {
     this.last = sequence;
   }
 
-  /** Forgets everything. Only for a replica that is in no in-sync set, and for a cold start. */
+  /** Discards all data. Only for a replica that is in no in-sync set, and for a cold start. */
   clear(): void {
     this.journal.abandon();
     this.store.clear();
@@ -185,14 +185,14 @@ export class ReplicaData {
     this.sweepable = noSequence;
   }
 
-  /** Whether its position counts as an acknowledgement: its journal has everything, too. */
+  /** Whether the journal has caught up, so that the position counts as an acknowledgement. */
   isJournaled(): boolean {
     const { journal, last } = this;
     journal.flush();
     return journal.isReady && journal.safeThrough(last) === last;
   }
 
-  /** The walk has reached a cursor; at its end the replica is complete. */
+  /** Advances the scan cursor. At the end of the scan, the replica is complete. */
   walkedTo(cursor: number): void {
     this.cursor = cursor;
     if (cursor < walkEnd) return;
@@ -200,7 +200,7 @@ export class ReplicaData {
     this.store.complete(this.last);
   }
 
-  /** Records that every replica that may be promoted has everything up to `acked`. */
+  /** Records that all promotable replicas have acknowledged `acked`. */
   learnAcked(acked: Sequence): void {
     const held = Math.min(acked, this.last) as Sequence;
     if (held > this.sweepable) this.sweepable = held;

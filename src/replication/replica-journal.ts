@@ -21,9 +21,9 @@ export type ReplicaJournal = {
   attach(replica: JournaledReplica): void;
   /** Called after the store applies a record. Must not retain its bytes. */
   applied(entry: StreamRecord, previous: Sequence): void;
-  /** The store is about to be refilled, although its data is valid. */
+  /** Called before a store with valid data is resynchronized. */
   retain(): void;
-  /** The store is about to change without records, so the journal must start over. */
+  /** Called before the store changes other than by records, so that the journal starts over. */
   abandon(): void;
   /** Writes what was applied since the last call. Call this once per turn. */
   flush(): void;

@@ -73,7 +73,7 @@ export type ReplicaOptions = {
   readonly contacts?: Contacts;
   /** Shared by all replicas of a process; without it, the log may use a whole node's limit. */
   readonly logMemory?: LogMemory;
-  /** The region of a member's node. Default: unknown, so that no replica passes records on. */
+  /** The region of a member's node. Default: unknown, so that no replica relays records. */
   readonly regionOf?: (member: Member) => string | undefined;
 };
 
@@ -122,8 +122,8 @@ export class Replica {
 
   /**
    * Freezes this replica permanently, so that it can be checkpointed: it applies, sends and
-   * acknowledges nothing any more, and is not configured again. Returns its parts; undefined when
-   * it is not worth keeping.
+   * acknowledges nothing any more, and is not configured again. Returns its parts; undefined if
+   * there is nothing usable to checkpoint.
    */
   seal(now: Instant): SealedParts | undefined {
     const isWhole = this.#role !== "none" && this.#data.complete && !this.position().staged;
@@ -210,7 +210,7 @@ export class Replica {
     this.#primary?.rest(now);
   }
 
-  /** The replica is dropped: frees the memory of its log. */
+  /** Frees the log's memory when the replica is dropped. */
   close(): void {
     this.#data.log.close();
   }
@@ -236,7 +236,7 @@ export class Replica {
     this.#primary?.shrink(member, now);
   }
 
-  /** Whether {@link ready} may return something, or any replica lacks something. */
+  /** Whether there are pending effects or unsent data. */
   get isBusy(): boolean {
     if (!this.#outbox.isEmpty || this.#backup?.owesAck === true) return true;
     return this.#primary?.isFeeding === true;
@@ -264,7 +264,7 @@ export class Replica {
     return isPrimarys && this.#backup?.yieldAck(append) === true;
   }
 
-  /** Passes on every record that is applied, until the returned function is called. */
+  /** Subscribes to applied records. Returns a function that unsubscribes. */
   observe(observer: ReplicaData["observers"][number]): () => void {
     const data = this.#data;
     data.observers = [...data.observers, observer];
@@ -296,15 +296,14 @@ export class Replica {
     return this.#fence.epoch;
   }
 
-  /** The sequence up to which this replica's store is exact. */
+  /** The last applied sequence. */
   last(): Sequence {
     return this.#data.last;
   }
 
   /**
-   * Every member that counts has everything up to here, as far as this replica knows. At a primary
-   * it starts below its epoch: inherited records are un-acked until all have acked its EPOCH
-   * record.
+   * The highest sequence known to be acked by all required members. At a primary it starts below
+   * its epoch: inherited records are un-acked until all have acked its EPOCH record.
    */
   acked(): Sequence {
     return this.#primary?.acked ?? this.#data.sweepable;
@@ -328,7 +327,7 @@ export class Replica {
     return this.#primary?.achieved(sequence) ?? (this.#data.last >= sequence ? 1 : 0);
   }
 
-  /** In-sync members, this one included, by every set that may be committed by now. */
+  /** The size of the smallest in-sync set that may be committed, including this replica. */
   inSyncCount(): number {
     return this.#primary?.inSyncCount ?? this.#shard?.inSync.length ?? 0;
   }
@@ -367,7 +366,7 @@ export class Replica {
     return this.#primary?.releasing ?? false;
   }
 
-  /** Whether the replica had no room here and waits for the next attempt. */
+  /** Whether the replica ran out of memory and is waiting to retry. */
   get lacksRoom(): boolean {
     return this.#backup?.lacksRoom === true;
   }

@@ -32,7 +32,7 @@ export type RecordLink = {
 /** A record in the window; its bytes are decoded on first use. */
 export class StreamEntry implements StreamRecord {
   readonly sequence: Sequence;
-  /** A view that stays valid, but keeps the whole piece of memory alive. */
+  /** A view that stays valid, but keeps the whole buffer alive. */
   readonly encoded: Uint8Array;
   readonly unnamed: boolean;
   #read: StreamRecord | undefined;
@@ -53,7 +53,7 @@ export class StreamEntry implements StreamRecord {
     return this.#decoded().record;
   }
 
-  /** The bytes it counts for, in the window and in flight. */
+  /** The size charged to the log and to flow control. */
   get bytes(): number {
     return chargeOf(this.encoded.length);
   }
@@ -78,7 +78,7 @@ export class RecordRun {
     this.end = start;
   }
 
-  /** The bytes that they count for in flight. */
+  /** The size charged to flow control. */
   get bytes(): number {
     return this.end - this.start + this.length * entryOverheadBytes;
   }
@@ -95,9 +95,11 @@ const [sequenceIn, offsetIn, lengthIn] = [0, 1, 2];
 /** The memory overhead per entry. */
 const entryOverheadBytes = placeLength * Float64Array.BYTES_PER_ELEMENT;
 const capacityMin = 16;
-/** The minimum size of a chunk of records. A record larger than `pieceMax` gets its own. */
+/** The minimum size of a log buffer. A record larger than `pieceMax` gets its own. */
 const pieceMin = 1024;
-/** A log's share of the memory has at least this many pieces, which it drops one by one. */
+/**
+ * A log's memory share is divided into at least this many buffers, which are dropped individually.
+ */
 const piecesPerShare = 4;
 
 type Piece = {
@@ -124,18 +126,18 @@ export type RecordWindow = Pick<ReplicationLog, "at" | "end" | "floor" | "indexA
 /** The latest records of a replica, oldest first, each also found by its absolute index. */
 export class ReplicationLog {
   readonly #pieces = new RingBuffer<Piece>();
-  /** The number of the first piece still held, counting all pieces there ever were. */
+  /** The absolute number of the oldest retained buffer. */
   #firstPiece = 0;
-  /** The last chunk: its memory, used length, capacity and start offset. */
+  /** The last buffer: its memory, used length, capacity and start offset. */
   #view: DataView = emptyView;
   #used = 0;
   #usable = 0;
   #origin = 0;
   readonly #writer = new Writer(emptyBytes);
   /**
-   * A ring of places, by absolute index modulo their number, which is a power of two. An offset is
-   * the piece's number times `pieceMax`, plus the offset in it. A length is doubled, plus 1 for a
-   * record that removed items without naming them.
+   * A ring buffer of index entries, with a power-of-two capacity, addressed by absolute index. An
+   * offset is the buffer's number times `pieceMax`, plus the offset within it. A length is doubled,
+   * plus 1 if the record removed items without listing their keys.
    */
   #places = new Float64Array(capacityMin * placeLength);
   #capacity = capacityMin;
@@ -144,10 +146,10 @@ export class ReplicationLog {
   /** Absolute index of the oldest record, and of the next one; they only grow. */
   #start = 0;
   #end = 0;
-  /** Bytes of all pieces and places. */
+  /** The total size of the buffers and the index. */
   #held = 0;
   #floor: Sequence;
-  /** Every replica has the records up to here. */
+  /** The highest sequence that all replicas have. */
   #settled: Sequence;
 
   constructor({ recordsMax, memory }: LogOptions, floor: Sequence) {
@@ -189,7 +191,10 @@ export class ReplicationLog {
     return this.#end === this.#start ? this.#floor : this.#sequenceAt(this.#end - 1);
   }
 
-  /** Every replica has the records up to `sequence`: they may be dropped when memory is short. */
+  /**
+   * Marks the records up to `sequence` as fully replicated, so they may be dropped under memory
+   * pressure.
+   */
   settle(sequence: Sequence): void {
     this.#settled = sequence;
     this.#makeRoom();
@@ -345,7 +350,7 @@ export class ReplicationLog {
     return low;
   }
 
-  /** Writes the record at the end of the last piece; returns its length in bytes. */
+  /** Writes the record at the end of the last buffer; returns its length in bytes. */
   #write(entry: StreamRecord): number {
     const room = roomFor(entry);
     const owned = room > pieceMax ? ownedBytesOf(entry) : undefined;
@@ -373,7 +378,7 @@ export class ReplicationLog {
     return this.#pieces.at(this.#pieces.length - 1);
   }
 
-  /** Begins a new piece of memory, of at least `room` bytes. */
+  /** Starts a new buffer of at least `room` bytes. */
   #begin(room: number): Piece {
     const normal = Math.min(pieceMax, this.#held, this.#memory.spareShare / piecesPerShare);
     return this.#add(this.#memory.piece(Math.max(room, pieceMin, Math.floor(normal))));
@@ -391,21 +396,21 @@ export class ReplicationLog {
     return piece;
   }
 
-  /** Drops the oldest records, a piece at a time, while the logs exceed their limit. */
+  /** Drops the oldest records, a buffer at a time, while the logs exceed their limit. */
   #makeRoom(): void {
     while (this.#memory.isShort(this.#held, true)) {
       const oldest = this.#pieces.at(0);
       if (oldest === undefined) return;
       const end = this.#pieces.at(1)?.first ?? this.#end;
       const isSpare = end === this.#start || this.#sequenceAt(end - 1) <= this.#settled;
-      // Keep the last piece: it is still written to, and replicas may not have its records yet.
+      // Keep the last buffer: it is still written to, and replicas may not have its records yet.
       const isRetained = this.#pieces.length === 1 && (!isSpare || oldest.bytes.length <= pieceMax);
       if (isRetained || !this.#memory.isShort(this.#held, isSpare)) return;
       this.#dropBefore(end);
     }
   }
 
-  /** Drops the records before an absolute index, and the pieces that hold no others. */
+  /** Drops the records before an absolute index, and the buffers that become empty. */
   #dropBefore(index: number): void {
     if (index > this.#start) this.#floor = this.#sequenceAt(index - 1);
     this.#start = index;

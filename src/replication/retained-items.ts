@@ -8,7 +8,7 @@ import type { Retained } from "./message.js";
 /** How long the primary waits for the next item list before sending all items. */
 const timeoutMs: Duration = 1000;
 
-/** The items that one replica named and still needs. */
+/** The item lists of one replica that the scan has not reached yet. */
 export class RetainedItems {
   readonly #ranges: (HeldRange & { readonly from: number })[] = [];
   #until: Instant;

@@ -43,12 +43,12 @@ export class Rewind {
     this.#ask = options.ask;
   }
 
-  /** The data set aside, if the replica is rewinding. */
+  /** The staged data, if the replica is rewinding. */
   get staging(): Staging | undefined {
     return this.#staging;
   }
 
-  /** Begins a rewind, or continues it in a new round with the data set aside. */
+  /** Begins a rewind, or continues it in a new round with the data already staged. */
   begin({ common }: Diverged, now: Instant): RewindStep {
     const data = this.#data;
     if (!data.complete || common >= data.last) return "not-asked-for";
@@ -101,15 +101,15 @@ export class Rewind {
     this.#unanswered = 0;
   }
 
-  /** Discards the data set aside, never what the replica holds. */
+  /** Discards the staged data; the store is unaffected. */
   abandon(): void {
     this.#staging = undefined;
     this.pause();
   }
 
   /**
-   * Makes the switch after the step "complete", and reports the result.
-   * @throws what the store throws; then the replica is half switched
+   * Switches to the staged data once the rewind is complete, and reports the result.
+   * @throws any error of the store, leaving the replica half switched
    */
   switch(): void {
     const staging = this.#staging;

@@ -29,7 +29,7 @@ const head = struct({
   lineage: lineageShape,
   last: streamSequence,
   time: counter<ShardTime>(),
-  /** Epochs that the old process led. */
+  /** The epochs in which the old process was primary. */
   led: list(counter<Epoch>()),
   splitAt: streamSequence,
   namesFrom: streamSequence,
@@ -72,9 +72,7 @@ export type RestoredReplica = Head & {
   readonly isPartial: boolean;
 };
 
-/**
- * A sealed replica, part after part. Write either `whole`, or `essential` and later `evictable`.
- */
+/** The parts of a sealed replica. Write either `whole`, or `essential` and later `evictable`. */
 export type SealedParts = Record<"whole" | "essential" | "evictable", Generator<Uint8Array>>;
 
 /** The approximate size of a part. */
@@ -146,7 +144,7 @@ function newestRecords({ log }: ReplicaData): Records {
   return { kind: "records", floor, records: records.reverse() };
 }
 
-/** Continues a replica that an earlier process had sealed; its store has the items and tables. */
+/** Restores a replica that an earlier process had sealed; its store has the items and tables. */
 export function restoreInto(data: ReplicaData, from: RestoredReplica, now: Instant): void {
   const { log } = data;
   data.clock.beginAt(from.time, now);

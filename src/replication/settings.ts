@@ -13,7 +13,7 @@ export type ReplicationSettings = {
   readonly heartbeatMs?: Duration;
   /** Records kept for resume and rewind. Default limits.replicationLogRecordsMax. */
   readonly logRecordsMax?: number;
-  /** Bytes that a rewind sets aside. Default limits.rewindBytesMax; less on a small node. */
+  /** The staging limit of a rewind. Default limits.rewindBytesMax; less on a small node. */
   readonly rewindBytesMax?: number;
   /** Bytes of records in flight to one replica. Default limits.replicationInFlightBytesMax. */
   readonly inFlightBytesMax?: number;

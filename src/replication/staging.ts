@@ -25,18 +25,18 @@ const namesPerFetchMax = 1024;
 /** The overhead charged per response or record. */
 const responseOverheadBytes = 128;
 
-/** The records that a replica must discard: the names to ask for, and the clients' loss. */
+/** The records that a replica must discard: the keys to refetch, and the number of lost writes. */
 export type LostSuffix = {
   readonly names: readonly RewindName[];
   /** Distinct keys that clients changed in epochs of which this process was the primary. */
   readonly lostCount: number;
-  /** The last epoch missing from the surviving lineage, if this process led it. */
+  /** The last epoch missing from the surviving lineage, if this process was its primary. */
   readonly ledEpoch: Epoch | undefined;
 };
 
 /**
  * Collects the keys touched by the replica's records after `common`, from its own log. Undefined
- * when the log no longer names everything.
+ * when the log no longer lists them all.
  */
 export function lostSuffix(data: ReplicaData, common: Sequence): LostSuffix | undefined {
   if (common < data.namesFrom || data.log.indexAfter(common) === undefined) return undefined;
@@ -106,7 +106,7 @@ type Reply = {
   readonly item: ItemCopy | undefined;
 };
 
-/** One rewind in progress at a replica: everything set aside until the switch. */
+/** The data staged by one rewind until the switch. */
 export class Staging {
   readonly common: Sequence;
   readonly suffix: LostSuffix;
@@ -118,7 +118,7 @@ export class Staging {
   #last: Sequence;
   #bytes = 0;
 
-  /** @param bytesMax how much may be set aside; beyond it the replica cannot rewind */
+  /** @param bytesMax the staging limit, beyond which the replica cannot rewind */
   constructor(common: Sequence, suffix: LostSuffix, bytesMax: number) {
     this.common = common;
     this.suffix = suffix;
@@ -127,7 +127,7 @@ export class Staging {
     for (const { name } of suffix.names) this.#bytes += responseOverheadBytes + name.key.length;
   }
 
-  /** The last record set aside. */
+  /** The last staged sequence. */
   get last(): Sequence {
     return this.#last;
   }
@@ -150,7 +150,7 @@ export class Staging {
     return this.#tables !== undefined;
   }
 
-  /** The next keys to ask for; without names when only the tables are missing. */
+  /** The next keys to fetch; empty when only the tables are missing. */
   nextFetch(chunkBytes: number): Pick<RewindFetch, "offset" | "names"> {
     const offset = this.#responses.length;
     const names: RewindName[] = [];
@@ -185,7 +185,7 @@ export class Staging {
     return true;
   }
 
-  /** Sets the stream aside. Returns false if there is a gap. */
+  /** Stages appended records. Returns false if there is a gap. */
   addRecords(message: Append): boolean {
     let previous = message.previous;
     for (const entry of message.records) {

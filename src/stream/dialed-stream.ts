@@ -48,7 +48,7 @@ export type DialOptions = Opening & {
   readonly onLost?: () => void;
 };
 
-/** The side that dials pings first, and has other nodes to turn to. */
+/** The dialing side pings and times out first, since it can fail over to other nodes. */
 const timeouts: Timeouts = { pingTicks: 2, silentTicksMax: 4 };
 
 type Write = { readonly frame: Buffer; readonly taken: () => void };
@@ -56,7 +56,7 @@ type Write = { readonly frame: Buffer; readonly taken: () => void };
 export class DialedStream implements FrameStream {
   readonly #options: DialOptions;
   readonly #socket: SocketStream;
-  /** The socket once it is accepted, or the call. */
+  /** The underlying transport: the accepted socket or the gRPC call. */
   #carrier: FrameStream | undefined;
   #listener: FrameListener | undefined;
   #waiting: Write[] = [];
@@ -110,7 +110,7 @@ export class DialedStream implements FrameStream {
     const giveUp = (): void => {
       if (this.#carrier === undefined) this.#socket.destroy();
     };
-    // If this process was late itself, a response that has arrived is read first.
+    // If the event loop was delayed, process any pending response before timing out.
     this.#timer = setTimeout(() => setImmediate(giveUp), answerMsMax).unref();
   }
 
@@ -148,8 +148,8 @@ export class DialedStream implements FrameStream {
       this.#listener?.closed(closeStatus);
       return;
     }
-    // A node that refuses explicitly would refuse the call, too, and silence says nothing of gRPC.
-    // But a refusal on a socket that is not verified may be another cluster's.
+    // A node that refuses explicitly would refuse the call, too, and a timeout is no evidence that
+    // gRPC would work. But a refusal on a socket that is not verified may be another cluster's.
     const isUnverified = loss === undefined && this.#options.verify !== undefined;
     const isForeign = isUnverified || loss === "broken" || closeStatus.code === status.CANCELLED;
     const call = isForeign ? this.#options.fallBack(this.#wasConnected) : undefined;

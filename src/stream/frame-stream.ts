@@ -35,7 +35,7 @@ export type FrameStream = {
    * the stream ends
    */
   write(frame: Buffer, taken: () => void): void;
-  /** Holds frames back until `resume`. The other side soon has to wait. */
+  /** Stops delivering frames until `resume`, which applies backpressure to the sender. */
   pause(): void;
   resume(): void;
   /**

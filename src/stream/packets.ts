@@ -19,7 +19,7 @@ export function writeHeader(to: Buffer, type: number, length: number): void {
   to.writeUInt32BE(length, 1);
 }
 
-/** Packets between these sizes that arrive in parts use the memory of earlier ones. */
+/** Fragmented packets within this size range are assembled in pooled buffers. */
 const reusedBytes = { least: 16 * 1024, most: 1024 * 1024 };
 const spareRoomsMax = 4;
 const noRoom = Buffer.alloc(0);
@@ -107,7 +107,7 @@ export class PacketReader {
     giveLargeBuffer(before.buffer);
   }
 
-  /** Memory that is used again should fit the next packet, too, which may be a little longer. */
+  /** Rounds a pooled buffer up, so that it also fits a slightly longer packet. */
   #roomFor(bytes: number): number {
     const needed = this.#neededBytes;
     const whole = needed > reusedBytes.most ? needed : 2 ** Math.ceil(Math.log2(needed));

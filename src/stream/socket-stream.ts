@@ -90,7 +90,8 @@ export class SocketStream implements FrameStream {
     this.#socket = socket;
     this.#timeouts = timeouts;
     const take = (type: number, payload: Buffer): void => this.#take(type, payload);
-    // An application's codec could keep a part of a frame by mistake, and show another value later.
+    // Clients do not pool buffers: an application's codec might retain part of a frame and later
+    // see other data.
     this.#reader = new PacketReader(frameBytesMax, take, direct === undefined ? undefined : rooms);
     socket.on("data", (chunk: Buffer) => this.#read(chunk, chunk.length));
     socket.on(borrowedEvent, (bytes: Buffer, length: number) => this.#read(bytes, length));

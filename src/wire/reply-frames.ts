@@ -29,7 +29,7 @@ const hitBytes = 20;
 /** The outcome of a write: two headers and four numbers. */
 const storedBytesMax = 40;
 
-/** A hit. Its value is `length` bytes of `bytes` from `start` on; `view` shows the same. */
+/** A hit. Its value is `length` bytes of `bytes` from `start` on; `view` covers the same memory. */
 export type HitFields = {
   readonly bytes: Uint8Array;
   readonly view?: DataView;
@@ -217,7 +217,7 @@ export class ReplyFrame {
   tags: string[] = noTags;
   /** See {@link HotHint}; 0 means that the key is not hot. */
   hotMs = 0;
-  /** Whether a hot key's value is worth keeping. */
+  /** Whether a hot key's value is worth caching. */
   hot = false;
 
   get valueLength(): number {

@@ -55,7 +55,9 @@ export function evictionsFor(
   );
 }
 
-/** Chooses expired items first, then the policy's victims. Undefined means the write fits then. */
+/**
+ * Chooses expired items first, then the policy's victims. Returns undefined if the write then fits.
+ */
 function keepLimits(writer: Holder, demand: Demand, choice: Choice): Shortage | undefined {
   const { state, namespace } = writer;
   const { growth, replaced, now } = demand;
@@ -107,7 +109,7 @@ export function overflow(state: ShardState, max: number): readonly Eviction[] {
     if (evictions.length >= max) break;
     evictions.push(...overflowOf(state, namespace, max - evictions.length));
   }
-  // One item must not be chosen twice, so debts wait for the next call.
+  // One item must not be chosen twice, so evictions for exceeded grants wait for the next call.
   return evictions.length > 0 || !state.accounts.some(hasDebt) ? evictions : payDebts(state, max);
 }
 

@@ -20,7 +20,7 @@ export type Demand = {
 };
 
 /**
- * Why a write does not fit its namespace, or one of the nodes. "later" = it must wait for room.
- * Otherwise nothing may be evicted.
+ * Why a write does not fit its namespace or a node. "later" means that it must wait for eviction;
+ * otherwise nothing is evictable.
  */
 export type Shortage = "later" | "never" | "node-later" | "node-full";

@@ -7,7 +7,7 @@ const sampleSize = 1024;
 /** How long an item stays hot after a read. */
 const hotMs = 30_000;
 
-/** The items of one namespace in one replica. */
+/** The working set estimate of one namespace in one replica. */
 export type Heated = { hotBytes: number };
 
 type Entry = { readonly owner: Heated; readonly bytes: number; readAt: number };
@@ -40,7 +40,7 @@ export class Heat {
     else this.#remove(hash | 0, entry);
   }
 
-  /** Known for every item that is larger than a thousandth of the node's memory. */
+  /** Accurate for every item larger than a thousandth of the node's memory. */
   isHot(hash: number): boolean {
     return this.#entries.has(hash | 0);
   }

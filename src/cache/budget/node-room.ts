@@ -116,7 +116,7 @@ function freedOn(account: RoomAccount, state: ShardState, { items }: Choice): nu
 type Need = {
   readonly account: RoomAccount;
   readonly bytes: number;
-  /** The maximum number of victims of the whole choice. */
+  /** The limit on the total number of victims. */
   readonly max: number;
   readonly replaced: readonly Handle[];
   readonly now: ShardTime;
@@ -176,7 +176,7 @@ function rankingFor(state: ShardState, account: RoomAccount, mustBeNew: boolean)
 }
 
 /**
- * The pool's namespaces rank by cold bytes for their weight, the others by their fill. New items
+ * The pool's namespaces rank by cold bytes per unit of weight, the others by utilization. New items
  * are cold too, so an idle namespace also counts all that was written since its last use: in one
  * LRU list, that is how far its items would be from the head.
  */

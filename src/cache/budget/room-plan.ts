@@ -24,7 +24,7 @@ const nearlyFullPart = 0.2;
 const advancePart = { one: 1 / 3, all: 1 / 2 };
 /** The pool's guaranteed size, regardless of fixed namespaces: at most this fraction of memory. */
 const poolFloor = { part: 1 / 32, bytes: 1024 * 1024 };
-/** A primary that evicts gets room from one whose score per slot is this many times its own. */
+/** Memory moves to an evicting primary from one whose score per slot is this many times higher. */
 const unevenFrom = 1.25;
 /** From this ratio on, its writes wait for that room, if it has little cold data of its own. */
 const defers = { from: 2, belowPart: 1 / 12 };
@@ -32,7 +32,7 @@ const defers = { from: 2, belowPart: 1 / 12 };
 const movedPart = 1 / 64;
 /** The fraction of the memory that new writes may take in replicas that cannot fit. */
 const rejectedPart = 1 / 64;
-/** A debt is assigned in this many pieces. */
+/** The bytes to evict are assigned in this many increments. */
 const pieces = 16;
 
 export type PlannedReplica = {
@@ -82,9 +82,9 @@ export type RoomPlan = {
   readonly evictsFrom: number;
   readonly isFull: boolean;
   readonly evictsFixed: boolean;
-  /** Whether writes or fills are short of memory, even if evictions are not the remedy. */
+  /** Whether writes or catch-ups are short of memory, even if evictions are not the remedy. */
   readonly isShort: boolean;
-  /** Replicas whose filling must wait for room. */
+  /** Replicas whose catch-up is paused until memory is free. */
   readonly paused: readonly ShardId[];
   /** The joining shards that cannot fit, and therefore limit no writes. */
   readonly rejected: readonly ShardId[];
@@ -117,7 +117,7 @@ export function planRoom(whole: RoomBasis): RoomPlan {
   });
   const free = target - used;
   const largestWrite = Math.max(0, free + pool + fixed);
-  // A grant would not reach a silent primary, so nothing is evicted for its last request.
+  // A grant would not reach an unresponsive primary, so nothing is evicted for its last request.
   const needs = claimants.map(({ wanted, isSilent }) =>
     wanted <= largestWrite && !isSilent ? wanted : 0,
   );
@@ -247,7 +247,7 @@ function levelOf({ bytes, score, slots }: Donor): number {
   return bytes > 0 ? Math.max(1, score) / slots : 0;
 }
 
-/** Assigns a debt piece by piece to the primary with the most cold data for its slots. */
+/** Incrementally assigns the bytes to evict to the primary with the most cold data per slot. */
 function assign(debt: number, before: readonly Donor[]): number[] {
   const donors = before.map((donor) => ({ ...donor }));
   const piece = Math.ceil(debt / pieces);

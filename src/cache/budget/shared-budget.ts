@@ -14,7 +14,6 @@ const headroomPart = 1 / 8;
 /** The fraction of a node's budget left to other items when one item nearly fills it. */
 const besidePart = 1 / 8;
 
-/** Bytes and items. */
 export type Amount = { readonly bytes: number; readonly items: number };
 
 export const nothing: Amount = { bytes: 0, items: 0 };
@@ -101,7 +100,7 @@ export class Budget {
     // The waiting write may have become too large for any amount of room.
     if (this.wanted.bytes > bytesMax) this.wanted = nothing;
     const { wanted } = this;
-    // An item that is larger than this node's part of the budget may stay alone.
+    // A single item may exceed this node's share of the budget.
     const itemsRetained = this.isCommon && wanted === nothing ? 1 : 0;
     if (held.items <= itemsRetained) return nothing;
     return {
@@ -146,8 +145,8 @@ export class Budget {
   }
 
   /**
-   * The limit once an item of this many bytes is here. An item that nearly fills this node's part,
-   * or exceeds it, raises the limit; otherwise the next small write would evict it.
+   * The effective limit with an item of this size. An item that nearly fills this node's part, or
+   * exceeds it, raises the limit; otherwise the next small write would evict it.
    */
   bytesMaxWith(itemBytes: number): number {
     // A namespace with the whole pool is limited only by the nodes' memory.
@@ -176,7 +175,7 @@ export class Budget {
   }
 }
 
-/** The common budgets of a node, by namespace. */
+/** The shared budgets of a node, by namespace. */
 export class CommonBudgets {
   readonly #budgets = new Map<NamespaceId, Budget>();
   /** Budgets that are exceeded or have a write waiting for space. */

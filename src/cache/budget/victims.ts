@@ -69,8 +69,8 @@ export class Victims {
   #excessFrom: number;
 
   /**
-   * @param lack shrinks with every victim
-   * @param max the most victims in `choice`, which it adds to
+   * @param lack the shortfall, which each victim reduces
+   * @param max the limit on victims in `choice`, including those already there
    */
   constructor(
     writer: Holder,
@@ -200,16 +200,18 @@ export class Victims {
   }
 
   /**
-   * An item that still waits after a split or merge is not checked against its successor's records.
+   * An item awaiting migration after a split or merge is not checked against its successor's
+   * records.
    */
   #isDead({ state, namespace }: Holder, item: Handle, now: ShardTime): boolean {
     return state.items.owner(item) === namespace.owner && !state.isLive(namespace, item, now);
   }
 
   /**
-   * Brings the latecomers' part of the victims to the cold end of the node's order, where the
-   * policy judges them. Returns whether any item was moved.
-   * @param isLast whether the node's order is exhausted, so that latecomers must supply all victims
+   * Moves the coldest items of shards that are not yet in the node's order to its cold end, where
+   * the policy ranks them. Returns whether any item was moved.
+   * @param isLast whether the node's order is exhausted, so that those shards must supply all
+   * victims
    */
   #gather(node: NodeOrder, isLast: boolean): boolean {
     const { state, namespace } = this.#writer;
@@ -251,7 +253,7 @@ export class Victims {
     };
   }
 
-  /** Moves a latecomer's coldest items into the node's order, until it owes nothing. */
+  /** Moves a shard's coldest items into the node's order, up to its share of the evictions. */
   #bring(holder: Holder, owed: { bytes: number; items: number }, max: number): boolean {
     const { state, namespace } = holder;
     const { order } = namespace;
@@ -277,7 +279,7 @@ export class Victims {
     if (isHuge && memory.heat.isHot(items.computeHash(item))) return false;
     // ⚑ dirty-is-not-evicted
     const isDirty = state.isDirty(namespace, item);
-    // Orders offer such an item only while they change from another policy.
+    // An order yields such an item only during a policy change.
     // ⚑ lasting-is-not-evicted
     const isPersistent = namespace.isVolatile && items.expiresAt(item) === 0;
     // Its eviction would remove the item that has replaced it.

@@ -22,7 +22,7 @@ export type SampledBudget = {
   sampler: CurveSampler | undefined;
 };
 
-/** A namespace in one of the shards that this node leads. */
+/** A namespace in one of this node's primary shards. */
 export type SampledShard = {
   readonly owner: number;
   readonly settings: ResolvedNamespace;
@@ -45,7 +45,7 @@ const periodMs = 30 * 60_000;
 const tagsRetained = 4;
 /** Slots for the keys that have missed and are probably being loaded. */
 const loadSlots = 1024;
-/** A key that was hit this often in a row within this many simulated requests is just counted. */
+/** Beyond this many consecutive hits, a hot key's hits are counted but not simulated. */
 const streakMax = 4;
 const streakSlots = 64;
 
@@ -62,7 +62,7 @@ class Period {
 
 export class CurveSampler {
   readonly budget: SampledBudget;
-  /** The keys that its largest miniature should have at most. */
+  /** The target key count of the largest miniature cache. */
   keysWanted: number;
   readonly pace = new SamplingPace();
   /** One in this many keys is sampled. Always a power of two. */
@@ -119,7 +119,7 @@ export class CurveSampler {
     if (this.#isSampled(hash)) this.#simulateRead(shard, hash, item, now);
   }
 
-  /** The last read is going to be repeated, so it does not count. */
+  /** Discounts the last read, which is about to be retried. */
   uncount(isHit: boolean): void {
     const period = this.#period;
     period.reads--;
@@ -139,7 +139,7 @@ export class CurveSampler {
     const lifetime = this.#lifetimeOf(shard, item);
     const written = { hash, bytes: this.#items.bytes(item), lifetime };
     for (const [scale, miniature] of this.#miniatures.entries()) {
-      // A cache that had the item would not have been sent it again.
+      // A cache that had the item would not have loaded it.
       if (isLoad && isAlive(miniature.lifetimeOf(hash), shard, now)) continue;
       miniature.sweep(this.#isSwept);
       miniature.write(written, this.#capacityAt(scale));
@@ -151,7 +151,7 @@ export class CurveSampler {
     for (const miniature of this.#miniatures) miniature.touch(hash, expiresAt);
   }
 
-  /** A key was deleted, whether the real cache had it or not. */
+  /** Records a delete, whether or not the real cache had the key. */
   deleted(hash: number): void {
     if (!this.#isSampled(hash)) return;
     for (const miniature of this.#miniatures) miniature.forget(hash);
@@ -159,7 +159,7 @@ export class CurveSampler {
 
   /** Advances time by `ms`. */
   pass(ms: number): void {
-    // With slack, so that a size at the border does not change the sample back and forth.
+    // Use hysteresis, so that a size near the threshold does not make the sampling rate oscillate.
     const weight = Math.max(this.pace.weightMin, this.#weightFor(0.75 * this.keysWanted));
     if (weight < this.#weight) this.#resample(weight);
     // Do not retain the state of a shard that has left.
@@ -201,7 +201,7 @@ export class CurveSampler {
     return this.#settings.config.maxItems > 0 ? Math.min(fitting, share.items) : fitting;
   }
 
-  /** The least weight with which the largest miniature has at most this many keys. */
+  /** The lowest weight with which the largest miniature has at most this many keys. */
   #weightFor(keys: number): number {
     return 2 ** Math.max(0, Math.ceil(Math.log2(this.#itemsAt(largestScale) / keys)));
   }
@@ -261,7 +261,7 @@ export class CurveSampler {
     }
   }
 
-  /** Follows the namespace's changes before a request. Returns whether its key is still sampled. */
+  /** Applies config changes before a request. Returns whether its key is still sampled. */
   #begin(shard: SampledShard, hash: number, now: ShardTime): boolean {
     if (shard.settings.version > this.#settings.version) this.#configure(shard.settings);
     if (++this.#simulated % streakSlots === 0) this.#streaks.fill(0);

@@ -12,7 +12,7 @@ import { ShadowCache } from "../eviction/shadow-cache.js";
 
 /** The fields that determine an item's lifetime, in its shard's time and sequences. */
 export type Lifetime = {
-  /** The number that marks the shard's items of this namespace. */
+  /** The owner id of the namespace's items in the shard. */
   readonly owner: number;
   readonly stamp: number;
   /** 0 means never. */

@@ -19,7 +19,7 @@ export class SamplingPace {
   #spent = 0;
   #calmForMs = 0;
 
-  /** Whether it can use more time. */
+  /** Whether more CPU time would allow a larger sample. */
   get needsSamples(): boolean {
     return this.#credit < creditMax;
   }

@@ -68,7 +68,7 @@ export class AdaptiveOrder implements PolicyOrder {
   hitAll(uses: LateUses): void {
     const order = this.#order;
     if (order instanceof VotedOrder) {
-      // After each use, the shadows may have other votes.
+      // Apply hits one at a time, since each may change the shadow caches' votes.
       uses.each((item) => this.hit(item));
       return;
     }
@@ -169,12 +169,12 @@ export class AdaptiveOrder implements PolicyOrder {
     this.#trials.introduce(hash, this.#items.bytes(item), frequency);
   }
 
-  /** Changes to the kind of order, and to the rule, that should be used now. */
+  /** Switches to the most suitable kind of order and rule. */
   #choose(): void {
     const trials = this.#trials;
     const order = this.#order;
     const isVoted = order instanceof VotedOrder;
-    // A change walks over all items, so it must not be repeated soon.
+    // A switch visits all items, so use hysteresis.
     const votes = trials.seeAll && this.size <= (isVoted ? votedMax : votedMax / 2);
     if (votes !== isVoted) {
       this.#replace(votes);

@@ -17,7 +17,10 @@ export class ArcRule implements Rule {
   readonly #model: ArcRule | undefined;
   #youngShare = 0;
 
-  /** @param model another cache's rule whose list sizes are used. Default: own ghosts decide */
+  /**
+   * @param model another cache's rule whose list sizes are used. By default, they adapt to its own
+   * ghost hits
+   */
   constructor(segments: OrderSegments, ghosts: GhostTable, model?: ArcRule) {
     this.#segments = segments;
     this.#ghosts = ghosts;

@@ -26,13 +26,13 @@ export interface EvictionOrder {
    * ones. `frequency` is the other order's value.
    */
   adopt(item: Handle, frequency: number): void;
-  /** The item was read, or its value replaced. */
+  /** Records a read or overwrite of the item. */
   hit(item: Handle): void;
-  /** The item is about to be removed. `evicted` marks an eviction. */
+  /** Call this before removing the item. `evicted` marks an eviction. */
   remove(item: Handle, evicted: boolean): void;
-  /** An item, its links and its mark were copied to `to`, which replaces it. */
+  /** Call this after relocating an item, with its links and mark, to `to`. */
   moved(from: Handle, to: Handle): void;
-  /** The item's size has changed by this many bytes. */
+  /** Records a change in the item's size. */
   grew(item: Handle, bytes: number): void;
   /** Visits all items in the order of eviction, while `visit` returns true. */
   visit(visit: (item: Handle) => boolean): void;

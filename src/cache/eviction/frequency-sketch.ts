@@ -18,15 +18,15 @@ const wordsPerLargeKey = 0.7;
 /** Requests for each expected key after which all counters are halved. */
 const requestsPerKey = 10;
 /**
- * Words that each request halves, until all are done. Meanwhile some keys seem to have had twice as
- * many requests as others, so the table of a small cache is halved at once.
+ * The number of words halved per request during aging. Meanwhile some keys seem to have had twice
+ * as many requests as others, so the table of a small cache is halved at once.
  */
 const wordsAtOnce = 4096;
 const counterMax = 15;
 const rows = 4;
 const stepSalt = 0x9e3779b9;
 
-/** The numbers of the counters of one key or several. Used only during a call. */
+/** Scratch space for the counter indexes of one or more keys. */
 const counterNumbers = new Uint32Array(rows * usesMax);
 
 /** Counts up to 15 requests for each key. */
@@ -108,7 +108,7 @@ export class FrequencySketch {
     return this.#min(0);
   }
 
-  /** Puts a key's counters into `found`, from `first` on. */
+  /** Stores a key's counter indexes in the scratch array, starting at `first`. */
   #find(hash: number, first: number): void {
     const one = mix32(hash);
     const step = mix32(one ^ stepSalt) | 1;

@@ -82,7 +82,7 @@ export class HandleList {
     else items.setColder(hotter, to);
   }
 
-  /** The size of an item in the list has changed by this many bytes. */
+  /** Records a change in the size of a listed item. */
   grew(bytes: number): void {
     this.#bytes += bytes;
   }

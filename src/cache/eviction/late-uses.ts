@@ -7,10 +7,10 @@ import type { Handle, ItemAccess } from "./item-access.js";
 /** Accesses per batch. With more, the first items would have left the processor's cache again. */
 export const usesMax = 64;
 
-/** Used only during a call. */
+/** Scratch space for prefetching. */
 const neighbours = new Uint32Array(2 * usesMax);
 
-/** Items in the order of their uses, with the hashes of their keys. */
+/** A buffer of accessed items and their key hashes, in access order. */
 export class LateUses {
   readonly items = new Uint32Array(usesMax);
   readonly hashes = new Uint32Array(usesMax);
@@ -27,7 +27,7 @@ export class LateUses {
     this.hashes[this.count++] = hash;
   }
 
-  /** The item `to` replaces `from`. */
+  /** Updates the buffer after an item is relocated. */
   moved(from: Handle, to: Handle): void {
     for (let i = 0; i < this.count; i++) if (this.items[i] === from) this.items[i] = to;
   }

@@ -11,7 +11,7 @@ import { type Handle, type ItemAccess, none } from "./item-access.js";
 import type { LateUses } from "./late-uses.js";
 import type { Visit } from "./rule.js";
 
-/** In a small order, an age that stays unchanged for this many evictions means nothing. */
+/** The minimum number of evictions before an unchanged age counts as stuck, for small orders. */
 const leftMin = 64;
 
 /** Evicts the least frequently used item, and among equals the least recently used one. */
@@ -79,7 +79,7 @@ export class LfuOrder implements PolicyOrder {
     this.#take(item);
     if (!evicted) return;
     const before = this.#age;
-    // Never beyond an item that stays: a backup's victims need not have the lowest priority.
+    // Never advance past a remaining item: on a backup, victims need not have the lowest priority.
     while (this.#age !== last && this.#lists[this.#age] === undefined) {
       this.#age = (this.#age + 1) & this.#ringMask;
     }

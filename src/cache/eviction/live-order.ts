@@ -14,13 +14,13 @@ import type { Visit } from "./rule.js";
  */
 const sideBit = 0x80;
 
-/** Items that move with every change of the order. */
+/** The number of items migrated per operation during a policy change. */
 const itemsAtOnce = 8;
 
 /** With at least this many items, accesses are applied to the order in batches. */
 const manyItems = 4096;
 
-/** The access of one of the two orders to its items. */
+/** The item accessor for one of the two orders. */
 class Side implements ItemAccess {
   readonly bit: number;
   readonly #items: ItemAccess;
@@ -71,7 +71,7 @@ class Side implements ItemAccess {
 export class LiveOrder implements EvictionOrder {
   readonly #items: ItemAccess;
   #side: Side;
-  /** Created for the first item, since most shards of most namespaces never have one. */
+  /** Created lazily for the first item, since most shards of most namespaces never have one. */
   #made: PolicyOrder | undefined = undefined;
   /** The previous order, as long as it has items. */
   #old: PolicyOrder | undefined = undefined;

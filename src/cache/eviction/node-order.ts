@@ -12,12 +12,12 @@ export class NodeOrder {
    * Each item is added when it is due for eviction.
    */
   readonly latecomers = new Set<number>();
-  /** How many replicas have, or had, items of the namespace that are not freed yet. */
+  /** The number of replicas, including dropped ones, with unfreed items of the namespace. */
   users = 0;
   evictions = 0;
   /**
-   * The last selection's overshoot, since items are evicted whole. Shards that join later owe it
-   * too.
+   * The last selection's overshoot, since items are evicted whole. Shards that join later are
+   * charged for it too.
    */
   bytesBeyond = 0;
   #version = 0;

@@ -4,7 +4,7 @@
 import type { ShardId } from "../../model/ids.js";
 import { largeItemBytes } from "../../model/statistics/item-sample.js";
 
-/** The most reads of small items in one sample, and the most large items. */
+/** The per-sample limit on reads, applied separately to small and large items. */
 const sampledReadsMax = 512;
 
 export class ReadSamples {
@@ -13,7 +13,7 @@ export class ReadSamples {
   #count = 0;
   /** Large items are all reported, once each: losing one costs as much as many small ones. */
   readonly #large = new Map<number, ShardId>();
-  /** One read in this many is taken, on average. */
+  /** One read in this many is sampled, on average. */
   #stride = 1;
   #skips = 0;
   #chance = 0;

@@ -28,8 +28,8 @@ type Expert = {
 };
 
 /**
- * Each rule is the best in some case. The second one is for keys that are requested in turn, where
- * the others keep nothing until it is requested again.
+ * Each rule is best for some workload. The second handles cyclic access, where the others evict
+ * every key before its next request.
  */
 const experts: readonly Expert[] = [
   { needsGhosts: false, make: ({ segments, sketch }) => new TinyLfuRule(segments, sketch) },
@@ -55,7 +55,9 @@ const byRecency = 4;
 /** The number of different sets of rules. A set is a number with one bit for each rule. */
 export const voterSets = 2 ** experts.length;
 
-/** The part of a full shadow's keys that a rule may be behind in hits before it loses weight. */
+/**
+ * How far a rule may trail in hits before it loses weight, as a fraction of a full shadow's keys.
+ */
 const lagShare = 0.005;
 /** A lead of a few hits may be chance, however small the cache. */
 const lagMin = 4;
@@ -94,7 +96,7 @@ export class RuleTrials {
   #isWeighed = false;
   /** The share of the keys that shadows see. */
   #rate = 1;
-  /** Keys that have left a shadow. */
+  /** The total number of keys evicted from shadow caches. */
   departures = 0;
   readonly #departed = new Uint32Array(departuresRetained);
 
@@ -142,7 +144,7 @@ export class RuleTrials {
     this.#sketch.ensure(Math.ceil(all * this.#rate));
   }
 
-  /** A sampled key was requested, in an order with this capacity in bytes. */
+  /** Records a request for a sampled key. `capacity` is the order's size in bytes. */
   requested(hash: number, bytes: number, capacity: number): void {
     this.#sketch.add(hash);
     const sampled = capacity * this.#rate;
@@ -157,7 +159,7 @@ export class RuleTrials {
     if (hits > 0 && hits < this.#shadows.length) this.#evaluate();
   }
 
-  /** A sampled key's item was removed, but not evicted. */
+  /** Records the removal of a sampled key other than by eviction. */
   forgotten(hash: number): void {
     for (const shadow of this.#shadows) shadow.forget(hash);
   }
@@ -221,7 +223,7 @@ export class RuleTrials {
     for (const shadow of this.#shadows) shadow.checkInvariants();
   }
 
-  /** The cache is full for the first time. */
+  /** Called when the cache first becomes full. */
   #begin(): void {
     const isRepeated = this.#repeated >= repeatedShare * this.#shadows[byFrequency]!.size;
     this.#favoured = isRepeated ? byFrequency : byRecency;

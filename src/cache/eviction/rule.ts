@@ -25,7 +25,7 @@ export interface Rule {
   visit(visit: Visit): void;
   /** Approximately the last item to be evicted. */
   hottest(): Handle;
-  /** An item is being evicted. Now the items that were passed over are moved. */
+  /** Called on eviction, to reposition the items that the selection skipped. */
   evicting(item: Handle): void;
 }
 

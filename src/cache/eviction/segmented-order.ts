@@ -10,7 +10,7 @@ import { RecentUses } from "./recent-uses.js";
 import type { Rule, Visit } from "./rule.js";
 import { main, OrderSegments, young } from "./segments.js";
 
-/** The data that rules use. The tables are filled only if the rule needs them. */
+/** The data structures available to rules. Tables are maintained only if the rule needs them. */
 export type RuleContext = {
   readonly segments: OrderSegments;
   readonly ghosts: GhostTable;
@@ -48,7 +48,7 @@ export class SegmentedOrder implements PolicyOrder {
 
   /**
    * Makes room for this many items, which are added next with all their requests. While the tables
-   * grow, the counts of different keys blur.
+   * grow, the counts of different keys become inaccurate.
    */
   expect(items: number): void {
     if (this.#hasSketch()) this.context.sketch.ensure(items);

@@ -5,7 +5,7 @@ import { assert } from "../../base/assert.js";
 import { HandleList } from "./handle-list.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
 
-/** The lists: new items, proven items, and the best of these. */
+/** The three lists: new items, admitted items, and protected items. */
 export const young = 0;
 export const main = 1;
 export const retained = 2;

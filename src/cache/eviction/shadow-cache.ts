@@ -85,7 +85,7 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
     return this.find(hash) !== none;
   }
 
-  /** The key's item was removed from the real cache, but not evicted. */
+  /** Removes a key that the real cache removed other than by eviction. */
   forget(hash: number): void {
     const entry = this.find(hash);
     if (entry !== none) this.#drop(entry, false);

@@ -10,7 +10,7 @@ import type { NodeOrder } from "./node-order.js";
 import type { Visit } from "./rule.js";
 
 export interface SharedItems extends ItemAccess {
-  /** The number that marks the items of one namespace in one replica. */
+  /** The item's owner id, which identifies its namespace and replica. */
   owner(item: Handle): number;
   /** Whether the item is in the node's order. */
   isShared(item: Handle): boolean;
@@ -18,8 +18,8 @@ export interface SharedItems extends ItemAccess {
 }
 
 /**
- * The maximum number of items of other shards that are passed to list a replica's items: about a
- * millisecond.
+ * The maximum number of items of other shards that are skipped when listing a replica's items:
+ * about a millisecond.
  */
 const listingMax = 16_384;
 
@@ -31,11 +31,11 @@ export class ShardOrder {
   #owner = 0;
   #policy: EvictionPolicy;
   #version = 0;
-  /** Whether items that are written or used go to the node's order. */
+  /** Whether items that are written or used are ranked in the node's order. */
   #shares = false;
   /** Whether writes of other shards may evict its items. */
   #isEvictableByOthers = false;
-  /** Whether its own order chooses victims, and not only keeps a backup's items. */
+  /** Whether the shard's own order selects victims. On a backup it only tracks items. */
   #choosesVictims = false;
   /** Whether the replica has been dropped, in which case its own order is discarded whole. */
   #isRetired = false;
@@ -297,7 +297,9 @@ export class ShardOrder {
     return this.#own;
   }
 
-  /** Visits only its own items of the node's order, until this many others are passed. */
+  /**
+   * Restricts a visit of the node's order to this shard's items, skipping at most this many others.
+   */
   #filtered(visit: Visit, passes: number): Visit {
     let left = passes;
     return (item) => (this.#items.owner(item) === this.#owner ? visit(item) : --left > 0);

@@ -34,8 +34,9 @@ export interface WindowShare {
 export type TinyLfuOptions = {
   readonly window?: WindowShare;
   /**
-   * How many more requests than the other an item needs when it leaves the window. Default: 1, as
-   * published. With 2 it keeps its items in a loop, where halved counts differ by one by chance.
+   * The frequency lead over the victim that a candidate needs for admission. Default: 1, as
+   * published. A lead of 2 retains items under cyclic access, where halved counts differ by one by
+   * chance.
    */
   readonly lead?: number;
 };
@@ -63,8 +64,8 @@ export class TinyLfuRule implements Rule {
   }
 
   /**
-   * Protects the items of another rule until they had a chance to be requested. If keys are
-   * requested in turn, each new item would otherwise replace the one that comes next.
+   * Protects the items of another rule until they had a chance to be requested. Under cyclic
+   * access, each new item would otherwise replace the one that comes next.
    */
   takeOver(from: Rule): void {
     const segments = this.#segments;

@@ -30,7 +30,7 @@ export class VotedOrder implements EvictionOrder {
   readonly #byHash = new Map<number, Handle>();
   #size = 0;
   #bytes = 0;
-  /** The number of processed departures from the shadows. */
+  /** The number of shadow cache evictions processed so far. */
   #departuresSeen: number;
 
   constructor(items: ItemAccess, trials: RuleTrials) {
@@ -130,7 +130,7 @@ export class VotedOrder implements EvictionOrder {
     return [];
   }
 
-  /** The shadows of a backup do not know the requests that its primary had. */
+  /** A backup's shadow caches have not seen its primary's requests. */
   frequency(item: Handle): number {
     const frequency = this.#trials.frequency(this.#items.keyHash(item));
     return frequency > 0 ? frequency : Math.floor(this.#items.mark(item) / usesUnit);

@@ -10,10 +10,7 @@ import type { Sequence, ShardTime } from "../../model/ids.js";
  */
 export const neverFresh = 1 as ShardTime;
 
-/**
- * The maximum number of records remembered until they are acknowledged. Later ones replace the
- * last.
- */
+/** The limit on tracked unacknowledged TIME records. Later ones replace the last. */
 const pendingMax = 64;
 
 /** Tracks the time up to which items have expired, and up to which they may be freed. */
@@ -39,7 +36,7 @@ export class Expirations {
     this.#pending.push({ sequence, time });
   }
 
-  /** Everything up to `sequence` is acknowledged by every replica that may be promoted. */
+  /** Records that all promotable replicas have acknowledged `sequence`. */
   acknowledge(sequence: Sequence): void {
     for (let first = this.#pending[0]; first !== undefined; first = this.#pending[0]) {
       if (first.sequence > sequence) return;

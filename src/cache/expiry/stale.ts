@@ -24,7 +24,7 @@ export function staleness(
   if (softened !== undefined) {
     const graceMs = Math.max(items.optionalFields(item).graceMs, softened.graceMs ?? 0);
     const isOver = softened.time + graceMs <= now;
-    // The origin may have the value by now.
+    // A negative entry is never served stale, since the origin may now have the value.
     if (isOver || items.expiresAt(item) === neverFresh) return "miss";
   }
   // Without a grace, an item ends with its expiry, even before a TIME record.

@@ -15,9 +15,12 @@ export type NamespaceStamps = {
   readonly all: Sequence;
   /** A later invalidation that spared items without a TTL; 0 if none. */
   readonly expiring: Sequence;
-  /** If `all` is a link's gap, its last value that was not; otherwise 0. */
+  /** If `all` comes from a link's gap, the last invalidation that did not; otherwise 0. */
   readonly beforeGaps: Sequence;
-  /** Tagged items with a lower stamp are dead, since cluster version 1 forgot which tags died. */
+  /**
+   * Tagged items with a lower stamp are dead, since cluster version 1 discarded the individual tag
+   * invalidations.
+   */
   readonly floor: Sequence;
   /** The record that raised the floor. */
   readonly floorRaisedAt: Sequence;

@@ -73,7 +73,7 @@ export class Sweeper {
     return this.#sweepPages(max) + this.#sweepExpired(max) + this.#sweepKilled(max);
   }
 
-  /** Frees some dead items, because a namespace has more than its share. */
+  /** Frees some dead items, because a namespace exceeds its share. */
   relieve(): void {
     if (this.#isPaused()) return;
     this.#sweepPages(reliefStep);
@@ -104,10 +104,10 @@ export class Sweeper {
     this.#state.sweptTo = 0;
   }
 
-  /** Frees pages whose items have left. */
+  /** Frees pages whose owning items were removed. */
   #sweepPages(max: number): number {
     const { pages, waitingItems, freePage } = this.#state;
-    // Their items may still wait.
+    // Their owning items may still be awaiting migration.
     return waitingItems === undefined ? pages.free(this.#acked, max, freePage) : 0;
   }
 

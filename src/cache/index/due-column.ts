@@ -4,7 +4,7 @@
 /** One step of the column in milliseconds of shard time. */
 export const dueUnitMs = 1024;
 
-/** No item of the segment expires. */
+/** Marks a segment in which no item expires. */
 export const neverDue = Number.POSITIVE_INFINITY;
 
 /** The largest value: about 18 hours after the base, or later. 0 means never expires. */

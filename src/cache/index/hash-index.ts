@@ -17,7 +17,7 @@ const mergedSize = 640;
 /** How many bits deeper the directory may be than for equally filled segments. */
 const unevenBits = 4;
 const bitsMax = 28;
-/** This many items in hash order are no coincidence, and indicate their density. */
+/** A run of this many inserts in hash order indicates a bulk load, and predicts its density. */
 const runMin = 128;
 /** The maximum depth to preallocate for expected items, enough for about 20 million. */
 const expectedBitsMax = 14;
@@ -46,7 +46,7 @@ export class HashIndex {
   /** Where `next` continues: the slot, and the hash as a signed integer. */
   #slot = 0;
   #sought = 0;
-  /** No item expires in an earlier unit. */
+  /** A lower bound on the time unit of the next expiry. */
   #due = neverDue;
   /** The hash where the search for expired items continues. */
   #dueFrom = 0;
@@ -117,7 +117,7 @@ export class HashIndex {
     this.#segments.replace(segment, this.#table.tagOf(segment, hash), from, to);
   }
 
-  /** The item has a new expiry: shard time in ms, 0 means never. */
+  /** Updates an item's expiry: shard time in ms, or 0 for never. */
   expiresAt(hash: number, item: Handle, expiresAt: number): void {
     const table = this.#table;
     const segment = this.#segmentOf(hash);

@@ -11,22 +11,24 @@ const recordWords = 16;
 const recordPages = 14;
 const linkWord = 15;
 const depthBits = 5;
-/** Extra slots at the end for items that are pushed beyond the last home. */
+/** Overflow slots for items that probe past the last home slot. */
 const spareSlots = 16;
 const homesMax = 0x1_0000;
 
-/** Entries that are being moved between slots, two words each. Empty between calls from outside. */
+/** Scratch space for entries being moved between slots, two words each. */
 export let moving = new Uint32Array(4096);
 
 /** A segment is identified by the offset of its record. */
 export class SegmentTable {
-  /** For each segment: its homes and depth, its pages, and the record with further pages. */
+  /**
+   * For each segment: its home slot count and depth, its pages, and the record with further pages.
+   */
   records = new Uint32Array(2 * recordWords);
   /** The number of items in each segment, by {@link SegmentTable.row}. */
   sizes = new Uint32Array(2);
   /** The base of each segment's stored expiries, in units. */
   bases = new Float64Array(2);
-  /** No item of the segment expires in an earlier unit. */
+  /** A lower bound on the time unit of each segment's next expiry. */
   dues = new Float64Array(2);
   #pageCounts = new Uint32Array(2);
   readonly #free: number[] = [];
@@ -147,7 +149,10 @@ export class SegmentTable {
     }
   }
 
-  /** Sets the homes for this many pages. Returns whether the entries leave the last slot empty. */
+  /**
+   * Sets the home slot count for this many pages. Returns whether the entries leave the last slot
+   * empty.
+   */
   #fits(segment: number, pages: number, from: number, to: number): boolean {
     const slots = pages * pageSlots;
     const homes = Math.min(homesMax, slots - spareSlots);

@@ -94,7 +94,7 @@ export class IndexSegments {
     let slot = this.#slotOf(segment, tag, item);
     let region = table.regionOf(segment, slot);
     let at = table.wordOf(segment, slot);
-    // Items that were pushed back return to their places.
+    // Shift displaced items back towards their home slots.
     for (;;) {
       slot++;
       const isNear = (slot & lastInPage) !== 0;

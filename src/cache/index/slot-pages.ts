@@ -5,7 +5,7 @@ export const pageSlots = 128;
 /** A slot has two words. */
 const pageWords = 2 * pageSlots;
 const regionPages = 16;
-/** The least number of pages in the first region, while it is the only one. */
+/** The minimum number of pages in the first region, while it is the only one. */
 const pagesMin = 2;
 
 /** Pages by number, 16 in each region. */
@@ -50,7 +50,7 @@ export class IndexPages {
       this.regionOf(page).set(words, this.wordOf(page));
       this.#owners[page] = owner;
     }
-    // Half a region stays free, so that the next page does not need it again.
+    // Keep half a region free, to avoid reallocating it for the next page.
     if (this.regions.length > ((last + regionPages / 2) >>> 4) + 1) this.regions.pop();
     const first = this.regions[0]!.length / pageWords;
     if (this.regions.length === 1 && last >= pagesMin && 4 * last <= first) {

@@ -7,12 +7,12 @@ import type { Epoch } from "../../model/ids.js";
 export const uncoded = 63;
 const guessesMax = 64;
 
-/** The epochs that items have now, by code. */
+/** A reference-counted table of the epochs in use, indexed by code. */
 export class EpochCodes {
   readonly #epochs = new Float64Array(uncoded);
   /** The number of items with each code. */
   readonly #items = new Uint32Array(uncoded + 1);
-  /** The code that an epoch had last, by its low bits. Shards differ in epoch, and take turns. */
+  /** Caches each epoch's code by its low bits, since writes alternate between shards. */
   readonly #guesses = new Uint8Array(guessesMax);
 
   epochOf(code: number): Epoch {

@@ -1,9 +1,9 @@
 // The byte layout of the optional fields that follow an item's value in memory: its tags, the rare
-// fields of model/data-record.ts ("kept" fields), and an epoch or load sequence number (stamp) that
-// does not fit into the item's header. By offset:
+// fields of model/data-record.ts, and an epoch or load sequence number (stamp) that does not fit
+// into the item's header. By offset:
 //
 //   0 charge (u32)   4 number of tags   5 what a tagged item survived (f64, only with tags)
-//   then varints: epoch, stamp back; then the tags; then the kept fields
+//   then varints: epoch, stamp back; then the tags; then the optional fields
 
 import { Reader, Writer } from "../../base/binary.js";
 import { pooledCopy } from "../../base/byte-pool.js";
@@ -82,7 +82,7 @@ export function decodeExtras(bytes: Uint8Array, at: number): Extras {
   for (let i = 0; i < count; i++) tags.push(reader.string());
   const fields = optionalFields.read(reader);
   if (fields.pages === undefined) return { epoch, back, tags, optionalFields: fields };
-  // A step's record names the pages, and is logged after it has changed these very bytes.
+  // Copy the id: the step's record refers to it, and is logged after these bytes are overwritten.
   const pages = { id: pooledCopy(fields.pages.id), footprint: fields.pages.footprint };
   return { epoch, back, tags, optionalFields: { ...fields, pages } };
 }

@@ -623,7 +623,7 @@ export class ItemLayout implements SharedItems {
     this.start += headBytes;
   }
 
-  /** Sets the result of a search to all of these bytes. */
+  /** Points the result of {@link locate} at these bytes. */
   #expose(bytes: Uint8Array): void {
     this.source = bytes;
     this.start = 0;

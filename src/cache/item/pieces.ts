@@ -69,7 +69,7 @@ export class Pieces {
     return this.word(slot, ownerWord) === 0;
   }
 
-  /** A piece was copied here. Updates its neighbours. */
+  /** Updates a piece's neighbours after it is relocated. */
   moved(to: Handle): void {
     const [before, behind] = [this.word(to, 0), this.word(to, 1)];
     if (behind !== none) this.setWord(behind, 0, to);

@@ -10,7 +10,7 @@ import { classFor, slotBytesMaxOf, slotBytesMin } from "./size-class.js";
 import { SlotPages } from "./slot-pages.js";
 
 export type ArenaOptions = {
-  /** The maximum number of bytes that it may hold. Default: no limit. */
+  /** The memory limit in bytes. Default: no limit. */
   readonly bytesMax?: number;
   /**
    * Bytes of a page: a power of two from 1 KiB to 256 KiB, the default. Smaller pages suit small
@@ -63,7 +63,7 @@ export class Arena {
     this.slotBytesMax = slotBytesMaxOf(pageBytes);
   }
 
-  /** The memory that it holds: all pages that were used. */
+  /** The committed memory: all pages that were ever used. */
   get heldBytes(): number {
     return this.#memory.bytes;
   }

@@ -4,14 +4,14 @@
 /** Allocates a buffer; undefined means that there is no memory. */
 export type AllocateBuffer = (bytes: number) => ArrayBuffer | undefined;
 
-/** A larger stock would delay the start: V8 stops for a collection after each GiB or two. */
+/** The preallocation limit. More would delay startup, since V8 collects after every GiB or two. */
 const stockBytesMax = 4 * 1024 ** 3;
 
 /** Counts the bytes held and never grows them beyond the limit. */
 export class HeldMemory {
   readonly #bytesMax: number;
   readonly #allocate: AllocateBuffer;
-  /** Buffers of the largest regions that nothing has touched yet, and their size. */
+  /** Preallocated, untouched buffers for the largest regions, and their size. */
   readonly #stock: ArrayBuffer[] = [];
   #stockedBytes = 0;
   #bytes = 0;
@@ -52,8 +52,9 @@ export class HeldMemory {
   }
 
   /**
-   * Allocates buffers of this size for the whole limit, which takes addresses but no memory. V8
-   * collects the whole heap after every 64 MB of new buffers, and would do so all through a move.
+   * Allocates buffers of this size for the whole limit, which reserves address space but commits no
+   * memory. V8 collects the whole heap after every 64 MB of new buffers, and would do so all
+   * through a move.
    */
   stockUp(bytes: number): void {
     this.#stockedBytes = bytes;

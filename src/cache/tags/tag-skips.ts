@@ -1,8 +1,9 @@
 // Decides which tag invalidations a primary need not log, and rejects the loads that they make
 // stale (PROTOCOL §C3). Nothing here is replicated. Hot path: bench:mix.
 //
-// Invariant: the filter has every tag that an item has had at any sequence from its base on.
-// A filter is scanned, then awaits its replicas, then serves until its successor is adopted.
+// Invariant: the filter contains the tags of all items that existed at any sequence from its base
+// on. A filter is built by a scan, activated once the replicas reach its base, and used until
+// replaced.
 
 import { utf8 } from "../../base/bytes.js";
 import { hash32 } from "../../base/hash.js";

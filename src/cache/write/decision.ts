@@ -31,7 +31,7 @@ export type Writer = {
 /** The outcome of a write that has nothing to report. */
 export const done: MutationOutcome = { status: "STORED", value: 0, expiresAt: 0 as ShardTime };
 
-/** Only another write for the same origin may replace a dirty item. */
+/** Only another write-behind write may replace a dirty item. */
 export const stillDirty =
   "the item has a write-behind change that is not yet flushed to the origin";
 
@@ -129,8 +129,8 @@ export class Decision {
   }
 
   /**
-   * Turns a response without effect into a record if the request may be repeated. Otherwise a
-   * delayed repetition could take effect in a later state.
+   * Logs a no-op outcome if the request may be retried. Otherwise a delayed duplicate could take
+   * effect in a later state.
    */
   remembered(evaluation: Evaluation): Evaluation {
     if (evaluation.kind !== "answer") return evaluation;

@@ -224,7 +224,7 @@ class DetachedView implements StepItems {
   }
 
   allowManyKeys(): void {
-    // Every step may use that many from cluster version 4.
+    // No-op: from cluster version 4, every step may use that many keys.
   }
 
   awaitReplicas(): void {

@@ -11,15 +11,15 @@ import type { Evaluation } from "../../model/shard-store.js";
 import { type Decision, done, type Target } from "./decision.js";
 import { decideSet, outdatedBy } from "./set.js";
 
-/** The least jitter of loaded values in percent, so that values loaded together expire apart. */
+/** The minimum jitter of loaded values in percent, so that values loaded together expire apart. */
 const loadedJitterPct = 10;
 
 const overtaken: MutationOutcome = { ...done, status: "CONDITION_NOT_MET" };
 
 /**
  * Stores a loaded value if its lease is still valid. The load began at the lease's stamp. In every
- * case, the lease ends, so that no caller waits for its expiry. Late fills need not be remembered,
- * since their lease never returns.
+ * case, the lease ends, so that no caller waits for its expiry. Late fills need no deduplication,
+ * since a lease is never reinstated.
  */
 export function decideFill(decision: Decision, target: Target, request: FillRequest): Evaluation {
   const { state, namespace } = decision;

@@ -23,14 +23,16 @@ export function renewedExpiry(
 }
 
 /**
- * The stamp of a live item that is written again. If a gap has spared it, it needs a newer one to
- * survive getting a TTL.
+ * The stamp of a rewritten live item. One that survived a link's gap for lack of a TTL needs a
+ * newer stamp, or the gap would invalidate it once it has one.
  */
 export function renewedStamp({ state, namespace }: Decision, item: Handle): Sequence {
   return Math.max(state.items.stamp(item), namespace.stamps.expiring) as Sequence;
 }
 
-/** Whether a gap has spared the live item, so that only a write can give it a TTL. */
+/**
+ * Whether the item survived a link's gap for lack of a TTL, so that setting one requires a rewrite.
+ */
 export function isSpared({ state, namespace }: Decision, item: Handle): boolean {
   // ⚑ spared-survives-expire
   return state.items.stamp(item) < namespace.stamps.expiring;

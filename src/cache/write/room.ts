@@ -96,7 +96,7 @@ export function roomFor(
     if (one.shard === state.shard) evictions.push(one);
     else elsewhere.push(one);
   }
-  // Logs nothing that this node could not apply. Replicas that cannot follow are left behind.
+  // Never log a record that this node cannot apply. Replicas that cannot apply it fall out of sync.
   const version = (last + evictions.length + 1) as Sequence;
   if (!state.memory.keepRoomForAll(pages.length === 0 ? items : [...items, ...pages], version)) {
     return outOfMemory(decision, written);
@@ -158,7 +158,7 @@ function tooNew({ rules }: ShardState, item: NewItem["item"]): Refusal | undefin
 function tooLarge(decision: Decision, bytes: number, isPaged: boolean): Refusal | undefined {
   const { namespace, mayExceedLimit } = decision;
   const max = namespace.itemBytesMax(isPaged);
-  // One stream may be all that a full namespace holds.
+  // A full namespace may consist of a single stream.
   const hasMargin = mayExceedLimit && namespace.mayRefuse && max.limit === "max_bytes";
   if (bytes > max.bytes + (hasMargin ? marginBytesOf(max.bytes) : 0)) {
     const text = `the item's footprint of ${bytes} bytes exceeds ${max.limit}`;

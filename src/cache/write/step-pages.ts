@@ -48,7 +48,7 @@ class Page {
   }
 }
 
-/** Returns a page's stored contents, to be neither kept nor changed. */
+/** Returns a page's stored contents, which must not be retained or modified. */
 type ReadPage = (page: Pick<Page, "number" | "handle">) => Uint8Array | undefined;
 
 /** How many earlier edits are searched for one that a new edit overwrites. */

@@ -71,7 +71,7 @@ export class StepView implements StepItems {
   #drafts: Draft[] = [];
   #byKey: Map<string, Draft> | undefined;
   #lastUsed: Draft | undefined;
-  /** The key that it was requested by. A command uses the same one several times. */
+  /** Caches the last key looked up, since a command uses the same key several times. */
   #lastKey: Uint8Array | undefined;
   #bytes = 0;
   #keysMax: number;
@@ -213,7 +213,7 @@ export class StepView implements StepItems {
   }
 
   wait(wait: StepWait): void {
-    // A request that may wait no longer has its final result, which a duplicate must get too.
+    // A timeout is a blocking request's final result, so a duplicate must get it too.
     // ⚑ timeout-is-recorded
     if (!this.#request.waitMs) return;
     this.awaits = { ...wait, keys: wait.keys.map(withAlias) };

@@ -14,7 +14,7 @@ export class Heartbeats {
   #dueAt: Instant = longAgo;
   #isInFlight = false;
   #isFailing = false;
-  /** The lane's ticket of the flush that the target has asked for. */
+  /** The queue sequence number (ticket) of the flush that the target has requested. */
   #flush: number | undefined;
 
   constructor(now: Instant) {
@@ -45,7 +45,7 @@ export class Heartbeats {
     return { clocks: this.#clocks, caughtUpAfterMs, flushed };
   }
 
-  /** @param ticket the lane's last one, after the missed namespaces were added */
+  /** @param ticket the lane's last ticket, after the missed namespaces were added */
   replied({ clocks, missed }: HeartbeatReply, ticket: number, now: Instant): void {
     this.#isInFlight = false;
     this.#isFailing = false;

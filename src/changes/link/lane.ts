@@ -34,7 +34,7 @@ const inFlightMax = 256;
 const namesInFlightMax = 8192;
 /**
  * The limit on bytes in flight grows while responses are quick, and shrinks while they are slow.
- * Otherwise all requests on a narrow network would time out together.
+ * Otherwise all requests on a low-bandwidth link would time out together.
  */
 const windowBytes = { min: 128 * 1024, max: 4 * 1024 * 1024 };
 const slowMs = 1000;
@@ -48,7 +48,7 @@ type Poll = { isRunning: boolean; notBefore: Instant };
 export class Lane {
   readonly #isSelf: boolean;
   readonly #pending: NameSet;
-  /** With the time when each was sent. */
+  /** The batches in flight, with their send times. */
   readonly #inFlight = new Map<Batch, Instant>();
   readonly #gate: ReplicaGate | undefined;
   readonly #replicaPolls: readonly Poll[];
@@ -75,7 +75,7 @@ export class Lane {
     return this.#received;
   }
 
-  /** The target has confirmed this many of the first calls of {@link add}. */
+  /** The number of {@link add} calls, from the first on, that the target has confirmed. */
   get confirmed(): number {
     const oldest = this.#oldest();
     return oldest === undefined ? this.#received : oldest.ticket - 1;

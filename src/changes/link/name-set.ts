@@ -3,7 +3,7 @@
 
 import type { Instant } from "../../base/time.js";
 
-/** The invalidations of one request. Without names, the whole namespace is meant. */
+/** The invalidations of one request. Without names, it covers the whole namespace. */
 export type Names = {
   readonly namespace: string;
   /** A `gap` replaces unknown names. Unlike `whole`, it spares unevictable items. */

@@ -6,14 +6,14 @@ import { type Batch, NameSet, type Oldest, older } from "./name-set.js";
 
 type Held = { position: LogPosition; readonly names: NameSet };
 
-/** With this many sets waiting for a replica, later ones join the last. */
+/** With this many sets waiting for a replica, later ones are merged into the last. */
 const heldMax = 32;
 
 export class ReplicaGate {
   readonly #bytesMax: number;
-  /** Names without a database position yet. */
+  /** Invalidations that have no WAL position yet. */
   #open: NameSet;
-  /** The names whose position is being read. */
+  /** Invalidations whose WAL position is being read. */
   #closed: NameSet | undefined;
   /** For each replica, in order of position. A stuck replica delays no other. */
   readonly #held: readonly Held[][];
@@ -28,12 +28,12 @@ export class ReplicaGate {
     this.#open.add(batch);
   }
 
-  /** Whether names wait for {@link close}. */
+  /** Whether any invalidations are waiting for {@link close}. */
   get needsPosition(): boolean {
     return this.#closed === undefined && !this.#open.isEmpty;
   }
 
-  /** Call this before reading the primary's position. Later names need a later position. */
+  /** Call this before reading the primary's position. Later invalidations need a later position. */
   close(): void {
     this.#closed = this.#open;
     this.#open = new NameSet(this.#bytesMax);
@@ -67,7 +67,7 @@ export class ReplicaGate {
     return released.flatMap(({ names }) => names.batches());
   }
 
-  /** Everything that it holds. A name may be in several sets. */
+  /** All held invalidations. One may be in several sets. */
   sets(): NameSet[] {
     const held = this.#held.flat().map(({ names }) => names);
     return [this.#open, ...(this.#closed ? [this.#closed] : []), ...held];

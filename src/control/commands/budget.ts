@@ -51,7 +51,7 @@ function budgetBalances(basis: BudgetBasis, total = totalBytes(basis)): readonly
   });
 }
 
-/** The sites of the replicas. Nothing is reserved for a replica that has no node to be on. */
+/** The sites of the replicas. Nothing is reserved for replicas that cannot be placed. */
 export function budgetSites(basis: BudgetBasis): readonly Site[] {
   const sites = sitesOf(basis);
   if (basis.clusterVersion < grantsSince) return sites;
@@ -223,7 +223,8 @@ export function refitAutomatic(draft: Draft): void {
   const max = Math.min(...rooms);
   if (!Number.isFinite(max)) return;
   const isPool = draft.clusterVersion >= grantsSince;
-  // They get the memory that others cannot reserve, even from the margin for uneven nodes.
+  // Automatically sized namespaces get the memory that others cannot reserve, even from the margin
+  // for uneven nodes.
   const retained = Math.min(
     (isPool ? 1 : following.length) * automaticBytesMin,
     max / automaticPart - reserved,
@@ -284,9 +285,9 @@ export function firstBudget(basis: BudgetBasis, wanted: number): number | undefi
 }
 
 /**
- * Resizes namespace `default` again when the replicas belong elsewhere, unless its budget was set
+ * Resizes namespace `default` again when replica placement changes, unless its budget was set
  * explicitly.
- * @param before the settings so far
+ * @param before the previous settings
  */
 export function recutFirstNamespace(draft: Draft, before: Settings): void {
   const first = draft.namespaces.get(defaultNamespaceName);

@@ -53,19 +53,19 @@ const failoverItem = struct({
   expect,
   to: member,
   cold: flag,
-  /** The last sequence `to` reported: at least this much is kept. 0 when cold. */
+  /** The last sequence `to` reported: all records up to it survive. 0 when cold. */
   keptThrough: counter(),
 });
 
 /**
- * Moves one replica of a shard between processes. It names only what it needs, so other changes of
+ * Moves one replica of a shard between processes. It carries no shard version, so other changes of
  * the shard do not conflict with it.
  */
 const moveItem = struct({ shard: counter<ShardId>(), from: member, to: member });
 
 /**
- * The replicas that a process kept when it ended ⚑: each as it stood after the last thing that it
- * applied or acknowledged. It names that process, so that it counts only as long as the shards do.
+ * The replicas that a process checkpointed at shutdown ⚑, including everything that they had
+ * applied or acknowledged. Valid only while the shards still list that process.
  */
 export const sealedReplicas = struct({
   incarnation: counter<Incarnation>(),
@@ -168,7 +168,9 @@ const command = union({
   "change-in-sync": struct({ expect, by: member, inSync: list(member) }),
   /** Begins planned handovers of shards to in-sync members. */
   "begin-hand-over": struct({ items: list(struct({ expect, to: member })), reason }),
-  /** Ends handovers after the primary's release: the target leads at a new, clean epoch. */
+  /**
+   * Ends handovers after the primary's release: the target becomes primary at a new, clean epoch.
+   */
   transfer: struct({
     /** `lastSequence` comes from the Release. */
     items: list(struct({ expect, to: member, lastSequence: counter() })),
@@ -181,7 +183,7 @@ const command = union({
     name: text(),
     config,
     expectVersion: optional(counter()),
-    /** Whether the operator named the read mode. */
+    /** Whether the operator set the read mode explicitly. */
     setsReadMode: omittable(since(2, optional(flag), undefined), undefined),
     /** Set if the change comes from a Redis client's CONFIG SET. */
     isConfigSet: omittable(since(5, optional(flag), undefined), undefined),
@@ -239,7 +241,7 @@ const command = union({
     shard: counter<ShardId>(),
     to: nodeOrAny,
     reason,
-    /** Whether it only relieves a node with a hot key, which gets the shard back. */
+    /** Whether this temporarily offloads a node with a hot key. */
     relieves: omittable(since(3, optional(flag), undefined), undefined),
   }),
   /**
@@ -286,7 +288,7 @@ const command = union({
       certificatesBefore: counter(),
     }),
   ),
-  /** Adds and drops members that only follow their shards. Sent by the leader. */
+  /** Adds and drops read replicas. Sent by the leader. */
   "change-followers": kindSince(
     2,
     struct({ items: list(struct({ expect, join: list(member), drop: list(member) })) }),

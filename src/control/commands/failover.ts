@@ -21,7 +21,10 @@ import { withLockWait } from "./lock-waits.js";
 import { Batch, conflict, type Refusal } from "./outcome.js";
 import { backupsAfter, hasEpochsLeft, installed } from "./shard-change.js";
 
-/** Fences the node if that process is still the current one, then applies each item that holds. */
+/**
+ * Fences the node if that process is still the current one, then applies each item whose
+ * preconditions hold.
+ */
 export function applyFailover(draft: Draft, command: Failover): CommandResult {
   const batch = new Batch(draft);
   if (command.fence !== undefined) batch.beside(fence(draft, command.fence, command.reason));
@@ -62,15 +65,15 @@ function failoverRefusal(draft: Draft, shard: Shard, item: FailoverItem): Refusa
   return isEligible(draft.nodes, to) ? undefined : conflict(`${memberText(to)} is fenced or stale`);
 }
 
-/** Whether the shard has no usable primary, or stays with the process that leads it. */
+/** Whether the shard has no usable primary, or keeps its current one. */
 function isReleasable(draft: Draft, shard: Shard, to: Member): boolean {
   const { primary } = shard;
   return primary === undefined || sameMember(primary, to) || !isEligible(draft.nodes, primary);
 }
 
 /**
- * An empty start discards what in-sync replicas hold. Refused while one is on a live node; with one
- * on a fenced node, the settings must allow it (the leader waited `coldAfterMs`).
+ * A cold start discards the data of the in-sync replicas. Refused while one is on a live node; with
+ * one on a fenced node, the settings must allow it (the leader waited `coldAfterMs`).
  */
 function coldRefusal(draft: Draft, shard: Shard, to: Member): Refusal | undefined {
   if (!isActive(draft.nodes, to)) return conflict(`${memberText(to)} is not active`);

@@ -45,7 +45,7 @@ export function applyReportLoss(draft: Draft, command: ReportLoss): CommandResul
   }
   draft.replaceLoss(index, { ...loss, lostCount });
   // Each shard reports on its own. Where nothing was lost, the loss record is enough: a thousand
-  // rows of no loss would push the failover itself out of the history.
+  // such rows would push the failover itself out of the history.
   if (lostCount === 0 && draft.clusterVersion >= 2) return done(draft);
   draft.note({
     kind: "loss",

@@ -134,7 +134,7 @@ function beginningOf({ underWay, losses }: Draft, released: readonly Released[])
   const isCut = losses.length >= limits.lossRowsMax;
   const lossEpochs = losses.filter(({ clean }) => !clean).map(({ toEpoch }) => toEpoch);
   return {
-    // The entry that began the last pause is no shard's epoch.
+    // The index of the entry that began the last pause was never used as an epoch.
     epoch: max(({ shard }) => pauseOf(underWay, shard)?.beganAt ?? 0) as Epoch,
     last: max(({ last }) => last) as Sequence,
     // ⚑ merged-above-all-parts

@@ -8,7 +8,7 @@ import { automaticBytesMin, budgetRefusal } from "./budget.js";
 import type { CommandResult, MoveMemory } from "./command.js";
 import { done, refused } from "./outcome.js";
 
-/** The least `max_bytes` of any namespace. */
+/** The minimum `max_bytes` of any namespace. */
 const bytesMin = 1024;
 
 export function applyMoveMemory(draft: Draft, command: MoveMemory): CommandResult {
@@ -37,7 +37,7 @@ export function applyMoveMemory(draft: Draft, command: MoveMemory): CommandResul
     // A size relative to node memory adjusts automatically when the other size changes.
     if (namespace.config.maxBytesPct > 0) continue;
     const config = { ...namespace.config, maxBytes: namespace.config.maxBytes + more };
-    // Between two fixed sizes, nothing more is reserved.
+    // A transfer between fixed sizes leaves the total reservation unchanged.
     const isReserved = from.config.maxBytesPct > 0;
     const short = isReserved && budgetRefusal(draft, { namespace: namespace.name, config });
     if (short) return refused(draft, short.code, short.message);

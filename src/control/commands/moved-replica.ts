@@ -14,7 +14,7 @@ import { movesByShard } from "../state/operation.js";
 import { isEligible } from "../state/registry.js";
 
 /**
- * The shard without the replica that moves away, once the target and enough others are in sync. The
+ * The shard without the move's source replica, once the target and enough others are in sync. The
  * primary may wait for that replica until it learns of the entry: that is always safe.
  */
 export function withoutMovedReplica(draft: Draft, shard: Shard): Shard {

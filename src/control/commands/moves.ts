@@ -117,7 +117,7 @@ export function applyBeginDrain(draft: Draft, command: BeginDrain): CommandResul
   return done(draft, id);
 }
 
-/** Explains why the others could not hold all replicas where these belong. */
+/** Explains why the remaining nodes could not hold all replicas in their required regions. */
 function remainderRefusal(
   draft: Draft,
   without: NodeId,

@@ -10,7 +10,7 @@ import { done } from "./outcome.js";
 
 /**
  * Whether a node is a newcomer after this registration.
- * @param before the node's record so far
+ * @param before the node's previous record
  */
 export function comesAsNewcomer(draft: Draft, before: NodeRecord | undefined): boolean {
   if (draft.clusterVersion < 3) return false;
@@ -36,7 +36,9 @@ export function applySettleNewcomers(draft: Draft, { nodes }: SettleNewcomers): 
   return done(draft);
 }
 
-/** An operator has cancelled a rebalance, and does not want the leader to begin another. */
+/**
+ * Clears all flags when an operator cancels a rebalance, so that the leader does not start another.
+ */
 export function settleAll(draft: Draft): void {
   for (const node of [...draft.nodes.values()]) settle(draft, node);
 }

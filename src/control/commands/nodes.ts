@@ -22,8 +22,8 @@ import { withoutNode } from "./shard-change.js";
 
 /**
  * Registers a process in place of its node's earlier ones: their replicas are gone, except those
- * that were sealed, and the shards they led have no primary. The same process gets the incarnation
- * it already has. A removed node can return only with another store.
+ * that were sealed, and their shards lose their primary. The same process gets the incarnation it
+ * already has. A removed node can return only with another store.
  */
 export function applyRegister(draft: Draft, command: Register): CommandResult {
   const malformed = malformedRegister(draft, command);
@@ -111,7 +111,7 @@ function removeReplicas(draft: Draft, node: NodeId, sealed?: SealedReplicas): Sh
 }
 
 /**
- * The replicas that the new process brings, if its node's last process sealed them ⚑. An earlier
+ * The replicas that the new process restores, if its node's last process sealed them ⚑. An earlier
  * process's checkpoint, whether restored from a backup or used twice, may lack acknowledged writes.
  */
 function sealedBy(
@@ -154,7 +154,10 @@ function inPlaceOf(
   };
 }
 
-/** Lets a fenced process hold leases again. A Failover resumes the shards still listed with it. */
+/**
+ * Lets a fenced process hold leases again. A Failover resumes the shards of which it is still
+ * primary.
+ */
 export function applyUnfence(draft: Draft, command: Unfence): CommandResult {
   const node = currentRecord(draft.nodes, command.node);
   if (node?.state !== "FENCED") {
@@ -192,8 +195,8 @@ export function applySetNodeState(draft: Draft, command: SetNodeState): CommandR
 }
 
 /**
- * ACTIVE ⇄ DRAINING; either → GONE once the node leads nothing; FENCED → GONE at any time. A node
- * that leads shards may hold a lease, so it must be fenced before it is removed.
+ * ACTIVE ⇄ DRAINING; either → GONE once the node has no primaries; FENCED → GONE at any time. A
+ * node with primaries may hold a lease, so it must be fenced before it is removed.
  */
 function transitionRefusal(
   draft: Draft,

@@ -12,7 +12,7 @@ export function done(draft: Draft, value = 0): CommandResult {
   return { ok: true, index: draft.index, conflicts: [], value };
 }
 
-/** A command that changed nothing. */
+/** Rejects a command without changing the state. */
 export function refused(draft: Draft, code: ErrorCode, message: string): CommandResult {
   return { ok: false, index: draft.index, code, message };
 }

@@ -1,5 +1,5 @@
 // Keeps the namespace settings that applications chose with CONFIG SET when a policy is applied. A
-// policy that still declares the value from before has not changed the setting.
+// policy that still declares the previous value is not treated as changing the setting.
 
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import { type NamespaceRecord, overridable } from "../state/control-state.js";

@@ -60,7 +60,7 @@ export function endangeredBy(command: ApplyPolicy, namespaces: Namespaces): Name
   return [...unevictable, ...remapped];
 }
 
-/** Drops the settings that already have their value: naming `home` again has side effects. */
+/** Drops the settings that already have their value: setting `home` again has side effects. */
 export function differingSettings(change: SettingsChange, settings: Settings): SettingsChange {
   const autoVoters = settings.autoVoters !== false;
   const present = { ...settings, autoVoters, leaseMs: configuredLease(settings) };

@@ -57,7 +57,7 @@ function settled(draft: Draft, shard: Shard, earlier: Shard | undefined): Shard 
   return { ...open, recoverySet: withInSync(draft, open, undefined) };
 }
 
-/** The shard continues without any of its journals. */
+/** Restarts the shard's recovery state, abandoning all its journals. */
 function restarted(draft: Draft, shard: Shard): Shard {
   const ended = { recovery: undefined, recoveryNotes: undefined, recoverySet: undefined };
   return withGap(draft, { ...shard, ...ended }, noSequence);
@@ -75,7 +75,7 @@ function withInSync(draft: Draft, shard: Shard, earlier: Shard | undefined): Sha
   for (const member of shard.inSync) {
     if (set !== undefined && hasMember(set, member)) continue;
     const former = set?.find(({ node }) => node === member.node);
-    // A process with its predecessor's checkpoint has only that one's journal at first.
+    // A process restored from a checkpoint initially has only its predecessor's journal.
     const isResumed = former !== undefined && hasMember(earlier?.inSync ?? [], former);
     const added = isResumed ? { ...former, ...member } : recoveryMember(draft, shard, member);
     set = [...(set ?? []).filter((one) => one !== former), added];

@@ -46,7 +46,7 @@ export function timedForRegions(settings: Settings, before: Settings): Settings 
   return goal === leaseGoalMs ? timed : askedForLease(timed, goal);
 }
 
-/** @param present the usual lease so far */
+/** @param present the current base lease duration */
 function baseLease(home: string, before: Settings, present: Duration): Duration {
   if (home !== "") return Math.max(present, wide.leaseMs);
   const isWide = before.home !== "" && present === wide.leaseMs;
@@ -70,7 +70,7 @@ export function regionChange(
     nextRegion: change.nextRegion ?? before.nextRegion,
     // Changing the home region cancels the request to continue without the old one.
     givenUp: change.givenUp ?? (change.home === undefined ? before.givenUp : ""),
-    // A different guarantee starts from scratch.
+    // Changing `home` or `survive` ends degraded mode.
     leftOut: change.home === undefined && change.survive === undefined ? before.leftOut : "",
   };
   const named = [change.home, change.nextRegion].filter((region) => region);
@@ -91,8 +91,8 @@ export function regionChange(
 }
 
 /**
- * Explains why the regions cannot hold what the changed settings promise. A region that others were
- * given up for may have less.
+ * Explains why the regions cannot meet the changed settings. A region that takes over from lost
+ * ones may have less capacity.
  */
 export function placementRefusal(draft: Draft, before: Settings): Refusal | undefined {
   const { settings } = draft;

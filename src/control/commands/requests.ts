@@ -30,9 +30,9 @@ export function respondWithoutApplying(
 }
 
 /**
- * Stores a result. When the table is full, the oldest row goes and the floor rises to that row's
- * index. The sender of the forgotten request had seen less (its basis is below that index) and
- * repeats the same basis on a retry, so the retry is refused.
+ * Stores a result. When the table is full, the oldest row is evicted and the floor rises to that
+ * row's index. The evicted request's basis is below that index and stays the same on a retry, so
+ * the retry is refused.
  */
 export function remembered(state: ControlState, requestId: string, row: RequestRow): ControlState {
   let requests = RequestTable.of(state.requests).with(requestId, row);

@@ -79,7 +79,7 @@ function settleMove(draft: Draft, move: MoveRecord): void {
   });
 }
 
-/** Records where an operator wants a replica. Replicas that have gone since are forgotten. */
+/** Pins a manually placed replica, and removes the pins of replicas that no longer exist. */
 function recordPinned(draft: Draft, { shard: id, to, what, parent }: MoveRecord): void {
   const shard = draft.shard(id);
   if (shard === undefined || draft.clusterVersion < 3 || what !== "copy") return;
@@ -91,7 +91,7 @@ function recordPinned(draft: Draft, { shard: id, to, what, parent }: MoveRecord)
   draft.putShard({ ...shard, pinned: pinned.length === 0 ? undefined : pinned });
 }
 
-/** Cancels a move whose target is being emptied, unless the target serves the shard already. */
+/** Cancels a move whose target is being drained, unless the target serves the shard already. */
 function giveUpDrained(draft: Draft, { id, to }: MoveRecord): void {
   const move = draft.underWay.get(id);
   if (move?.kind !== "move") return;
@@ -120,7 +120,7 @@ function replicaOf(draft: Draft, move: MoveRecord, shard: Shard): Standing | und
 
 /**
  * Whether the shard can neither spare a replica nor get another. Then the target joined while a
- * replica was missing, and the move would wait for the old replica's end forever.
+ * replica was missing, and the move would wait for the source replica's removal forever.
  */
 function isNeeded(draft: Draft, shard: Shard): boolean {
   const { nodes } = draft;

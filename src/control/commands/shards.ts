@@ -19,8 +19,8 @@ import { Batch, conflict, type Refusal } from "./outcome.js";
 import { duplicateIn } from "./shard-change.js";
 
 /**
- * Adds joining replicas on ACTIVE nodes and drops replicas that are not in sync. A follower that
- * joins keeps its data.
+ * Adds joining replicas on ACTIVE nodes and drops replicas that are not in sync. A read replica
+ * that joins keeps its data.
  */
 export function applyChangeCopies(draft: Draft, command: ChangeCopies): CommandResult {
   const batch = new Batch(draft);

@@ -91,7 +91,7 @@ export function applyAddToken(draft: Draft, command: AddToken): CommandResult {
   return done(draft);
 }
 
-/** Revokes all that is named, or nothing if a token is unknown. */
+/** Revokes all listed credentials, or none if a token is unknown. */
 export function applyRevokeAccess(draft: Draft, command: RevokeAccess): CommandResult {
   const { name, tokens, allTokens, certificatesBefore } = command;
   const user = userIn(draft.users, name);

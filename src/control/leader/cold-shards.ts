@@ -130,7 +130,7 @@ export class ColdStarts {
     }
   }
 
-  /** While nothing is served at all, waits for expected nodes that may still be starting. */
+  /** While no shard is being served, waits for expected nodes that may still be starting. */
   #isSettling({ state, roster, time }: LeaderView): boolean {
     const present = roster.live.filter(({ record }) => record.state === "ACTIVE").length;
     if (present >= this.#expectedNodes) return false;
@@ -173,7 +173,7 @@ export class ColdStarts {
   #isFollowed(shard: Shard, { state, roster, time }: LeaderView): boolean {
     const { givenUp, onHomeLost } = state.settings;
     if (givenUp === "" && onHomeLost !== "stale") return false;
-    // The journal of a node that is back has more than any read replica.
+    // A returned node's journal is more complete than any read replica.
     const isBack = ({ node, storeId }: RecoveryMember): boolean =>
       roster.live.some(({ record }) => record.id === node && record.storeId === storeId);
     if (shard.recoverySet?.some(isBack) && state.settings.journal !== "off") return false;

@@ -43,11 +43,11 @@ export type CoordinatorReady = {
   readonly successor: NodeId | undefined;
 };
 
-/** Plans between two ticks: plans that undo each other must not run at full speed. */
+/** The maximum planning passes per tick, so that conflicting plans cannot spin. */
 const plansPerTickMax = 16;
-/** Events are handled at once; changes that only time brings may wait this long. */
+/** Events trigger planning immediately; expired deadlines may wait this long. */
 const plansApartMs: Duration = 40;
-/** Planning costs time for every shard: with many thousands, plans are further apart. */
+/** Planning time grows with the shard count, so the interval does too. */
 const shardsPerMs = 256;
 /**
  * Shards checked from one tick to the next, on average: a few milliseconds' work. Otherwise, while
@@ -147,7 +147,7 @@ export class Coordinator {
     return leadership.detector.silence(member) < fullLease(this.#state.settings);
   }
 
-  /** The control state changed. */
+  /** Handles a change of the control state. */
   applied(state: ControlState, now: Instant): void {
     this.#announcements.applied(state, this.#state, now);
     const before = this.#state;
@@ -211,7 +211,7 @@ export class Coordinator {
 
   /** The work to do now, returned once; undefined means none. */
   ready(): CoordinatorReady | undefined {
-    // One plan for all events of a turn: each would find most of the others' work.
+    // Plan once for all events of a turn, since separate passes would mostly repeat each other.
     if (this.#planDueAt !== undefined) this.#plan(this.#planDueAt);
     const proposals = this.#proposals.drain();
     const readIndex = this.#rounds.drain();

@@ -7,13 +7,13 @@ import { memberText } from "../../model/shard-map.js";
 
 /** Limits within which the leader counts as healthy. */
 export type DetectorLimits = {
-  /** A tick later than this after the one before is late: the time between does not count. */
+  /** A longer gap between ticks is treated as a leader pause, and is not counted. */
   readonly tickGapMaxMs: Duration;
   /** A slower ReadIndex round proves nothing about the time before it ended. */
   readonly roundMaxMs: Duration;
 };
 
-/** Counts every process's silence during one leader term. */
+/** Measures the time since each process's last heartbeat, for one leader term. */
 export class Detector {
   #limits: DetectorLimits;
   /** Time in which ticks were on time and rounds succeeded. */
@@ -30,8 +30,8 @@ export class Detector {
   }
 
   /**
-   * Sets the limits for a new lease length. The silence of a process that was shorter than the old
-   * `leaseMs` restarts at 0: it was normal then, but could seem too long by the new limit ⚑.
+   * Sets the limits for a new lease length. Timers below the old `leaseMs` restart at 0: such gaps
+   * were normal then, but could exceed the new limit ⚑.
    */
   changeLimits(limits: DetectorLimits, leaseMs: Duration): void {
     this.#limits = limits;
@@ -66,7 +66,7 @@ export class Detector {
     return this.#lastContactAt.has(memberText(member));
   }
 
-  /** How long this process has been silent, in counted time; 0 if it is not watched. */
+  /** The counted time since the process's last heartbeat; 0 if it is not monitored. */
   silence(member: Member): Duration {
     const lastContactAt = this.#lastContactAt.get(memberText(member));
     return lastContactAt === undefined ? 0 : Math.max(0, this.#counted - lastContactAt);

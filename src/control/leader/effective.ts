@@ -9,7 +9,7 @@ import type { ProposalTracker } from "./proposals.js";
 import type { LeaderView } from "./roster.js";
 import type { ServeTimes } from "./serve-times.js";
 
-/** Proposes Effective for every namespace whose newest version runs in all shards. */
+/** Proposes Effective for every namespace whose newest version is applied by all shards. */
 export function planEffective(
   cluster: LeaderView,
   times: ServeTimes,
@@ -38,7 +38,7 @@ export function isReportAwaited({ namespaces }: ControlState): boolean {
   return isAwaited;
 }
 
-/** The greatest index up to which every shard runs all namespace changes. */
+/** The greatest index up to which every shard has applied all namespace changes. */
 function versionReached(cluster: LeaderView, times: ServeTimes): number {
   const reports = reportsOf(cluster);
   let reached = Number.POSITIVE_INFINITY;

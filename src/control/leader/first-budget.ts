@@ -23,7 +23,7 @@ export function planFirstBudget(state: ControlState, proposals: ProposalTracker)
 
 /**
  * Whether the budget is exactly what fits without the latest nodes. Nothing else in the state
- * distinguishes a reduced budget from a chosen one.
+ * distinguishes a reduced budget from an explicit one.
  */
 function wasCut(state: ControlState): boolean {
   const { maxBytes } = state.namespaces.get(defaultNamespaceName)?.config ?? firstNamespaceConfig;

@@ -16,12 +16,12 @@ export type Addressed = { readonly to: NodeId; readonly message: IndirectProbeQu
 
 type Reply = { readonly round: number; readonly heard: ReadonlySet<string> };
 
-/** Which nodes can reach which, as known in one leader's term. */
+/** Tracks reachability between nodes for one leader term. */
 export class IndirectProbe {
   readonly #term: Term;
   #round = 0;
   #requestedAt: Instant = longAgo;
-  /** The last response of each process, for as long as it proves anything. */
+  /** The last response of each process, until it expires. */
   readonly #responses = new Map<string, Reply>();
   /** The last round in which any node reached a process. */
   readonly #seenInRound = new Map<string, number>();

@@ -15,7 +15,8 @@ const cooldownMs: Duration = 3000;
 /** The retry delay after a failed transfer. */
 const pauseMs: Duration = 5000;
 /**
- * Rounds in which another voter must have reached more than the leader: one response may be lost.
+ * The number of rounds in which another voter must have better connectivity, since a single
+ * response may be lost.
  */
 const roundsMin = 2;
 

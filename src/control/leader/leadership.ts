@@ -103,7 +103,7 @@ export class Leadership {
     this.#watch(state);
   }
 
-  /** The current voters: one of them may be a better leader. */
+  /** Sets the current voters, which are the candidates for a leadership transfer. */
   votersAre(voters: Voters): void {
     this.#voters = voters;
   }
@@ -173,8 +173,8 @@ export class Leadership {
   }
 
   /**
-   * Checks everything once, if anything has changed since the last time; adds proposals to the book
-   * and returns the messages to send. Returns undefined if nothing has changed.
+   * Runs a planning pass: submits proposals and returns the messages to send. Returns undefined if
+   * nothing has changed since the last pass.
    */
   plan(
     state: ControlState,
@@ -188,7 +188,7 @@ export class Leadership {
     const slow = this.#slowJoins.among(state.shards, time);
     const messages = this.#planAll({ state, roster, slow, time }, proposals);
     this.#replanning.planned(basis, time);
-    // A request is repeated after a while, which only the next plan knows.
+    // Another pass is needed to schedule the retries of these requests.
     if (messages.length > 0) this.#replanning.changed();
     return messages;
   }

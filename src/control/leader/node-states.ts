@@ -116,7 +116,9 @@ export class NodeStates {
     return given.times.length >= 2;
   }
 
-  /** Whether enough others can hold all replicas: a busy machine must not drain itself. */
+  /**
+   * Whether the other nodes can hold all replicas, so that overload cannot drain the whole cluster.
+   */
   #canDrain(view: RosterEntry, { roster, state }: LeaderView, proposals: ProposalTracker): boolean {
     const others = roster.active.filter(({ member, record }) => {
       // A node that is about to be drained does not count.

@@ -7,7 +7,7 @@ import type { Command, CommandResult } from "../commands/command.js";
 
 export type CoordinatorProposal = { readonly token: number; readonly command: Command };
 
-/** The subject of a proposal: no other proposal may have the same one meanwhile. */
+/** The resources that a proposal locks while it is in flight. */
 export type ProposalScope = {
   readonly shards: readonly ShardId[];
   readonly nodes: readonly NodeId[];
@@ -15,7 +15,7 @@ export type ProposalScope = {
   readonly topic?: string;
 };
 
-/** The pause after a first refusal; doubles with each further one in a row. */
+/** The backoff after a rejection, doubled for each consecutive one. */
 const pauseMs: Duration = 25;
 const pauseMaxMs: Duration = 2000;
 
@@ -33,7 +33,7 @@ export class ProposalTracker {
   #refusedInARow = 0;
   #changes = 0;
 
-  /** Counts how often a scope became busy or free. */
+  /** Incremented whenever a scope is locked or released. */
   get changes(): number {
     return this.#changes;
   }
@@ -93,7 +93,7 @@ export class ProposalTracker {
     return drained;
   }
 
-  /** Forgets everything: this node no longer leads. Token numbers continue. */
+  /** Discards all proposals on loss of leadership. Tokens are not reused. */
   clear(): void {
     this.#entries.clear();
     this.#shards.clear();

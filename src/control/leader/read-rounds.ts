@@ -3,7 +3,9 @@
 
 import { after, type Duration, type Instant, longAgo, never } from "../../base/time.js";
 
-/** Rounds at once: a slow round must not stop the next, but rounds must not pile up. */
+/**
+ * The maximum concurrent rounds: a slow round must not stop the next, but rounds must not pile up.
+ */
 const roundsMax = 3;
 /**
  * The pause between two rounds, as a fraction of the heartbeat interval: one round confirms all
@@ -18,7 +20,7 @@ export class LeaseRounds {
   #lastStart: Instant = longAgo;
   #outgoing: number[] = [];
 
-  /** A new leadership: earlier rounds no longer count. */
+  /** Discards the rounds of the previous leader term. */
   reset(): void {
     this.#startedAt.clear();
     this.#outgoing = [];

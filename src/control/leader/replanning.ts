@@ -11,7 +11,7 @@ import type { Roster, RosterEntry } from "./roster.js";
 /** The longest interval between planning passes, so that a missed change cannot persist. */
 const pauseMsMax: Duration = 30_000;
 
-/** Everything that plans read, apart from time and their own notes. */
+/** All inputs of the planners, other than time and their own state. */
 export type PlanBasis = {
   readonly state: ControlState;
   readonly roster: Roster;
@@ -21,11 +21,11 @@ export type PlanBasis = {
 
 /** Tracks the last planning pass of one leader term. */
 export class Replanning {
-  /** Undefined means the last plan must be followed by another. */
+  /** Undefined forces another pass. */
   #basis: PlanBasis | undefined;
   #next: Instant = longAgo;
 
-  /** Whether a plan on this basis could find something to do that the last one did not. */
+  /** Whether the inputs have changed or a deadline has passed since the last pass. */
   isDue(basis: PlanBasis, now: Instant): boolean {
     const last = this.#basis;
     if (last === undefined || now >= this.#next) return true;
@@ -81,7 +81,7 @@ function isRepeat(heartbeat: Heartbeat | undefined, last: Heartbeat | undefined)
   );
 }
 
-/** Whether plans see no difference: many entries change only which requests are remembered. */
+/** Whether the states are equivalent for planning. Many entries change only the request table. */
 function isAlike(state: ControlState, last: ControlState): boolean {
   if (state === last) return true;
   const { appliedIndex, requests, requestFloor } = state;

@@ -25,7 +25,7 @@ export type ServeObservation = {
 /** The serve times of all shards during one leader term. */
 export class ServeTimes {
   readonly #times = new Map<ShardId, ServeTime>();
-  /** Leases of earlier leaders may last until then. */
+  /** The time until which leases granted by earlier leaders may last. */
   readonly #floor: Instant;
   /**
    * The shards that each node recently took over from a fenced primary, and perhaps some that it

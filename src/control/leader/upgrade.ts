@@ -11,7 +11,7 @@ import type { NodeId } from "../../model/ids.js";
 import type { RaiseVersion } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
 
-/** Why a node keeps the cluster from the next version. */
+/** Why a node blocks the upgrade to the next version. */
 export type UpgradeBlocker = {
   readonly node: NodeId;
   /** `down`: no connection. `old`: its release does not support the next version. */

@@ -35,7 +35,7 @@ export function spreadProblem(
 }
 
 /**
- * The next vote to move, so that the votes suit home in the end.
+ * The next voter swap towards a placement that suits the home region.
  * @param candidates responsive non-voters that are caught up
  */
 export function nextSwap(

@@ -48,9 +48,9 @@ export function nextVoters(
 }
 
 /**
- * The next vote to move to a zone or machine with fewer voters. It stays in its region, so this
+ * The next voter to move to a zone or machine with fewer voters. It stays in its region, so this
  * never undoes vote-spread.ts. Every move lowers the number of voters that fail together, so the
- * moves come to an end.
+ * process terminates.
  * @param leader keeps its vote if another one can move instead
  */
 export function nextZoneSwap(
@@ -83,7 +83,7 @@ function leastCrowded(
   return nodes.toSorted((a, b) => crowdAt(a, placed) - crowdAt(b, placed))[0];
 }
 
-/** Orders nodes by the placed ones in their region, then in their zone, then on their machine. */
+/** Ranks a node by the number of voters in its region, then in its zone, then on its machine. */
 function crowdAt(node: NodeRecord, placed: readonly NodeRecord[]): number {
   const inRegion = placed.filter((one) => one.region === node.region);
   const inZone = inRegion.filter((one) => one.zone === node.zone);

@@ -66,7 +66,7 @@ export class LeaseGrantor {
     return this.#awaiting.size > 0;
   }
 
-  /** A round begins: it can confirm the heartbeats that arrived before ⚑. */
+  /** Starts a round, which can confirm only heartbeats that have already arrived ⚑. */
   roundBegun(token: number): void {
     this.#rounds.set(token, { heartbeats: [...this.#awaiting.values()], index: undefined });
     this.#awaiting.clear();
@@ -131,7 +131,7 @@ export class LeaseGrantor {
 
   /**
    * When every lease that THIS leader granted the process has ended; `longAgo` if it has already.
-   * Ask after the freeze. Earlier leaders' leases end a full lease after the election.
+   * Call this after the freeze. Earlier leaders' leases end a full lease after the election.
    */
   leaseEnd(member: Member): Instant {
     if (this.gaveUp(member)) return longAgo;

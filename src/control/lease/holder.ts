@@ -58,7 +58,7 @@ export class LeaseHolder {
   }
 
   changeSettings(settings: Settings): void {
-    // The next heartbeat may be due only after a shorter lease has ended.
+    // Otherwise a shorter lease could expire before the next heartbeat.
     if (settings.heartbeatMs < this.#settings.heartbeatMs) this.expedite();
     this.#settings = settings;
   }

@@ -6,7 +6,7 @@
 import { after, type Duration, type Instant, longAgo, never } from "../../base/time.js";
 import { fullLease, type Settings, settingsForLease } from "../../model/settings.js";
 
-/** The settings after a request for another length. */
+/** The settings after a request to change the lease duration. */
 export function askedForLease(settings: Settings, goal: Duration): Settings {
   const request = { ...settings, leaseGoalMs: goal };
   // ⚑ longer-lease-is-awaited-first

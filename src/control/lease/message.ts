@@ -74,7 +74,7 @@ const lostPermits = struct({
   lostMs: counter(),
 });
 
-/** A process' part of the budget of one namespace's origin. */
+/** A process's share of one namespace's origin limit. */
 const originReport = struct({
   namespace: counter<NamespaceId>(),
   /** The permits that the node holds, in use or free. */
@@ -110,7 +110,7 @@ const heartbeatContent = struct({
   reports: list(primaryReport),
   /** Repeated in every heartbeat until an entry ends it. */
   released: list(releasedShard),
-  /** The process was asked to stop and wants to hand over everything it leads. */
+  /** Whether the process is shutting down and needs its primaries handed over. */
   leaving: flag,
   /** Unused since the first format; always false. */
   lagging: flag,
@@ -135,7 +135,7 @@ const leaseMessage = union(
        * that it did not, or a later heartbeat was confirmed since.
        */
       gaveUpThrough: counter(),
-      /** The greatest of its heartbeats whose confirmation arrived, 0 means none yet. */
+      /** The latest heartbeat whose confirmation the node has received; 0 if none. */
       heardSeq: counter(),
       ...heartbeatContent.fields,
     }),
@@ -239,7 +239,7 @@ export type IndirectProbeResponse = Of<"hearing-answer">;
 
 const format = new VersionedFormat("a lease message", 2, leaseMessage);
 
-/** @param version the cluster's, as applied here */
+/** @param version the locally applied cluster version */
 export function encodeLeaseMessage(
   message: LeaseMessage,
   version: ClusterVersion = spokenVersions.oldest,

@@ -4,7 +4,7 @@
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
 import type { Settings } from "../../model/settings.js";
 
-/** A lease that is shorter than this many times the delay of the event loop is too short. */
+/** The minimum lease duration, as a multiple of the event loop lag. */
 const lagsMin = 8;
 /**
  * An extended lease covers this many lags: the next burst may be worse, and each change is slow.
@@ -25,7 +25,7 @@ export type WantedLease = {
   readonly leaseUsualMs: Duration | undefined;
 };
 
-/** The delays of one process, and the lease that they require. */
+/** Tracks the event loop lag of one process, and the lease duration that it requires. */
 export class Slowness {
   /** The longest delay of each second, the latest last. */
   #seconds: Second[] = [];

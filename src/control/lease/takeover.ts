@@ -26,8 +26,8 @@ export class TakeoverWaits {
   }
 
   /**
-   * This process applied that it is the primary of `shard`, at its current epoch. If it also led
-   * the epoch just before, no other node served in between, and its own wait continues: an aborted
+   * Starts the wait when this process becomes primary of `shard`. If it was also primary in the
+   * previous epoch, no other node served in between, and its own wait continues: an aborted
    * handover or a resumption neither extends nor shortens it ⚑. A clean takeover needs no wait.
    */
   learned(shard: TakenOver, now: Instant): void {
@@ -39,12 +39,12 @@ export class TakeoverWaits {
     this.#waits.set(shard.id, { epoch, ordinal, until });
   }
 
-  /** This process is no longer the shard's primary. */
+  /** Call this when the process is no longer the shard's primary. */
   lost(shard: ShardId): void {
     this.#waits.delete(shard);
   }
 
-  /** The leader sent the remaining time, counted from now. It can only shorten the wait. */
+  /** Applies the remaining time reported by the leader, which can only shorten the wait. */
   shorten(wait: ServeAfter, now: Instant): void {
     const own = this.#waits.get(wait.shard);
     if (own === undefined || own.epoch !== wait.epoch) return;

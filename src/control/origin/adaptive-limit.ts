@@ -29,7 +29,7 @@ export class AdaptiveLimit {
   /**
    * Records a successful load.
    * @param running the number of concurrent loads when this one ended, including itself
-   * @param bounds.granted the most that could run
+   * @param bounds.granted the number of permits held
    * @param bounds.ceiling the upper bound of the limit
    */
   worked(tookMs: Duration, running: number, { granted, ceiling }: Bounds): void {

@@ -20,7 +20,7 @@ export type FlushEnd =
       readonly refused: ReadonlyMap<number, string>;
       readonly delayed?: ReadonlySet<number>;
     }
-  /** Nothing was written, but through no fault of this batch. */
+  /** Nothing was written, for a reason unrelated to this batch. */
   | { readonly kind: "again" }
   /** Nothing was written, or the outcome is unknown. */
   | { readonly kind: "failed" };
@@ -65,7 +65,7 @@ export class FlushQueue {
     return chosen;
   }
 
-  /** A batch was logged with the current values of these items. */
+  /** Records that a batch was logged with the current values of these items. */
   begin(name: Sequence, items: readonly Item[]): void {
     this.#batch = { name, items, isSent: false };
   }
@@ -83,7 +83,7 @@ export class FlushQueue {
     return batch.name;
   }
 
-  /** The batch has ended. Returns the items that are clean, unless they were changed meanwhile. */
+  /** Completes the batch. Returns the items that are clean, unless they were changed meanwhile. */
   end(name: Sequence, end: FlushEnd, now: Instant): readonly Item[] {
     const batch = this.#batch;
     if (batch?.name !== name) return [];

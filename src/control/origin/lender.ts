@@ -14,7 +14,7 @@ import { permitsOf } from "./shares.js";
 
 type Namespace = {
   readonly loans: Loans;
-  /** The longest time that a load may take, also by an earlier setting. */
+  /** The longest load timeout under the current or an earlier setting. */
   longestMs: Duration;
 };
 
@@ -44,7 +44,7 @@ export class PermitLender {
     for (const { namespace, lost: permits, lostMs, ...report } of origins) {
       const existing = this.#namespaces.get(namespace);
       if (existing === undefined) continue;
-      // Each process on the way has stretched the time a little.
+      // Cap the time, since each process that relayed it has added a margin.
       const max = fullLease(settings) + loadMsMax(existing.longestMs, settings);
       const until = after(now, Math.min(stretched(lostMs, settings), max));
       existing.loans.onReport(name, { report, heardSeq, lost: { permits, until } }, nodes);

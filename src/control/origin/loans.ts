@@ -16,9 +16,9 @@ type Loan = {
   sent: Sent[];
   /** The most permits that the node may hold, whichever confirmations arrive. */
   held: number;
-  /** The lost permits that it knows of. */
+  /** The number of lost permits that the process has acknowledged. */
   knows: number;
-  /** The last turn in which it got a permit that others wanted, too. */
+  /** The last rotation in which it received a contended permit. */
   turn: number;
 };
 
@@ -36,7 +36,7 @@ export type ReceivedReport = {
 
 /** If permits do not suffice for all nodes that want one, they rotate this often. */
 const turnMs: Duration = 1000;
-/** Confirmations remembered for each process. The oldest ones are joined. */
+/** Confirmations remembered for each process. The oldest ones are merged. */
 const sentMax = 16;
 
 export class Loans {
@@ -47,13 +47,13 @@ export class Loans {
   readonly #loans = new Map<string, Loan>();
   /** The sum of all `held`. */
   #held = 0;
-  /** The loans of processes that are gone. */
+  /** The allocations of dead processes. */
   readonly #ended = new Map<string, { readonly loan: Loan; readonly until: Instant }>();
   /** The permits that earlier leaders had lost. */
   #inherited: LostPermits = { permits: 0, until: longAgo };
   /** The permits that processes had when this leader received their first reports. */
   #permitsAtFirst = 0;
-  /** The lost permits that a later leader would learn of, too. */
+  /** The lost permits known to a majority, and so to any later leader. */
   #lostRecorded = 0;
   #sharedAt: Instant = longAgo;
   #shares: ReadonlyMap<string, number> = new Map();
@@ -75,7 +75,7 @@ export class Loans {
     loan.knows = loan.sent.findLast(({ seq }) => seq <= heardSeq)?.lost ?? loan.knows;
     loan.sent = loan.sent.filter(({ seq }) => seq >= heardSeq);
     this.#weigh(loan);
-    // Every later leader reaches a majority, too.
+    // Require a majority, which intersects that of every later leader.
     if (this.#loans.size * 2 <= nodes) return;
     const min = Math.min(...[...this.#loans.values()].map(({ knows }) => knows));
     this.#lostRecorded = Math.max(this.#lostRecorded, min);
@@ -130,7 +130,7 @@ export class Loans {
   }
 
   /**
-   * The permits for all living processes. Together with the lost ones they are at most twice the
+   * The permits for all live processes. Together with the lost ones they are at most twice the
    * budget. A lost permit is replaced only when a later leader would know of it, too: otherwise
    * that one would replace it once more.
    */

@@ -27,7 +27,7 @@ const noKeys: readonly KeyAddress[] = [];
 export class Origins {
   readonly #random: Random;
   readonly #states = new Map<NamespaceId, OriginState>();
-  /** The newest heartbeat whose confirmation counts. */
+  /** The newest heartbeat whose grant has been applied. */
   #grantedSeq = 0;
 
   constructor(random: Random) {

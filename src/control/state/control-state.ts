@@ -54,7 +54,10 @@ const node = joined(
      * returns with its replicas; undefined means that it did not.
      */
     leftAt: omittable(since(3, optional(double()), undefined), undefined),
-    /** Set from when it joins until it has its share of the shards, or an operator objects. */
+    /**
+     * Set from when it joins until it has its share of the shards, or an operator cancels the
+     * rebalance.
+     */
     isNewcomer: omittable(since(3, optional(flag), undefined), undefined),
   }),
   flags({
@@ -78,7 +81,7 @@ const namespace = struct({
   id: counter<NamespaceId>(),
   name: text(),
   version: counter(),
-  /** Greatest version known to run on every shard's primary. */
+  /** The highest version known to be applied by all primaries. */
   effectiveVersion: counter(),
   /** Counts flushes from 1. */
   generation: counter(),
@@ -104,7 +107,7 @@ export function readModeOf({ config, hasReadMode }: NamespaceRecord): ReadMode {
 
 /**
  * `closed` means that a later record has the outcome; `lossy` means writes may be lost, and deleted
- * items back.
+ * items may reappear.
  */
 const durableOutcomes = ["closed", "exact", "lossy", "lost"] as const;
 
@@ -147,7 +150,7 @@ const historyRow = struct({
 });
 export type HistoryRow = ValueOf<typeof historyRow>;
 
-/** A map by a key of its records; a snapshot holds it as a list. */
+/** A map keyed by a field of its records, stored as a list in snapshots. */
 function by<K extends string | number, T>(
   record: Shape<T>,
   keyOf: (one: T) => K,

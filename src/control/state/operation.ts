@@ -48,8 +48,7 @@ export const operation = joined(
   head,
   union({
     /**
-     * The primary of a shard gives its role to another in-sync replica; the shard names it
-     * `pendingOp`.
+     * Transfers the primary role to another in-sync replica. The shard refers to it in `pendingOp`.
      */
     "hand-over": struct({
       ...onShard,
@@ -184,7 +183,7 @@ export function drainOf(underWay: Operations, node: NodeId): DrainRecord | undef
   return undefined;
 }
 
-/** The handover that a shard names as in progress. */
+/** The handover that a shard's `pendingOp` refers to. */
 export function handOverOf(
   operations: Operations,
   shard: { readonly pendingOp: number | undefined },

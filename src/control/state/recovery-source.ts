@@ -13,7 +13,7 @@ type Offer = PlainOffer & { readonly problem: string | undefined };
 
 export type Source =
   | { readonly kind: "restore"; readonly offer: Offer }
-  /** No node has anything. */
+  /** No node has any data to restore. */
   | { readonly kind: "empty" }
   | { readonly kind: "wait"; readonly nodes: readonly NodeId[] };
 
@@ -125,12 +125,12 @@ function isAmong(responses: readonly Offer[], node: NodeId): boolean {
 export type RecoveringNamespace = {
   readonly name: string;
   readonly shards: number[];
-  /** The nodes whose journals it waits for; none = it is being restored. */
+  /** The nodes whose journals are awaited; empty while the restore is running. */
   readonly awaited: string[];
   /** Where journals are damaged, and why others cannot be read or replayed. */
   readonly damage: string[];
   readonly failures: string[];
-  /** Whether it only grants no locks, until the lost ones have expired. */
+  /** Whether only locks are unavailable, until the lost ones have expired. */
   readonly locksOnly: boolean;
 };
 

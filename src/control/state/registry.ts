@@ -24,7 +24,7 @@ export function isCurrent(nodes: Registry, member: Member): boolean {
   return record !== undefined && record.state !== "GONE";
 }
 
-/** Whether the process may lead shards: ACTIVE, or DRAINING until it is empty. */
+/** Whether the process may be a primary: ACTIVE, or DRAINING until it is empty. */
 export function isEligible(nodes: Registry, member: Member): boolean {
   const state = currentRecord(nodes, member)?.state;
   return state === "ACTIVE" || state === "DRAINING";

@@ -78,7 +78,7 @@ export type ShardServiceState = "serving" | "failing-over" | "handing-over" | "n
 
 /**
  * The shard's state by its record: failing-over if its primary is lost and an in-sync replica can
- * follow, no-primary if none can. It does not say whether a lease is held.
+ * take over, no-primary if none can. It does not say whether a lease is held.
  */
 export function shardStateOf(shard: Shard, nodes: Registry): ShardServiceState {
   const { primary } = shard;

@@ -5,7 +5,7 @@ import type { NodeId } from "../../model/ids.js";
 import type { ControlState, NodeRecord } from "./control-state.js";
 import { holdsItems } from "./registry.js";
 
-/** A part of every shard's replicas. */
+/** A region and the number of each shard's replicas that belong there. */
 export type Site = {
   /** Undefined means any region. */
   readonly region: string | undefined;
@@ -18,8 +18,8 @@ export type Site = {
 type SiteBasis = Pick<ControlState, "settings" | "nodes">;
 
 /**
- * The sites of all shards' replicas, the primaries' first. While the home region has no node that
- * counts, the next region takes its place.
+ * The sites of all shards' replicas, the primaries' first. While the home region has no eligible
+ * node, the next region takes its place.
  * @param excluding nodes that do not count, besides those that are gone
  */
 export function sitesOf(
@@ -43,7 +43,7 @@ export function sitesOf(
     : [site(first, copies)];
 }
 
-/** Whether a node may hold this part of the replicas. */
+/** Whether the node belongs to the site. */
 export function isAt({ region }: Site, node: { readonly region: string } | undefined): boolean {
   return region === undefined || node?.region === region;
 }

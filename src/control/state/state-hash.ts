@@ -83,7 +83,9 @@ class StateHasher {
     return hash32(whole.finish());
   }
 
-  /** The hash of a list. Most records were in the previous list too, shifted by one distance. */
+  /**
+   * The hash of a list. Most records were in the previous list too, shifted by a constant offset.
+   */
   #hashOfList<T extends object>(list: readonly T[], shape: Shape<T>): number {
     return this.#once(list, () => {
       const before = this.#lists.get(shape) ?? { list: [], hashes: new Uint32Array() };

@@ -1,5 +1,5 @@
-// How long a shard without a reachable replica waits for the sake of unevictable items, before it
-// starts empty (PROTOCOL §6.7).
+// How long a shard without a reachable replica delays its cold start to preserve unevictable items
+// (PROTOCOL §6.7).
 
 import type { Duration } from "../../base/time.js";
 import { isVolatile } from "../../model/namespace-config.js";

@@ -39,7 +39,7 @@ const readsToStayCached = 4;
  * work: a node with twenty requests a second is busy with its own heartbeats.
  */
 const abilityMin = 5000;
-/** The node's capacity is remembered while it has less to do, and fades by this much a second. */
+/** The decay per second of the capacity estimate while the node is underutilized. */
 const fade = 0.995;
 
 type Treated = HotKey & { readonly until: Instant; readonly hint: HotHint };
@@ -48,7 +48,7 @@ const retained: HotHint = { ms: hintMs, keep: true };
 const spread: HotHint = { ms: hintMs, keep: false };
 
 export class HotKeys {
-  /** Sees every request of the primaries and replicas here. */
+  /** Samples the requests to all local replicas. */
   readonly sampler = new KeySampler();
   readonly #busyShare: () => number;
   #hot: readonly Treated[] = [];
@@ -80,7 +80,7 @@ export class HotKeys {
     return this.#busy;
   }
 
-  /** The advice for a client that has read a key. */
+  /** The hot key hint for a client that has read the key. */
   hint(namespace: ResolvedNamespace, key: Uint8Array): HotHint | undefined {
     for (const one of this.#hot) {
       if (!bytesEqual(one.key, key) || one.namespace !== namespace.name) continue;
@@ -121,7 +121,7 @@ export class HotKeys {
         hot.push(treated(use, { previous, weight, load, seconds, now, until }));
       }
     }
-    // Hardly used in this window, but clients continue helping for a while.
+    // Keep the hints of keys that have cooled down until they expire.
     for (const one of before) if (one.until > now) hot.push({ ...one, ...nothing });
     hot.sort((a, b) => b.weight - a.weight);
     this.#hot = hot.slice(0, limits.hotKeysMax);

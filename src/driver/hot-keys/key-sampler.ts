@@ -26,7 +26,7 @@ const capacity = 64;
 const samplesPerStep = 1024;
 /** Bytes of a value that cost as much as a small request. */
 const bytesPerUnit = 8192;
-/** A key is remembered when it is seen this often: most are never seen again. */
+/** A key's bytes are copied only after this many samples, since most keys never recur. */
 const seenToKeep = 2;
 
 type SampledKey = Omit<KeyUse, "key"> & { key: Uint8Array | undefined; seen: number };
@@ -35,7 +35,10 @@ export class KeySampler {
   readonly #heaviest = new SpaceSaving(capacity);
   readonly #uses: SampledKey[] = [];
   readonly #random = new Random(1);
-  /** One in this many requests is sampled. The gaps vary, so that no client's rhythm fits them. */
+  /**
+   * One in this many requests is sampled. The gaps are random, to avoid aliasing with periodic
+   * clients.
+   */
   #interval = 1;
   #skip = 1;
   #samples = 0;
@@ -46,7 +49,7 @@ export class KeySampler {
     return --this.#skip <= 0;
   }
 
-  /** Counts a read, if it {@link isNext}. @param bytes of its value */
+  /** Samples a read if {@link isNext} selects it. @param bytes the size of the value */
   read(namespace: ResolvedNamespace, key: Uint8Array, bytes: number): void {
     this.#sample(namespace, key, "reads", bytes);
   }
@@ -66,7 +69,7 @@ export class KeySampler {
     use.key ??= key.slice();
   }
 
-  /** The uses since the last call, and the cost of all requests together. */
+  /** Returns and resets the usage by key and the total cost of all requests. */
   drain(): { readonly uses: readonly KeyUse[]; readonly cost: number } {
     const uses = this.#uses.filter((use): use is SampledKey & KeyUse => use.key !== undefined);
     const cost = this.#cost;

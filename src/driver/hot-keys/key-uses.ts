@@ -14,20 +14,20 @@ export class KeyUses {
     this.#store = store;
   }
 
-  /** Counts a read that found this many bytes. Returns the advice for its caller about the key. */
+  /** Counts a read of this many bytes. Returns the key's hot key hint, if any. */
   read(namespace: ResolvedNamespace, key: Uint8Array, bytes: number): HotHint | undefined {
     const { sampler } = this.#hotKeys;
     if (sampler.isNext()) sampler.read(namespace, key, bytes);
     return this.#hotKeys.hint(namespace, key);
   }
 
-  /** Counts a plain request with a value of this many bytes, which the sampler wants to see. */
+  /** Counts a sampled fast path request with a value of this many bytes. */
   plain(item: PlainItem, use: "read" | "write", bytes: number): void {
     const namespace = this.#store.configOf(item.namespace);
     if (namespace !== undefined) this.#hotKeys.sampler[use](namespace, item.key, bytes);
   }
 
-  /** The advice for the caller of a plain read. */
+  /** The hot key hint for a fast path read. */
   hint(item: PlainItem): HotHint | undefined {
     if (this.#hotKeys.list.length === 0) return undefined;
     const namespace = this.#store.configOf(item.namespace);

@@ -14,7 +14,7 @@ import { resultOf, type Task } from "./task.js";
 
 export type Segment = {
   readonly file: number;
-  /** Undefined means that it is unreadable, so it may have had any slots. */
+  /** Undefined if the header is unreadable, in which case the segment may cover any slots. */
   readonly header: SegmentHeader | undefined;
   /** The replica's last sequence when the segment began; 0 means unknown. */
   readonly first: Sequence;
@@ -41,7 +41,7 @@ export class Catalog {
   readonly files: JournalFiles;
   /** Whether the segments of earlier processes are known. */
   isLoaded: boolean;
-  /** The files of other stores, which this data directory had before. */
+  /** Files left in this data directory under previous store ids. */
   readonly foreign = new Map<StoreId, number[]>();
   readonly #segments = new Map<number, Segment>();
   readonly #earlier: readonly number[];

@@ -1,6 +1,5 @@
-// Budgets the disk space of a node's journals (PROTOCOL §21). Growth stops while there is room
-// to journal deletions and to rewrite the largest shard, which is how space comes back and what a
-// restart needs.
+// Budgets the disk space of a node's journals (PROTOCOL §21). Growth stops while there is room to
+// journal deletions and to rewrite the largest shard, which both compaction and a restart require.
 
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { Clock } from "../../ports/clock.js";
@@ -51,7 +50,7 @@ export class DiskSpace {
     const now = clock.now();
     if (now >= this.#remeasureAt) this.#remeasure(now);
     let free = files.freeBytes();
-    // The reserve is meant for them.
+    // Bases in progress may use the reserve, so their bytes count as free.
     for (const { baseBytes } of this.#bases.keys()) free += baseBytes;
     const isLow = free < this.#neededBytes;
     if (isLow === this.isLow) return;

@@ -21,7 +21,7 @@ const retryMs = 5000;
 
 export class Disposal {
   readonly #parts: DisposalParts;
-  /** For each segment, the folders that it was set aside in or does not belong in. */
+  /** For each segment, the quarantine folders for which it has already been reviewed. */
   readonly #reviewed = new WeakMap<Segment, Set<string>>();
   #isBusy = false;
   #cancel: (() => void) | undefined;
@@ -50,7 +50,7 @@ export class Disposal {
     this.#cancel?.();
   }
 
-  /** Starts the review if it can. */
+  /** Whether the segment must be reviewed before deletion. Starts the review if possible. */
   #awaitsReview(segment: Segment, shards: readonly Shard[]): boolean {
     const own = shards.filter(({ slots }) => overlapOf(slots, slotsOf(segment)));
     // A replica may write its new base before this node learns how the recovery has ended.

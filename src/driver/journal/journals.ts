@@ -122,7 +122,7 @@ export class Journals {
     return problem;
   }
 
-  /** Whether replies of a primary here wait for its disk. */
+  /** Whether any local primary's replies are waiting for the disk. */
   get isHoldingReplies(): boolean {
     return [...this.#options.copies.values()].some(({ replica, journal }) => {
       return replica.role() === "primary" && journal.awaitsSync;

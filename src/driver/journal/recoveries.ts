@@ -42,11 +42,11 @@ export type Recovered = {
 
 type Replayed = Piece & { readonly store: ShardStore };
 
-/** This node's work on one closure of one shard. */
+/** This node's state for one recovery of a shard. */
 type Attempt = {
   readonly since: Epoch;
   readonly seenAt: Instant;
-  /** How long the shard had waited for the same nodes before, for its unevictable items. */
+  /** The time already spent waiting for the same nodes, on account of unevictable items. */
   readonly waitedMs: number;
   /** `failed` means the journal cannot be read, or does not fit into memory. */
   phase: "new" | "surveying" | "surveyed" | "replaying" | "replayed" | "failed";
@@ -55,18 +55,18 @@ type Attempt = {
   replay?: Replay | undefined;
   replayed?: readonly Replayed[];
   cancel?: () => void;
-  /** When a failed attempt starts over, and the pause before that. */
+  /** When a failed attempt is retried, and the current backoff. */
   retry?: { readonly at: Instant; readonly pauseMs: number };
   submittedAt: Instant;
 };
 
-/** Milliseconds until a command without effect is submitted again. */
+/** The resubmission interval for a command that has not taken effect. */
 const repeatMs = 500;
 /** The initial and maximum backoff after a failed attempt. */
 const retryMs = { first: 5000, most: 300_000 };
 /** How long an exact offer waits for the other members' offers. */
 const comparisonMs = 30_000;
-/** Shards whose files are read at the same time. */
+/** The maximum number of shards whose files are read concurrently. */
 const tasksMax = 4;
 
 export class Recoveries {
@@ -120,7 +120,7 @@ export class Recoveries {
     }
   }
 
-  /** Starts due work, and submits what the control state lacks. */
+  /** Starts due work, and submits the commands that the control state does not reflect yet. */
   maintain(now: Instant): void {
     const { catalog, self, submit } = this.#parts;
     const state = this.#parts.state();
@@ -151,7 +151,10 @@ export class Recoveries {
     return this.#attempts.get(id)?.since === restored.since;
   }
 
-  /** Turns the replayed data into the store of a shard that {@link isSourceOf} and has none. */
+  /**
+   * Installs the replayed data as a shard's store. Requires {@link isSourceOf} and no existing
+   * store.
+   */
   adopt({ id, restored }: Shard): Recovered {
     const { engine, clock } = this.#parts;
     const replayed = this.#attempts.get(id)?.replayed ?? [];

@@ -28,9 +28,12 @@ export type ReplayParts = {
   readonly scratch: { opened: number };
 };
 
-/** Items that are moved between two pauses. */
+/** The number of items moved before yielding to the event loop. */
 const movesPerTurn = 8192;
-/** A replay without room checks at this interval, and continues anyway after this many checks. */
+/**
+ * A replay that is out of memory polls at this interval, and continues anyway after this many
+ * checks.
+ */
 const roomWait = { everyMs: 20, looksMax: 150 };
 
 export class Replay {

@@ -54,7 +54,7 @@ const placeholder = new Uint8Array(bodyAt);
 
 const slots = struct({ lo: counter<Slot>(), hi: counter<Slot>() });
 
-/** The start of an earlier segment, which yields the items of these slots. */
+/** A prefix of an earlier segment that supplies the items of these slots. */
 const parent = struct({ file: counter(), bytes: counter(), slots, behindMs: counter() });
 export type Parent = ValueOf<typeof parent>;
 
@@ -81,7 +81,7 @@ export function beginFrame(bodyBytes: number): Writer {
   return new Writer(bodyAt + bodyBytes + 1).raw(placeholder);
 }
 
-/** The bytes of a frame, to be used at once. */
+/** Returns the encoded frame. Consume it immediately, since the buffer may be reused. */
 export function endFrame(
   writer: Writer,
   kind: FrameKind,

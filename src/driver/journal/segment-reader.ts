@@ -15,7 +15,7 @@ export type SegmentRead = {
   readonly take: (frame: Frame, end: number) => Task<void> | undefined;
 };
 
-/** The node does other work between two blocks, so this also bounds its pauses. */
+/** The read size. The reader yields between blocks, so this also bounds event loop stalls. */
 const blockBytes = 128 * 1024;
 
 /**

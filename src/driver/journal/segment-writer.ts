@@ -18,7 +18,7 @@ import {
   segmentHeader,
 } from "./segment-format.js";
 
-/** The memory of every chunk, which is copied into its frame at once. */
+/** A scratch buffer shared by all chunks, each of which is copied into its frame immediately. */
 const chunkRoom = new Uint8Array(272 * 1024);
 
 /** Every method that writes throws if the disk fails. */

@@ -45,7 +45,7 @@ export type JournalEnvironment = {
   readonly pace: JournalPace;
   /** Whether one of these namespaces would be emptied if a power failure lost any of its writes. */
   readonly needsSyncs: (namespaces: readonly NamespaceId[]) => boolean;
-  /** Segments may have become obsolete. */
+  /** Called when segments may have become obsolete. */
   readonly onClosed: () => void;
   readonly onError: (error: StoreError) => void;
 };
@@ -184,7 +184,7 @@ export class ShardJournal implements ReplicaJournal {
     const { store } = this.#replica();
     const writer = this.#writer;
     const isShort = this.#parts.space.isLow && (this.#wantedMode() ?? "off") !== "off";
-    // Every time, since a split or a refill replaces the store's state.
+    // Set this on every call, since a split or resynchronization replaces the store's state.
     // ⚑ full-disk-stops-growth
     store.setDiskFull(isShort);
     if (isShort !== this.isShortOfSpace) {
@@ -215,7 +215,7 @@ export class ShardJournal implements ReplicaJournal {
     return space.isLow && primary !== undefined && primary.incarnation !== writer.incarnation;
   }
 
-  /** With `journal=off`, the data would be gone from memory, so it is written now, all at once. */
+  /** With `journal=off`, writes a whole base synchronously before the data leaves memory. */
   retain(): void {
     const { store } = this.#replica();
     if (this.#wantedMode() !== "off" || store.durable.length === 0) return;
@@ -255,13 +255,13 @@ export class ShardJournal implements ReplicaJournal {
     const { header, segment } = writer;
     for (const id of header.namespaces) lacking.delete(id);
     const parent = { file: segment.file, bytes: segment.bytes, slots: header.slots, behindMs: 0 };
-    // A parent that still waits for its first sync passes that wait on.
+    // If the parent's first sync is still pending, the new segment must await a sync too.
     const mode = this.#isStrict ? undefined : header.mode;
     this.#inheritance = { parents: [parent], merge: undefined, mode, lacking };
     return this.#inheritance;
   }
 
-  /** The replica is dropped, or its process ends. */
+  /** Call this when the replica is dropped or the process stops. */
   close(): void {
     this.abandon();
     this.isClosed = true;
@@ -394,7 +394,8 @@ export class ShardJournal implements ReplicaJournal {
     const write = (): void => {
       if (this.#writer !== writer) return;
       this.#attempt(() => {
-        // The chunk shows their effects, and a page edit must not be applied twice.
+        // Write buffered records first: the chunk includes their effects, and page edits are not
+        // idempotent.
         this.#writeBuffered(writer);
         let chunks = 0;
         do writer.writeChunk(this.#replica().store, pace.chunkBytes);

@@ -26,7 +26,7 @@ export type Scan = {
   damage: "corrupt" | "truncated" | "torn" | undefined;
 };
 
-/** The state of some slots, as far as a segment is valid. */
+/** The state of a slot range at the end of a segment's valid prefix. */
 export type Piece = Position & {
   readonly file: number;
   readonly bytes: number;
@@ -34,15 +34,15 @@ export type Piece = Position & {
 };
 
 export type Survey = {
-  /** In the order of their slots. */
+  /** Sorted by slot. */
   readonly pieces: readonly Piece[];
-  /** Whether they have all slots of all namespaces. */
+  /** Whether the pieces cover all slots of all namespaces. */
   readonly isWhole: boolean;
   /** The namespaces that some piece does not journal yet. */
   readonly lacking: readonly NamespaceId[];
-  /** Whether they have everything that this node acknowledged in the other namespaces. */
+  /** Whether the pieces contain every write that this node acknowledged in the other namespaces. */
   readonly isIntact: boolean;
-  /** The file and offset at which a segment that it needs is corrupt or truncated. */
+  /** The file and offset at which a required segment is corrupt or truncated. */
   readonly damage: string | undefined;
   /** Scan results by file, for the pieces and the segments that they continue. */
   readonly scans: ReadonlyMap<number, Scan>;
@@ -51,7 +51,6 @@ export type Survey = {
 export type SurveyRequest = {
   readonly slots: SlotRange;
   readonly namespaces: readonly NamespaceRecord[];
-  /** This process's incarnation. */
   readonly incarnation: Incarnation;
 };
 
@@ -88,7 +87,7 @@ export function* survey(catalog: Catalog, request: SurveyRequest): Task<Survey> 
   }
   const hasAllSlots = open.every((slots) => namespacesIn(slots).length === 0);
   const readError = catalog.newestFirst().find((one) => one.readError !== undefined)?.readError;
-  // An offer without these slots would give up data that a `chown` might bring back.
+  // Omitting these slots from the offer would abandon data that a `chown` might make readable.
   // ⚑ unreadable-is-not-lost
   if (!hasAllSlots && readError !== undefined) throw new Error(readError);
   pieces.sort((a, b) => a.slots.lo - b.slots.lo);
@@ -128,7 +127,10 @@ export class Scanner {
     this.#catalog = catalog;
   }
 
-  /** Whether a segment yields the items of these slots. @param bytes default: all valid ones */
+  /**
+   * Whether the items of these slots can be restored from a segment. @param bytes the length of the
+   * prefix to use; by default, all valid bytes
+   */
   *evaluate(file: number, slots: SlotRange, bytes?: number): Task<Verdict> {
     const scan = yield* this.scan(file);
     if (scan === undefined) return "broken";

@@ -46,13 +46,13 @@ export type MemoryDriverOptions = {
 
 export class MemoryDriver {
   readonly accounts: RoomAccounts;
-  /** Takes the place of grants before cluster version 4. */
+  /** Used instead of grants before cluster version 4. */
   readonly allowances = new Allowances();
   /** Whether a grant has arrived since the waiting writes were last tried. */
   isRoomGranted = false;
   /** See {@link RoomPlan.isShort}. */
   isShort = false;
-  /** For the next heartbeat. */
+  /** The memory report for the next heartbeat. */
   report: MemoryReport | undefined = undefined;
   readonly #options: MemoryDriverOptions;
   readonly #drivers: ReadonlyMap<ShardId, ShardDriver>;
@@ -81,9 +81,7 @@ export class MemoryDriver {
     this.#capacity = engine.capacity(0, memoryBytes);
   }
 
-  /**
-   * Call this when the replicas here have followed a change of the control state, or were restored.
-   */
+  /** Call this after local replicas have applied a control state change or were restored. */
   configure(state: ControlState, isRestored = false): void {
     const before = this.#state;
     this.#state = state;
@@ -220,7 +218,7 @@ export class MemoryDriver {
     if (replayed === undefined) {
       return { capacity: this.#capacity, bytesHere: engine.bytesUsed(), replicas };
     }
-    // Replayed items belong to no replica yet, so the replicas get a smaller node.
+    // Replayed items belong to no replica yet, so deduct them from the capacity.
     const capacity = Math.max(1, Math.floor(this.#capacity * (1 - replayAheadPart)) - replayed);
     return { capacity, bytesHere: Math.max(0, engine.bytesUsed() - replayed), replicas };
   }

@@ -23,18 +23,18 @@ export const silentMs = 500;
 
 const shard = within<ShardId>(0, limits.shardsMax - 1);
 
-/** The two processes. Numbers grow with each message of their kind that the sender makes. */
+/** The incarnations of sender and receiver, and a sequence number per sender and message kind. */
 const head = { from: counter<Incarnation>(), to: counter<Incarnation>(), number: counter() };
 
 const kinds = union({
   /** A sample of the reads that the sender has served. Only a hint for eviction policies. */
   reads: struct({ shards: list(struct({ shard, hashes: list(bits32) })) }),
-  /** Primary → node: its account there, and its shards with a replica there. */
+  /** Primary → node: its usage counters, and the shards that the node replicates. */
   report: struct({
     ...head,
     /** The grant in effect; 0 if none yet. */
     grant: counter(),
-    /** False means that it only confirms that grant. */
+    /** False if the report only acknowledges that grant. */
     wantsAnswer: flag,
     grown: signed,
     pinned: signed,
@@ -49,9 +49,9 @@ const kinds = union({
     report: counter(),
     wantsAnswer: flag,
     terms: roomTerms,
-    /** Replicas there whose filling must wait for room. */
+    /** Shards whose catch-up to this node is paused until memory is free. */
     paused: list(shard),
-    /** The joining shards that cannot fit. Their writes need no room there. */
+    /** Joining shards that cannot fit on this node. Their writes are not charged to the grant. */
     rejected: list(shard),
   }),
 });

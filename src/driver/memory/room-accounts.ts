@@ -44,7 +44,7 @@ export class RoomAccounts {
   readonly #self: Member;
   readonly #send: (to: NodeId, report: Report) => void;
   #links = new Map<NodeId, Link>();
-  /** The nodes of each replica here; none unless it is a primary. */
+  /** For each local primary, the accounts of the nodes that replicate it. */
   #linksOf = new Map<LocalReplica["store"], readonly Link[]>();
   #reports = 0;
 
@@ -53,13 +53,13 @@ export class RoomAccounts {
     this.#send = send;
   }
 
-  /** Whether a full node waits for evictions. */
+  /** Whether a grant is exceeded, so that items must be evicted. */
   get hasDebt(): boolean {
     for (const { account } of this.#links.values()) if (account.debt > 0) return true;
     return false;
   }
 
-  /** Whether a node has no room yet for its replica of a shard. */
+  /** Whether a shard's catch-up to a node is paused for lack of memory. */
   isPaused(node: NodeId, shard: ShardId): boolean {
     const link = this.#links.get(node);
     if (link === undefined) return false;
@@ -67,7 +67,7 @@ export class RoomAccounts {
     return paused.includes(shard) || (report < link.listedFrom && !link.account.isSilent);
   }
 
-  /** The shards for which that is so. */
+  /** The shards whose catch-up to this node is paused. */
   pausedOn(node: NodeId): readonly ShardId[] {
     const link = this.#links.get(node);
     if (link === undefined) return [];
@@ -75,7 +75,7 @@ export class RoomAccounts {
     return report < link.listedFrom ? link.stores.map(({ shard }) => shard) : paused;
   }
 
-  /** Follows a change of the replicas here, or of their records. */
+  /** Applies a change of the local replicas or their shard records. */
   configure(replicas: Iterable<LocalReplica>): void {
     const links = new Map<NodeId, Link>();
     const before = new Map([...this.#links.values()].map((link) => [link, shardsOf(link)]));

@@ -76,7 +76,7 @@ export class RoomGrants {
     this.isStale = true;
   }
 
-  /** Plans again, and sends the grants that are owed or have changed. */
+  /** Recomputes the grants, and sends those that were requested or have changed. */
   settle(contents: NodeContents, now: Instant): RoomPlan {
     this.isStale = false;
     const { capacity, bytesHere } = contents;

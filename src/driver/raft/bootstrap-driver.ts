@@ -175,7 +175,7 @@ export class BootstrapDriver {
     });
   }
 
-  /** Other nodes can rely on this: a group that has started is never abandoned. */
+  /** Starts the Raft group. Peers rely on a started group never being abandoned. */
   #begin(voters: readonly GroupMember[]): void {
     // ⚑ beginning-is-durable
     this.#store(beginningBatch(voters), () => this.#start(voters));

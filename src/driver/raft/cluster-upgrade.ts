@@ -24,7 +24,7 @@ export type ClusterUpgradeOptions = {
   readonly raft: Raft;
   readonly machine: ControlMachine;
   readonly transport: PeerTransport;
-  /** Nodes that a new cluster waits for. */
+  /** The number of nodes that a new cluster waits for. */
   readonly expectedNodes: number;
 };
 

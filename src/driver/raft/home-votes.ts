@@ -23,7 +23,7 @@ export type HomeVotesOptions = {
 
 const version = 3;
 const requestFormat = message(struct({ home: text() }), undefined, version);
-/** Empty means the votes suit that home. */
+/** `missing` is the unmet requirement; empty if the voters are placed for that home region. */
 const responseFormat = message(struct({ missing: text() }), undefined, version);
 
 /** How long a placement request lasts unless it is renewed. */

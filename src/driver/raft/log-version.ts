@@ -4,7 +4,7 @@
 
 import type { ClusterVersion } from "../../model/cluster-version.js";
 
-/** The version needed for a log, while entries are added and removed at its end. */
+/** Tracks the required version as entries are appended and truncated. */
 export class LogVersion {
   /** The index and new version of each upgrade, in log order. */
   readonly #rises: { readonly index: number; readonly version: ClusterVersion }[];
@@ -23,7 +23,7 @@ export class LogVersion {
     if (version > this.needed) this.#rises.push({ index, version });
   }
 
-  /** The entries from `index` on were removed. */
+  /** Handles a truncation of the log from `index` on. */
   truncated(index: number): void {
     while (this.#rises.length > 1 && (this.#rises[this.#rises.length - 1]?.index ?? 0) >= index) {
       this.#rises.pop();

@@ -42,7 +42,7 @@ export type RaftDriverOptions = {
   readonly metrics: Metrics;
   /** Default: {@link defaultCompaction}. */
   readonly compaction: CompactionPolicy | undefined;
-  /** Whether this process must take no part in the group now. */
+  /** Whether this process must currently neither send nor handle Raft messages. */
   readonly isSilent: () => boolean;
   readonly onRole: (role: RoleState) => void;
   /** Schedules a call of `settle`. */
@@ -62,8 +62,8 @@ export type CompactionPolicy = {
 };
 
 /**
- * The messages allowed to nodes that cannot read this log: responses, which promise only what
- * exists. Others would lead to entries, or to a leader, that such a node cannot follow.
+ * The messages allowed to nodes that cannot read this log: only responses, which report existing
+ * state. Others would lead to entries, or to a leader, that such a node cannot follow.
  */
 const harmless: ReadonlySet<MessageKind> = new Set([
   "voteReply",
@@ -104,7 +104,7 @@ export class RaftDriver {
   #entriesSinceSnapshot = 0;
   #bytesSinceSnapshot = 0;
   #stopped = false;
-  /** Whether the loss of entries here was logged. */
+  /** Whether the loss of local log entries has been reported. */
   #hasLost = false;
 
   constructor(options: RaftDriverOptions) {
@@ -145,7 +145,7 @@ export class RaftDriver {
     this.#options.wake();
   }
 
-  /** Proposes commands. Calls `done` once for each when it has ended here. */
+  /** Proposes commands. Calls `done` once for each with its local outcome. */
   propose(
     commands: readonly Uint8Array[],
     now: Instant,
@@ -181,8 +181,8 @@ export class RaftDriver {
     if (this.#stopped) return;
     const messages = this.#options.raft.takeMessages();
     // A leader with a hanging disk can neither commit nor confirm, so its heartbeats must not
-    // prevent the election of another. Raft repeats the messages dropped here. Responses to the
-    // leader continue: with another node away, they may be all that a leader gets.
+    // prevent the election of another. Raft retransmits the messages dropped here. Responses to the
+    // leader continue: with another node down, its quorum may depend on them.
     const isHanging = this.#writing && now - this.#writingSince >= diskTimeoutMs;
     if (!isHanging || this.#options.raft.status().role !== "leader") this.#send(messages);
     while (!this.#writing) {

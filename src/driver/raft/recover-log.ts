@@ -85,7 +85,7 @@ export function beginningBatch(voters: readonly GroupMember[]): StoreBatch {
   return firstBatch(voters, encodeHardState({ ...initialHardState, term: 1 as Term }));
 }
 
-/** The first members of a group as a snapshot without state, which every release can read. */
+/** Encodes the initial membership as an empty snapshot, which every release can read. */
 export function firstBatch(
   voters: readonly GroupMember[],
   hardState: Uint8Array = encodeHardState(initialHardState),

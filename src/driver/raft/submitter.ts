@@ -1,5 +1,5 @@
 // Submits a command to the Raft log from any node. If this node leads, it proposes the command,
-// otherwise it asks the leader, repeatedly until the deadline. Repetitions are safe, because admin
+// otherwise it asks the leader, repeatedly until the deadline. Retries are safe, because admin
 // requests have an identity, and all others a compare-and-set.
 
 import { Reader, Writer } from "../../base/binary.js";
@@ -34,7 +34,7 @@ export type Submitted =
 
 export type Submission = {
   readonly command: Command;
-  /** Makes the command exactly-once; undefined for commands with their own expectation. */
+  /** Makes the command exactly-once; undefined for commands protected by compare-and-set. */
   readonly requestId: string | undefined;
   /** The requesting user, recorded in the history. */
   readonly by?: string | undefined;
@@ -83,7 +83,7 @@ type Reply = { readonly code: AttemptCode; readonly result: CommandResult | unde
 export class Submitter {
   readonly #options: SubmitterOptions;
   #turn = 0;
-  /** Offers that are still unanswered. */
+  /** The number of {@link offer} calls in flight. */
   #offers = 0;
 
   constructor(options: SubmitterOptions) {
@@ -93,7 +93,7 @@ export class Submitter {
       const settle: Settle = (code, result) =>
         reply(encodeResponse({ code, result }, options.machine.version));
       const leader = options.leader();
-      // A registering node may know only the first voters, of which none may lead any more.
+      // A registering node may know only the initial voters, none of which may be the leader now.
       const isLost = logged.command.kind === "register" && logged.command.node === from;
       if (isLost && leader !== undefined && leader !== options.self && leader !== from) {
         this.#ask(leader, payload, after(options.clock.now(), searchMs), settle);
@@ -144,8 +144,8 @@ export class Submitter {
       return;
     }
     if (leaderless && submission.requestId !== undefined) {
-      // A registered node learns of every leader that it can reach. So it asks no other node, and
-      // the later refusal leaves no doubt about the outcome.
+      // A registered node learns of every leader that it can reach. It therefore contacts no other
+      // node, so that a later rejection is definite.
       this.#later(submission, maybeDone, done);
       return;
     }
@@ -174,8 +174,8 @@ export class Submitter {
   /** The version to send a command in. */
   #versionFor({ command }: LoggedCommand): ClusterVersion {
     const { version } = this.#options.machine;
-    // A process that has just started may have applied nothing yet. But replicas are kept only from
-    // this version on, and versions never fall.
+    // A process that has just started may have applied nothing yet. But checkpoints exist only from
+    // this version on, and the cluster version never decreases.
     const keepsReplicas = command.kind === "register" && command.sealed !== undefined;
     return keepsReplicas ? Math.max(version, checkpointVersion) : version;
   }
@@ -251,8 +251,8 @@ export class Submitter {
 }
 
 /**
- * The result of a registration that was applied before. A process that is far behind would
- * otherwise add more entries to the log that it waits for.
+ * Returns the result of an already applied registration. A lagging process would otherwise keep
+ * extending the log that it is trying to catch up with.
  */
 function registered(command: Command, state: ControlState): CommandResult | undefined {
   if (command.kind !== "register") return undefined;

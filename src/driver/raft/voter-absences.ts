@@ -10,7 +10,7 @@ import type { RaftStatus } from "../../raft/status.js";
 /** The timeout after which a voter counts as absent. */
 const silenceMs: Duration = 1000;
 
-/** The absences of voters that this node has seen while it led. */
+/** Only absences observed while this node is the leader count. */
 export class VoterAbsences {
   readonly #self: NodeId;
   readonly #since = new Map<NodeId, Instant>();
@@ -20,7 +20,7 @@ export class VoterAbsences {
     this.#self = self;
   }
 
-  /** The voters whose votes are lost. */
+  /** The voters that should be replaced. */
   of(
     { term, membership, peers }: RaftStatus,
     { nodes, settings }: ControlState,

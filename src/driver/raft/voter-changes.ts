@@ -34,7 +34,7 @@ export type VoterChangesOptions = {
 };
 
 const request = struct({ ...voterRequest.fields, lead: nodeNameOrNone });
-/** A request to the leader: other voters, or another leader. */
+/** A request to change the voters or transfer leadership. */
 export type ControlPlaneRequest = ValueOf<typeof request>;
 export const controlPlaneRequest = message(request);
 
@@ -135,7 +135,7 @@ export class VoterChanges {
     return true;
   }
 
-  /** Reassigns or removes votes that will never be cast. One change at a time. */
+  /** Replaces or removes voters that will not return, one at a time. */
   #replaceGone(state: ControlState, now: Instant): boolean {
     const { clusterVersion, settings } = state;
     // Preserve operators' decisions.
@@ -182,7 +182,9 @@ export class VoterChanges {
     return raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now).ok;
   }
 
-  /** Moves a vote to where the present or next home region needs it, or out of a crowded zone. */
+  /**
+   * Moves a voter to suit the current or requested home region, or out of an overrepresented zone.
+   */
   #spreadVotes(
     { nodes, settings, clusterVersion }: ControlState,
     candidates: readonly NodeId[],
@@ -226,7 +228,7 @@ export class VoterChanges {
   }
 
   /**
-   * Replaces a removed node's vote by a learner's. Without a learner, the other voters continue
+   * Promotes a learner to replace a removed voter. Without a learner, the other voters continue
    * alone. The removed node votes until then.
    */
   #replaceRemoved(state: ControlState, now: Instant): boolean {

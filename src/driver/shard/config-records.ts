@@ -38,14 +38,14 @@ export class ConfigLog {
     this.#namespaces = undefined;
   }
 
-  /** This replica is not the primary, so it logs nothing. */
+  /** Call this when the replica is not the primary. */
   retire(): void {
     this.loggedTo = 0;
   }
 
   /**
    * The records that the shard lacks. They must be logged at once.
-   * @param latest saves it from comparing all namespaces
+   * @param latest a precomputed difference, which avoids comparing all namespaces
    */
   take(
     { namespaces, appliedIndex }: ControlState,
@@ -71,7 +71,7 @@ export function namespaceUpdate(after: Namespaces, before: Namespaces): Namespac
   return { changed: Array.from(now.unlike(then), ([, record]) => record), removed };
 }
 
-/** Everything that may be new to a shard whose namespaces are unknown. */
+/** A full update, for a shard whose logged namespaces are unknown. */
 function allNamespaces(after: Namespaces, store: ShardStore): NamespaceUpdate {
   const removed = new Set(store.namespaces().map(({ id }) => id));
   for (const { id } of after.values()) removed.delete(id);

@@ -40,7 +40,7 @@ export class DurableGate {
   blocker({ kind, namespace }: DataRequest, shard?: Shard): CacheError | "wait" | undefined {
     if (shard === undefined || this.isOpen(shard)) return undefined;
     const { store, journal } = this.#parts;
-    // The restore empties the shard again, and nothing else would have a write-behind write.
+    // The restore clears the shard again, which would lose unflushed write-behind writes.
     // ⚑ closed-namespace-refuses
     if (this.isClosed(namespace, shard) || (shard.recovery && kind === "behind")) {
       return refusal(namespace, `shard ${shard.id} is recovering its durable data`);

@@ -8,20 +8,23 @@ import type { MemoryDriver } from "../memory/memory-driver.js";
 import { RoomWaits } from "./room-waits.js";
 import type { ShardDriver } from "./shard-driver.js";
 
-/** The most evictions for shrunk budgets in one tick, which take a few milliseconds. */
+/** The maximum evictions per tick after a budget shrinks; they take a few milliseconds. */
 const trimsPerTick = 2000;
 
 /**
- * The most retries in a row that grants cause in one tick without ending a wait. A retry can cause
- * a report, and thus the next grant.
+ * The limit per tick on consecutive grant-triggered retries that complete no write. A retry can
+ * cause a report, and thus the next grant.
  */
 const futileRetriesMax = 8;
 
-/** Milliseconds after the last change in which more shards may bring their shares. */
+/**
+ * How long a budget may be exceeded after a primary change, since more shards may still add their
+ * shares.
+ */
 const overdraftMs = 30_000;
 
 export class Evictor {
-  /** Evictions that all shards together may still log in this tick. */
+  /** The remaining eviction quota of this tick, shared by all shards. */
   readonly trims = { left: trimsPerTick };
   readonly waits = new RoomWaits();
   readonly #engine: CacheEngine;

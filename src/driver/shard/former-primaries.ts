@@ -15,7 +15,7 @@ export class FormerPrimaries {
   /** The oldest first. */
   readonly #formers: Former[] = [];
 
-  /** Records the primaries that a change of the map takes slots from, to be remembered `until`. */
+  /** Records the primaries that lose slots in a map change. The entries expire at `until`. */
   follow(next: readonly Shard[], before: readonly Shard[], until: Instant): void {
     for (const was of before) {
       const is = next[was.id];

@@ -24,7 +24,7 @@ export type Waiter = {
 };
 
 export type HeldReply = {
-  /** The greatest sequence that it reveals. */
+  /** The highest sequence that the reply depends on. */
   readonly need: number;
   readonly deadline: Instant;
   /** Undefined means that nothing was written. */
@@ -33,7 +33,7 @@ export type HeldReply = {
   readonly ticket: number;
 };
 
-/** The numbers of a reply: need, deadline and ticket. */
+/** Three numbers are stored per reply: required sequence, deadline and ticket. */
 const rowLength = 3;
 
 /** The replies that one shard holds back, limited by `limits.heldRepliesMax`. */
@@ -42,7 +42,7 @@ export class HeldReplies {
   readonly #numbers = new NumberQueue();
   readonly #promises = new RingBuffer<WritePromise | undefined>();
   readonly #waiters = new RingBuffer<Waiter>();
-  /** Ticks that have found the first reply waiting. */
+  /** The number of ticks for which the head of the queue has waited. */
   #ticks = 0;
 
   get length(): number {
@@ -98,7 +98,7 @@ export class HeldReplies {
     for (const reply of all) if (reply.deadline <= now) fail(reply, "deadline");
   }
 
-  /** Ends all replies, because this replica is no longer the primary that created them. */
+  /** Fails all replies, because this replica is no longer the primary that created them. */
   demote(): void {
     for (const reply of this.#takeAll()) fail(reply, "demoted");
   }

@@ -47,7 +47,7 @@ export class IncomingFrames {
     frames.send();
   }
 
-  /** Processes the messages of a frame whose appends get one response. */
+  /** Processes a numbered frame, whose appends share one acknowledgement. */
   #takeNumbered(
     from: Member,
     number: number,

@@ -58,8 +58,8 @@ export class LeaderRequests {
     const record = replica?.record;
     if (record !== undefined && record.configVersion < configVersion) return;
     this.#drops.delete(shard);
-    // After a later change of the shard, the request may mean a replica that has joined again
-    // since.
+    // After a later change of the shard, the request may refer to a replica that has since
+    // rejoined.
     // ⚑ drop-as-meant
     if (record?.configVersion === configVersion) replica?.doWithout(member, now);
   }

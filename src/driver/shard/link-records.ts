@@ -27,7 +27,7 @@ type LinkedNamespace = {
 };
 type Linked = ReadonlyMap<NamespaceId, LinkedNamespace>;
 
-/** The request behind some records. */
+/** The request that produced the records. */
 export type Cause = {
   readonly request: MutationRequest;
   /** Keys that an atomic operation deleted and then wrote again. */
@@ -88,7 +88,7 @@ export class LinkRecords {
     const names = cause === undefined ? this.#namesIn(records) : this.#namesOf(cause, records);
     if (names.length === 0) return records;
     const all = [...this.#recordsOf(names), ...records];
-    // From this record on, the log remembers whose entries it drops.
+    // From this record on, the link log tracks the namespaces of the entries that it drops.
     const isFirst = this.#hasLinkState && this.#store.links.positions === undefined;
     return isFirst ? [{ kind: "link-positions", positions: [] }, ...all] : all;
   }
@@ -157,7 +157,7 @@ export class LinkRecords {
     return [{ name: linked.name, soft, keys: shown, tags }];
   }
 
-  /** Combines neighbours of the same kind, so that a large command needs few records. */
+  /** Coalesces adjacent entries of the same kind, so that a large command needs few records. */
   #recordsOf(all: readonly LinkedNames[]): LinkRecord[] {
     const records: (LinkRecord & { keys: Uint8Array[]; tags: string[] })[] = [];
     let bytes = 0;

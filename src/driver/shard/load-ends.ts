@@ -47,7 +47,7 @@ export class LoadEnds {
     this.#formerPrimaries.follow(next, before, after(now, 2 * limits.loadLeaseMsMax));
   }
 
-  /** Frees a load's permit here, or else at the nodes that have recently led its key's slot. */
+  /** Frees a load's permit locally, or else at the recent primaries of its key's slot. */
   report(ended: EndedLoad, slot: Slot): void {
     if (this.#free(ended)) return;
     const { self, calls, clock } = this.#options;

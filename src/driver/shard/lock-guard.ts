@@ -24,12 +24,15 @@ export type LockGuardOptions = {
 
 /** The cluster version that introduced lock waits. */
 const lockWaitsSince = 4;
-/** Milliseconds until a command without effect is submitted again. */
+/** The resubmission interval for a command that has not taken effect. */
 const repeatMs = 250;
 
 export class LockGuard {
   readonly #options: LockGuardOptions;
-  /** When this process learned of each wait. Any node may end one, since all learn of it late. */
+  /**
+   * When this process learned of each wait. Any node may end one, since none learns of it before it
+   * starts.
+   */
   #seenAt = new Map<Epoch, Instant>();
   #raisedAt: Instant = longAgo;
   #timer: Timer | undefined;

@@ -61,7 +61,7 @@ type Waiting<Request = MutationRequest> = {
   readonly primary: Primary;
   readonly request: Request;
   readonly call: ShardCall;
-  /** When it is rejected: early enough for a forwarding node to receive the response. */
+  /** The local deadline, early enough for a forwarding node to receive the rejection. */
   readonly until: Instant;
 };
 
@@ -97,7 +97,7 @@ const checkMs = 50;
 const smallOutcomeBytes = 64 * 1024;
 /** The replication log's overhead per change, excluding key and value. */
 const changeBytes = 96;
-/** Blocked writes that resume in one turn. */
+/** The maximum number of blocked writes resumed per turn. */
 const resumedAtOnce = 512;
 
 export class LongSteps {
@@ -131,7 +131,7 @@ export class LongSteps {
     return true;
   }
 
-  /** Accepts a write if its records change a locked key. Returns false if it may proceed. */
+  /** Queues a write if its records change a locked key. Returns false if it may proceed. */
   blocks(
     primary: Primary,
     request: MutationRequest,
@@ -280,7 +280,7 @@ export class LongSteps {
     });
   }
 
-  /** Everything before the atomic part. A small outcome does not yield. */
+  /** Does the work that precedes the atomic commit. It yields only for large outcomes. */
   *#prepare(reads: ReadSet, bytes: Uint8Array | Error): Generator<void, Commit> {
     if (bytes instanceof Error) return yield* reads.prepare(failure(bytes));
     const isLarge = bytes.length > smallOutcomeBytes;

@@ -17,7 +17,7 @@ import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
 import type { MergedReplica } from "../../replication/replica.js";
 import type { ShardDriver } from "./shard-driver.js";
 
-/** A shard, and the replicas here of all its parts. */
+/** A merged shard and the local replicas of all its sources. */
 export type Joining = {
   readonly shard: Shard;
   readonly merge: Merge;
@@ -25,7 +25,7 @@ export type Joining = {
 };
 
 /**
- * The replicas that this process can make, by id. In this order each id is free when it is needed.
+ * The merges that this process can perform, sorted by id so that each id is free when needed.
  * @param replaced the replicas of shards that no longer exist
  */
 export function joiningsOf(

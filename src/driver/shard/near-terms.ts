@@ -7,7 +7,7 @@ import { fullLease, type Settings } from "../../model/settings.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
 
-/** The terms on which a near cache may keep the value that was just read. */
+/** The conditions under which a near cache may store the value just read. */
 export function nearTerms(
   store: ShardStore,
   { namespace, key }: Pick<GetRequest, "namespace" | "key">,

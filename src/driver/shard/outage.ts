@@ -52,7 +52,7 @@ export function staleReport(
   return { kind: "report-stale", shard: shard.id, epoch: shard.epoch, namespaces: names, items };
 }
 
-/** `loaded` means that the items that have tags or were stored by a load. */
+/** `loaded` covers the items that have tags or were stored by a load. */
 type Scope = "none" | "loaded" | "all";
 
 function scopeOf(config: NamespaceConfig, { outageMs, beganStale }: Outage): Scope {

@@ -12,7 +12,7 @@ import { Ledger, PendingAck } from "../../replication/pair-stream.js";
 
 /** A frame is sent before the end of the turn once it reaches this size. */
 const frameBytes = 96 * 1024;
-/** Frames that keep their memory between turns. */
+/** The maximum number of frame buffers pooled between turns. */
 const framesRetainedMax = 8;
 /** The cluster version from which every node understands numbered frames. */
 const numberedSince = 3;

@@ -11,22 +11,24 @@ const ticksPerStep = 2;
 /** The maximum number of replicas checked in one step. */
 const lookedAtOnce = 5;
 /**
- * The longest time for a step. It is measured, because the first thousand items that a process
- * frees take twenty times as long as later ones.
+ * The time limit of a step. An item count would not do, because the first thousand items that a
+ * process frees take twenty times as long as later ones.
  */
 const stepMs: Duration = 1;
 /** Items scanned between clock reads, and the maximum per check. */
 const itemsPerQuickScan = 64;
 const itemsPerCheck = 1024;
-/** If at least this share of the checked items was dead, the replica has more. */
+/**
+ * A replica is assumed to have a backlog if at least this fraction of the checked items was dead.
+ */
 const richShare = 1 / 8;
 /**
- * Milliseconds for requests between two steps if all checked items are freed. Four times as much if
- * only half of them are, and so on, since checking live items gains little.
+ * The pause between steps if all checked items are freed. Four times as long if only half of them
+ * are, and so on, since checking live items gains little.
  */
 const pauseMs: Duration = 1;
 const pauseMsMax: Duration = 20;
-/** The most maintenance steps of the engine in one tick, and their longest time. */
+/** The count and time limits on engine maintenance steps per tick. */
 const tidyStepsMax = 64;
 const tidyMs: Duration = 1;
 
@@ -89,7 +91,7 @@ export class Reclaimer {
     }
   }
 
-  /** Checks some replicas until one has much to free, and continues soon if one had recently. */
+  /** Checks replicas until one has a backlog, and reschedules itself if one was found recently. */
   #step(visitsMax = lookedAtOnce): void {
     const until = after(this.#options.clock.now(), stepMs);
     this.#scanned = 0;
@@ -107,9 +109,7 @@ export class Reclaimer {
     });
   }
 
-  /**
-   * Checks the next replica. Returns whether the step ends, because much was dead or time is up.
-   */
+  /** Checks the next replica. Returns true if it has a backlog or the time slice is over. */
   #check(shards: readonly ShardId[], until: Instant): boolean {
     const { clock, reclaim } = this.#options;
     const shard = shards[this.#next];

@@ -7,7 +7,7 @@ import type { Member } from "../../model/shard-map.js";
 import type { Evaluation, MutationRequest, ShardStore } from "../../model/shard-store.js";
 import type { Replica } from "../../replication/replica.js";
 
-/** The in-sync replicas that must have a change before its origin does. */
+/** The number of in-sync replicas that must have a write before it is flushed to the origin. */
 const dirtyReplicasMin = 2;
 
 export type ReplicaRequirementsOptions = {
@@ -30,11 +30,12 @@ export class ReplicaRequirements {
     this.#settings = settings;
   }
 
-  /** Whether an in-sync write outlives the loss of a region, if the cluster promises that. */
+  /** Whether an in-sync write would survive a region failure, if `survive=region` requires that. */
   survivesRegion(): boolean {
     const { home, survive, leftOut } = this.#settings;
     if (home === "" || survive !== "region") return true;
-    // No node there could take over, and invalidations must be possible.
+    // Degraded mode: no node in the excluded region could take over, and invalidations must
+    // proceed.
     if (leftOut !== "") return true;
     const { replica, regionOf } = this.#options;
     // ⚑ two-regions-in-every-set
@@ -68,7 +69,7 @@ export class ReplicaRequirements {
   }
 }
 
-/** The greatest sequence that a step has read and reveals by its result. */
+/** The highest sequence that a step's result depends on. */
 export function readBy(evaluation: Evaluation): number {
   // ⚑ step-waits-for-what-it-read
   return evaluation.kind === "apply" ? (evaluation.step?.reveals ?? 0) : 0;

@@ -44,7 +44,9 @@ export function replyToRead(read: ReadResult, hit: boolean, context: ReadContext
 /** The parts of a reply that do not come from the evaluation. */
 export type ReplyContext = {
   readonly fence: ReplyFence;
-  /** The sequence of the mutation's record, or what a response without effect reveals. */
+  /**
+   * The sequence of the mutation's record, or, without a record, the one that the reply depends on.
+   */
   readonly sequence: Sequence;
   readonly achieved: number;
   readonly now: ShardTime;
@@ -101,7 +103,7 @@ export function replyTo(
         const { result = emptyBytes } = evaluation.step ?? {};
         return { kind: "step", result, achieved, fence };
       }
-      // A session must not go back past what it has read, acknowledged or not.
+      // Session reads must be monotonic, even over unacknowledged writes.
       const seen = Math.max(fence.sequence, evaluation.version);
       const { result = emptyBytes } = evaluation;
       const isWhole = evaluation.status !== "MISS";
@@ -133,7 +135,7 @@ const noSetOptions = {
   loadStamp: undefined,
 } as const;
 
-/** Whether it had no effect, now or in its first attempt. */
+/** Whether the mutation had no effect, now or in its first attempt. */
 function isMissed({ outcome }: { readonly outcome: MutationOutcome }): boolean {
   return outcome.status === "CONDITION_NOT_MET" || outcome.status === "MISS";
 }

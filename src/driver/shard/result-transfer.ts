@@ -11,7 +11,7 @@ import type { PeerCalls } from "../peer-calls.js";
 import type { RetainedResults } from "./retained-results.js";
 
 const transfersSince = 5;
-/** More would delay the handover, during which writes wait. */
+/** A larger transfer would delay the handover, during which writes wait. */
 const bytesMax = 4 * 1024 * 1024;
 const transfer = message(
   struct({

@@ -16,7 +16,7 @@ const reclaimMs = 1000;
 type Waiting = {
   readonly call: ShardCall;
   readonly bytes: number;
-  /** The response when there is no room in time. */
+  /** The error returned if no memory is freed in time. */
   readonly error: CacheError;
   /** Retries the write. Returns false if the local replica may no longer serve. */
   readonly again: (call: ShardCall) => boolean;

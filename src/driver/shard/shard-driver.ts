@@ -60,13 +60,12 @@ import { ShardWrites } from "./shard-writes.js";
 
 export type ShardDriverOptions = ShardOptions<ShardDriver>;
 
-/** The replica of one shard on one node. */
 export class ShardDriver {
   readonly shard: ShardId;
   readonly replica: Replica;
   readonly store: ShardStore;
   readonly journal: ShardJournal;
-  /** Whether it is on the list of replicas with effects to carry out. */
+  /** Whether this driver is queued to have its effects performed. */
   isListed = false;
   /** Whether {@link isIdle} has held since the last tick, so that ticks can be less frequent. */
   isResting = false;
@@ -84,7 +83,7 @@ export class ShardDriver {
   readonly #read = new ReadResult();
   #record: Shard | undefined;
   readonly #requirements: ReplicaRequirements;
-  /** How often the keys of this replica are used. */
+  /** Key access counters for hot key detection. */
   readonly uses: KeyUses;
   /** The nodes of the cluster when this replica was last configured. */
   #nodes: ControlState["nodes"] = new Map();
@@ -92,7 +91,7 @@ export class ShardDriver {
   #lastContactAt: Instant = longAgo;
   readonly #configs: ConfigLog;
   readonly #links: LinkRecords;
-  /** The last record at the last tick. */
+  /** The last sequence as of the previous tick. */
   #tickedTo: Sequence = noSequence;
   /** The slot where the shard is split once it is released. */
   #cutAt: Slot | undefined;
@@ -275,7 +274,8 @@ export class ShardDriver {
   mayServe(): boolean {
     // ⚑ released-serves-no-more
     const serves = this.replica.isPrimary() && this.#configs.loggedTo > 0 && this.hasLease();
-    // Not at the start of the epoch: replicas issue its load stamps while the old lease lasts.
+    // Do this when serving starts, not when the epoch does: replicas already issue this epoch's
+    // load stamps during the old lease.
     // ⚑ new-primary-outdates-loads
     if (serves && this.#followsSkips) {
       this.#followsSkips = false;
@@ -319,7 +319,7 @@ export class ShardDriver {
     return isTaken;
   }
 
-  /** Stores how far the links have delivered. Only while it {@link mayServe}. */
+  /** Logs the links' delivery positions. Requires {@link mayServe}. */
   logLinkPositions(positions: readonly StoredPosition[], now: Instant): void {
     this.#append([{ kind: "link-positions", positions }], now);
   }
@@ -362,13 +362,13 @@ export class ShardDriver {
       if (found === "stale") return { ...this.#getReply(true, now), status: "STALE", ttlMs: 0 };
     }
     const { hot } = reply;
-    // Only the primary sees the writes, so only it can tell whether the value is worth keeping.
+    // Only the primary sees the writes, so only it can tell whether the value is worth caching.
     const hint = hot === undefined || this.#isPrimary() ? hot : { ms: hot.ms, keep: false };
     const position = request.near ? this.replica.last() : undefined;
     return hot === undefined && !request.near ? reply : { ...reply, hot: hint, position };
   }
 
-  /** Whether this replica is exact at the epoch, and has everything up to the sequence. */
+  /** Whether this replica is consistent at the epoch and has applied the sequence. */
   has(epoch: Epoch, sequence: Sequence): boolean {
     const { epoch: present, last, staged, complete } = this.replica.position();
     return complete && !staged && present === epoch && last >= sequence;
@@ -381,7 +381,9 @@ export class ShardDriver {
     return allowed * (1 - driftPct / 100);
   }
 
-  /** Whether this replica's history lacks something that a session has seen of the key's shard. */
+  /**
+   * Whether this replica's history lacks a record that the session has observed in the key's shard.
+   */
   hasLost({ key, seen }: GetRequest): boolean {
     const { replica, store } = this;
     // ⚑ merged-knows-losses
@@ -515,7 +517,8 @@ export class ShardDriver {
     const { journal } = this;
     if (journal.isClosed) return;
     if (!journal.isReady) this.fastPath.withdraw();
-    // Their records may be missing on disk, and a failed journal holds nothing back.
+    // Fail held replies: their records may not be on disk, and a failed journal no longer delays
+    // acknowledgements.
     // ⚑ failed-journal-ends-replies
     if (journal.hasJustFailed) this.#responses.demote();
     this.replica.journalAdvanced(this.#options.journals.now());

@@ -59,7 +59,7 @@ export class ShardEvents {
     }
   }
 
-  /** Logs events that were collected long enough. */
+  /** Logs the events whose aggregation window has ended. */
   tick(now: Instant): void {
     for (const [key, group] of this.#groups) {
       if (group.dueAt > now) continue;

@@ -15,17 +15,17 @@ import type { Replica } from "../../replication/replica.js";
 /** A batch that is ready to send to the origin. */
 export type ReadyFlush = FlushPart & {
   readonly namespace: string;
-  /** To be called once. */
+  /** Reports the outcome of the flush. Call it exactly once. */
   readonly ended: (end: FlushEnd, now: Instant) => void;
 };
 
-/** The dirty items of a namespace here. */
+/** Statistics on a namespace's dirty items in this shard. */
 export type FlushStats = {
   readonly namespace: string;
   readonly waiting: number;
   /** The number of these that the origin has permanently rejected. */
   readonly refused: number;
-  /** Milliseconds since the first change that the origin lacks. */
+  /** The age of the oldest unflushed write, in milliseconds. */
   readonly oldestMs: number;
 };
 
@@ -83,7 +83,8 @@ export class ShardFlushes {
   }
 
   /**
-   * Lists and resolves permanently rejected writes. Returns the sequence that the response reveals.
+   * Lists and resolves permanently rejected writes. Returns the sequence that the response depends
+   * on.
    */
   settle(
     id: NamespaceId,
@@ -170,7 +171,7 @@ export class ShardFlushes {
   ): void {
     const { id, queue, batch, isFence } = flush;
     const clean = queue.end(batch, end, now);
-    // If another replica leads the shard by now, it sends them again.
+    // If the primary has changed, the new one resends the items.
     if (this.#queues.get(id) !== queue || !this.#options.mayServe()) return;
     const records: DataRecord[] = [];
     if (this.#options.store.configOf(id) === undefined) return;

@@ -33,7 +33,7 @@ export class LoadWaiters {
     return this.#count;
   }
 
-  /** Adds a caller if there is room. */
+  /** Counts a waiter. Returns false at the limit. */
   enter(): boolean {
     if (this.#count >= limits.loadWaitersPerNodeMax) return false;
     this.#count++;
@@ -72,7 +72,7 @@ type Waiting = {
   readonly until: Instant;
 };
 
-/** A lease that was given to a caller, with a permit if the origin has a budget. */
+/** A granted load lease, with a permit if the origin has a limit. */
 type Given = {
   readonly request: LoadRequest;
   readonly lease: Sequence;
@@ -80,7 +80,7 @@ type Given = {
 };
 
 type Decision =
-  /** For another caller's load, or for the origin. */
+  /** Wait for another caller's load, or for an origin permit. */
   | { readonly kind: "wait"; readonly origin?: Origin | undefined }
   | { readonly kind: "refuse"; readonly error: CacheError }
   | {
@@ -92,7 +92,7 @@ type Decision =
 
 type LoadOutcome = "hit" | "stale" | "negative" | "miss";
 
-/** The time of a turn may be this many milliseconds old. */
+/** The maximum age of a turn's cached clock reading. */
 const tickMs = 25;
 
 /** Milliseconds of a caller's time reserved for the response that the load is still running. */
@@ -111,7 +111,7 @@ export class ShardLoads {
   readonly #queues = new Map<number, Waiting[]>();
   /** For hashes with a queue: the number of leases in a row that ended without a value. */
   readonly #unfilled = new Map<number, number>();
-  /** Hashes whose callers must try again. */
+  /** The key hashes whose waiters must be retried. */
   readonly #woken = new Set<number>();
   /** Leases that could not be delivered to their callers. */
   #undelivered: Given[] = [];
@@ -131,7 +131,7 @@ export class ShardLoads {
     return true;
   }
 
-  /** The caller reports the end of its load, whether or not its value can be stored. */
+  /** Handles the completion of a load, whether or not its value can be stored. */
   returned(fill: FillRequest): void {
     const { store, origins, loadEnds } = this.#options;
     const namespace = store.resolve(fill.namespace)?.id;
@@ -142,8 +142,8 @@ export class ShardLoads {
   }
 
   /**
-   * The value that a caller loaded can never be stored, so the waiters would all load it in the
-   * end: many of them may begin as soon as the lease has ended.
+   * Handles a loaded value that can never be stored. Every waiter will have to load it, so many may
+   * start as soon as the lease ends.
    */
   cannotStore({ namespace, key }: FillRequest): void {
     const id = this.#options.store.resolve(namespace)?.id;
@@ -151,7 +151,6 @@ export class ShardLoads {
     if (hash !== undefined && this.#queues.has(hash)) this.#unfilled.set(hash, unfilledCertain);
   }
 
-  /** Admits the key's load. */
   admit(hash: number): void {
     this.#wake(hash);
   }
@@ -226,7 +225,7 @@ export class ShardLoads {
     this.#options.append([{ kind: "leases-end" }], now);
   }
 
-  /** Ends all waiting calls, because the shard has moved. */
+  /** Fails all waiting calls, because the shard has moved. */
   demote(): void {
     const queues = [...this.#queues.values()];
     this.#queues.clear();
@@ -334,7 +333,7 @@ export class ShardLoads {
     this.#undelivered.push(given);
   }
 
-  /** Ends such leases as soon as this replica serves again. */
+  /** Revokes undelivered leases once this replica serves again. */
   #endUndelivered(now: Instant): void {
     const { store, replica, append, mayServe } = this.#options;
     if (this.#undelivered.length === 0) return;
@@ -370,8 +369,8 @@ export class ShardLoads {
   }
 
   /**
-   * How many callers may load without the lease. If loads fail, or their values cannot be kept, the
-   * number doubles each time. Otherwise the last caller would wait forever.
+   * How many callers may load without the lease. If loads fail, or their values cannot be stored,
+   * the number doubles each time. Otherwise the last caller would wait forever.
    */
   #extraLoadersMax(hash: number): number {
     const unfilled = this.#unfilled.get(hash) ?? 0;
@@ -478,7 +477,7 @@ function endOf(loaded: Loaded): LoadEnd {
   return loaded.isUnused ? "unused" : "failed";
 }
 
-/** A lease would be wasted on this caller. */
+/** Whether the caller has disconnected. */
 function isGone({ call }: Waiting): boolean {
   return call.isWanted?.() === false;
 }

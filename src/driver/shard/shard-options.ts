@@ -52,7 +52,7 @@ export type ShardOptions<Driver> = {
   /** The liveness of the nodes that this process replicates to. */
   readonly contacts: Contacts;
   readonly logMemory: LogMemory;
-  /** Evictions that all shards of this process together may still log for shrunk budgets. */
+  /** The remaining eviction quota for shrunken budgets, shared by all shards. */
   readonly trims: { left: number };
   /** This process's writes that are waiting for eviction. */
   readonly roomWaits: RoomWaits;

@@ -59,9 +59,7 @@ import { WriteThrottles } from "./write-throttles.js";
 
 export type ShardTableOptions = ReplicaReportsOptions & {
   readonly engine: CacheEngine;
-  /**
-   * The node's memory for items. Its replication logs may use a fraction of this size in addition.
-   */
+  /** The node's memory for items. Its replication logs may use a fraction of this size on top. */
   readonly memoryBytes: number;
   readonly trustsOutages: boolean;
   readonly hotKeys: HotKeys;
@@ -122,18 +120,19 @@ export class ShardTable {
   /** Replicas still to be read from the disk, with their shards' epochs, and those being read. */
   #awaited = new Map<ShardId, Epoch>();
   readonly #reading = new Set<ShardId>();
-  /** The namespaces before changes that are still to be logged. */
+  /** The namespaces as they were before the config changes that are not yet logged. */
   #configsSince: ControlState["namespaces"] | undefined;
   /** Whether nothing has happened to any replica since the last tick. */
   isIdle = false;
-  /** The last tick, the last one for all replicas, and how many in a row have left all alone. */
+  /**
+   * The times of the last tick and the last full tick, and the number of consecutive idle ticks.
+   */
   #tickedAt: Instant = longAgo;
   #allTickedAt: Instant = longAgo;
   #quietTicks = 0;
   #deferredTimer: Timer | undefined;
   /** Whether all replicas are sealed, because the node is shutting down. */
   isSealed = false;
-  /** Whether its replicas have been given up. */
   isStopped = false;
 
   constructor(options: ShardTableOptions) {
@@ -198,7 +197,7 @@ export class ShardTable {
     this.#allTickedAt = longAgo;
     this.#reports.losses = next.losses;
     this.#options.locks.follow(next, before, now);
-    // Before the map, since it affects what a new primary writes.
+    // Set the version before applying the map, since it affects what a new primary writes.
     this.#options.engine.speak(next.clusterVersion);
     this.#frames.speak(next.clusterVersion);
     if (next.settings !== before.settings) {
@@ -242,7 +241,7 @@ export class ShardTable {
     }
   }
 
-  /** Whether a replica here gets another epoch, with which it may begin or cease to lead. */
+  /** Whether any local replica changes epoch, and so may gain or lose the primary role. */
   #changesEpochs({ shards }: ControlState): boolean {
     for (const { shard, record } of this.#drivers.values()) {
       if (record?.epoch !== shards[shard]?.epoch) return true;
@@ -298,14 +297,14 @@ export class ShardTable {
     this.#awaited = new Map(shards.map(({ id, epoch }) => [id, epoch]));
   }
 
-  /** A store for an awaited replica; undefined when it is not wanted, or not any more. */
+  /** Opens a store for a replica being restored; undefined if the replica is no longer needed. */
   openAwaited(shard: ShardId): ShardStore | undefined {
     if (!this.#awaited.has(shard)) return undefined;
     this.#reading.add(shard);
     return this.#options.engine.open(shard);
   }
 
-  /** Whether the store that {@link openAwaited} has given is still wanted. */
+  /** Whether the store returned by {@link openAwaited} is still needed. */
   isReading(shard: ShardId): boolean {
     return this.#reading.has(shard);
   }
@@ -368,7 +367,7 @@ export class ShardTable {
     this.#options.wake();
   }
 
-  /** Replaces two ticks of a quiet node, in which there is nothing to do. */
+  /** Accounts for two ticks that a quiet node skips. */
   pass(now: Instant): void {
     this.#tickedAt = now;
     this.#quietTicks += 2;
@@ -415,7 +414,7 @@ export class ShardTable {
     }
     this.throttles.settle(now);
     this.room.settle(now);
-    // A replica that is marked again in the meantime gets another turn after the others.
+    // A replica that becomes dirty again is requeued behind the others.
     this.#dirty.run(this.#drain);
     this.#frames.send();
     if (this.#options.engine.hasDeferred()) this.#writeDeferredSoon();
@@ -436,7 +435,7 @@ export class ShardTable {
     for (const driver of this.#drivers.values()) driver.settleReplies();
   }
 
-  /** The part of a heartbeat about the shards that this process leads. */
+  /** The heartbeat's reports on local primaries. */
   reports(): Pick<HeartbeatContent, "reports" | "released" | "memory"> {
     const reports: PrimaryReport[] = [];
     const released: ReleasedShard[] = [];
@@ -490,7 +489,7 @@ export class ShardTable {
     if (this.#reading.delete(shard)) this.#options.engine.drop(shard);
   }
 
-  /** Whether this process is so busy that callers notice. Moves then have to wait. */
+  /** Whether the load on this process affects request latency, in which case moves pause. */
   #isOverloaded(lateMs: Duration): boolean {
     let overloaded = lateMs > lateTickMs;
     // An idle replica has no waiters.
@@ -649,7 +648,7 @@ export class ShardTable {
     this.#options.engine.drop(shard);
   }
 
-  /** Ends a replica, except for its store. */
+  /** Closes a replica, but leaves its store open. */
   #close(driver: ShardDriver): void {
     this.throttles.end(driver);
     this.#dropAt.delete(driver.shard);

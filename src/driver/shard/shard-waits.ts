@@ -39,7 +39,7 @@ type Waiting = {
   readonly nextLine: string | undefined;
   /** The hashes of its keys. */
   readonly hashes: readonly number[];
-  /** When its caller began to wait, here or elsewhere. */
+  /** When the caller first blocked, on this primary or an earlier one. */
   readonly since: Instant;
   readonly until: Instant;
 };
@@ -161,7 +161,7 @@ export class ShardWaits {
     for (const one of this.#all) {
       const isGone = hasLeft(one);
       if (one.until > now && !isGone) continue;
-      // It was woken in time, and runs in its slice.
+      // A waiter that was woken before its timeout still runs in its slice.
       if (!isGone && now < one.call.deadline && one.hashes.some((hash) => this.#unserved.has(hash)))
         continue;
       this.#remove(one);

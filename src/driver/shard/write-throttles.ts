@@ -19,13 +19,19 @@ import { refuse, type ShardCall } from "./shard-call.js";
 const largeBytes = 1024;
 const recordBytes = 64;
 const windowBytesMin = 16 * 1024;
-/** With more, the backups of other shards on the same link would leave their in-sync sets. */
+/**
+ * The lag limit. Beyond it, backups of other shards on the same link would leave their in-sync
+ * sets.
+ */
 const lagMsMax: Duration = 400;
 /** A throttle ends when it has not been needed for this long. */
 const calmMs: Duration = 1000;
 /** A write is held for at most this fraction of its timeout. Its response may use the slow link. */
 const heldPart = 1 / 2;
-/** In-sync writes need the rest of their time for the change of the in-sync set. */
+/**
+ * When to stop waiting for a lagging backup. In-sync writes need the rest of their timeout for the
+ * in-sync set to change.
+ */
 const outrunMs: Duration = limits.defaultDeadlineMs / 2;
 
 type Primary = {
@@ -84,7 +90,7 @@ type Throttle = {
   readonly backups: NonNullable<Replica["backups"]>;
   readonly lanes: readonly [small: Lane, large: Lane];
   calmAt: Instant;
-  /** Whether writes had to go ahead without room since the backups last kept up. */
+  /** Whether writes have exceeded the window since the backups last kept up. */
   isOverrun: boolean;
 };
 
@@ -126,7 +132,7 @@ export class WriteThrottles {
   }
 
   /**
-   * Takes over a write that is about to be logged, unless it may go ahead.
+   * Queues a write that is about to be logged. Returns false if it may proceed.
    * @param insync whether its caller waits for the backups anyway
    */
   holds(primary: Primary, request: MutationRequest, call: ShardCall, insync: boolean): boolean {
@@ -158,7 +164,7 @@ export class WriteThrottles {
     return true;
   }
 
-  /** Resumes the writes that can wait no longer. */
+  /** Resumes overdue writes. */
   tick(now: Instant): void {
     for (const throttle of this.#throttles.values()) {
       const { primary, backups, lanes } = throttle;
@@ -172,7 +178,7 @@ export class WriteThrottles {
     }
   }
 
-  /** Resumes the writes for which there is room, and those beyond the limit of the queues. */
+  /** Resumes the writes that fit in the window, and those beyond the queue limit. */
   settle(now: Instant): void {
     if (this.#throttles.size === 0) return;
     for (const throttle of this.#throttles.values()) {

@@ -9,7 +9,7 @@ import { LockWaiters } from "./lock-waiters.js";
 export const lockState = struct({
   holder: optional(
     struct({
-      /** A random name of the holding call. */
+      /** A random id of the call that holds the lock. */
       owner: text(),
       /** The fencing token, which exceeds every earlier holder's. */
       fence: counter(),
@@ -18,7 +18,7 @@ export const lockState = struct({
     }),
   ),
   waiting: LockWaiters.shape,
-  /** Callers that have left. A request of theirs that arrives late must not take the lock. */
+  /** Callers that have left, so that their delayed requests cannot acquire the lock. */
   gone: list(struct({ owner: text(), until: counter() })),
 });
 export type LockState = ValueOf<typeof lockState>;
@@ -127,7 +127,7 @@ export function positionOf(
 function renewalTime(waiting: LockWaiters, index: number, placeMs: number): number {
   const own = (waiting.get(index)?.until ?? 0) - placeMs / 2;
   if (index > 0 || waiting.length <= shortQueueMax) return own;
-  // The head acts well before the others would.
+  // The head of the queue renews well before the others need to.
   return Math.min(own, (waiting.get(1)?.until ?? 0) - 0.7 * longPlaceMs);
 }
 

@@ -19,7 +19,10 @@ export function isExceedsSlice({ message }: { readonly message: string }): boole
   return message === exceedsSliceText;
 }
 
-/** The request has had no effect: it is a long operation or waits for one, and lacks the time. */
+/**
+ * The request has had no effect: it is a long operation or waits for one, and needs a longer
+ * deadline.
+ */
 export function needsTime(): CacheError {
   return new CacheError("OVERLOADED", needsTimeText);
 }

@@ -54,13 +54,13 @@ export const roomTerms = struct({
    * A write of at least this size evicts if it lacks room. A smaller one waits for the next grant.
    */
   evictsFrom: counter(),
-  /** Whether all writes do, and a debt must be paid. */
+  /** Whether the node is full: all writes evict, and usage above the grant must be evicted. */
   isFull: flag,
   /** Whether the pool is used up, so that namespaces with a fixed size are evicted. */
   evictsFixed: flag,
   /** Whether another primary has colder data on the node. */
   hasColderPeer: flag,
-  /** Whether it has so much more that writes wait for its evictions, and evict nothing here. */
+  /** Whether that primary has so much more cold data that writes wait for it to evict instead. */
   defersToPeer: flag,
 });
 export type RoomTerms = ValueOf<typeof roomTerms>;
@@ -77,13 +77,15 @@ const noTerms: RoomTerms = {
   defersToPeer: false,
 };
 
-/** A primary's room on one node, for all of its shards that have a replica there. */
+/**
+ * A primary's memory grant and usage on one node, for all of its shards that have a replica there.
+ */
 export class RoomAccount {
   /** The net growth of those shards since the account was opened. Handovers do not change it. */
   grown = 0;
   /** The counter for unevictable bytes in the pool. */
   pinned = 0;
-  /** Bytes that writes have evicted for lack of this room. */
+  /** The bytes evicted to stay within this grant. */
   evicted = 0;
   /** The room that the largest waiting write needs. */
   wanted = 0;
@@ -93,7 +95,7 @@ export class RoomAccount {
   terms = noTerms;
   /** Whether the node is unresponsive, in which case writes must not wait for it. */
   isSilent = false;
-  /** Whether no evictable items were found to cover a debt. */
+  /** Whether the grant is exceeded and nothing is evictable. */
   isStuck = false;
 
   /** Negative if the shards exceed their grant. */

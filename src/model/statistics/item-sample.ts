@@ -11,7 +11,7 @@ import {
   word,
 } from "../../base/shape.js";
 
-/** Items from this size on are all known to their shard, so that no sample misses the largest. */
+/** Shards track all items of at least this size, so that no sample misses the largest. */
 export const largeItemBytes = 16 * 1024;
 
 /** An item without its value. It represents others that are not in the sample. */
@@ -46,8 +46,5 @@ export type SampleQuota = {
   readonly largest: number;
 };
 
-/**
- * Work in steps of well below a millisecond. The caller lets other work run between them, whatever
- * that changes.
- */
+/** Incremental work, in steps of well below a millisecond. The state may change between steps. */
 export type Steps<Result> = Generator<void, Result, void>;

@@ -8,7 +8,7 @@ export const curveScales: readonly number[] = [0.5, 1, 1.5, 2, 4];
 /** The index of the current size in {@link curveScales}. */
 export const presentScale = 1;
 
-/** With fewer simulated reads, chance would decide the curve. */
+/** With fewer simulated reads, the curve would be dominated by noise. */
 export const sampledReadsMin = 1000;
 
 /** One node's counts for a namespace, over the shards for which it is primary. */

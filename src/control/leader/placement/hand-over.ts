@@ -68,7 +68,7 @@ export class HandOvers {
   readonly #firstSeen = new Map<number, Instant>();
   readonly #requestedAt = new Map<number, Instant>();
   readonly #pausedUntil = new Map<ShardId, Instant>();
-  /** Nodes that are still handing shards over, by the last plan. */
+  /** Nodes that are still handing shards over, as of the last planning pass. */
   #handingOver: ReadonlySet<NodeId> = new Set();
 
   /**
@@ -272,12 +272,12 @@ function releasesByNode({ state }: LeaderView, proposals: ProposalTracker): Map<
   return counts;
 }
 
-/** Whether the node leads shards, and is not even drained yet. */
+/** Whether the node has primaries and is not draining yet. */
 function isAsked({ id, state }: NodeRecord, led: ReadonlyMap<NodeId, number>): boolean {
   return state === "ACTIVE" && led.has(id);
 }
 
-/** How many shards each node leads, including those being handed to it. */
+/** The number of primaries per node, including incoming handovers. */
 function primariesByNode({ state }: LeaderView): Map<NodeId, number> {
   return primaryCounts(
     state.shards.map((shard) => {
@@ -287,7 +287,7 @@ function primariesByNode({ state }: LeaderView): Map<NodeId, number> {
   );
 }
 
-/** The in-sync member on an active node, perhaps of one region, that leads the fewest shards. */
+/** The in-sync member whose active node has the fewest primaries, optionally within one region. */
 function targetOf(
   shard: Shard,
   { roster }: LeaderView,

@@ -24,7 +24,7 @@ import { releaseOf } from "./hand-over.js";
 
 /** A merge is abandoned after this long without any of its shards moving. */
 const mergeTimeoutMs: Duration = 10_000;
-/** How long the shards serve before they pause once more. */
+/** How long the shards serve between two attempts to pause. */
 const cooldownMs: Duration = 1000;
 /** A merge is also abandoned after this many moves per replica, since something is undoing them. */
 const movesPerReplicaMax = 4;
@@ -105,7 +105,10 @@ function mergeOfReleased(shards: readonly Shard[], { roster }: LeaderView): Comm
   return { kind: "merge", items };
 }
 
-/** No shard pauses for others that will not follow. One without a primary is left to a failover. */
+/**
+ * Aborts the pauses if the other shards cannot pause too. A shard without a primary is left to
+ * failover.
+ */
 function abortOf(
   pausing: readonly Shard[],
   blocker: string | undefined,
@@ -117,7 +120,9 @@ function abortOf(
   return { kind: "abort-hand-over", items, reason: blocker ?? "another shard did not pause" };
 }
 
-/** The next move of the second shard towards the first: its replicas, then the primary's role. */
+/**
+ * The next move that colocates the second shard with the first: replicas first, then the primary.
+ */
 function nextMove([shard, other]: readonly Shard[], { state }: LeaderView): readonly MoveItem[] {
   if (shard?.primary === undefined || other?.primary === undefined) return [];
   const regionOf = ({ node }: Member) => state.nodes.get(node)?.region;

@@ -5,7 +5,7 @@ import { hasMember, type Member, type Shard, sameMember } from "../../../model/s
 import type { MoveRecord } from "../../state/operation.js";
 import type { LeaderView } from "../roster.js";
 
-/** One move at a time for this many nodes: the others serve the clients. */
+/** One concurrent move per this many nodes, which leaves the others free for clients. */
 const nodesPerMove = 4;
 /** A move is followed by a pause of its own duration, up to this limit. */
 const pauseMsMax: Duration = 250;
@@ -28,7 +28,7 @@ export class MovePace {
         what === "copy" &&
         parent !== 0 &&
         !slow.has(shard) &&
-        // A target that is down or temporarily drained takes over nothing for an unknown time.
+        // A move to a node that is down or temporarily drained may stall indefinitely.
         hasMember(active, to),
     );
     return this.#pace.room(

@@ -20,7 +20,7 @@ import type { LeaderView } from "../roster.js";
 import { hasArrived, MovePace } from "./move-pace.js";
 import { planReplicas } from "./replica-plans.js";
 
-/** Only one entry with joins at a time. */
+/** At most one proposal that adds move targets is in flight. */
 const topic = "joins of moves";
 
 /** Schedules moves for one leader term. */
@@ -110,7 +110,7 @@ function joinTargets(
 /**
  * The order of moves. Moves of a rebalance come after those that a drain needs: its own, and any
  * other move of a shard with a replica on the drained node. Last come moves to a node where another
- * replica has long failed to arrive: it may have no room.
+ * replica is slow to join, since it may lack memory.
  */
 function inTurn(moves: readonly MoveRecord[], { state, slow }: LeaderView): readonly MoveRecord[] {
   const full = new Set(

@@ -50,8 +50,8 @@ export function placeShards(input: PlacementInput): readonly (readonly NodeId[])
 }
 
 /**
- * Moves backups of a shard from overloaded nodes to nodes with room. The last shards of a plan may
- * find room only on nodes that have a replica already; earlier shards can use that room.
+ * Moves backups of a shard from overloaded nodes to nodes with spare capacity. The last shards of a
+ * plan may find capacity only on nodes that have a replica already; earlier shards can use it.
  */
 function reconsider(shard: number, owners: NodeId[], topology: NodeTopology, loads: Loads): void {
   for (let replica = 1; replica < owners.length; replica++) {
@@ -66,7 +66,7 @@ function reconsider(shard: number, owners: NodeId[], topology: NodeTopology, loa
   }
 }
 
-/** The nodes that may own shards, on their ring, and the places of all nodes. */
+/** The hash ring of eligible nodes, and the locations of all nodes. */
 export class NodeTopology {
   readonly nodes: readonly PlacementNode[];
   readonly #ring: Ring;
@@ -162,7 +162,7 @@ export class Loads {
     this.#counts.set(node, count);
   }
 
-  /** Whether the node may have one more without taking it from an underloaded node. */
+  /** Whether the node may have another assignment without taking it from an underloaded node. */
   isBelowBound(node: NodeId): boolean {
     if (this.#owed > 0 && this.#rest <= this.#owed) return this.#of(node) < this.#minOf(node);
     return this.#of(node) < this.#maxOf(node);
@@ -174,7 +174,7 @@ export class Loads {
     return count > this.#maxOf(node) || (this.#owed > 0 && count > this.#shareOf(node));
   }
 
-  /** The load by weight if the node had one more. */
+  /** The node's weighted load after one more assignment. */
   relative(node: NodeId): number {
     return (this.#of(node) + 1) / this.#weight(node);
   }

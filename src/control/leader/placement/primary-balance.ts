@@ -56,7 +56,7 @@ export class PrimaryBalance {
     const { state, roster } = cluster;
     if (state.clusterVersion < versionNeeded) return;
     const handOvers = [...state.underWay.values()].filter(({ kind }) => kind === "hand-over");
-    // Moves bring primaries along.
+    // Wait for moves, since they also transfer primaries.
     const isBusy =
       isAwaited ||
       handOvers.length < state.underWay.size ||

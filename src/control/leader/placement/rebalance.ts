@@ -58,7 +58,7 @@ export function planShares(state: ControlState, nodes: readonly NodeId[]): reado
 
 /** How to balance primaries; see {@link planRoles}. */
 export type RolesGoal = {
-  /** Whether the node may be given shards to lead now. */
+  /** Whether the node may be given primaries now. */
   readonly mayLead: (node: NodeId) => boolean;
   /** Whether loads within `tolerance` are evened out, too. */
   readonly isExact: boolean;
@@ -104,7 +104,7 @@ export function loadsOf(
 
 type Placement = { holders: NodeId[]; primary: NodeId | undefined };
 
-/** A zone's name counts within its region. */
+/** Zone names are scoped to their region. */
 type Spot = { readonly region: string; readonly zone: string; readonly machine: string };
 
 function placementAfter(
@@ -126,7 +126,7 @@ function merged(moves: readonly PlannedMove[]): readonly PlannedMove[] {
   return [...byShard.values()].sort((a, b) => a.shard - b.shard);
 }
 
-/** Shards that a node could give to another, by whether it leads them. */
+/** The shards that could move between two nodes, grouped by whether the source is their primary. */
 type Candidates = { readonly led: Shard[]; readonly others: Shard[] };
 
 /** The working placement of all replicas during planning. */
@@ -192,11 +192,12 @@ class Board {
   }
 
   /**
-   * Plans the steps that bring the receiving nodes to their shares, and applies them to the board.
+   * Plans the steps that bring the receiving nodes to their shares, and applies them to the working
+   * placement.
    */
   steps(kind: "copy" | "role", takes: (node: NodeId) => boolean): readonly PlannedMove[] {
     const moves: PlannedMove[] = [];
-    // Every step lowers the total distance from the shares, so this ends.
+    // Every step lowers the total distance from the shares, so the loop terminates.
     for (let step = this.#next(kind, takes); step !== undefined; step = this.#next(kind, takes)) {
       moves.push(step);
     }
@@ -308,7 +309,9 @@ class Board {
     return isLed && hasMember(shard.inSync, memberOf(to)) ? shard.id : undefined;
   }
 
-  /** Different regions, zones and machines among the holders, in this order. */
+  /**
+   * Scores the number of distinct regions, zones and machines of the replicas, in that priority.
+   */
   #spread(holders: readonly NodeId[]): number {
     const sites = holders.flatMap((id) => this.#spots.get(id) ?? []);
     const regions = new Set(sites.map(({ region }) => region)).size;

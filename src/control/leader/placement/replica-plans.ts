@@ -11,10 +11,10 @@ import { Loads, NodeTopology, placeShards } from "./placement.js";
 export type ReplicaPlan = { readonly shard: Shard; readonly join: readonly Member[] };
 
 /**
- * Plans new replicas for these shards, until each site has its number: on ACTIVE nodes only, and
- * where a full placement would put them while there is room. Replicas on `excluding` nodes do not
- * count and none is put there; replicas on all other nodes count, in sync or not. Complete shards
- * are left out.
+ * Plans new replicas for these shards, until each site has its replica count: on ACTIVE nodes only,
+ * and where a full placement would put them while there is room. Replicas on `excluding` nodes do
+ * not count and none is put there; replicas on all other nodes count, in sync or not. Complete
+ * shards are left out.
  * @param leaving the node that a shard's replica is leaving: excluded for that shard alone
  */
 export function planReplicas(
@@ -50,7 +50,7 @@ function planAt(site: Site, { state, shards, excluding, leaving, joins }: Planni
   const counts = (node: NodeId) => !excluding.has(node) && isAt(site, state.nodes.get(node));
   for (const { node } of state.shards.flatMap(replicasOf)) if (counts(node)) loads.add(node);
   for (const shard of shards) {
-    // A holder that does not count must not be chosen again.
+    // The node that the replica is leaving must not be chosen again.
     const barred = leaving(shard);
     const holders = replicasOf(shard).map(({ node }) => node);
     const counted = holders.filter((node) => counts(node) && node !== barred);

@@ -248,7 +248,7 @@ export class ReplicaRepair {
   }
 
   /**
-   * The in-sync replica to drop. First one whose process is about to end, since writes would wait
+   * The in-sync replica to drop. First one whose process is about to exit, since writes would wait
    * for it afterwards. Otherwise, if there are too many, the one asked for before, or one on a
    * draining or full node.
    */
@@ -260,7 +260,7 @@ export class ReplicaRepair {
     if (leaving !== undefined) return this.#isGiving(leaving.node) ? undefined : leaving;
     if (spare.length + 1 <= replicasAt(this.#sites)) return undefined;
     const move = this.#moves.get(shard.id);
-    // A moving replica is one too many for a while; the one to drop is its source.
+    // A move temporarily adds a surplus replica; the one to drop is its source.
     if (move?.what === "copy") {
       const isThere = hasMember(shard.inSync, move.to);
       return isThere ? spare.find((member) => sameMember(member, move.from)) : undefined;
@@ -293,7 +293,7 @@ export class ReplicaRepair {
   }
 }
 
-/** Whether the primary's node is being emptied and no other replica can take over. */
+/** Whether the primary's node is being drained and no other replica can take over. */
 function isStranded(shard: Shard, { state, roster }: LeaderView): boolean {
   if (shard.primary === undefined) return false;
   if (state.nodes.get(shard.primary.node)?.state !== "DRAINING") return false;

@@ -134,7 +134,7 @@ export class FollowerPlan {
   }
 }
 
-/** Whether the shard's followers may change now. */
+/** Whether the shard's read replicas may change now. */
 function isFree(shard: Shard, { roster }: LeaderView, proposals: ProposalTracker): boolean {
   return (
     !proposals.isShardBusy(shard.id) && shard.pendingOp === undefined && roster.isServed(shard)

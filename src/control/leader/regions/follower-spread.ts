@@ -63,7 +63,7 @@ export function spreadFollowers(
     }
     return false;
   };
-  // Every step brings two nodes nearer to their shares, so this ends.
+  // Every step brings two nodes nearer to their shares, so the loop terminates.
   while (added.size < max && next());
   return [...added.values()];
 }

@@ -28,12 +28,12 @@ export type Replaced = {
   readonly successors: readonly Member[];
 };
 
-/** A region whose nodes can follow shards, during one plan. */
+/** A region that can host read replicas, for one planning pass. */
 export class FollowingRegion {
   readonly nodes: readonly NodeRecord[];
   readonly #options: FollowingRegionOptions;
   readonly #wanted: number;
-  /** Counted when the first shard has too few followers or too many. */
+  /** Computed lazily, when a shard has too few or too many read replicas. */
   #room: { readonly topology: NodeTopology; readonly loads: Loads } | undefined;
 
   constructor(options: FollowingRegionOptions) {
@@ -42,7 +42,7 @@ export class FollowingRegion {
     this.#wanted = Math.min(options.state.settings.followers, options.nodes.length);
   }
 
-  /** The followers that the shard lacks here. */
+  /** The read replicas to add in this region. */
   joins(shard: Shard): readonly Member[] {
     const join: Member[] = [];
     if (replicasOf(shard).some(this.#isHere)) return join;
