@@ -7,6 +7,6 @@ import { processTerminal } from "./terminal.js";
 
 // No top-level await: the build turns this file into a plain script (scripts/bundle-cachectl.js).
 void runCachectl(process.argv.slice(2), processTerminal()).then((code) => {
-  // Open channels to a silent node must not keep a finished command alive.
+  // Open channels to an unresponsive node must not keep a finished command alive.
   process.stdout.write("", () => process.stderr.write("", () => process.exit(code)));
 });

@@ -23,20 +23,20 @@ import { ProgressBar, type ProgressOptions } from "./output/progress.js";
 import { profileOf } from "./profiles.js";
 import type { Terminal, TerminationSignal } from "./terminal.js";
 
-/** Options before or after any verb. */
+/** Options that every command accepts. */
 export type GlobalOptions = {
   readonly endpoints: readonly string[] | undefined;
   /** If undefined, the profile or the environment applies. */
   readonly endpointsOnly: true | undefined;
   readonly output: OutputFormat;
-  /** Undefined means the verb's own default. */
+  /** Undefined means the command's own default. */
   readonly timeout: GivenDuration | undefined;
   readonly namespace: string | undefined;
   /** All values of `--namespace`, for the commands that take several. */
   readonly namespaces?: readonly string[] | undefined;
   /** Whether to connect through the environment's proxy. */
   readonly proxy: boolean;
-  /** The cluster's name in the user's profiles. */
+  /** The name of a connection profile. */
   readonly profile: string | undefined;
 };
 
@@ -68,7 +68,7 @@ export class Context implements AsyncDisposable {
     this.colours = coloursFor(terminal.outIsTerminal, terminal.env);
   }
 
-  /** The namespace for items. */
+  /** The namespace that item commands use. */
   get namespace(): string {
     return this.options.namespace ?? "default";
   }
@@ -115,8 +115,8 @@ export class Context implements AsyncDisposable {
   }
 
   /**
-   * Asks about the cluster and shows what the command waits for. If no leader confirmed the
-   * response, {@link emit} says so.
+   * Runs an admin query with a progress message. {@link emit} warns if no Raft leader confirmed the
+   * response.
    * @param ask must pass the options on
    */
   ask<Reply>(
@@ -129,14 +129,14 @@ export class Context implements AsyncDisposable {
     return this.during(`fetching ${what}`, ask(this.client.admin, { onAnswer }));
   }
 
-  /** The namespace of `--namespace`, ready for items. */
+  /** A connected client for the namespace of `--namespace`. */
   async items(): Promise<NamespaceClient<Uint8Array>> {
     return (await this.connected()).namespace(this.namespace);
   }
 
   /**
    * Prints the command's result: `value` as machine-readable output, or the formatted text.
-   * @returns ok, as the verb's exit code
+   * @returns the exit code for success
    */
   emit(value: unknown, text: () => string): ExitCode {
     const doubt = this.#asOf === undefined ? undefined : stalenessWarning(this.#asOf);
@@ -222,7 +222,7 @@ export class Context implements AsyncDisposable {
   }
 
   /**
-   * Runs the verb until it ends or is interrupted.
+   * Runs the command until it completes or is interrupted.
    * @throws {InterruptedError} saying what continues without the command
    */
   async untilInterrupted(verb: Promise<ExitCode>): Promise<ExitCode> {

@@ -11,8 +11,8 @@ export type KeyFileFlag = { readonly keyFile?: boolean };
 export const keyFileHelp = "treat each <key> as a file containing the key; `-` reads stdin";
 
 /**
- * The keys of a call: the arguments themselves, or with `--key-file` the content of the files that
- * they name, without trailing blanks and line ends.
+ * The command's keys: the arguments, or with `--key-file` the contents of the named files, without
+ * trailing whitespace.
  */
 export async function keysOf(
   { terminal }: Context,

@@ -190,7 +190,7 @@ export function policyYaml(policy: Policy): string {
   return document.toString({ flowCollectionPadding: false });
 }
 
-/** Writes numbers and switches without quotes. */
+/** Writes numbers and booleans without quotes. */
 function typed(settings: SettingTexts): object {
   const entries = Object.entries(settings).map(([name, text]) => {
     if (name.startsWith("auto_")) return [name, text === "on"];

@@ -87,7 +87,7 @@ function checkText(args: readonly string[], terminal: Terminal): void {
   throw new UsageError(`argument "${malformed}" is not UTF-8 (\ufffd marks the invalid bytes)`);
 }
 
-/** Defines all verbs. `register` receives the function for each. */
+/** Defines all commands. `register` receives each command's handler. */
 export function makeProgram(terminal: Terminal, register: RegisterVerb): Command {
   const program = new Command("cachectl")
     .description("Inspect, administer and query a Holdfast cluster.")
@@ -175,7 +175,7 @@ function pathOf(command: Command): string {
 /** Reports a failure: human-readable on stderr, machine-readable on stdout. */
 function report(error: unknown, args: readonly string[], terminal: Terminal): ExitCode {
   if (error instanceof CommanderError && error.exitCode === 0) return exitCodes.ok;
-  // The verb is missing, and commander has already printed the help to stderr.
+  // The subcommand is missing, and commander has already printed the help to stderr.
   const helped = error instanceof CommanderError && error.code === "commander.help";
   const failure = exitOf(helped ? new UsageError("missing command") : error);
   const { red } = coloursFor(terminal.errIsTerminal, terminal.env);
@@ -216,7 +216,9 @@ const elsewhere: Readonly<Record<string, string>> = {
   namespaces: "namespace list",
 };
 
-/** @param args the arguments, in which an unknown verb may follow a known one, as in `node ls` */
+/**
+ * @param args the arguments, in which an unknown subcommand may follow a known one, as in `node ls`
+ */
 function hintFor(error: unknown, args: readonly string[], verbNames: readonly string[]): unknown {
   const isVerb = error instanceof CommanderError && error.code === "commander.unknownCommand";
   const verb = isVerb ? (/'(.+?)'/.exec(error.message)?.[1] ?? "") : "";

@@ -11,7 +11,7 @@ export type Workload = {
   readonly valueBytes: number;
   /** The tags per item, assumed to be 16 bytes each. */
   readonly tags: number;
-  /** Requests a second at the peak, in all regions together. */
+  /** Peak requests per second, summed over all regions. */
   readonly reads: number;
   readonly writes: number;
   /** Requests that one process of the application has in flight at once. */
@@ -23,7 +23,7 @@ export type Workload = {
   readonly memoryBytesMax: number;
 };
 
-/** The nodes of one region. All are alike, and use one core each. */
+/** The nodes of one region. All are identical, and use one core each. */
 export type RegionSize = {
   readonly role: "home" | "other";
   /** The number of replicas per shard there, including read replicas. */
@@ -34,7 +34,7 @@ export type RegionSize = {
   /** For `--memory`, and for the container or machine. */
   readonly memoryBytes: number;
   readonly containerBytes: number;
-  /** The processor time of all its nodes at the peak. */
+  /** The peak CPU usage of all its nodes, in cores. */
   readonly cores: number;
 };
 
@@ -50,7 +50,10 @@ export type ClusterSize = {
 const mib = 1024 ** 2;
 /** Keys are never spread perfectly, and a namespace is full once one node's share is. */
 const unevenKeys = 1.05;
-/** Memory for each byte of a budget: fragmentation, and nodes with more replicas than others. */
+/**
+ * Memory per byte of `max_bytes`. Allows for fragmentation and nodes with more replicas than
+ * others.
+ */
 export const memoryPerBudget = 1.12 / 0.9;
 /** Above this CPU utilization, requests start to queue. */
 const busyMax = 0.6;
@@ -83,7 +86,7 @@ export function sizeOf(workload: Workload): ClusterSize {
 
 type Duty = Pick<RegionSize, "role" | "copies">;
 
-/** The region carries its load with one node missing, as during every upgrade. */
+/** The region must carry its load with one node missing, as during every upgrade. */
 function regionOf(duty: Duty, maxBytes: number, workload: Workload): RegionSize {
   const bytes = maxBytes * duty.copies * memoryPerBudget;
   const coresOf = (nodes: number): number => coresFor(duty, nodes, workload);
@@ -109,7 +112,7 @@ export function containerBytesFor(memoryBytes: number): number {
   return memoryBytes + 320 * mib + Math.min(memoryBytes / 4, 256 * mib);
 }
 
-/** The processor time that this many nodes of a region need together. */
+/** The total CPU cores that a region with this many nodes needs. */
 export function coresFor({ role, copies }: Duty, nodes: number, workload: Workload): number {
   const requestsPerMessage = Math.max(1, workload.inFlight / nodes);
   const us = ({ request, message, kib }: typeof costsUs.read): number =>

@@ -8,7 +8,7 @@ import { parseDuration, parseSize } from "../src/model/quantity.js";
 import type { Context, GivenDuration } from "./context.js";
 import { type ExitCode, UsageError } from "./exit-code.js";
 
-/** The plain arguments and the options of a call. */
+/** The positional arguments and options of an invocation. */
 export type Call<Options> = { readonly args: readonly string[]; readonly options: Options };
 
 export type Verb<Options> = (context: Context, call: Call<Options>) => Promise<ExitCode>;
@@ -20,12 +20,12 @@ export type RegisterVerb = <Options>(
   traits?: {
     /** Whether it accepts `--namespace`. */
     readonly namespace?: boolean;
-    /** Replaces exit code 1 for errors, if the verb uses that code for a result. */
+    /** Replaces exit code 1 for errors, if the command uses that code for a result. */
     readonly failureCode?: ExitCode;
   },
 ) => void;
 
-/** A duration such as 10m, above 0. {@link Context.milliseconds} converts it. */
+/** Parses a positive duration such as 10m. {@link Context.milliseconds} converts it. */
 export function durationOption(text: string): GivenDuration {
   const ms = parseDuration(text);
   if (ms !== undefined && ms >= 1 && ms <= limits.ttlMsMax) return { ms, text };

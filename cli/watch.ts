@@ -8,7 +8,7 @@ const intervalMs = 1000;
 
 /**
  * Calls `show` with each result of `poll` until the user interrupts. After the first success,
- * transient errors are reported and polling continues: outages are what people watch for.
+ * transient errors are reported and polling continues, so that an outage can be monitored.
  */
 export async function watch<Result>(
   context: Context,

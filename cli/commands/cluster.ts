@@ -194,8 +194,8 @@ function assignmentsOf(args: readonly string[]): Readonly<Record<string, string>
 }
 
 /**
- * Keeps an existing file until the new one is complete. A link keeps its target, and a pipe or
- * device is written to, since replacing it would destroy it.
+ * Replaces a file atomically. A symlink is followed, and a pipe or device is written to, since
+ * replacing it would destroy it.
  * @throws {OutputError} when it cannot be written
  */
 function writeWhole(file: string, content: Uint8Array): void {

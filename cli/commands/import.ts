@@ -152,7 +152,7 @@ function reportText(reports: readonly DatabaseReport[]): string {
   return [table([{ head: "DB" }, { head: "NAMESPACE" }, ...heads], rows), ...notices].join("\n");
 }
 
-/** Reports progress on stderr, until the import is finished or the user ends the command. */
+/** Reports progress on stderr, until the import is finished or the user interrupts the command. */
 async function followUntilEnd(context: Context, importer: Importer): Promise<ExitCode> {
   let isOver = false;
   const ended = importer.ended.then(() => {

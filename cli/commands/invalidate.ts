@@ -109,7 +109,7 @@ function receiptRecord(receipt: Receipt) {
   };
 }
 
-/** @param namespace null means all of them */
+/** @param namespace null means all namespaces */
 function receiptText(context: Context, receipt: Receipt, namespace: string | null): string {
   const shards = [...new Set(receipt.shards.map((part) => part.shard))];
   const copies = Math.min(...receipt.shards.map((part) => part.achieved));

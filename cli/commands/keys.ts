@@ -8,7 +8,6 @@ import { integerOption, type RegisterVerb } from "../verb.js";
 
 type Flags = { readonly prefix?: string; readonly limit: number };
 
-/** More would only scroll past. */
 const limitDefault = 1000;
 
 export function addKeys(program: Command, register: RegisterVerb): void {

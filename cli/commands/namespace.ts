@@ -147,7 +147,7 @@ function addDelete(namespace: Command, register: RegisterVerb): void {
   });
 }
 
-/** A node's primaries share its part of max_items, so a few items are spread over many shards. */
+/** A node's share of max_items is divided among its primaries, so a small limit is spread thin. */
 async function warnOfFewItems(context: Context, { maxItems }: NamespaceConfig): Promise<void> {
   if (maxItems === 0) return;
   const { total } = (await context.client.admin.status()).shards;
@@ -194,7 +194,7 @@ async function effective(context: Context, name: string, change: ChangeView): Pr
   );
 }
 
-/** The namespace once the responding node has applied the change itself. */
+/** Returns the namespace once the responding node has applied the change. */
 async function applied(context: Context, name: string, change: ChangeView): Promise<NamespaceView> {
   const deadline = performance.now() + (context.options.timeout ?? 5000);
   for (;;) {

@@ -65,7 +65,7 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
   });
 }
 
-/** `cachectl node reload`: a node reads its configuration again. */
+/** `cachectl node reload`: reloads a node's configuration. */
 function addReload(node: Command, register: RegisterVerb): void {
   const reload = node.command("reload").description("reload a node's configuration");
   register(withName(reload), async (context, call) => {

@@ -8,7 +8,7 @@ import { type ExitCode, NotFoundError } from "../exit-code.js";
 import { bytesText, facts, sizeText, table } from "../output/table.js";
 import { argument, type Call, operationArgument, type RegisterVerb } from "../verb.js";
 
-/** Options of every verb that starts an operation. */
+/** Options of every command that starts an operation. */
 export type BeginOptions = {
   readonly detach?: boolean;
   readonly requestId?: string;
@@ -79,7 +79,7 @@ function addCancel(operation: Command, register: RegisterVerb): void {
 
 /**
  * Makes a change idempotent for scripts. Returns undefined if it was rejected as already applied.
- * @throws {CacheError} every other refusal
+ * @throws {CacheError} any other rejection
  */
 export async function unlessSo<Result>(
   change: Promise<Result>,
@@ -196,7 +196,7 @@ class Rate {
 /** The work of a move besides copying, expressed in bytes. */
 const moveBytes = 1024 * 1024;
 
-/** The finished share, 0 to 1. Every shard counts a little, and large shards count more. */
+/** The completed fraction, 0 to 1, weighted by shard size plus a fixed cost per shard. */
 function shareOf({ progress }: OperationView): number {
   const { moves, movesTotal, bytes, bytesTotal } = progress;
   const total = bytesTotal + movesTotal * moveBytes;
@@ -211,7 +211,7 @@ function detailOf({ progress, step, kind }: OperationView, rate: Rate): string {
   return [...shards, ...copied, step].join(", ");
 }
 
-/** The operation itself first, then its parts. */
+/** Sorts the operation before its child operations. */
 function ordered(
   operations: readonly OperationView[],
   id: number,
@@ -252,7 +252,7 @@ function operationText(operation: OperationView, parts: readonly OperationView[]
     ...(progress.movesTotal === 0
       ? []
       : [["moves", `${progress.moves} of ${progress.movesTotal}`] as const]),
-    // Nodes forget the size soon after the end.
+    // Nodes stop reporting the size soon after the operation ends.
     ...(operation.underWay || progress.items > 0
       ? [["copied", `${itemsText(progress.items)}, ${bytesText(progress.bytes)}`] as const]
       : []),

@@ -41,7 +41,7 @@ export function addOrigin(program: Command, register: RegisterVerb): void {
   });
 }
 
-/** Changes that an origin refused, with `write_policy=write_behind`. */
+/** Commands for write-behind changes that the origin rejected. */
 function addFailed(origin: Command, register: RegisterVerb): void {
   const verb = (name: string, description: string): Command =>
     origin

@@ -53,7 +53,7 @@ export async function evenOut(
     admin.rebalance({ onto, reason }, { requestId }),
   );
   const goal = {
-    // Shards that are already moving there count.
+    // Moves to that node that are already running count as well.
     isPursuedBy: ({ kind }: OperationView) => kind === "rebalance",
     isReached: async () => (await admin.planRebalance({ onto })).moves.length === 0,
     value,

@@ -115,7 +115,7 @@ function nodesText({ colours }: Context, region: RegionsView["regions"][number])
   return nodes.map((id) => (answering.includes(id) ? id : colours.red(id))).join(" ");
 }
 
-/** The settings as lines of a table. */
+/** Formats the settings as table rows. */
 export function regionTexts(settings: RegionSettingsView): [string, string][] {
   const { home, survive, followers, regionPatienceMs, onHomeLost } = settings;
   const { nextRegion, lostRegion, leftOut } = settings;

@@ -76,7 +76,7 @@ async function replayed(
   }
 }
 
-/** At least as long as a failover: a short `--timeout` must not fail the replay then. */
+/** At least the duration of a failover, so that a short `--timeout` does not fail the replay. */
 function timeoutOf(timeoutMs = 0): number {
   return Math.max(giveUpMs, timeoutMs);
 }
@@ -143,7 +143,7 @@ async function prepare(context: Context, flags: Flags): Promise<void> {
 
 /** An upper limit on the bytes of an item besides its value. */
 const itemOverheadBytes = 256;
-/** By chance, a shard may get more than its share of the items. This leaves room for them. */
+/** Headroom for an uneven distribution of items over shards. */
 const unevenness = 2;
 const budgetMin = 16 * 1024 * 1024;
 

@@ -72,7 +72,7 @@ async function change(
   },
 ): Promise<ExitCode> {
   if (request.force === true) context.note("forced: the reachable voters may not form a quorum");
-  // A former voter still follows the log, unless the node was removed altogether.
+  // A former voter remains a learner, unless the node was removed altogether.
   const isDone = ({ voters, learners }: RaftView, nodes: readonly string[]): boolean =>
     request.add.every((id) => voters.includes(id) && !learners.includes(id)) &&
     request.remove.every((id) => {

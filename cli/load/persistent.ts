@@ -8,7 +8,7 @@ export const giveUpMs = 10_000;
 
 const pauseMs = 20;
 
-/** Milliseconds without any success after which a load should end. */
+/** Milliseconds without any success after which the workload stops. */
 const downMs = 60_000;
 
 /** The combined outcomes of repeated requests. */
@@ -24,7 +24,7 @@ export class Outcomes {
   /** When the first failed request since the last success began. */
   #downSince: number | undefined;
 
-  /** Whether nothing has succeeded for a minute, so that the load should end. */
+  /** Whether nothing has succeeded for a minute, so that the workload should stop. */
   get isDown(): boolean {
     return this.#downSince !== undefined && performance.now() - this.#downSince > downMs;
   }
@@ -46,7 +46,7 @@ export class Outcomes {
  * internal retries count as failures. Redirects to the current owner do not.
  * @param request must call `options` before every operation, so that all share one deadline
  * @returns whether it succeeded
- * @throws errors that a retry cannot fix: defects and final refusals
+ * @throws errors that a retry cannot fix: bugs and permanent rejections
  */
 export async function persist(
   request: (options: () => CallOptions) => Promise<void>,

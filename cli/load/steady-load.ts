@@ -20,7 +20,7 @@ export type LoadPlan = {
 /** Preparation fails if a key cannot be written within this time. */
 const fillTimeoutMs = 5000;
 
-/** A load and its measurements so far. */
+/** A workload and its measurements so far. */
 export class SteadyLoad {
   readonly latencies = createHistogram();
   readonly outcomes = new Outcomes();
@@ -28,12 +28,12 @@ export class SteadyLoad {
   #seconds = 0;
   #stopped = false;
 
-  /** Ends the load after the running operations. */
+  /** Stops the workload once the in-flight operations complete. */
   stop(): void {
     this.#stopped = true;
   }
 
-  /** Successful operations a second. */
+  /** Successful operations per second. */
   get opsPerSecond(): number {
     const succeeded = this.operations - this.outcomes.errors;
     return this.#seconds === 0 ? 0 : succeeded / this.#seconds;
@@ -99,7 +99,7 @@ export class SteadyLoad {
   }
 }
 
-/** The error when the preparation fails, so that no load was started. */
+/** The error for a failed preload, before the workload has started. */
 function notFilled(key: string, cause: CacheError): CacheError {
   const code = cause.outcome === "refused" ? cause.code : "NO_PRIMARY";
   const text = `benchmark not started: cannot write key ${key}: ${cause.message}`;

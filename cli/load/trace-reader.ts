@@ -5,9 +5,9 @@ import { UsageError } from "../exit-code.js";
 import { withoutTrailingBlanks } from "../key-file.js";
 import { TraceText } from "./trace-text.js";
 
-/** The longest line in bytes. A file without line ends is not a trace. */
+/** The longest line in bytes. A file without line endings is not a trace. */
 const lineBytesMax = 64 * 1024;
-/** The line ends of Unix, Windows and old Macs. */
+/** LF, CRLF and CR line endings. */
 const lineEnd = /\r\n|\n|\r/;
 
 export class TraceReader implements AsyncDisposable {
@@ -30,7 +30,7 @@ export class TraceReader implements AsyncDisposable {
     return new TraceReader(await TraceText.open(path));
   }
 
-  /** The approximate share of the file handed out so far, 0 to 1; undefined if unknown. */
+  /** The approximate fraction of the file consumed so far, 0 to 1; undefined if unknown. */
   get share(): number | undefined {
     if (this.#ended && this.#at >= this.#lines.length) return 1;
     if (this.#text.share === undefined) return undefined;

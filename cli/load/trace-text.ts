@@ -31,7 +31,7 @@ const marks = [
   { encoding: "utf-16be", head: "feff" },
 ] as const;
 
-/** The text of one file, piece by piece. */
+/** Decodes one file in chunks. */
 export class TraceText {
   readonly #path: string;
   readonly #fileBytes: number;
@@ -95,7 +95,7 @@ export class TraceText {
     }
   }
 
-  /** The bytes after a mark of this length, unchanged. */
+  /** Yields the bytes after the byte order mark, unchanged. */
   async *#plain(bytes: Bytes, markBytes: number): AsyncGenerator<string> {
     let from = markBytes;
     for await (const part of bytes) {
@@ -119,7 +119,7 @@ export class TraceText {
 
   async *#unpacked(bytes: Bytes): AsyncGenerator<Buffer> {
     const plain = createGunzip({ chunkSize: textChunkBytes });
-    // Errors also end the reading of `plain`, below.
+    // Errors also propagate to the reader of `plain` below.
     pipeline(bytes, plain, () => {});
     try {
       for await (const part of plain as Bytes) yield part;

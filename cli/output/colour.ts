@@ -13,7 +13,7 @@ export function coloursFor(
   return picocolors.createColors(isTerminal && !refused);
 }
 
-/** Green, yellow or red, by the meaning of the state for operators. */
+/** Green, yellow or red, by the state's severity. */
 export function stateColour(colours: Colours, state: string): string {
   switch (state) {
     case "ACTIVE":

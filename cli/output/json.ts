@@ -6,7 +6,7 @@ import { createRequire } from "node:module";
 export const outputFormats = ["table", "json", "yaml"] as const;
 export type OutputFormat = (typeof outputFormats)[number];
 
-/** One value with a line end. */
+/** Formats one value, with a trailing newline. */
 export function structuredText(value: unknown, format: OutputFormat, indented: boolean): string {
   const json = JSON.stringify(value, undefined, indented ? 2 : 0);
   if (format !== "yaml") return `${json}\n`;

@@ -6,7 +6,7 @@ import type { Terminal } from "../terminal.js";
 import { coloursFor } from "./colour.js";
 
 export type ProgressOptions = {
-  /** Begins the line, for example `waiting for …` or `replay`. */
+  /** The label, for example `waiting for …` or `replay`. */
   readonly what: string;
   /** The amount of work; undefined means unknown. */
   readonly total: number | undefined;

@@ -13,7 +13,7 @@ const noLines = Object.fromEntries(
   ].map((border) => [border, ""]),
 );
 
-/** A table without a final line end; `(none)` when there are no rows. */
+/** A table without a trailing newline; `(none)` when there are no rows. */
 export function table(
   columns: readonly Column[],
   rows: readonly (readonly (string | number)[])[],

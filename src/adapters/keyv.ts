@@ -168,7 +168,7 @@ export class KeyvHoldfast extends EventEmitter {
     return results;
   }
 
-  /** @throws the error, if the application wants it */
+  /** @throws the error, if `throwOnErrors` is set */
   async #run<Result>(work: (items: NamespaceClient<unknown>) => Promise<Result>): Promise<Result> {
     try {
       return await work(await this.#source.items());

@@ -57,7 +57,7 @@ type Executor = {
   readonly _engine: Engine;
   readonly _extensions?: { readonly getAllComputedFields?: ComputedFields };
 };
-/** An operation on its way through the extensions. */
+/** An operation as it passes through the extension chain. */
 type Request = {
   readonly model?: string;
   readonly action: string;
@@ -228,7 +228,7 @@ class CachedClient {
     if (transaction !== undefined || !isQuery) {
       return this.#write(request, writesOf(name), () => this.#direct({ name }, run));
     }
-    // A template is an object of a class, which has no bytes.
+    // A template is a class instance, which cannot be serialized.
     const values = Array.isArray(args) ? args.slice(1) : (args as { values?: unknown[] }).values;
     const read = () => this.#cache.read({ name, parts: [name, values], values }, run);
     return this.#cache.write(writesOf(name), read);

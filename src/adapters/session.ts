@@ -24,7 +24,7 @@ export type SessionStoreOptions = {
 type StoredSession = { readonly cookie?: StoredCookie };
 type StoredCookie = {
   readonly expires?: Date | string | boolean | null | undefined;
-  /** Milliseconds from a visit to the expiry. */
+  /** The session's lifetime after each request, in milliseconds. */
   readonly originalMaxAge?: number | null | undefined;
 };
 /** The base class method that builds a request's session from stored data. */
@@ -84,7 +84,7 @@ class Sessions {
       const { stored } = await items.set(key, data, { ttl, ifPresent: true });
       if (!stored) await items.set(key, data, { ttl, loadStamp: version });
     } catch (error) {
-      // Namespaces with `write_policy=write_through` take no conditions.
+      // Namespaces with `write_policy=write_through` do not support conditional writes.
       if (!(error instanceof CacheError) || error.code !== "INVALID_ARGUMENT") throw error;
       await items.set(key, data, { ttl });
     }

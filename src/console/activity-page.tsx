@@ -74,7 +74,7 @@ export function Operations({ operations }: { readonly operations: readonly Opera
   );
 }
 
-/** The newest first, with a line for each day. */
+/** Lists events newest first, with a heading for each day. */
 export function EventList({ events }: { readonly events: readonly EventView[] }) {
   const days = Map.groupBy([...events].reverse(), ({ time }) => dayText(time));
   if (events.length === 0) return <p class="quiet">No matching events.</p>;

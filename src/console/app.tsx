@@ -39,7 +39,7 @@ const link = new Link({
     if (name === "traffic") traffic.take(view as Views["traffic"]);
     if (name === "cluster") {
       const nodes = (view as Views["cluster"]).nodes.filter(({ url }) => url !== "");
-      // Those that answered last come first.
+      // Responsive nodes come first.
       nodes.sort((a, b) => Number(b.answers) - Number(a.answers));
       link.know(nodes.map(({ url }) => url));
     }
@@ -65,7 +65,7 @@ function App() {
   const [policy, setPolicy] = useState<NamespaceView>();
   useEffect(() => {
     let isDue = false;
-    // A turn brings several views; they are drawn together.
+    // Views that arrive together are rendered together.
     draw = () => {
       if (isDue) return;
       isDue = true;
@@ -158,7 +158,7 @@ function Content({
   );
 }
 
-/** Three replicas that hold together. */
+/** The logo: three connected replicas. */
 function Mark() {
   return (
     <svg viewBox="0 0 24 24" aria-hidden="true">

@@ -13,7 +13,7 @@ export type ChartProps = {
   /** A second line, drawn thinner. */
   readonly beside?: { readonly name: string; readonly values: Values };
   readonly text: (value: number | null) => string;
-  /** Where the scale ends. Default: the greatest value. */
+  /** The maximum of the y axis. Default: the largest value. */
   readonly max?: number;
   readonly stepMs: number;
 };
@@ -91,7 +91,7 @@ function pathOf(
   return path;
 }
 
-/** Values without a neighbour: they would be no line at all. */
+/** Isolated values are drawn as points, since they form no line. */
 function pointsOf(values: Values, x: (index: number) => number, top: number): string {
   return values
     .map((value, at) => {

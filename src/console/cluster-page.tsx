@@ -29,7 +29,7 @@ export function ClusterPage(props: ClusterPageProps) {
   const [pointed, setPointed] = useState<number>();
   const [shard, setShard] = useState(0);
   const layout = nodes.map(({ id, region, zone }) => `${id} ${region} ${zone}`).join();
-  // Nodes come with new numbers every second, but their colours follow from names and places.
+  // Node statistics change every second, but colours depend only on names and locations.
   // biome-ignore lint/correctness/useExhaustiveDependencies: `places` stands for the nodes
   const colourOf = useMemo(() => coloursOf(nodes), [layout]);
   const silent = new Set(nodes.flatMap(({ id, answers }) => (answers ? [] : [id])));
@@ -46,7 +46,7 @@ export function ClusterPage(props: ClusterPageProps) {
       )}
     </>
   );
-  // The shorter column has room for them.
+  // The events are placed in the shorter column.
   const isLarge = nodes.length > 12;
   return (
     <>

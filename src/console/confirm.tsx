@@ -5,10 +5,9 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Action, Done, NamespaceView, SettingView } from "../api/console/view.js";
 
-/** Without its identity, which is new for each confirmation. */
+/** An action without its request id, which is generated for each confirmation. */
 type ActionRequest<T extends Action = Action> = T extends Action ? Omit<T, "requestId"> : never;
 
-/** Something to confirm. */
 export type ConfirmPrompt = {
   readonly title: string;
   readonly text: string;
@@ -20,14 +19,14 @@ export type ConfirmPrompt = {
 
 export type Act = (action: Action) => Promise<Done>;
 
-/** Random, so that a repetition at another node is recognized. */
+/** A random request id, so that a retry at another node is deduplicated. */
 function newRequest(request: ActionRequest): Action {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   const requestId = [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
   return { ...request, requestId } as Action;
 }
 
-/** A dialog that keeps the focus until it is closed. */
+/** A modal dialog. */
 function Dialog({
   title,
   onClose,
@@ -56,7 +55,7 @@ function Buttons({
 }: {
   readonly verb: string;
   readonly isBusy: boolean;
-  /** Whether there is nothing to do yet. */
+  /** Whether there is nothing to submit yet. */
   readonly isIdle?: boolean;
   readonly onClose: () => void;
   readonly onGo: () => void;
@@ -73,7 +72,7 @@ function Buttons({
   );
 }
 
-/** Does something once at a time, and keeps the error. */
+/** Runs one action at a time and exposes its error. */
 function useAct(act: Act) {
   const [state, setState] = useState({ isBusy: false, error: "" });
   const run = async (request: ActionRequest): Promise<boolean> => {
@@ -109,7 +108,7 @@ export function Confirm({
   );
 }
 
-/** Changes a namespace's policy: first the form, then what would change, then the change. */
+/** Edits a namespace's settings in three stages: form, preview and submission. */
 export function PolicyForm({
   namespace: { name, config, version },
   settings,
@@ -121,7 +120,7 @@ export function PolicyForm({
   readonly act: Act;
   readonly onClose: () => void;
 }) {
-  // The values that the form began with: another change meanwhile must not be overwritten unseen.
+  // The initial values and version, so that a concurrent change is not silently overwritten.
   const [base] = useState({ config, version });
   const [wanted, setWanted] = useState<Readonly<Record<string, string>>>({});
   const [isChecked, setIsChecked] = useState(false);

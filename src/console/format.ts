@@ -52,7 +52,7 @@ export function timeText(wall: number): string {
   return clock.format(wall);
 }
 
-/** With the day, for lists that have no line for each day. */
+/** Includes the date, for lists without day headings. */
 export function whenText(wall: number): string {
   return `${dayText(wall)}, ${timeText(wall)}`;
 }

@@ -28,7 +28,7 @@ export function Health({
   );
 }
 
-/** Commands stand between backticks, as in a terminal. */
+/** Renders text between backticks as code. */
 function withCode(text: string): ComponentChildren {
   return text.split("`").map((part, at) => (at % 2 === 0 ? part : <code key={part}>{part}</code>));
 }

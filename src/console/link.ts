@@ -41,7 +41,7 @@ export class Link {
     this.#listener = listener;
   }
 
-  /** Other nodes to reconnect to. */
+  /** Sets the nodes to fail over to. */
   know(urls: readonly string[]): void {
     this.#others = urls.filter((url) => url !== location.origin);
   }
@@ -134,10 +134,10 @@ export class Link {
     return token === null ? {} : { authorization: `Bearer ${token}` };
   }
 
-  /** Reads a node's stream to its end. Returns the node's refusal, or undefined when it is lost. */
+  /** Reads a node's stream to its end. Returns the node's error, or undefined on a disconnect. */
   async #follow(onLive: () => void): Promise<LinkState | undefined> {
     const abort = new AbortController();
-    // Counts ticks instead of reading the clock: a page that was busy has not lost its node.
+    // Count ticks instead of reading the clock, so that a stalled page does not time out.
     let silentTicks = 0;
     const watch = setInterval(() => {
       if (++silentTicks * tickMs > silenceMs) abort.abort();
@@ -187,7 +187,7 @@ async function refusalOf(response: Response): Promise<LinkState | undefined> {
   const { error } = (await response.json()) as Done;
   const why = error?.message ?? `The node returned HTTP status ${response.status}.`;
   if (response.status === 401) return { kind: "sign-in", why };
-  // Another node may have room.
+  // Another node may be below its connection limit.
   return response.status === 503 ? undefined : { kind: "refused", why };
 }
 

@@ -9,7 +9,7 @@ import type { Query } from "./link.js";
 import { usePolled } from "./polled.js";
 
 const refreshMs = 15_000;
-/** More rows than anybody reads; the others are found by name. */
+/** The maximum rows shown. Other namespaces can be found with the name filter. */
 const namespacesMax = 12;
 
 export function MemoryPage({

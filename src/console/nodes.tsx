@@ -14,7 +14,7 @@ type NodesProps = {
   readonly colourOf: ColourOf;
   readonly chosen: Choice | undefined;
   readonly onChoose: (choice: Choice | undefined) => void;
-  /** undefined = the viewer may not. */
+  /** Undefined if the user lacks permission. */
   readonly onDrain: ((node: NodeView) => void) | undefined;
 };
 
@@ -35,7 +35,7 @@ function loadsOf(shards: readonly ShardView[]): ReadonlyMap<string, Load> {
   return loads;
 }
 
-/** A node's special state, in one word; empty = none. */
+/** A one-word label for an abnormal node state; empty otherwise. */
 function badgeOf({ answers, state, leads }: NodeView): string {
   if (!answers) return "unreachable";
   if (state === "FENCED") return "fenced";
@@ -48,7 +48,7 @@ export function Nodes({ nodes, shards, colourOf, chosen, onChoose, onDrain }: No
   const locationOf = ({ region, zone }: NodeView): string =>
     [region, zone].filter((part) => part !== "").join(" / ");
   const byLocation = [...Map.groupBy(nodes, locationOf)].sort(([a], [b]) => a.localeCompare(b));
-  // Headings help only if some nodes share a place.
+  // Headings help only if some nodes share a location.
   const groups = byLocation.length === nodes.length ? [["", nodes] as const] : byLocation;
   const current = nodes.find(({ id }) => id === chosen?.name);
   const toggle = (name: string, members: readonly NodeView[]): void => {

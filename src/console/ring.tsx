@@ -18,8 +18,8 @@ const bands = [
 ] as const;
 
 /**
- * Of more shards, each is too thin for a colour of its own. Then those with the same places stand
- * together, which shows how much each of these places serves.
+ * Above this count, shards are too thin to colour individually. They are then grouped by placement,
+ * which shows each location's share.
  */
 const singleShardsMax = 300;
 
@@ -76,7 +76,7 @@ function arcsOf(shards: readonly ShardView[], colourOf: ColourOf): readonly Shar
   });
 }
 
-/** Thousands of shapes, so they are drawn again only when one of them has changed. */
+/** Memoized, since it renders thousands of shapes. */
 const Arcs = memo(({ shards, colourOf, chosen, shard, onShard }: RingProps) => {
   const isThin = shards.length > singleShardsMax;
   const gap = isThin ? 0 : 0.0035;
@@ -117,7 +117,7 @@ function arc({
 }: Record<"from" | "to" | "inner" | "outer", number>): string {
   const point = (radius: number, angle: number): string =>
     `${(centre + radius * Math.sin(angle)).toFixed(2)} ${(centre - radius * Math.cos(angle)).toFixed(2)}`;
-  // A whole circle has no beginning and end, so it is drawn a little short.
+  // An SVG arc cannot be a full circle, so it is drawn slightly short.
   const end = Math.min(to, from + 2 * Math.PI - 0.001);
   const isLong = end - from > Math.PI ? 1 : 0;
   return (
@@ -135,7 +135,7 @@ export function ShardDetail({
   onFailOver,
 }: {
   readonly shards: readonly ShardView[];
-  /** The nodes that do not answer. */
+  /** Unresponsive nodes. */
   readonly silent: ReadonlySet<string>;
   readonly shard: number;
   readonly onShard: (shard: number) => void;

@@ -3,7 +3,7 @@
 
 import type { TrafficRow, TrafficView } from "../api/console/view.js";
 
-/** The time that a chart shows, in slots: an hour, or less while there is less to show. */
+/** A chart's time range in slots: one hour, or less until enough data has arrived. */
 const slotsMax = 180;
 const slotsMin = 15;
 
@@ -37,7 +37,7 @@ export class TrafficLog {
     for (const at of this.#slots.keys()) if (at <= last.present - slotsMax) this.#slots.delete(at);
   }
 
-  /** The values of a namespace, the oldest first; empty means all together. */
+  /** A namespace's series, oldest first. An empty name selects the total. */
   of(namespace: string): Series {
     const { present, passedMs, slotMs } = this.#last;
     const first = Math.min(...this.#slots.keys(), present);

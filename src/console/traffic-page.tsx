@@ -6,7 +6,7 @@ import { Chart } from "./chart.js";
 import { bytesText, countText, latencyText, plural, shareText } from "./format.js";
 import { latest, type Series, type TrafficLog } from "./traffic-log.js";
 
-/** More cards than anybody reads; the others are found by name. */
+/** The maximum cards shown. Other namespaces can be found with the name filter. */
 const cardsMax = 12;
 
 export function TrafficPage({

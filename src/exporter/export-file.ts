@@ -1,4 +1,4 @@
-// An RDB file while it is written. It gets its name only once it is complete and synced.
+// Writes an RDB file under a temporary name, and renames it once it is complete and synced.
 
 import { randomUUID } from "node:crypto";
 import {

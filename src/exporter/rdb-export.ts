@@ -37,7 +37,7 @@ export type ExportOptions = {
   /** Selects the encoding of hashes with expiring fields. */
   readonly dialect: Vendor;
   readonly signal: AbortSignal;
-  /** @param slots how many of all slots are done */
+  /** @param slots the number of slots exported so far */
   readonly onProgress: (slots: number, keys: number) => void;
 };
 

@@ -62,7 +62,7 @@ export type ImportRecord = { readonly source: string; readonly switchedAt: strin
 export type Flushes = {
   /** For `cachectl namespace flush`. */
   readonly generation: number;
-  /** For flushes by clients: the version of the nodes' note, or 0. */
+  /** For flushes by clients: the version of the nodes' flush marker, or 0. */
   readonly note: number;
 };
 

@@ -114,5 +114,5 @@ function open({ dial }: Cluster, address: string, opening: Opening): Promise<Con
   });
 }
 
-/** Far below the largest message that a node takes. */
+/** Well below a node's maximum message size. */
 const chunkBytes = 1024 * 1024;

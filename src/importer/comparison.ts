@@ -12,7 +12,7 @@ import type { RedisServer, Sides } from "./redis-server.js";
 const elementsMax = 1000;
 /** How much later a copied key may expire, to allow for copying and request latency. */
 const expiryMsMax = 60_000;
-/** Arguments of an element, by the command that adds it in any order. */
+/** The number of arguments per element, for commands whose element order is irrelevant. */
 const unordered: Readonly<Record<string, number>> = { HSET: 2, ZADD: 2, SADD: 1 };
 
 /** Compares one key. Returns undefined if it is too large or missing on either side. */

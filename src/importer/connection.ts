@@ -22,7 +22,7 @@ export class Unreachable extends Error {
 
 type Waiter = { resolve(reply: Uint8Array): void; reject(error: Unreachable): void };
 
-/** The timeout after which a server that owes a reply counts as down. */
+/** The reply timeout, after which a server counts as down. */
 const silenceMsMax = 15_000;
 const pushType = 0x3e;
 const lineEnd = Buffer.from("\r\n");
@@ -149,7 +149,7 @@ export function bytesOf(reply: ParsedReply | undefined): Uint8Array {
   return Buffer.from(typeof reply === "number" ? String(reply) : "");
 }
 
-/** One character for each byte, so that any key can be the key of a Map. */
+/** Decodes as latin1, so that binary keys can be Map keys. */
 export function textOf(reply: ParsedReply | undefined): string {
   const { buffer, byteOffset, length } = bytesOf(reply);
   return Buffer.from(buffer, byteOffset, length).toString("latin1");

@@ -52,7 +52,7 @@ type RelayedWrite = {
 export class Copier {
   /** Keys that could not be copied, with the reason. The other server does not have them. */
   readonly skipped = new Map<string, string>();
-  /** Keys that the present or last pass has seen. */
+  /** Keys visited by the current or last full pass. */
   scanned = 0;
   /** Why change notifications are unavailable; undefined if they work. */
   deafness: string | undefined;
@@ -154,7 +154,7 @@ export class Copier {
     };
   }
 
-  /** Call this when any key may have changed. */
+  /** Schedules a full pass. Call this when any key may have changed. */
   doubt(): void {
     this.#options.onChange?.(undefined);
     this.#passesRequested++;
@@ -337,7 +337,7 @@ export class Copier {
   }
 
   async #copyChanged(): Promise<void> {
-    // Keys that change all the time would hold the pass up.
+    // Frequently changed keys would otherwise stall the pass.
     const mayWait = this.#options.isForward && this.#changed.size < changedMax / 2;
     if (mayWait && this.#covered === 0) return;
     const now = performance.now();

@@ -139,7 +139,7 @@ export class DatabaseImport {
     if (copier.isForward) return;
     const latest = await board.latestFlushes(name);
     const applied = await board.appliedFlushes(name);
-    // A note that has disappeared indicates lost data, which the source server must keep.
+    // A missing flush marker indicates lost data, which the source server must keep.
     const isFlushed =
       applied !== undefined &&
       (latest.generation > applied.generation || (latest.note > 0 && latest.note !== applied.note));
@@ -160,7 +160,7 @@ export class DatabaseImport {
       ? await this.#parts.board.scriptProblem(name)
       : undefined;
     facts.oldClients = await oldClientsOf(this.#parts.old, this.#parts.chosen);
-    // The cluster's own count would read small namespaces whole.
+    // The cluster's own count would scan small namespaces in full.
     facts.keys = this.#isSwitched() ? await this.#itemCount() : await sides.from.count();
     for (let turn = 0; turn < comparedAtOnce; turn++) {
       if (!copier.isComplete || copier.deafness !== undefined) return;
@@ -341,7 +341,7 @@ export class DatabaseImport {
   }
 }
 
-/** Runs work that changes no roles. @throws {Refusal} instead of its errors */
+/** Runs work that leaves the phase unchanged. @throws {Refusal} on any error */
 async function refusing<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -350,7 +350,10 @@ async function refusing<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** @throws {CacheError} DEADLINE_EXCEEDED when requests could not wait for the work any longer */
+/**
+ * @throws {CacheError} DEADLINE_EXCEEDED if the work outlasts the time for which requests can be
+ * held
+ */
 async function inTime(work: Promise<void>): Promise<void> {
   const ended = new AbortController();
   const late = delay(holdMsMax, undefined, { signal: ended.signal }).then(() => {

@@ -50,20 +50,20 @@ export async function createDatabase(
   const first = namespaceOf(await admin.namespaces(), 0)?.config;
   const config = {
     redis_db: String(database),
-    // Without the pool, the parts of the memory do not overlap.
+    // Without the shared memory pool, the namespaces' shares must not overlap.
     max_bytes_pct: version >= grantsSince ? "100" : "25",
     keyspace_events: first?.keyspaceEvents ?? "none",
     eviction: first?.eviction ?? "adaptive",
   };
   await admin.createNamespace(name, { ...config, import: phase }).catch(async (error: unknown) => {
-    // Another importer may have been faster.
+    // Another importer may have created it first.
     if (namespaceOf(await admin.namespaces(), database)?.name !== name) throw error;
   });
 }
 
 /**
  * Returns each database's namespace, creating any that are missing.
- * @param exported the namespaces that the databases were, which are matched by name
+ * @param exported each database's original namespace, which is matched by name
  * @throws {CacheError} INVALID_ARGUMENT when one namespace is named for several databases
  */
 export async function namespacesOf(
@@ -95,7 +95,7 @@ export async function namespacesOf(
   return names;
 }
 
-/** How many live items the namespace has evicted, as far as its current primaries remember. */
+/** How many live items the namespace has evicted, according to its current primaries. */
 export async function evictionsOf({ admin }: CacheClient, name: string): Promise<number> {
   const [stats] = (await admin.namespaceStats({ name })).stats;
   const { maxBytes = 0, maxItems = 0, shrunk = 0 } = stats?.evictions ?? {};

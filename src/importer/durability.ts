@@ -12,7 +12,7 @@ export async function durabilityWarning(
   targets: readonly string[],
 ): Promise<string | undefined> {
   const catalog = new SourceCatalog(oldAddressOf(source));
-  // A warning is no reason for the import to fail.
+  // A failure of this advisory check must not fail the import.
   const [persistence, views] = await Promise.all([
     catalog.persistence().catch(() => undefined),
     cache.admin.namespaces().catch(() => []),

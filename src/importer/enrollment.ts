@@ -35,7 +35,7 @@ export type EnrollmentParts = Cluster & {
 type Phase = "following" | "switched";
 
 export class Enrollment {
-  /** Only grows. */
+  /** Append-only. */
   readonly databases: EnrolledDatabase[] = [];
   /** Namespaces that do not exist yet. Nodes relay their requests instead of creating them. */
   reserved: readonly string[] = [];

@@ -27,7 +27,7 @@ export type ImportOptions = OldServerOptions & DatabaseChoice;
 
 export type ImporterParts = EnrollmentParts & { readonly logger?: Logger | undefined };
 
-/** One database, whether or not this importer has it now. */
+/** A database to import, whether or not this importer currently holds its claim. */
 type Assignment = EnrolledDatabase & {
   term: { readonly number: number; readonly work: DatabaseImport } | undefined;
   answer: ImportStatus["answer"];
@@ -35,7 +35,7 @@ type Assignment = EnrolledDatabase & {
   isFinished: boolean;
 };
 
-/** Milliseconds between claims, and between two inspections. */
+/** The intervals of claim attempts and of inspections. */
 const claimMs = 250;
 const inspectionMs = 1000;
 /** The term for a reserved namespace, which any claim exceeds. */

@@ -49,7 +49,7 @@ export async function readKey(
   key: Uint8Array,
   options: ReadOptions,
 ): Promise<(KeyContent & { readonly length: number }) | undefined> {
-  // Measured from before the request, its expiry is never too late.
+  // Measured from before the request, so that the copy never outlives the original.
   const requestedAt = Date.now();
   const [type, ttlMs] = (
     await server.run(key, [

@@ -135,14 +135,14 @@ class Draft {
     this.#args = 0;
     this.#bytes = 0;
     const replies = (await this.#server.run(name, commands, { isAtomic: true })).map(contentOf);
-    // The rest alone would look like the whole collection.
+    // If the temporary key is gone, the remaining parts would look like the whole collection.
     if (!isFirst && replies[0] === 0)
       throw new NotCopyable("the key was evicted while it was being copied");
     return replies;
   }
 }
 
-/** A key in the same slot. */
+/** A temporary key name in the same slot. */
 function draftNameOf(key: Uint8Array): Uint8Array {
   const tag = Uint8Array.of(0x7b, ...tagOf(slotOf(key)), 0x7d);
   return concatBytes([tag, Buffer.from(`import:${randomUUID()}`)]);

@@ -63,8 +63,8 @@ export class MemberCopies {
   }
 
   /**
-   * Opens a relayed write; undefined if the key is not large. Call the result when the write has
-   * ended. It returns false if too many members are waiting.
+   * Registers a relayed write; undefined if the key is not large. Call the returned function when
+   * the write has ended. It returns false if too many members are waiting.
    */
   beginWrite(name: string, members: Args): (() => boolean) | undefined {
     if (!this.#large.has(name)) return undefined;
@@ -91,7 +91,7 @@ export class MemberCopies {
     return this.#open.has(name) || this.#attributedAt.has(name);
   }
 
-  /** All such keys. */
+  /** All keys whose copy may lack a change. */
   uncertain(): string[] {
     return [...this.#open.keys(), ...this.#attributedAt.keys()];
   }

@@ -19,7 +19,7 @@ export type OldServerOptions = {
   readonly url: string;
   /** Used if the URL has no password. */
   readonly password?: string | undefined;
-  /** Paths of PEM files: the authority that signed the server, and the importer's own identity. */
+  /** Paths of PEM files: the server's CA, and the importer's client certificate and key. */
   readonly ca?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
@@ -60,7 +60,7 @@ export function oldAddressOf({ url, password, ...files }: OldServerOptions): Old
   };
 }
 
-/** The files in the form that OpenSSL takes, however they were saved. */
+/** Reads the PEM files and normalizes their encoding for OpenSSL. */
 function tlsOf({
   ca,
   cert,

@@ -30,7 +30,7 @@ const skips: Readonly<Record<number, (input: RdbInput) => unknown>> = {
   // A library of functions.
   245: (input) => input.string(),
   247: (input) => [input.length(), skipModuleData(input)],
-  // How long ago, and how often, the next key was used.
+  // The next key's LRU idle time and LFU frequency.
   248: (input) => input.length(),
   249: (input) => input.byte(),
   // A database's sizes.
@@ -50,7 +50,7 @@ export class RdbFile implements Disposable {
 
   /**
    * Reads the whole file once, so that a damaged one imports nothing.
-   * @throws {CacheError} INVALID_ARGUMENT naming the file, the place and the cause
+   * @throws {CacheError} INVALID_ARGUMENT naming the file, the offset and the cause
    */
   static async open(path: string, options: RdbOptions = {}): Promise<RdbFile> {
     let file: RdbFile | undefined;

@@ -32,7 +32,7 @@ async function decompressed(path: string): Promise<number> {
   const temporary = join(tmpdir(), `holdfast-import-${randomUUID()}`);
   const file = openSync(temporary, "wx+", 0o600);
   try {
-    // Without a name, the file disappears even if this process is killed.
+    // Unlink it now, so that it is freed even if this process is killed.
     unlinkSync(temporary);
     await pipeline(
       createReadStream(path),

@@ -36,7 +36,7 @@ export class RedisServer {
   #isClosed = false;
   /** The number of lost connections. Each may indicate a server restart. */
   disconnects = 0;
-  /** The commands that it does not know or allow. */
+  /** Commands that the server does not support or allow. */
   readonly lacks = new Set<string>();
 
   constructor(address: string, dial: Dial) {
@@ -44,7 +44,7 @@ export class RedisServer {
     this.#dial = dial;
   }
 
-  /** Finds out whether it is a cluster, and which node has which slot. */
+  /** Detects Redis Cluster and fetches its slot map. */
   async discover(): Promise<void> {
     let failure: unknown;
     for (const address of new Set([this.#address, ...this.primaries])) {
@@ -64,7 +64,7 @@ export class RedisServer {
     return this.#owners !== undefined;
   }
 
-  /** The nodes that take writes, always in the same order. */
+  /** The primaries, in a stable order. */
   get primaries(): readonly string[] {
     return this.#owners === undefined ? [this.#address] : [...new Set(this.#owners)].sort();
   }

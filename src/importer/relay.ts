@@ -73,7 +73,7 @@ export class Relay {
     for (const { connection } of this.#spares.splice(0)) connection.close();
   }
 
-  /** Never rejects. @param waitMs for how long the node waits */
+  /** Never rejects. @param waitMs the node's timeout */
   async execute(request: RelayRequest, waitMs: number): Promise<RelayResponse> {
     const until = performance.now() + waitMs - responseMs;
     while (this.#route === undefined && performance.now() < until) {
@@ -171,7 +171,9 @@ export class Relay {
     return { kind: "replies", isAborted: replies === undefined, replies: replies ?? [] };
   }
 
-  /** A client's WATCH is a digest of each key. The server's own WATCH covers the last moment. */
+  /**
+   * A client's WATCH is emulated with key digests. A real WATCH covers the gap from check to EXEC.
+   */
   async #runWatched({ key, commands, version, watched }: Commands) {
     const { name, connection } = await this.#borrow(this.#parts.old.ownerOf(key), version);
     try {

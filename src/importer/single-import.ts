@@ -160,7 +160,7 @@ type Target = {
   readonly report: DatabaseReport;
 };
 
-/** Writes keys into the namespaces of their databases, and counts. */
+/** Writes keys into the namespaces of their databases, and counts the results. */
 class Intake implements Disposable {
   readonly #parts: SingleImportParts;
   readonly #targets = new Map<number, Target>();

@@ -23,12 +23,12 @@ export type CertificateSecretsOptions = {
   readonly onWritten: (secret: string, files: readonly string[]) => void;
 };
 
-/** Certificates for pods that do not exist yet: a machine may see a secret a minute late. */
+/** Certificates for pods that do not exist yet: a Secret can take a minute to propagate. */
 const sparePods = 8;
-/** How long all pods get to learn of a new authority before any pod presents its certificates. */
+/** The time for a new CA to reach all pods before any pod presents a certificate signed by it. */
 const spreadMs = 300_000;
 
-/** The authorities that are trusted. The first one signs. */
+/** The trusted CAs. The first one signs. */
 type Authority = KeyPair & {
   readonly bundle: string;
   readonly trusted: readonly X509Certificate[];
@@ -45,7 +45,10 @@ export class CertificateSecrets {
     this.#options = options;
   }
 
-  /** Issues certificates that are missing, lack a host name or are in their last third. */
+  /**
+   * Issues certificates that are missing, lack a host name or are in the last third of their
+   * lifetime.
+   */
   async step(replicas: number): Promise<void> {
     const { api, name } = this.#options;
     const authority = await this.#authority(await api.secret(`${name}-authority`));
@@ -111,7 +114,7 @@ export class CertificateSecrets {
     const hosts = subject.kind === "node" ? subject.hosts : [];
     if (!hosts.every((host) => names.includes(`DNS:${host}`))) return false;
     const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)];
-    // No certificate outlives its authority, so a new one would gain nothing.
+    // No certificate outlives its CA, so a new one would gain nothing.
     return to >= Date.parse(signer.validTo) || this.#options.now() < to - (to - from) / 3;
   }
 

@@ -28,7 +28,7 @@ export class ScaleDown {
     this.#options = options;
   }
 
-  /** Takes the next step for every superfluous node. @throws {CacheError} the first refusal */
+  /** Advances the removal of every surplus node. @throws {CacheError} the first rejection */
   async step(admin: ScaleDownAdmin, replicas: number): Promise<void> {
     if (replicas < founders) return;
     const drains = (await admin.operations()).filter(({ kind }) => kind === "drain");

@@ -67,7 +67,7 @@ type Checkpoint = {
   completeAt?: number;
 };
 
-/** With this many checkpoints waiting, later ones join the last. */
+/** Beyond this many pending checkpoints, new ones are merged into the last. */
 const checkpointsMax = 1024;
 
 /** Errors that last until an operator acts, and may concern only one namespace. */

@@ -30,7 +30,7 @@ export type FollowerParts<View> = Omit<NearStreamParts, "send" | "now"> & {
     primaryAddress(shard: View): string | undefined;
   };
   readonly connect: NearConnect;
-  /** Whether to follow a shard. Default: all are followed. */
+  /** Whether to subscribe to a shard. Default: all shards. */
   readonly follows?: (shard: View) => boolean;
   /** Monotonic milliseconds. The start of the event-loop turn is precise enough. */
   readonly now: () => number;
@@ -55,7 +55,7 @@ export class InvalidationFollower<View extends FollowedShard> {
     return hasStream && this.#parts.now() < shard.freshUntil;
   }
 
-  /** Follows every shard at its primary. Call after every change of the map. */
+  /** Subscribes to every shard at its primary. Call after every change of the map. */
   settle(): void {
     if (this.#closed) return;
     const { router, follows } = this.#parts;
@@ -99,13 +99,13 @@ export class InvalidationFollower<View extends FollowedShard> {
     return this.#parts.now() < until && !this.#streams.has(address);
   }
 
-  /** Call periodically: reopens broken streams and asks for proofs of freshness. */
+  /** Call periodically: reopens broken streams and sends freshness probes. */
   tick(): void {
     this.settle();
     for (const { stream } of this.#streams.values()) stream.probe();
   }
 
-  /** Sends each node the request for the shards that are followed there, if there is one. */
+  /** Sends each node the request, if any, for the shards subscribed to there. */
   send(
     requestFor: (
       follows: (shard: ShardId) => boolean,
@@ -141,7 +141,7 @@ export class InvalidationFollower<View extends FollowedShard> {
     const connection = connect(address, {
       message: (response) => {
         if (this.#streams.get(address) !== entry) return;
-        // A node that has stopped serving a shard may resume soon: ask it once more.
+        // A node that has stopped serving a shard may resume soon: resubscribe once.
         if (stream.receive(response).length > 0) this.settle();
       },
       ended: () => {

@@ -11,7 +11,7 @@ export type NearFields = {
   readonly length: number;
   readonly version: number;
   readonly tags: readonly string[];
-  /** Times of the client's clock; infinite means no expiry. */
+  /** Timestamps on the client's clock; Infinity means no expiry. */
   readonly expiresAt: number;
   readonly keepUntil: number;
   readonly writtenAt: number;
@@ -34,11 +34,11 @@ export class NearItem {
   readonly key: string;
   readonly slot: Slot;
   readonly fields: NearFields;
-  /** The memory that it is charged with. */
+  /** Its accounted memory size. */
   readonly bytes: number;
   readonly keepUntil: number;
   readonly codec: unknown;
-  /** No change up to this moment affects the item. */
+  /** The logical time up to which the item is known to be valid. */
   since: number;
   /** Whether it was read since the eviction hand passed it. */
   isUsed = false;
@@ -63,7 +63,7 @@ export class NearItem {
     this.bytes = bytes;
   }
 
-  /** The value as a resolved promise, made once. */
+  /** The value as a resolved promise, created lazily. */
   get answer(): Promise<unknown> {
     this.#response ??= Promise.resolve(this.fields.value);
     return this.#response;

@@ -5,14 +5,14 @@ import type { NearItem } from "./near-item.js";
 /** Tags whose last invalidation is remembered. Tagged items from before the oldest are stale. */
 const tagsMax = 16_384;
 
-/** One namespace of a near cache. Moments come from the {@link NearTable}. */
+/** One namespace of a near cache. Logical times come from the {@link NearTable}. */
 export class NearNamespace {
   readonly name: string;
   readonly items = new Map<string, NearItem>();
-  /** The moment when the whole namespace was last invalidated. */
+  /** The logical time when the whole namespace was last invalidated. */
   #all = 0;
   readonly #tags = new Map<string, number>();
-  /** Forgotten tags count as invalidated at this moment. */
+  /** Tags dropped from the map count as invalidated at this logical time. */
   #floor = 0;
 
   constructor(name: string) {
@@ -24,7 +24,7 @@ export class NearNamespace {
   }
 
   invalidateTag(tag: string, moment: number): void {
-    // Deleted first, so that the map stays in the order of moments.
+    // Deleted first, so that the map stays ordered by time.
     this.#tags.delete(tag);
     this.#tags.set(tag, moment);
     if (this.#tags.size <= tagsMax) return;
@@ -34,7 +34,7 @@ export class NearNamespace {
     this.#floor = oldest[1];
   }
 
-  /** Whether no invalidation after the moment `since` affects an item with these tags. */
+  /** Whether no invalidation after logical time `since` affects an item with these tags. */
   spares(since: number, tags: readonly string[]): boolean {
     if (this.#all > since) return false;
     if (tags.length === 0) return true;

@@ -10,7 +10,7 @@ export type LostWrites = { readonly after: number; readonly before: number };
 /** How many failovers are remembered. After more, all older items of the shard are stale. */
 const lostMax = 16;
 
-/** A near cache's state for one shard. Moments come from the {@link NearTable}. */
+/** A near cache's state for one shard. Logical times come from the {@link NearTable}. */
 export class NearShard {
   readonly id: ShardId;
   /** The position from which its stream continues; 0 means the beginning. */
@@ -19,7 +19,7 @@ export class NearShard {
   slots: SlotRange | undefined;
   /** The time until which cached values may be used, on this client's clock. */
   freshUntil = Number.NEGATIVE_INFINITY;
-  /** Values read before this moment are stale. */
+  /** Values read before this logical time are stale. */
   staleBefore = 0;
   #lost: readonly LostWrites[] = [];
 

@@ -41,7 +41,7 @@ export type NearStreamParts = {
   readonly greeting: cache.v1.SubscribeRequest.$Properties;
 };
 
-/** Unanswered probes that are remembered. Older ones would prove nothing any more. */
+/** The maximum outstanding probes. Older ones could no longer prove freshness. */
 const probesMax = 16;
 
 export class NearStream {
@@ -82,7 +82,7 @@ export class NearStream {
     return this.#followed.size === 0;
   }
 
-  /** Follows shards from their current positions, and asks at once for a proof of freshness. */
+  /** Subscribes to shards from their current positions, and sends a freshness probe immediately. */
   follow(shards: readonly NearShard[]): void {
     if (shards.length === 0) return;
     const request = ++this.#requests;
@@ -117,7 +117,7 @@ export class NearStream {
   }
 
   /**
-   * Handles a message of the node. Returns the shards that it no longer reports on.
+   * Handles a message from the node. Returns the shards that it no longer reports on.
    * @throws {CacheError} INTERNAL when the message is malformed
    */
   receive(response: StreamResponse): NearShard[] {

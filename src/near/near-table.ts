@@ -51,7 +51,7 @@ export class NearTable {
   readonly #changed = new Float64Array(slotCount);
   /** A logical clock, advanced by each batch of events. */
   #moment = 1;
-  /** The moment of the last event that affected more than single keys. */
+  /** The logical time of the last event that affected more than individual keys. */
   #wide = 0;
   #bytes = 0;
   #count = 0;
@@ -60,12 +60,12 @@ export class NearTable {
   /** The eviction hand: where the search for a victim continues. */
   #hand: NearItem | undefined;
 
-  /** @param bytesMax limit on the memory that all items are charged with */
+  /** @param bytesMax the memory limit for all items */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
-  /** The number of items, and the memory they are charged with. */
+  /** The number of items and their accounted memory. */
   get size(): { readonly items: number; readonly bytes: number } {
     return { items: this.#count, bytes: this.#bytes };
   }
@@ -90,7 +90,7 @@ export class NearTable {
     return shard;
   }
 
-  /** The value under a key, if it may be used now. */
+  /** Returns a key's value if it is valid and fresh. */
   find(namespace: NearNamespace, key: string, codec: unknown, now: number): NearItem | undefined {
     const item = namespace.items.get(key);
     if (item === undefined || item.codec !== codec) return undefined;
@@ -105,7 +105,7 @@ export class NearTable {
     return item;
   }
 
-  /** Call this before a read is sent. Returns undefined if its result could not be kept. */
+  /** Call this before a read is sent. Returns undefined if its result cannot be cached. */
   beginRead(namespace: NearNamespace, key: string, slot: Slot): NearRead | undefined {
     const { sequence } = this.#bySlot[slot] ?? nowhere;
     if (sequence === 0 || ambiguous.test(key)) return undefined;
@@ -163,7 +163,7 @@ export class NearTable {
     shard.sequence = update.sequence;
   }
 
-  /** A key changed at a sequence: drops older values of it, also those still in flight. */
+  /** Invalidates a key's values from before a sequence number, including reads in flight. */
   forget(namespace: NearNamespace, key: string | Uint8Array, sequence: number): void {
     const slot = typeof key === "string" ? slotOfText(key) : slotOf(key);
     this.#changed[slot] = Math.max(this.#changed[slot] ?? 0, sequence);
@@ -171,7 +171,7 @@ export class NearTable {
     if (item !== undefined && item.fields.version < sequence) this.#remove(item);
   }
 
-  /** This client invalidated tags, or the whole namespace if there are none. */
+  /** Applies this client's invalidation of tags, or of the whole namespace if there are none. */
   invalidate(namespace: NearNamespace, tags: readonly string[]): void {
     const moment = ++this.#moment;
     this.#wide = moment;

@@ -175,7 +175,7 @@ export async function snapshotOf(database: Database, about: CatalogueQuery): Pro
  */
 export async function inspect(database: Database, about: CatalogueQuery): Promise<Catalogue> {
   const snapshot = await snapshotOf(database, about);
-  // PostgreSQL would notice its absence at the next change.
+  // PostgreSQL itself would report a missing publication only at the next change.
   if (!snapshot.tables[0]?.publication) await database.publication(about.publication);
   return snapshot;
 }

@@ -86,7 +86,7 @@ async function compare(
     const now = await items.lookup(key, { signal });
     if (now.status === "MISS" || now.version !== lookup.version) return "right";
   }
-  // The row may have followed the item, with write_behind.
+  // With write-behind, the row may have caught up with the item in the meantime.
   const isLikeNow = isLike(lookup.value, await loaded(parts, key));
   return isLikeNow === false ? "wrong" : "right";
 }
@@ -105,7 +105,7 @@ export function isLike(cached: Uint8Array, item: SourceItem | undefined): boolea
   return shared.every((field) => isSame(value[field], row[field]));
 }
 
-/** Time zones differ by whole quarters of an hour, and by this many milliseconds at most. */
+/** Time zone offsets differ by multiples of 15 minutes, up to a maximum. */
 const quarterMs = 15 * 60_000;
 const zonesMs = 14 * 3600_000;
 const time = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d:\d\d(?:\.\d+)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
@@ -152,7 +152,7 @@ function isSameTime(one: string, other: string): boolean {
   const [a, b] = [time.exec(one), time.exec(other)];
   if (a === null || b === null) return false;
   const apartMs = Math.abs(msOf(one, a[1]) - msOf(other, b[1]));
-  // A date, or a time without a zone, is read as one of the application's own zone.
+  // A date, or a time without a zone, is interpreted in the application's time zone.
   const hasZones = a[1] !== undefined && b[1] !== undefined;
   return apartMs === 0 || (!hasZones && apartMs <= zonesMs && apartMs % quarterMs === 0);
 }

@@ -293,7 +293,7 @@ export function originSettings(options: OriginOptions): OriginSettings {
   };
 }
 
-/** The tables that are named and whose changes invalidate items, with those mappings. */
+/** The configured tables whose changes invalidate items, with those mappings. */
 export function followedTables({
   tables,
   queries = [],

@@ -39,7 +39,7 @@ export class OriginTasks {
     return this.loadsFor.filter((name) => this.#sources.get(name)?.write !== undefined);
   }
 
-  /** Compares items with the origin. @throws when one of the two cannot be read */
+  /** Compares items with the origin. @throws when either side cannot be read */
   async inspect(namespace: string, sample: number, signal: AbortSignal): Promise<OriginInspection> {
     const source = this.#sources.get(namespace);
     if (source === undefined)

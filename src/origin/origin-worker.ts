@@ -81,7 +81,7 @@ type Databases = { readonly primary: Database; readonly replicas: readonly Datab
 
 /** Connections for queries about the log, so that loads never delay an invalidation. */
 const followerConnections = 3;
-/** Pauses before the next attempt: short while another worker may end at any moment. */
+/** Retry delays. A standby worker polls quickly, since the active one may stop at any time. */
 const waitingMs = 500;
 const failedMsMin = 250;
 const failedMsMax = 10_000;
@@ -356,7 +356,7 @@ export class OriginWorker implements AsyncDisposable {
     return stats[0]?.items ?? 0;
   }
 
-  /** The changes there are unknown. */
+  /** Invalidates items whose changes may have been missed. */
   async #clear(suspect: Targets, signal: AbortSignal): Promise<void> {
     const reason = "earlier changes may have been missed";
     const names = [...suspect.entries()].map(([namespace]) => namespace).join(" ");
@@ -364,7 +364,7 @@ export class OriginWorker implements AsyncDisposable {
     await this.#invalidate(suspect, signal);
   }
 
-  /** The worker that follows the log also watches that nothing wrong stays in the cache. */
+  /** The worker that follows the WAL also checks for stale items. */
   async #inspectPeriodically(): Promise<void> {
     const { signal } = this.#end;
     if (!this.#settings.inspects) return;

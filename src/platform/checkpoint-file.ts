@@ -20,7 +20,7 @@ const partBytesMax = 512 * 1024 * 1024;
 const readBytes = 4 * 1024 * 1024;
 /** How long to process parts before yielding. */
 const takeMs = 10;
-/** Bytes that are gathered for one write. */
+/** The write buffer size. */
 const writeBytes = 4 * 1024 * 1024;
 /** Bytes that are written between two syncs. */
 const syncBytes = 64 * 1024 * 1024;
@@ -123,7 +123,7 @@ type Block = {
   readonly nextBytes: number;
 };
 
-/** The whole parts of a block that begins at this place in the file. */
+/** Parses the complete parts of a block that starts at this file offset. */
 function partsIn(block: Buffer, at: number): Block {
   const parts: Block["parts"][number][] = [];
   for (let bytes = 0; ; ) {

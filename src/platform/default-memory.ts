@@ -18,7 +18,7 @@ const beside = { mib: 250, part: 0.25 };
 /**
  * 1 GiB for each node, or less where the machine or container is small: the nodes' items take at
  * most half of it, and leave room for process overhead.
- * @param nodes how many run here
+ * @param nodes the number of nodes on this machine
  * @param bytes the memory of the machine or container
  */
 export function defaultMemory(nodes = 1, bytes = memoryHere()): string {

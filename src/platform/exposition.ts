@@ -13,12 +13,12 @@ export type Family = { readonly name: string; readonly help: string } & (
   | { readonly kind: "histogram"; readonly rows: Iterable<DurationRow> }
 );
 
-/** Every second bucket, from 64 µs to 8 s: more would only cost the reader. */
+/** Every second bucket, from 64 µs to 8 s: more would only slow down scrapes. */
 const bounds = Array.from({ length: latencyBuckets }, (_, at) => at)
   .filter((at) => at % 2 === 0 && at >= 12 && at <= 46)
   .map((at) => ({ at, le: `le="${Number((latencyFrom(at) / 1000).toPrecision(6))}"` }));
 
-/** Characters that are encoded at once. */
+/** The number of characters encoded per chunk. */
 const pieceLength = 64 * 1024;
 
 /** @param isShown whether the reader may see a row with these labels */

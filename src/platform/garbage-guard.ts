@@ -8,7 +8,7 @@ import { reuseLargeBuffers } from "../base/large-buffers.js";
 const mib = 1024 * 1024;
 /** A process's typical memory use apart from items. Below this, a pause is not worthwhile. */
 const defaultBytes = 224 * mib;
-/** Bytes of new buffers from one collection to the next, at least. */
+/** The minimum bytes of buffers allocated between forced collections. */
 const garbageBytes = 40 * mib;
 
 /** @param memoryBytes the node's memory for items */

@@ -13,7 +13,7 @@ type Connection = Pick<Socket, "destroy" | "destroyed">;
 export class HandshakeQueue {
   readonly #waiting = new RingBuffer<{ readonly socket: Connection; readonly start: () => void }>();
 
-  /** Closes the connection if too many wait. */
+  /** Closes the connection if the queue is full. */
   add(socket: Connection, start: () => void): void {
     if (this.#waiting.length === 0) setImmediate(this.#startSome);
     if (this.#waiting.length < waitingMax) this.#waiting.push({ socket, start });

@@ -172,7 +172,7 @@ export class JournalDirectory implements JournalFiles {
     return [this.markPathOf(file), this.pathOf(file)];
   }
 
-  /** A new file survives a power cut only once the folders that lead to it are synced. */
+  /** A new file survives a power cut only once its parent directories are synced. */
   async #syncWithFolders(file: number): Promise<void> {
     await Promise.all([this.pathOf(file), this.#directory, this.#data].map(syncPath));
   }
@@ -200,7 +200,7 @@ function release({ descriptor, mark, syncs }: OpenFile): void {
   attempt(() => mark.close());
 }
 
-/** A mark that lags only detects less. */
+/** A stale mark is safe: it only detects fewer truncations. */
 function attempt(changeMark: () => void): void {
   try {
     changeMark();

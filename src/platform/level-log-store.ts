@@ -26,7 +26,7 @@ import { randomIdentity } from "./random-identity.js";
 import { changeFormat, markPath, readFormat } from "./store-format.js";
 import { renameDurably } from "./sync-path.js";
 
-/** The driver writes one batch at a time, so more waiting batches mean a defect. */
+/** The driver writes one batch at a time, so more waiting batches mean a bug. */
 const waitingBatchesMax = 64;
 
 const keys = {
@@ -313,7 +313,7 @@ function messageOf(error: unknown): string {
   return error.cause instanceof Error ? error.cause.message : error.message;
 }
 
-/** The error for users and programs. */
+/** Converts a storage error to a user-facing one. */
 function readable(error: unknown, directory: string): Error {
   if (error instanceof CacheError || error instanceof DataDirectoryError) return error;
   switch (causeCode(error)) {
@@ -367,7 +367,7 @@ async function readLog(database: Database): Promise<StoredLog> {
   };
 }
 
-/** A Buffer's `slice` shares its memory. The port promises plain byte arrays. */
+/** A Buffer's `slice` shares its memory. The interface requires plain byte arrays. */
 function plain(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

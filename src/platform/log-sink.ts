@@ -66,7 +66,7 @@ export class LogSink {
     if (!this.#isWriting) this.#writeNext();
   }
 
-  /** Writes the waiting lines and blocks for at most half a second. For the end of the process. */
+  /** Writes the queued lines at process exit, blocking for at most half a second. */
   flush(): void {
     const end = performance.now() + flushMsMax;
     for (let chunk = this.#take(); chunk !== undefined; chunk = this.#take()) {
@@ -143,7 +143,7 @@ export class LogSink {
     });
   }
 
-  /** The next lines to write, or undefined when none wait. */
+  /** The next lines to write, or undefined if the queue is empty. */
   #take(): Buffer | undefined {
     if (this.#next !== undefined) {
       const next = this.#next;
@@ -187,7 +187,7 @@ export class LogSink {
 
 const lineFeed = 0x0a;
 
-/** @param a, b undefined = there is none */
+/** An undefined argument stands for a missing file. */
 function isSameFile(a: BigIntStats | undefined, b: BigIntStats | undefined): boolean {
   return a !== undefined && a.ino === b?.ino && a.dev === b.dev;
 }

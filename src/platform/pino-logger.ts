@@ -13,7 +13,7 @@ export type PinoLogger = Logger & {
   setLevel(level: LogLevel): void;
   /** Reopens the log file at the next line if it has been moved. */
   reopen(): void;
-  /** Writes the lines still in memory and blocks until then. For the end of the process. */
+  /** Flushes buffered lines synchronously, at process exit. */
   flush(): void;
 };
 

@@ -8,10 +8,10 @@ import { metricHelp, plainTotals } from "./metric-help.js";
 
 type Series = { readonly labels: MetricLabels; value: number };
 
-/** A metric that is counted here. Its series are keyed by their label values. */
+/** A metric whose values this class stores. Its series are keyed by their label values. */
 type Counted = { readonly labelNames: readonly string[]; readonly series: Map<string, Series> };
 
-/** A metric that is counted elsewhere. */
+/** A metric whose values another component supplies. */
 type ShownMetric = {
   readonly name: string;
   readonly kind: "counter" | "gauge";
@@ -36,7 +36,7 @@ export class PrometheusMetrics implements Metrics {
 
   /**
    * All metrics in Prometheus's text format.
-   * @param seen leaves out the rows of all other namespaces
+   * @param seen selects the namespaces whose rows are included
    */
   async page(seen?: { has(namespace: string): boolean }): Promise<Buffer> {
     this.#watchProcess();

@@ -4,7 +4,7 @@ import { CacheError } from "../model/cache-error.js";
 import { logLevels } from "./log-level.js";
 import type { PinoLogger } from "./pino-logger.js";
 
-/** The text of each field that is given. */
+/** The configured fields, as strings. */
 type Fields = ReadonlyMap<string, string>;
 
 /** The fields that differ from the node's running configuration. */
@@ -20,14 +20,14 @@ export class Reload {
   readonly #read: () => Fields;
   readonly #logger: PinoLogger;
 
-  /** @param read returns the fields as flags and file have them now */
+  /** @param read returns the fields from the current flags and configuration file */
   constructor(read: () => Fields, logger: PinoLogger) {
     this.#read = read;
     this.#present = read();
     this.#logger = logger;
   }
 
-  /** @throws {CacheError} INVALID_ARGUMENT when the configuration has a mistake; nothing changes */
+  /** @throws {CacheError} INVALID_ARGUMENT when the configuration is invalid; nothing changes */
   run(): ReloadReport {
     const next = this.#readAgain();
     const names = [...new Set([...this.#present.keys(), ...next.keys()])].sort();

@@ -58,7 +58,7 @@ export function changeFormat(directory: string, version: ClusterVersion): void {
   writeFileSync(`${path}.new`, `cluster version ${version}\n${notice}\n`, { flush: true });
   renameDurably(`${path}.new`, path);
   if (!isNew) return;
-  // A folder cannot take the place of a file in one step. Without either, the version is 1.
+  // A directory cannot replace a file atomically. If neither exists, the version is 1.
   rmSync(folder, { force: true });
   renameDurably(aside, folder);
 }

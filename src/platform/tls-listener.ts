@@ -40,7 +40,7 @@ export class TlsListener {
     const server = this.#server(onSocket, protocols);
     return (socket) => {
       socket.on("error", ignored);
-      // A plain client may stay silent, as in a connection pool.
+      // A plaintext client may stay idle, as in a connection pool.
       const late = this.#options.plainToo
         ? undefined
         : setTimeout(() => socket.destroy(), handshakeMsMax).unref();

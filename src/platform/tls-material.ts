@@ -36,7 +36,7 @@ type Loaded = {
   /** The period in which the certificate and all its issuers are valid. */
   readonly beginsAt: number;
   readonly expiresAt: number;
-  /** Whether the certificate can't outlast its authority, which needs to be renewed first. */
+  /** Whether the CA's expiry limits the certificate, so that the CA must be renewed first. */
   readonly isAuthorityFirst: boolean;
   /**
    * Why the certificate is unusable for peer connections, even if clients accept it; else
@@ -87,7 +87,7 @@ export class TlsMaterial implements Disposable {
     this.#listeners.add(listener);
   }
 
-  /** Follows the files until this object is disposed of. */
+  /** Watches the files until this object is disposed of. */
   watch({ logger, metrics }: { readonly logger: Logger; readonly metrics: Metrics }): void {
     // Repeated every day: a node may run for years after its start.
     const report = (): void => {
@@ -132,7 +132,7 @@ export class TlsMaterial implements Disposable {
     this.#listeners.clear();
   }
 
-  /** Whether there was anything new. */
+  /** Reloads the files. Returns whether they had changed. */
   async #renew(): Promise<boolean> {
     const texts = await textsOf(this.#paths);
     if (texts.every((text, at) => text === this.#loaded.texts[at])) return false;

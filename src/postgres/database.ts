@@ -55,7 +55,7 @@ export type ListedSlot = SlotState & {
   readonly name: string;
   /** Whether a worker uses it. */
   readonly isActive: boolean;
-  /** The process that holds it for the next worker, whose own has gone. */
+  /** The backend process that holds it for the next worker after its own worker has exited. */
   readonly leftWith: number | undefined;
   readonly from: LogPosition;
 };
@@ -136,7 +136,7 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * Finds the first existing slot among these names, or else the most advanced slot of its line.
+   * Finds the first existing slot among these names, or else the most advanced slot of its lineage.
    * @param own the name of temporary slots that workers use themselves
    */
   async slot(names: readonly string[], line: string, own: string): Promise<ListedSlot | undefined> {
@@ -184,7 +184,7 @@ export class Database implements AsyncDisposable {
     throw new Error(`publication ${name} does not exist; ${fix}`);
   }
 
-  /** Whether the database limits the log that it holds for a slot. */
+  /** Whether the database limits the WAL that a slot retains. */
   async limitsSlots(): Promise<boolean> {
     const [row] = await this.rows<{ limited: boolean }>(
       `SELECT setting::bigint >= 0 AS limited

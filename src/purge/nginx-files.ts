@@ -10,7 +10,7 @@ import { PurgeError, type PurgeTarget } from "./purge-target.js";
 const headBytes = 32 * 1024;
 /** Files that are read or removed at the same time. */
 const filesAtOnce = 64;
-/** Milliseconds by which the time of a folder may be behind its last change. */
+/** The granularity of directory modification times. */
 const tickMs = 50;
 /** The maximum directory depth: enough for `levels=1:2` and any realistic setting. */
 const depthMax = 4;

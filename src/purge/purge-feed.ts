@@ -31,7 +31,7 @@ export function purgeFeed(parts: PurgeFeedParts): InvalidationFeed {
     const tags: string[] = [];
     for (const event of update.events) {
       if (event.kind === "lost") {
-        // An outage makes every value suspect. The few writes that a failover loses do not.
+        // After an outage, any value may be stale. A failover's few lost writes need no full purge.
         if (event.after === 0) purgeAll("the database may have changed while the cluster was down");
       } else if (!ignored.includes(event.namespace)) {
         if (event.kind === "tag") tags.push(event.tag);

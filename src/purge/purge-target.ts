@@ -78,7 +78,7 @@ function quotaResetMsOf(headers: Headers): number {
   );
 }
 
-/** Headers of a request have room for this many characters of keys in Varnish. */
+/** The maximum length of the keys in one Varnish request header. */
 const headerLengthMax = 6000;
 
 /**
@@ -105,7 +105,7 @@ export function varnish(target: HttpTarget, way: "bans" | "xkey"): PurgeTarget {
   };
 }
 
-/** Lists whose keys fit into a header together. */
+/** Splits keys into groups that each fit into one header. */
 function fitting(keys: readonly string[]): string[][] {
   const lists: string[][] = [];
   let left = 0;

@@ -66,7 +66,7 @@ const preparedMax = 32;
 /** Milliseconds over which all clients spread their connections to a new node. */
 const preparedWithinMs = 2000;
 
-/** How the pool connects. @throws {CacheError} INVALID_ARGUMENT when a file for TLS is unusable */
+/** The connection settings. @throws {CacheError} INVALID_ARGUMENT when a TLS file is unusable */
 function dialingOf({ proxy, security }: ClientSettings): Pick<ChannelPoolParts, "make" | "socket"> {
   const secure = security && new SecureChannels(security);
   const socket: ChannelPoolParts["socket"] = (address) => ({
@@ -88,7 +88,7 @@ function nearCacheOf(
   follows?: (shard: ShardView) => boolean,
 ): NearCache {
   let requested = 0;
-  // A loop over near cache hits can keep one turn open indefinitely. Its time must still advance.
+  // A loop of near cache hits may never yield, but the cached time must still advance.
   const near = (): number => (++requested % nearHitsPerCheck === 0 ? turn.refreshed() : turn.now());
   return new NearCache({
     settings,
@@ -283,8 +283,8 @@ export class CacheClient implements AsyncDisposable {
   }
 
   /**
-   * A verified channel to the node with this advertised address, on a connection of its own. The
-   * caller closes it.
+   * Opens a verified channel to this advertised address, on a dedicated connection. The caller
+   * closes it.
    * @internal
    */
   dial(address: string): Client {
@@ -334,7 +334,7 @@ export class CacheClient implements AsyncDisposable {
     });
   }
 
-  /** Ticks as long as there are hot keys. */
+  /** Runs the hot key timer while there are hot keys. */
   #helpWithHotKeys(): void {
     if (this.#hotTicks !== undefined) return;
     this.#hotTicks = setInterval(() => {

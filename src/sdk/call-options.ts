@@ -25,7 +25,7 @@ export const callNames: Names<CallOptions> = { timeoutMs: true, signal: true, on
 
 /**
  * The caller's timeout. A value that is not a number would never expire.
- * @throws {CacheError} INVALID_ARGUMENT when it is not above 0
+ * @throws {CacheError} INVALID_ARGUMENT when it is not positive
  */
 export function timeoutOf({ timeoutMs }: CallOptions): number | undefined {
   if (timeoutMs === undefined || (typeof timeoutMs === "number" && timeoutMs > 0)) return timeoutMs;

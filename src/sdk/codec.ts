@@ -51,7 +51,7 @@ export function makesNewBytes<Value>({ encode }: Codec<Value>): boolean {
 
 const anyJson: Codec<unknown> = {
   encode: (value) => {
-    // undefined for undefined, functions and symbols, despite its type.
+    // Despite its type, this returns undefined for undefined, functions and symbols.
     const written = JSON.stringify(value) as string | undefined;
     if (written !== undefined) return utf8(written);
     const hint = value === undefined ? "; use null, or delete the key" : "";

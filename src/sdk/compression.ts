@@ -153,7 +153,7 @@ function unpacked(stored: Uint8Array, maxBytes: number): Uint8Array {
   return new Uint8Array(plain);
 }
 
-/** Looked up by name, so that bundlers do not miss an export that older versions lack. */
+/** Looked up by name, so that bundlers do not fail on an export that older versions lack. */
 function zstd<Name extends keyof Zstd>(name: Name): NonNullable<Zstd[Name]> {
   const method = (zlib as Zstd)[name];
   if (method !== undefined) return method;

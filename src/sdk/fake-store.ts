@@ -29,9 +29,9 @@ type Item = {
   readonly value: Uint8Array;
   readonly version: number;
   readonly writtenAt: number;
-  /** Infinite means never. */
+  /** Infinity if the item never expires. */
   readonly expiresAt: number;
-  /** When it was last softly invalidated, which makes it stale; infinite means never. */
+  /** The time of the last soft invalidation; Infinity if there was none. */
   readonly softenedAt: number;
   readonly graceMs: number;
   /** Whether this is a negative entry, which plain reads treat as a miss. */
@@ -77,7 +77,7 @@ export class FakeStore {
     return [...this.#namespaces];
   }
 
-  /** The result of one operation. @throws {CacheError} when it is refused */
+  /** Executes one operation. @throws {CacheError} when it is rejected */
   answer(operation: cache.v1.SessionOperation): cache.v1.SessionResult.$Properties {
     const { get, set, touch, increment, fill, limit, lock } = operation;
     const removed = operation.delete;
@@ -130,7 +130,7 @@ export class FakeStore {
 
   #end(name: string, soft: boolean): void {
     const item = this.#items.get(name);
-    // A value that the origin lacked may exist by now.
+    // A row that was missing from the origin may exist by now.
     if (!soft || item === undefined || item.isNegative) this.#items.delete(name);
     else this.#items.set(name, { ...item, softenedAt: this.now });
   }
@@ -242,7 +242,7 @@ export class FakeStore {
     return { value, version, achieved: 1, ...ttlOf(retained, this.now) };
   }
 
-  /** Limits and locks behave as in a cluster, in every namespace. */
+  /** Rate limits and locks behave as in a cluster, in every namespace. */
   #coordinate(name: Named, request: CoordinationRequest): object {
     const { key, namespace } = name;
     const unbounded = { ttlMaxMs: 0, ttlJitterPct: 0 };
@@ -288,7 +288,7 @@ export class FakeStore {
     return item === undefined || staleFrom(item) <= this.now ? undefined : item;
   }
 
-  /** An item that is fresh or within its grace. */
+  /** An item that is fresh or within its grace period. */
   #itemInGrace(name: Named): Item | undefined {
     this.#requireNamespace(name.namespace);
     const item = this.#items.get(nameOf(name));

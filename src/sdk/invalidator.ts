@@ -132,7 +132,7 @@ export class Invalidator {
     return withRegions(merged(receipts), this.#parts.router.map.nodes);
   }
 
-  /** Splits many keys by the nodes that serve them. */
+  /** Groups the keys of a large invalidation by primary. */
   #byPrimary(targets: InvalidateTargets): readonly InvalidateTargets[] {
     if (targets.keys.length <= passedOnMax) return [targets];
     const { router } = this.#parts;
@@ -148,8 +148,8 @@ export class Invalidator {
 
   /**
    * The node for the next attempt, initially the primary of the first key. Tags are sent to their
-   * home shard, where they share rounds. While the client's region is partitioned, it is its entry
-   * node.
+   * home shard, where they are batched. While the client's region is partitioned, the entry node is
+   * used.
    */
   #addressFor({ namespace, keys: [key], tags }: Request, tried: ReadonlySet<string>): string {
     const { router, now, reachability, detours } = this.#parts;
@@ -161,7 +161,7 @@ export class Invalidator {
     if (way !== undefined && !tried.has(way)) return way;
     if (tried.size > 0 || (!key && tags.length === 0)) return router.any(tried, now());
     const { address } = router.route(key ? slotOf(key) : tagHomeOf(namespace), [], now());
-    // A node of the client's region reports a partition at once, whereas a remote one is silent.
+    // A node of the client's region reports a partition at once, whereas a remote one times out.
     const isNear = router.nearby.length === 0 || router.nearby.includes(address);
     return key || isNear ? address : router.any(tried, now());
   }

@@ -132,7 +132,7 @@ export function keepingTime(name: string, given: number | string, min: number): 
 }
 
 /**
- * Milliseconds of a duration, which may be given as text.
+ * Converts a duration, given as a number or string, to milliseconds.
  * @throws {CacheError} INVALID_ARGUMENT naming the argument, when it is malformed or out of range
  */
 export function durationOf(name: string, given: number | string, min: number, max: number): number {
@@ -170,7 +170,7 @@ export function tagList(tags: readonly string[], max?: number): string[] {
 }
 
 /**
- * Returns the number if it is whole and in range.
+ * Returns the number if it is an integer and in range.
  * @throws {CacheError} INVALID_ARGUMENT naming the argument otherwise
  */
 export function wholeNumber(name: string, value: number, min: number, max: number): number {
@@ -188,7 +188,7 @@ export function listOf<One>(name: string, list: readonly One[]): readonly One[] 
 }
 
 /**
- * The wire's number for a write concern; 0 means unset.
+ * The protobuf enum value of a write concern; 0 means unset.
  * @throws {CacheError} INVALID_ARGUMENT when it is unknown
  */
 export function concernOf(writeConcern: WriteConcern | undefined): number {

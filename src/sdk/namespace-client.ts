@@ -72,7 +72,7 @@ import {
 } from "./set-fields.js";
 import { type Names, warnOfOptions } from "./unknown-options.js";
 
-/** The key of an internal read option: the number of GetRequest.Loader. */
+/** The key of an internal read option: the enum value of GetRequest.Loader. */
 const asLoader = Symbol("loader");
 type ReadOptions = GetOptions & { readonly [asLoader]?: number };
 
@@ -102,7 +102,7 @@ export type NamespaceParts = RunParts & {
   readonly keys: Pick<KeyScanner, "page">;
   readonly fallback: Fallback;
   readonly underWay?: InFlightWrites;
-  /** The writes of this client, for reads from replicas. */
+  /** The sequence numbers of this client's writes, for read-your-writes on replicas. */
   readonly own?: SlotSequences;
   /** The rules of all namespaces. Defaults to those in the shard map. */
   readonly rules?: NamespaceRules;
@@ -120,9 +120,9 @@ export class NamespaceClient<Value> {
   readonly #parts: NamespaceParts;
   readonly #name: string;
   readonly #encodedName: Encoded;
-  /** The encoded fields common to all its sets; created by the first one. */
+  /** The encoded fields shared by all `set` requests; created lazily. */
   #common: Encoded | undefined;
-  /** The problem with the name, if any. Every operation is refused with it. */
+  /** The name's validation error, if any. Every operation is rejected with it. */
   readonly #misnamed: Problem | undefined;
   readonly #codec: Codec<Value>;
   /** The application's near cache. */
@@ -130,11 +130,11 @@ export class NamespaceClient<Value> {
   /** The reader used outside sessions. Session reads always go to the cluster. */
   readonly #plainReader: NearReader<Value> | undefined;
   readonly #hot: HotNamespace | undefined;
-  /** For hot keys, where the application has no near cache. */
+  /** Caches hot keys if the application has no near cache. */
   #hotKeyReader: NearReader<Value> | undefined;
   #loads: Loads<Value> | undefined;
 
-  /** The sequences seen by the session, if this client belongs to one. */
+  /** The sequence numbers observed by the session, if this client belongs to one. */
   readonly #seen: SeenSlots | undefined;
   /** The namespace's read policy, and the map that it was taken from. */
   #policy: ReadPolicy | undefined;
@@ -248,7 +248,7 @@ export class NamespaceClient<Value> {
   }
 
   async #withoutOld(key: Key, error: unknown, options: SetOptions): Promise<never> {
-    // With a condition, the current item may have been meant to stay.
+    // A conditional write might not have replaced the item, so do not delete it.
     if (!isUnstorable(error) || hasCondition(options)) throw error;
     const { timeoutMs, signal } = options;
     const mayDrop = this.rules?.droppable ?? false;
@@ -277,7 +277,7 @@ export class NamespaceClient<Value> {
       loadStamp: loadStampOf(options),
       rare: options === noOptions ? noFields : rareFields(options),
       writeConcern: concernOf(options.writeConcern),
-      // Assigned last: an unused identity would keep the servers from forgetting later ones.
+      // Allocated last: an unused request id would block trimming of the deduplication table.
       requestSeq: identities.nextSeq(),
     };
   }
@@ -465,7 +465,7 @@ export class NamespaceClient<Value> {
 
   /** Updates the session and the near cache after a write of this client. */
   #wrote(key: Key, slot: Slot, sequence = 0): void {
-    // Loads running without the cache may lack this write: later callers must not share them.
+    // Fallback loads in flight may predate this write, so later callers must not join them.
     this.#parts.fallback.worked();
     this.#seen?.note(slot, sequence);
     this.#parts.own?.note(slot, sequence);
@@ -542,7 +542,7 @@ export class NamespaceClient<Value> {
     new OperationRun(this.#parts, operation, options, resolve, onError).begin();
   }
 
-  /** The near value of a key, if the read's options allow it. */
+  /** Looks up a key in the near cache, if the read's options allow it. */
   #nearValue(key: Key, options: GetOptions): CachedItem | undefined {
     const policy = this.#followed();
     // A cached value may be older than one this client has read from the cluster.
@@ -567,7 +567,7 @@ export class NamespaceClient<Value> {
     return this.#hotKeyReader;
   }
 
-  /** @throws {CacheError} INVALID_ARGUMENT for a session's mode outside of one */
+  /** @throws {CacheError} INVALID_ARGUMENT for the `session` read mode outside a session */
   #readPlan(mode: ReadMode, explicit: ReadMode | undefined, options: ReadOptions): ReplicaRead {
     if (options[asLoader] !== undefined) {
       const { fallback, now } = this.#parts;
@@ -590,7 +590,7 @@ export class NamespaceClient<Value> {
     return { ...plain, readMode: readModes[mode], maxStalenessMs, atLeast, loader };
   }
 
-  /** Records the sequence that a read reveals in the session, or else in the client. */
+  /** Records a read's sequence number in the session, or else in the client. */
   #noting<Result>(
     slot: Slot,
     mode: ReadMode,
@@ -647,7 +647,7 @@ function forgetting(seen: SeenSlots, slot: Slot, reject: (error: CacheError) => 
 }
 
 /**
- * The mode that the options name, if any.
+ * The read mode set in the options, if any.
  * @throws {CacheError} INVALID_ARGUMENT when the mode or the bound is invalid, or they conflict
  */
 function requestedMode(options: GetOptions): ReadMode | undefined {
@@ -664,24 +664,24 @@ function requestedMode(options: GetOptions): ReadMode | undefined {
   return "bounded";
 }
 
-/** The reads that a policy lets a near cache serve. */
+/** The freshness that a read policy requires of the near cache. */
 function freshnessOf({ mode, maxStalenessMs }: ReadPolicy): Freshness {
   return mode === "bounded" ? { readMode: mode, maxStalenessMs } : { readMode: mode };
 }
 
-/** The longest time that this process keeps a value that it loaded without the cache. */
+/** The maximum local TTL of a value loaded while the cache was unavailable. */
 const heldMsMax = 3000;
 
-/** How long such a value may be used: no longer than the cache's own values. */
+/** The local TTL of such a value, within the namespace's staleness bound. */
 function heldMsOf(policy: ReadPolicy | undefined): number {
   if (policy === undefined) return 0;
   return policy.mode === "bounded" ? Math.min(policy.maxStalenessMs, heldMsMax) : heldMsMax;
 }
 
-/** The most keys that one call requests at the same time. More would only queue in this process. */
+/** The maximum number of keys in flight per call. More would only queue locally. */
 const portion = 4096;
 
-/** Processes a long list part by part. Returns the results in order. */
+/** Processes a long list in batches. Returns the results in order. */
 async function inBatches<One, Result>(
   all: readonly One[],
   work: (some: readonly One[]) => Promise<Result[]>,

@@ -11,10 +11,10 @@ type Link = { readonly client: Client; readonly stream: Stream };
 
 export type NodeLinksParts = {
   readonly cache: Pick<CacheClient, "map" | "on">;
-  /** Makes a channel to a node. */
+  /** Opens a channel to a node. */
   readonly dial: (address: string) => Client;
   readonly describe: () => cache.v1.OriginWorker.$Properties;
-  /** Does a task. Never rejects. */
+  /** Executes a task. Never rejects. */
   readonly perform: (task: cache.v1.OriginTask) => Promise<cache.v1.TaskResult.$Properties>;
 };
 
@@ -75,7 +75,7 @@ export class NodeLinks {
       clearTimeout(late);
       client.close();
       if (this.#links.get(address)?.client === client) this.#links.delete(address);
-      // An unreachable node is tried at the same pace: it costs one connection attempt.
+      // An unreachable node needs no backoff: each retry costs only one connection attempt.
       setTimeout(() => this.#follow(), againMs).unref();
     };
     const late = setTimeout(over, acceptedMsMax).unref();

@@ -148,7 +148,7 @@ export type ClientSettings = {
 
 const defaultTryTimeoutMs = 600;
 const uniqueBytes = 12;
-/** The room that the unique part and its separator leave in an id. */
+/** The client id's maximum length, less the random suffix and its separator. */
 const nameMax = limits.clientIdMax - 2 * uniqueBytes - 1;
 /** Freshness probes run five times a second. A shorter bound would leave gaps. */
 const nearStalenessMsMin = 250;
@@ -173,8 +173,8 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
     throw invalid(`clientId must have 1 to ${nameMax} characters`);
   }
   assertValid(textProblem("clientId", id));
-  // Write numbers start at 1 in every process. With the same id, the servers would mistake new
-  // writes for retries.
+  // Request sequence numbers start at 1 in every process. With the same id, the servers would
+  // mistake new writes for retries.
   const unique = randomBytes(uniqueBytes).toString("hex");
   return {
     endpoints: checkedEndpoints(options.endpoints ?? endpointsOf(process.env) ?? defaultEndpoints),
@@ -257,7 +257,7 @@ function nearSettings(options: NearOptions): NearSettings {
   return { maxBytes: bytes, maxStalenessMs: staleness, namespaces };
 }
 
-/** The endpoints that the environment names, if any. */
+/** The endpoints configured in the environment, if any. */
 function endpointsOf(env: Readonly<Record<string, string | undefined>>): string[] | undefined {
   const text = env["HOLDFAST_ENDPOINTS"]?.trim();
   return text ? text.split(",").map((part) => part.trim()) : undefined;

@@ -5,7 +5,7 @@
 /** The namespace of the results and of the boards. */
 export const queriesName = "queries";
 
-/** How the values of a key's column become text: only such columns give rows tags of their own. */
+/** How a key column's values are formatted as text. Only such columns yield per-row tags. */
 export type KeyKind = "number" | "text" | "uuid";
 
 /** SQL for the {@link KeyKind} of a pg_attribute row; NULL if equal values may differ as text. */
@@ -20,7 +20,7 @@ export type KeyColumn = readonly [column: string, kind: KeyKind];
 export type FollowedTable = {
   /** Changes when the table's columns or row visibility change. */
   readonly version: string;
-  /** The columns of the primary key; none = its rows have no tags of their own. */
+  /** The primary key columns; empty if the table has no per-row tags. */
   readonly key: readonly KeyColumn[];
   /** Other columns whose values have tags, the most selective first. */
   readonly columns: readonly KeyColumn[];
@@ -110,7 +110,7 @@ export function flushWalQuery(by: "worker" | "application"): string {
 export const databaseIdQuery = `SELECT system_identifier::text || '.' || (
   SELECT oid FROM pg_database WHERE datname = current_database()) FROM pg_control_system()`;
 
-/** The key of a database's board, and of how far its changes are invalidated. */
+/** The keys of a database's board and of its invalidated WAL position. */
 export function boardKey(database: string): string {
   return `tables of ${database}`;
 }

@@ -60,7 +60,7 @@ export function receiptOf(reply: cache.v1.InvalidateResponse): Receipt {
   };
 }
 
-/** The receipt with the times of whole regions. */
+/** Adds the per-region latencies to a receipt. */
 export function withRegions(
   receipt: Receipt,
   nodes: ReadonlyMap<string, { readonly region: string }>,

@@ -24,8 +24,8 @@ export type SecurityOptions = {
 const tlsFields: ReadonlySet<string> = new Set(["ca", "cert", "key"]);
 
 /**
- * The client's security; undefined means none.
- * @throws {CacheError} INVALID_ARGUMENT when an option is malformed. No message holds a secret
+ * The client's TLS and token settings; undefined if it has none.
+ * @throws {CacheError} INVALID_ARGUMENT when an option is malformed. Messages omit secrets
  */
 export function securityOf(
   { tls, token }: SecurityOptions,
@@ -40,7 +40,7 @@ export function securityOf(
   if (tls !== undefined && typeof tls !== "boolean" && typeof tls !== "object") {
     throw invalid('tls must be true, false or an object such as { ca: "ca.pem" }');
   }
-  // A certificate names a user, too, and a token would override it.
+  // A certificate also identifies a user, and a token would override it.
   const fallback = given.cert === undefined ? env["HOLDFAST_TOKEN"] || undefined : undefined;
   const secret = token === undefined ? fallback : token;
   if (typeof secret === "string" && tokenIn(secret) === undefined) {

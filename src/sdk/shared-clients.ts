@@ -6,7 +6,7 @@ import type { ConnectOptions } from "./options.js";
 type Closable = { close(): Promise<void> };
 type Entry<Client> = { readonly client: Promise<Client>; users: number };
 
-/** The environment may complete the options. */
+/** The environment variables that provide option defaults. */
 const variables = [
   "HOLDFAST_ENDPOINTS",
   "HOLDFAST_ENDPOINTS_ONLY",
@@ -20,7 +20,7 @@ const home = globalThis as { [registryKey]?: Map<string, Entry<Closable>> };
 
 /** The key under which a client is shared; undefined if it must not be shared. */
 export function sharedName({ shared, ...options }: ConnectOptions): string | undefined {
-  // In tests, several clients often stand for several processes.
+  // In tests, several clients often simulate several processes.
   if (!(shared ?? process.env["NODE_ENV"] !== "test")) return undefined;
   // Two functions with the same text may return the tokens of different users.
   const clusters = [options, options.fallback].flat();
@@ -85,7 +85,7 @@ function closingWith<Client extends Closable>(client: Client, leave: () => Promi
   return new Proxy(client, {
     get(target, name) {
       if (name === "close" || name === Symbol.asyncDispose) return close;
-      // Private fields are found on the client itself only.
+      // Private fields are not accessible through the proxy.
       const value: unknown = Reflect.get(target, name, target);
       if (name === "on" && typeof value === "function") return listening(value as On);
       return typeof value === "function" ? value.bind(target) : value;

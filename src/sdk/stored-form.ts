@@ -33,7 +33,7 @@ export class StoredForm<Value> {
     return this.#bytes;
   }
 
-  /** The value that a hit gives, or the given one if it cannot be stored. */
+  /** The value as a cache hit would return it, or the original if it cannot be stored. */
   asHit(): Value {
     return this.#read(() => this.given);
   }

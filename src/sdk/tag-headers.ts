@@ -6,7 +6,7 @@ import { CacheError } from "./fetch/fetch-error.js";
 
 /** Fastly and Cloudflare reject longer headers. */
 const headerLengthMax = 16 * 1024;
-/** Characters that separate tags, or that a header cannot have. */
+/** Characters that separate tags, or are invalid in a header. */
 const unsafe = /[^\x21-\x7e]|[%,]/gu;
 
 /** Encodes a tag as a surrogate key. The application and the purger must agree on this. */

@@ -75,7 +75,7 @@ export class FakeCache implements Cache {
       fallback: new Fallback(),
       underWay: this.#inFlight,
       rules: { droppable: true, negativeMs },
-      // Errors that a test asks for are not retried.
+      // Injected errors are not retried.
       settings: { timeoutMs: limits.defaultDeadlineMs, tryTimeoutMs: 600, attemptsMax: 1 },
       now: () => this.#store.now,
       events: this.#events,
@@ -156,7 +156,7 @@ export class FakeCache implements Cache {
     return this.close();
   }
 
-  /** Carries out an operation, using the same frames as a node. */
+  /** Executes an operation, using the same frames as a node. */
   #respond(attempt: Attempt): void {
     let operation: cache.v1.SessionOperation;
     try {

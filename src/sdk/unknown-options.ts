@@ -1,7 +1,7 @@
 // Emits process warnings for unknown options, which JavaScript callers would not otherwise notice,
 // and for TTLs so small that they were probably meant as seconds.
 
-/** Every option of a type. */
+/** The set of all option names of a type. */
 export type Names<Options> = { readonly [Name in keyof Required<Options>]: true };
 
 /** A number below this may well have been meant as seconds. */

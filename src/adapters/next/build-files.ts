@@ -20,12 +20,12 @@ export class BuildFiles {
   readonly #folder: string;
   #cache: FileCache | null | undefined;
 
-  /** @param serverDistDir the folder `server` of the build */
+  /** @param serverDistDir the build's `server` directory */
   constructor(serverDistDir: string) {
     this.#folder = serverDistDir;
   }
 
-  /** @param context of the read, as Next.js gives it */
+  /** @param context the read context from Next.js */
   async read(key: string, context: object): Promise<BuiltPage | undefined> {
     if (this.#cache === undefined) this.#cache = this.#open();
     // The file cache rejects entry kinds that builds never contain, and keys outside its directory.

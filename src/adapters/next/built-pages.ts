@@ -74,7 +74,7 @@ export class BuiltPages {
     return { content: { value, cacheControl }, tags, renderMs: 0, ageMs, isStale };
   }
 
-  /** A page was rendered again. The built one must not return when the new one is evicted. */
+  /** Records that a page was re-rendered, so that evicting it does not restore the prebuilt one. */
   async replace(key: string, context: object): Promise<void> {
     // A write does not reveal the prebuilt page's kind, since the new entry may be a redirect.
     const reads = pageKinds.map((kind) => this.#files.read(key, { ...context, kind }));

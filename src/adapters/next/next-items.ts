@@ -79,7 +79,7 @@ export type Written<Content> = Pick<Stored<Content>, "content" | "tags"> & {
   readonly expire?: number | undefined;
 };
 
-/** Content whose freshness is in question. */
+/** Content whose freshness must be checked. */
 export type Candidate = {
   readonly baseline: Baseline;
   /** Its own tags and the reader's. Each list has its own guards: all readers share the first. */
@@ -92,9 +92,9 @@ export type Candidate = {
 
 /** The prefix of the tags that Next.js derives from paths. */
 const pathTag = "_N_T_";
-/** It is never invalidated, so its guard is refused only for the whole namespace. */
+/** This tag is never invalidated, so only a namespace invalidation rejects its guard. */
 const namespaceTag = "next:namespace";
-/** {@link NextItems.refreshStamp} does nothing while the newest stamp is younger. */
+/** {@link NextItems.refreshStamp} reuses a stamp that is younger than this. */
 const refreshMs = 1000;
 /** The cluster retains invalidations only this long, and may have been replaced since. */
 const stampMsMax = 10 * 60_000;
@@ -131,7 +131,7 @@ export class NextItems {
     await this.#refresh;
   }
 
-  /** Reads and writes report the errors. */
+  /** Ignores errors, since reads and writes report them. */
   async #takeAnyStamp(): Promise<void> {
     try {
       await this.#takeStamp(await this.#source.items(), slotPrefix(`${clock()}`));
@@ -243,7 +243,7 @@ export class NextItems {
 
   /**
    * Makes all entries with one of the tags stale, or expires them if no durations are given.
-   * @throws {CacheError} when the cluster is unavailable and too many tags wait for it already
+   * @throws {CacheError} when the cluster is unavailable and the retry queue is full
    */
   revalidate(tags: readonly string[], durations?: Durations): Promise<void> {
     return this.#queue.revalidate(tags, durations);
@@ -278,7 +278,7 @@ export class NextItems {
     return (await holds(staleTag, overdue)) ? "stale" : "expired";
   }
 
-  /** Runs work on the cluster. Returns undefined if it fails. */
+  /** Runs a cache operation. Returns undefined if it fails. */
   async attempt<Result>(
     what: string,
     work: (items: Items) => Promise<Result>,

@@ -12,7 +12,7 @@ const queuedMax = 10_000;
 
 export class RevalidationQueue {
   readonly #apply: Apply;
-  /** Each call leaves a new object, so that a retry in flight does not acknowledge a later call. */
+  /** Each call stores a new object, so that a retry in flight does not acknowledge a later call. */
   readonly #queued = new Map<string, Durations>();
   #retry: NodeJS.Timeout | undefined;
 

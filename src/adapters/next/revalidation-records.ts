@@ -46,7 +46,7 @@ export const entryMsMax = 30 * 24 * 3_600_000;
 const recordMs = entryMsMax + 24 * 3_600_000;
 /** Longer tags might not fit into a key. */
 const keyedLengthMax = 16_384;
-/** The cluster's ages are up to 3 % too long. */
+/** Ages reported by the cluster may be up to 3% too high. */
 const ageTolerance = 0.97;
 /** Allows for time that an entry's age does not include, such as the duration of its write. */
 const ageMarginMs = 60_000;

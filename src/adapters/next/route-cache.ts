@@ -168,7 +168,7 @@ class RequestHandler implements RouteCacheHandler {
   }
 }
 
-/** The builds by their folders. */
+/** The builds, keyed by directory. */
 class Builds {
   readonly #items: NextItems;
   readonly #builds = new Map<string, BuiltPages>();

@@ -15,7 +15,7 @@ import type { NamespaceClient, SetOptions } from "../../sdk/index.js";
 
 export type Items = NamespaceClient<unknown>;
 
-/** The moment at which a render began, as a sequence of one shard. */
+/** The start of a render, as a shard sequence number. */
 export type Baseline = {
   /** The prefix of all keys that the stamp is valid for: see {@link slotPrefix}. */
   readonly prefix: string;
@@ -24,11 +24,11 @@ export type Baseline = {
   readonly ttlMs: number;
 };
 
-/** The limits of the cluster. */
+/** The cluster's limits on tags. */
 export const tagsPerItemMax = 16;
 const tagBytesMax = 256;
 
-/** Pages do not wait longer for the cache: rendering them is faster. */
+/** The cache timeout. Beyond it, rendering the page is faster. */
 export const deadline = { timeoutMs: 1000 };
 
 export function digest(text: string): string {
@@ -79,9 +79,9 @@ export function staleTag(tag: string): string {
 }
 
 /**
- * Whether none of the cluster's tags was invalidated after the baseline. The response may also be
- * false when the cluster no longer remembers that far back and there is no guard, or, below cluster
- * version 4, after deletes of other keys.
+ * Whether none of the cluster's tags was invalidated after the baseline. The result may also be
+ * false when the cluster has dropped that invalidation history and there is no guard, or, below
+ * cluster version 4, after deletes of other keys.
  */
 export async function areUnchanged(
   items: Items,
@@ -98,7 +98,7 @@ export async function areUnchanged(
   return (await Promise.all(results)).every(Boolean);
 }
 
-/** Writes the guards of a new entry, while the cluster still remembers its baseline. */
+/** Writes the guards of a new entry, while the cluster still has the history since its baseline. */
 export async function writeGuards(
   items: Items,
   baseline: Baseline,

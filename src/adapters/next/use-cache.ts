@@ -45,7 +45,7 @@ export function createUseCacheHandler(
   options: NextOptions = {},
 ): UseCacheHandler {
   const items = new NextItems(cache, options);
-  // A function connects at the first use only.
+  // A connect function must not be called before the first use.
   if (typeof cache !== "function") void items.refreshStamp();
   /** Results that this process is about to store. */
   const pending = new Map<string, Promise<void>>();

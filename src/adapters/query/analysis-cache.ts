@@ -33,7 +33,7 @@ export class AnalysisCache {
   readonly #entries = new TextMap<Entry>(() => ({}));
   #tokens = burst;
   #refilledAt = 0;
-  /** Analyses run in turn, since they would only compete for the advisory lock. */
+  /** Analyses run serially, since they would only compete for the advisory lock. */
   #queue: Promise<unknown> = Promise.resolve();
   #queued = 0;
 
@@ -89,7 +89,7 @@ export class AnalysisCache {
     }
   }
 
-  /** An analysis of an earlier schema would be kept as one of the current schema. */
+  /** Prevents an analysis of a standby's older schema from being cached as current. */
   async #onStandby(sql: string, board: QueryBoard, epoch: string): Promise<Analysis | string> {
     const version = `${epoch} ${board.schemaVersion}`;
     const known = this.#schema?.version === version ? this.#schema.at : undefined;
@@ -124,7 +124,7 @@ export class AnalysisCache {
 }
 
 function retryMsAfter(reason: string): number {
-  // The jitter keeps processes from meeting at the advisory lock again.
+  // The jitter keeps processes from contending for the advisory lock again.
   if (reason === busyReason) return 50 + 100 * Math.random();
   return reason === behindReason ? 500 : 5000;
 }

@@ -8,7 +8,7 @@ import { codeChangesSettings, setCommand } from "./sql-words.js";
 export type Rows = readonly Readonly<Record<string, unknown>>[];
 export type Statement = readonly [sql: string, values?: readonly string[]];
 
-/** Runs SQL on a connection of the application. */
+/** Runs SQL on one of the application's connections. */
 export type Ask = (...statement: Statement) => Promise<Rows>;
 /** Runs statements in one transaction. Drivers over HTTP need all of them in advance. */
 export type Batch = (statements: readonly Statement[]) => Promise<readonly Rows[]>;
@@ -96,7 +96,9 @@ export class DatabaseSession {
     this.#ask = ask;
   }
 
-  /** Returns the facts or a failure reason. Asynchronous only if it must query the database. */
+  /**
+   * Returns the session state or a failure reason. Asynchronous only if it must query the database.
+   */
   get(): SessionFacts | string | Promise<SessionFacts | string> {
     const now = performance.now();
     if (now >= this.#nextAt) this.#pendingQuery ??= this.#refresh(now);
@@ -150,7 +152,7 @@ export class DatabaseSession {
       };
       this.#nextAt = now + validMs;
     } catch (error) {
-      // Keep the previous facts: they cannot change while the database is down.
+      // Keep the previous state: it cannot change while the database is down.
       this.#nextAt = performance.now() + againMs;
       if (this.#facts === undefined) {
         const reason = error instanceof Error ? error.message : String(error);

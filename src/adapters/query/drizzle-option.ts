@@ -17,7 +17,7 @@ export type DrizzleOption = {
   onMutate(targets: Invalidation): Promise<void>;
 };
 
-/** Wraps a database object, and returns how its results are invalidated. */
+/** Wraps a database object, and returns its invalidation function. */
 type Wrap = (db: object) => DrizzleOption["onMutate"];
 type Holder = { cache?: object | undefined; readonly options?: { cache?: object | undefined } };
 

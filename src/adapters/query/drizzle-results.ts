@@ -45,7 +45,7 @@ type PgResult = {
 
 const asText: TypeParsers = { getTypeParser: () => (text) => text };
 
-/** Whether it is a pool of `pg` itself, as opposed to native bindings and imitations. */
+/** Whether it is a pool of `pg` itself, as opposed to native bindings and compatible drivers. */
 export function isPgPool(pool: unknown): pool is PgPool {
   return "_handleDataRow" in ((pool as PgPool | undefined)?.Client?.prototype ?? {});
 }

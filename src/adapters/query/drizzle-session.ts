@@ -212,7 +212,7 @@ export class CachedSession {
     return loaded ?? resultOf(stored);
   }
 
-  /** Transactions bypass the cache. Their writes count once they have ended. */
+  /** Transactions bypass the cache. Their writes are recorded when they end. */
   #watched(work: Work, writes: Write[], outer?: Session): Work {
     return (tx) => {
       const { session } = tx;
@@ -239,7 +239,7 @@ export class CachedSession {
 
 function askOn(session: Session, onResult?: (result: Fields) => void): Ask {
   const prepare = session.prepareQuery.bind(session);
-  // Drizzle 1.0 has this method, and other parameters.
+  // Drizzle 1.0 has this method, and takes different parameters.
   const asRaw = "arrays" in session ? ["raw", false] : [undefined, undefined, false];
   return async (sql, params = []) => {
     const result = (await prepare({ sql, params }, ...asRaw).execute()) as Fields;
@@ -280,7 +280,7 @@ function driverResultOf(prepared: Prepared): Promise<unknown> {
   return new Promise((resolve, reject) => {
     prepared.queryWithCache = async (...args) => {
       resolve(await run?.(...args));
-      // An empty result in the form of every driver.
+      // An empty result that matches every driver's format.
       return Object.assign([], { rows: [] });
     };
     prepared.execute().catch(reject);
@@ -304,7 +304,7 @@ function tableOf(table: string | object): TableUse {
   return { schema: field("Schema"), table: field("OriginalName") ?? field("Name") };
 }
 
-/** Drizzle's own `$withCache` counts, too. */
+/** Also applies the options of Drizzle's `$withCache`. */
 function withOwn<Result>(own: OwnConfig | undefined, run: () => Result): Result {
   if (own === undefined) return run();
   const { ex, px = ex === undefined ? undefined : ex * 1000 } = own.config ?? {};

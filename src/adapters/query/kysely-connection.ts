@@ -158,7 +158,9 @@ export type Listener = Pick<
   "notice" | "readDirectly" | "committed" | "mayHaveCommitted"
 >;
 
-/** Tracks the effects of a connection's statements. Writes count once their transaction ends. */
+/**
+ * Tracks the effects of a connection's statements. Writes are recorded once their transaction ends.
+ */
 export class Statements {
   readonly #listener: Listener;
   readonly #committed: (writes: readonly Write[]) => Promise<void>;
@@ -235,7 +237,7 @@ export class CachedConnection implements Connection {
   #isPinned = false;
   /** Whether the caller awaits {@link release} before it sees the result. */
   #isReleaseAwaited = false;
-  /** Writes whose wait is put off until then, so that it does not occupy a connection. */
+  /** Writes whose invalidation is awaited only after the release, to free the connection. */
   readonly #deferred: Write[] = [];
   #onlyStatement: string | undefined;
   #isCancellable = false;

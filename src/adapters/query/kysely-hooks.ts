@@ -53,7 +53,7 @@ export class ReserveHooks {
   }
 
   #onStatement(sql: string, parameters: readonly unknown[]): void {
-    // A scope keeps results apart, but their tags would name the tables of another schema.
+    // A scope separates the results, but their tags would name the tables of another schema.
     const setsSchema = /search_path|\bset\s+schema\b/i.test([sql, ...parameters].join());
     if (setsSchema || !this.#hasScope) this.#listener.notice(sql, false);
   }

@@ -61,14 +61,14 @@ export function watchPinning(made: { readonly prototype: object } | undefined): 
   };
 }
 
-/** The pool of one Kysely. */
+/** The pool of one Kysely instance. */
 class Pool implements Listener {
   readonly #provide: WithConnection;
   /** Undefined means that no connection was seen yet. */
   #hasOwnDialect: boolean | undefined;
   /** Created for the first cached query. */
   #queries: QueryCache | undefined;
-  /** What happened before that. */
+  /** Activity before the first cached query. */
   #hasWritten = false;
   #setting: string | undefined;
   readonly #called = new CalledFunctions();

@@ -26,7 +26,7 @@ export type OwnWritesParts = {
 type Commit = {
   readonly at: number;
   readonly writes: readonly Write[];
-  /** Undefined means not known yet, so it could be any. */
+  /** Undefined if not yet known, which matches any database. */
   database: string | undefined;
   tables: readonly string[] | undefined;
   ask: Ask;

@@ -38,7 +38,7 @@ export class ParentLookup {
     return lookups.length === 0 ? undefined : new ParentLookup(used, lookups, tagsOf);
   }
 
-  /** A list that reaches the limit is too long for tags, so the whole table counts. */
+  /** A list that reaches the limit is too long for tags, so the table's tag is used. */
   statement(): Statement {
     const values: string[] = [];
     const lists = this.#lookups.map(

@@ -1,5 +1,5 @@
 // Reuses the plans of recent SQL queries: computing the key and tags would take a third of a near
-// cache hit. A plan is a pure function of the query and its circumstances.
+// cache hit. A plan is a pure function of the query and its context.
 
 import { type Circumstances, type Plan, planOf } from "./query-plan.js";
 import type { ReadQuery } from "./query-types.js";
@@ -44,7 +44,7 @@ function textOf(query: ReadQuery, given: Circumstances): string | undefined {
   try {
     return given.encode([query.parts, query.isUndecoded, given.scope, given.isScopeFixed]);
   } catch {
-    // The plan reports it.
+    // The planner reports this error.
     return undefined;
   }
 }

@@ -158,7 +158,7 @@ export class PrismaTables {
       const field = fields.find((one) => one.name === name);
       if (field?.kind === "object") this.#see(this.#add(rows, field, uses), value, uses, depth + 1);
       else if (name === "_count" && value === true) {
-        // Beside relations, it counts all of them.
+        // In a selection, `_count: true` counts all relations.
         const relations = fields.filter(({ kind }) => kind === "object");
         for (const one of depth === 0 ? [] : relations) this.#add(rows, one, uses);
       } else this.#see(rows, value, uses, name === "include" || name === "select" ? 1 : depth);
@@ -251,7 +251,7 @@ function valuesOf(condition: unknown): readonly unknown[] | undefined {
   if (["string", "number", "bigint"].includes(typeof condition)) return [condition];
   if (!isPlain(condition)) return undefined;
   const { equals, in: list, mode } = condition as Fields;
-  // Without regard to case, other rows match as well.
+  // A case-insensitive condition matches other rows as well.
   if (mode !== undefined && mode !== "default") return undefined;
   if (equals !== undefined) return valuesOf(equals);
   return Array.isArray(list) ? list : undefined;

@@ -16,7 +16,7 @@ export type Engine = {
 /** Nested transactions have the id of the outermost one. */
 type Open = { depth: number; cache?: QueryCache; readonly writes: Write[] };
 
-/** A query outside a transaction has no time limit, so these must not cut it short. */
+/** A query outside a transaction has no time limit, so these timeouts must not add one. */
 const forReading = { isolationLevel: "ReadCommitted", maxWait: 60_000, timeout: 86_400_000 };
 
 export type Transaction = { readonly kind: string; readonly id?: unknown };

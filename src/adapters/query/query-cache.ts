@@ -43,7 +43,7 @@ import { type StatementRecord, statementRecords } from "./statement-stats.js";
 import type { TextMap } from "./text-map.js";
 import { queriesSource, WorkerStatus } from "./worker-status.js";
 
-/** A load may take as long as the cache lets others wait for it. */
+/** The load timeout: the longest that the cache lets other callers wait. */
 const loadMsMax = 60_000;
 /** Reasons already reported to the application, and queries whose results cannot be cached. */
 const reportedMax = 1000;
@@ -189,7 +189,7 @@ export class QueryCache {
     this.#session.spoil("BEGIN was sent to the pool; use the ORM's transactions instead");
   }
 
-  /** A function that changes the settings of its connection ends all caching, too. */
+  /** A function that changes the settings of its connection disables all caching, too. */
   recordCalls(names: Iterable<string>): void {
     this.#session.recordCalls(names);
   }
@@ -227,7 +227,7 @@ export class QueryCache {
   }
 
   async #planOf(read: Read): Promise<Plan | string> {
-    // Most of the time everything is known, and no caller waits.
+    // Usually the session state is cached, so nothing is awaited.
     const session = this.#session.get();
     const facts = session instanceof Promise ? await session : session;
     if (typeof facts === "string") return this.warn(facts);
@@ -246,7 +246,7 @@ export class QueryCache {
     if (analysis === busyReason || analysis === behindReason) return analysis;
     if (typeof analysis === "string") return this.warn(analysis);
     if (pending instanceof Promise) await this.#worker.refresh(facts.database);
-    // The heartbeat vouches only for the latest board.
+    // The heartbeat is valid only for the latest board.
     const { board } = this.#worker;
     if (board?.schemaVersion !== schemaVersion) return this.#planOf(read);
     return this.#usablePlan(read, { facts, board, analysis });
@@ -329,7 +329,7 @@ export class QueryCache {
       const { board, heartbeatAt } = this.#worker;
       const hasGrace = Number.parseFloat(`${read.options.grace}`) > 0;
       if (!hasGrace && wasAccessed(plan, board?.views ?? {}, heartbeatAt)) throw error;
-      // Unlike a plain read, a failing load returns an expired result within its grace.
+      // Unlike a plain read, a failing load returns an expired result within its grace period.
       const fail = () => Promise.reject(error);
       const stored = await this.#getOrLoad(read, plan, fail)?.catch(() => undefined);
       if (stored === undefined) throw error;

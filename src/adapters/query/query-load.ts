@@ -21,7 +21,7 @@ export type Load<Result> = (prelude?: Prelude) => Promise<Result>;
 
 export type Loaded<Result> = {
   readonly result: Result;
-  /** Undefined means that the result is only for its own caller. */
+  /** Undefined if the result must not be cached or shared. */
   readonly tags: readonly string[] | undefined;
 };
 

@@ -21,7 +21,7 @@ export type Plan = {
   readonly tags: readonly string[];
   /** Names of the tables that the query reads. */
   readonly tables: readonly string[];
-  /** A table whose changes the worker skips at present, so that the cache cannot be used. */
+  /** A table whose change tracking is paused, so that the cache cannot be used. */
   readonly paused: string | undefined;
   readonly invalidatedBy: readonly string[];
   /** On a standby: the worker whose watermark a load must have reached. */
@@ -38,7 +38,7 @@ export type Circumstances = {
   readonly scope: string | undefined;
   /** Whether all callers have the same scope, and hence the role that the session shows. */
   readonly isScopeFixed: boolean;
-  /** @throws {Unkeepable} when something inside cannot be part of a key */
+  /** @throws {Uncacheable} if a value cannot be encoded in a key */
   readonly encode: (parts: unknown) => string;
 };
 

@@ -14,20 +14,22 @@ export type TableUse = {
   readonly joins?: readonly Join<TableUse>[] | undefined;
 };
 
-/** Only rows matter whose `column` equals `sourceColumn` in a selected row of `source`. */
+/**
+ * Restricts a table to the rows whose `column` equals `sourceColumn` in a selected `source` row.
+ */
 export type Join<Source> = {
   readonly column: string;
   readonly source: Source;
   readonly sourceColumn: string;
 };
 
-/** A query that changes nothing. */
+/** A read-only query. */
 export type ReadQuery = {
   /** The query's SQL, or a summary if `reads` is given. */
   readonly name: string;
   /** `name` without its values, if it contains any. */
   readonly statement?: string;
-  /** With the session, all that its result depends on besides rows: text and values. */
+  /** The text and parameters, which together with the session and the rows determine the result. */
   readonly parts: readonly unknown[];
   /** Whether its result is PostgreSQL's text, which each caller decodes. */
   readonly isUndecoded?: boolean;
@@ -35,7 +37,7 @@ export type ReadQuery = {
   readonly reads?: readonly TableUse[];
   /** Why it is never cached, even if the application names its tables. */
   readonly bypass?: string | undefined;
-  /** The values that the SQL is sent with. */
+  /** The statement's bind parameters. */
   readonly values?: readonly unknown[] | undefined;
 };
 

@@ -33,7 +33,7 @@ const safeCalls = new Set(
   ),
 );
 
-/** Functions whose results change although no row does, or that are called for their effect. */
+/** Volatile functions: nondeterministic ones, and those with side effects. */
 const changingCalls = anyOf(String.raw`now age timeofday (?:clock|statement|transaction)_timestamp
   random\w* gen_random_\w+ gen_salt uuid_generate_v[14]\w* uuidv[47] array_sample array_shuffle
   nextval currval lastval setval set_config txid_\w+ inet_\w+_(?:addr|port) pg_\w+`);
@@ -55,7 +55,7 @@ const tokens = new RegExp(
   String.raw`(?<literal>${stringLiteral}|${dollarQuoted})|${comment}|\$\d+|(?<name>${anyName})`,
   "gis",
 );
-/** Texts that PostgreSQL reads relative to the current time, such as "today 10:00". */
+/** Literals that PostgreSQL interprets relative to the current time, such as "today 10:00". */
 const moments = /^[\s\d:.[({",-]*(?:now|today|tomorrow|yesterday)(?:[\s\d:.\])}"+-]*$|,|\s+\d)/i;
 
 /** The properties of a statement that can be derived from its text. */
@@ -64,7 +64,7 @@ export type Classification = {
   readonly isQuery: boolean;
   /** Why such a query is never cached. */
   readonly bypass: string | undefined;
-  /** Undefined means that it changes nothing. */
+  /** Undefined if the statement is read-only. */
   readonly write: Write | undefined;
   readonly unknownCalls: readonly string[];
   /** Includes the tables and views that such a query names. */
@@ -257,7 +257,7 @@ export function changesSettings(statement: string, isInTransaction: boolean): bo
   const words = wordsOf(text);
   const isSet = /(?:^|;)\s*(?:set\s+(?!\s|local\b|transaction\b|constraints\b)|reset\b|discard\b)/i;
   if (isSet.test(words)) return true;
-  // A temporary table hides another one of its name.
+  // A temporary table shadows any other table with the same name.
   if (/\bcreate\s+temp/i.test(words) && !/\bon\s+commit\s+drop\b/i.test(words)) return true;
   if (isDoBlock(text) && codeChangesSettings(text)) return true;
   return isInTransaction ? hasPersistentSetConfig(text) : /\bset_config"?\s*\(/i.test(text);

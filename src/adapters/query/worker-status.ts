@@ -41,7 +41,7 @@ export function positionOf(text: string): bigint {
 }
 
 export class WorkerStatus {
-  /** Without access, it would seem that no worker runs. */
+  /** An access error would otherwise look as if no worker were running. */
   readonly warnIfDenied = accessWarner(queriesName);
   /** The latest board. Unless {@link isCurrent}, its results may be stale. */
   board: QueryBoard | undefined;

@@ -100,7 +100,7 @@ export class FeedDriver {
     if (this.#feed.isFull !== this.#isPaused) this.#throttle();
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    // Everything that arrived together is handled together.
+    // Handle the inputs of one event loop turn as a batch.
     setImmediate(() => {
       this.#isScheduled = false;
       this.#work();

@@ -38,7 +38,7 @@ export type Terms = {
 /** What one call of {@link Invalidations.send} waits for. */
 type Job = {
   readonly terms: Terms;
-  /** Parts without a receipt. */
+  /** The number of unacknowledged parts. */
   open: number;
   readonly resolve: () => void;
   readonly reject: (reason: unknown) => void;

@@ -13,7 +13,7 @@ import type { MappedTable } from "../origin-options.js";
 /** How changes to a replicated table map to invalidations. */
 type LoggedTable = {
   readonly mappings: TableMapping[];
-  /** Results of queries that read the table, or one of its parent tables. */
+  /** The tags of cached queries that read the table, or one of its parent tables. */
   readonly queried: QueriedRows[];
   /** The columns that they need. */
   readonly columns: Set<string>;

@@ -63,11 +63,11 @@ type CopyConnection = { readonly sendCopyFromChunk: (bytes: Buffer) => void };
 /** A placeholder, because the library requires a result for every message. */
 const nothing: Pgoutput.Message = { tag: "origin", originLsn: null, originName: "" };
 /**
- * Milliseconds without a message from the worker after which the database ends the connection, so
- * that another worker can take the slot of a machine that is gone.
+ * The idle timeout after which the database closes the connection, so that another worker can take
+ * over a dead host's slot.
  */
 const goneMs = 6000;
-/** Milliseconds for the database to end the connection properly. */
+/** The timeout for a graceful close. */
 const closeMs = 1000;
 /** How often to look for unused slots. */
 const sweepMs = 10 * 60_000;

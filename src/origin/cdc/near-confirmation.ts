@@ -24,7 +24,7 @@ const hedgeMs = 200;
 const queueMs = 25;
 /** The values of an unresponsive near cache expire within this timeout. */
 const timeoutMs = 3000;
-/** A request may wait for a fenced node until it times out, so that has to be soon. */
+/** A request may wait for a fenced node until it times out, so this timeout is short. */
 const fencedTimeoutMs = 200;
 const retryMs = 100;
 /** Larger batches need the backpressure of the ordinary path. */

@@ -110,12 +110,12 @@ export class QueryBoard {
     });
   };
 
-  /** Changes go to this feed from now on. */
+  /** Sets the feed that receives changes. */
   feeds(feed: ChangeFeed): void {
     this.#feed = feed;
   }
 
-  /** The WAL is decoded with this schema from now on. */
+  /** Sets the schema with which the WAL is decoded. */
   decodesWith({ text }: Catalogue): void {
     this.#schemaInUse = text;
   }

@@ -40,7 +40,9 @@ export type QueryInvalidatorParts = {
 };
 
 const reviewMs = 1000;
-/** Unrelated WAL advances the position too. While no writer waits, it is published this rarely. */
+/**
+ * Unrelated WAL advances the position too. While no writer waits, it is published at this interval.
+ */
 const idleIntervalMs = 200;
 
 export class QueryInvalidator implements Disposable {
@@ -52,9 +54,9 @@ export class QueryInvalidator implements Disposable {
   readonly #near: NearConfirmation;
   readonly #watermark: QueryWatermark;
   readonly #end = new AbortController();
-  /** Up to here, the in-sync replicas have applied all invalidations. */
+  /** The WAL position up to which the in-sync replicas have applied all invalidations. */
   #invalidated: LogPosition = 0n;
-  /** Up to here, near caches have applied them too. */
+  /** The position up to which near caches have applied them too. */
   #confirmed: LogPosition = 0n;
   #published: LogPosition = 0n;
   #publishedAt = 0;

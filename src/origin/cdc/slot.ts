@@ -36,7 +36,7 @@ export type OpenSlot = {
   readonly tables: string | undefined;
   /** The persistent name for a snapshot; undefined = the slot may not outlast its worker. */
   readonly nameFor: (tables: string) => string | undefined;
-  /** The name under which the next worker finds a slot that was left to it. */
+  /** The name under which the slot is handed over to the next worker. */
   readonly leftName: (tables: string) => string;
 };
 
@@ -142,7 +142,7 @@ export async function sweepSlots(
   return new Set(unused);
 }
 
-/** Continues from the slot that another worker has left. */
+/** Takes over the slot that a previous worker handed over. */
 async function takeSlot(
   { client, database }: SlotParts,
   { name, leftWith: processID }: ListedSlot,

@@ -4,7 +4,9 @@
 import type { LogPosition } from "../../changes/log-position.js";
 
 export type StandbyStatus = {
-  /** The end of what was received. A server that stops waits until its clients have all of it. */
+  /**
+   * The received WAL position. At shutdown, the server waits until clients have received all WAL.
+   */
   readonly received: LogPosition;
   /** The position up to which the database may discard WAL; undefined = unchanged. */
   readonly confirmed: LogPosition | undefined;

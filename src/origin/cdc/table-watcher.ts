@@ -109,7 +109,7 @@ export class TableWatcher {
     return this.#catalogue;
   }
 
-  /** Whether the database may forget the log that was read. */
+  /** Whether the database may discard the WAL that was read. */
   get mayForget(): boolean {
     // No other worker uses a temporary slot, so none relies on its name.
     return this.#parts.slot.isTemporary || mayForget(this.#facts);

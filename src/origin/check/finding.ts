@@ -1,10 +1,10 @@
 // The findings of `holdfast origin check`, and the quoting of names in their SQL. Table names are
 // always schema-qualified, since the SQL may run with a different search path.
 
-/** Something that is missing in the database. */
+/** A problem in the database's setup. */
 export type OriginFinding = {
   readonly problem: string;
-  /** SQL, or a comment where no SQL helps. */
+  /** The fix as SQL, or as a comment if SQL cannot fix it. */
   readonly cure: string;
   /** If false, a worker can run without the fix, in a degraded way. */
   readonly isNeeded: boolean;

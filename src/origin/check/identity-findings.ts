@@ -10,7 +10,7 @@ export const generatedOption = "publish_generated_columns = stored";
 
 type Lacking = { readonly table: string; readonly problem: string; readonly isNeeded: boolean };
 
-/** Whether the log has all old values of the table, or of some of its parts. */
+/** Whether the WAL has all old column values of the table, or of some of its partitions. */
 function isFull({ snapshot, top }: About): boolean {
   return top.is_full === true || snapshot.parts.some(({ identity }) => identity === null);
 }

@@ -164,7 +164,7 @@ function indexFindings(
   return [...new Set(fixes)].map((fix) => needed(problem, fix));
 }
 
-/** Runs `work` in a transaction that is rolled back. Returns the server's refusal, if any. */
+/** Runs `work` in a transaction that is rolled back. Returns the server's error, if any. */
 async function refused(
   database: Database,
   work: (client: PoolClient) => Promise<unknown>,
@@ -232,7 +232,7 @@ function findingFor(what: string, refusal: unknown): OriginFinding {
     : needed(problem, "-- change the table or the mapping");
 }
 
-/** Whether the worker can have its own tables, which `write_behind` needs. */
+/** Checks that the worker can use or create the fencing tables that `write_behind` needs. */
 export async function fenceFindings({ database, role }: TrialParts): Promise<OriginFinding[]> {
   const [row] = await database.rows<{ exist: boolean; usable: boolean }>(
     `WITH its AS (

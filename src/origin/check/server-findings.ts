@@ -13,7 +13,7 @@ export type Server = {
   readonly slots_max: number;
   readonly slots_left: number;
   readonly slot_limit: number;
-  /** Whether any client of replication may be a standby for which commits wait. */
+  /** Whether any replication client may be chosen as a synchronous standby. */
   readonly has_any_standby: boolean;
   /** Which provider manages the database, if any. */
   readonly managed: "rds" | "cloudsql" | "azure" | null;

@@ -47,7 +47,7 @@ export function inSql(name: string): string {
   return /^"(?:[^"]|"")*"$/.test(name) ? `"public".${name}` : name;
 }
 
-/** Without quotes where none are needed. */
+/** Quotes an identifier only if necessary. */
 export function plain(name: string): string {
   return name.replace(/"([a-z_][a-z0-9_]*)"/g, "$1");
 }
@@ -112,7 +112,7 @@ export async function topOf(
   return top ?? absent;
 }
 
-/** The publication, as far as it is one for the log of a worker. */
+/** The publication's properties that matter to a worker. */
 export async function publicationOf(
   database: Database,
   name: string,

@@ -37,7 +37,7 @@ export async function tableFindings(
     }
     present.push(tableInSql(table));
     first.push(...partlyPublished(about), ...identityFindings(about));
-    // A table that is not logged cannot be in a publication.
+    // An unlogged table cannot be in a publication.
     (facts === undefined ? first : last).push(...unlogged(about));
     last.push(...publishedFindings(about));
   }
@@ -86,7 +86,7 @@ function missing(what: string): string {
   return `${what} is not in the publication, or only with some of its rows or columns`;
 }
 
-/** The publication has the table, but not all of it, or too little for REPLICA IDENTITY FULL. */
+/** For a table that is only partly published, or lacks columns for REPLICA IDENTITY FULL. */
 function partlyPublished(about: About): OriginFinding[] {
   const { table, snapshot, top, publication } = about;
   if (publication === undefined) return [];

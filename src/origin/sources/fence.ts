@@ -6,7 +6,7 @@ import type { FlushPart } from "../../model/flush.js";
 import { slotOf } from "../../model/slot.js";
 import type { Database } from "../../postgres/database.js";
 
-/** The tables of the fence. A cache that was set up later has a higher generation. */
+/** The fencing tables. A cache that was set up later has a higher generation. */
 export const fenceTables = `CREATE SCHEMA IF NOT EXISTS holdfast;
 CREATE TABLE IF NOT EXISTS holdfast.caches (
   id text PRIMARY KEY, generation bigint GENERATED ALWAYS AS IDENTITY);
@@ -31,7 +31,7 @@ function explained(error: unknown): never {
 /** An arbitrary advisory lock id that no other application uses. */
 const lockOfTables = 7401_0014;
 
-/** Some parts of a transaction are not the newest for their slots. */
+/** Some parts of a transaction were superseded by newer batches for their slots. */
 export class OutdatedParts extends Error {
   override readonly name = "OutdatedParts";
   readonly parts: readonly number[];
@@ -73,7 +73,7 @@ export class Fence {
   }
 
   /**
-   * Raises the slots of all parts to their batches, in the transaction that writes their rows.
+   * Advances each part's slots to its batch number, in the transaction that writes the rows.
    * @throws {OutdatedParts} when a slot has the same batch or a higher one; then roll back
    */
   async raise(client: PoolClient, namespace: string, parts: readonly FlushPart[]): Promise<void> {

@@ -23,11 +23,11 @@ type Wanted = {
   readonly fields: RowFields | undefined;
 };
 
-/** A row that the table has refused so far. */
+/** A row that the table has rejected so far. */
 type Blamed = {
   readonly wanted: Wanted;
   readonly message: string;
-  /** The unique index that has its value already. */
+  /** The unique index that it violates. */
   readonly index: IndexName | undefined;
 };
 
@@ -51,7 +51,7 @@ const heldRow = "the row is locked by another transaction";
 
 /**
  * The values of a key's columns.
- * @throws {RangeError} when they are not certain
+ * @throws {RangeError} if the key cannot be parsed unambiguously
  */
 export function keyValuesIn(text: string, key: Template): readonly string[] {
   const [values, other] = key.readings(text);
@@ -204,7 +204,7 @@ export class RowBatch {
    */
   async #unlocked(client: PoolClient, wanted: readonly Wanted[]): Promise<readonly Wanted[]> {
     this.#lockWaits++;
-    // Everything that was written before waits, too, and so do the callers that need it.
+    // A lock wait also delays the rows already written, and the callers that wait for them.
     if (this.#lockWaits === lockWaitsMax) {
       await client.query(`SET LOCAL lock_timeout = ${lockMs.last}`);
     }

@@ -10,7 +10,7 @@ const notUnique = "23505";
 
 export type IndexName = { readonly schema: string; readonly name: string };
 
-/** A row that a unique index refuses. */
+/** A row that a unique index rejects. */
 export type Clash = { readonly row: NewRow; readonly index: IndexName };
 
 type Index = {
@@ -24,7 +24,7 @@ type Index = {
 /** A uniqueness conflict with another row that is also being written. */
 type BlockedRow = Clash & { readonly its: Index; readonly holder: string };
 
-/** The unique index that has refused a row; undefined if the error is about something else. */
+/** The unique index that a row violates; undefined if the error is about something else. */
 export function indexIn(error: unknown): IndexName | undefined {
   if (serverCode(error) !== notUnique) return undefined;
   const { schema, constraint: name } = error as Readonly<Record<string, string | undefined>>;

@@ -84,10 +84,10 @@ export class ServiceSource implements Source {
   }
 }
 
-/** @throws {Error} when the URL would name another resource than the key's */
+/** @throws {Error} when the URL would name a resource other than the key's */
 function urlOf(template: string, key: string): string {
   const isInPath = !/[?#].*\{key\}/.test(template);
-  // Servers and proxies resolve such parts, even where they are encoded.
+  // Servers and proxies resolve dot segments, even if they are encoded.
   if (isInPath && key.split(/[/\\]/).some((part) => part === "." || part === "..")) {
     throw new Error(
       `the key ${JSON.stringify(key)} has a dot segment and cannot be used in a URL path`,
@@ -155,7 +155,7 @@ function lifetimeOf(headers: Fields): { readonly isStorable: boolean; ttlMs: num
   const isStorable = policy.storable();
   const isSilent = !lifetime.test(control ?? "") && !(rest["expires"] ?? rest["pragma"]);
   if (isSilent) return { isStorable, ttlMs: undefined };
-  // The policy's own time to live contains times in which the response is stale.
+  // The cache policy's own TTL includes the periods in which the response may be served stale.
   const ms = Math.floor((policy.maxAge() - policy.age()) * 1000);
   return { isStorable, ttlMs: Math.min(Math.max(0, ms), limits.ttlMsMax) };
 }

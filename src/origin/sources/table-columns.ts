@@ -7,11 +7,11 @@ export type Column = {
   readonly isJson: boolean;
   /** Whether the database always computes the value: a generated or identity column. */
   readonly isComputed: boolean;
-  /** Such a number, which an INSERT can give anyway. */
+  /** Whether it is an identity column, whose value an INSERT can override. */
   readonly isNumbered: boolean;
   /** Its type in SQL, without a length or scale. */
   readonly type: string;
-  /** Whether the type has checks of its own. */
+  /** Whether the type is a domain, which may have its own constraints. */
   readonly isDomain: boolean;
   /** Whether rows record the transaction that wrote them. False for views. */
   readonly isStored: boolean;

@@ -265,7 +265,7 @@ export class TableRows {
     await client.query(text, [jsonOf([row])]);
   }
 
-  /** The key under which the mapping has a row. */
+  /** The cache key that a row maps to. */
   keyOf({ texts }: LoadedRow): string | null | undefined {
     const { key } = this.#options;
     return key.of(Object.fromEntries(key.columns.map((name, at) => [name, texts[at] ?? null])));

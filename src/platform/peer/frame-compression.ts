@@ -11,13 +11,13 @@ const bytesMin = 1024;
 const savedMin = 0.1;
 /** Frames sent uncompressed after an incompressible one. */
 const restFrames = 32;
-/** Fast compression: a link across an ocean is slow, but the sender has other work. */
+/** A fast level: cross-region links are slow, but the sender's CPU is limited too. */
 const level = 1;
 
 export class FrameCompression {
   #rest = 0;
 
-  /** Whether a frame of this size should be tried. */
+  /** Whether a frame of this size should be compressed. */
   isWorth(bytes: number): boolean {
     if (bytes < bytesMin) return false;
     if (this.#rest === 0) return true;
@@ -41,7 +41,7 @@ export class FrameCompression {
 /** The messages of a frame. @throws {Error} when it does not decompress or decode */
 export function messagesOf(frame: cache.v1.PeerFrame): readonly cache.v1.PeerMessage[] {
   if (frame.compressed.length === 0) return frame.messages;
-  // A frame holds at least one message of any size, and little else.
+  // The limit allows one message of the maximum size, plus some overhead.
   const maxOutputLength = 2 * limits.messageBytesMax;
   const plain = inflateRawSync(frame.compressed, { maxOutputLength });
   return cache.v1.PeerFrame.decode(plain).messages;

@@ -8,7 +8,7 @@ import { FrameCompression } from "./frame-compression.js";
 import type { PeerConnection } from "./peer-connection.js";
 import { writePart, writePeerMessage } from "./peer-frames.js";
 
-/** The most bytes of messages in one frame. A larger message gets its own frame. */
+/** The maximum payload of a frame. A larger message gets its own frame. */
 const frameBytesMax = 256 * 1024;
 /** Frames of both lanes are merged if the result is below this size, and so is never compressed. */
 const joinedBytesMax = 1024;
@@ -56,7 +56,7 @@ export class LaneQueue {
   }
 
   /**
-   * False = the queue is full.
+   * Returns false if the queue is full.
    * @param partner another queue of the lane, with which this one shares its limit
    */
   add(message: PeerMessage, partner?: LaneQueue): boolean {
@@ -104,7 +104,7 @@ export class LaneQueue {
   }
 
   /**
-   * Writes one frame, or one part of a frame. False = nothing can be written now.
+   * Writes one frame, or one part of a frame. Returns false if nothing can be written now.
    * @param partner another queue of the lane. The peer assembles only one frame at a time.
    */
   writeNext(connection: PeerConnection, isFar: boolean, partner?: LaneQueue): boolean {
@@ -184,7 +184,7 @@ export class LaneQueue {
   /** The last frame in the queue, or a new one if this many more bytes do not fit into that. */
   #frameFor(bytes: number): Frame {
     const last = this.#frames.at(this.#frames.length - 1);
-    // No message is delivered before its whole frame, and a backup that waits long seems stalled.
+    // Messages are delivered only in whole frames, so a large frame makes a backup seem stalled.
     const bytesMax = Math.min(frameBytesMax, this.#connection?.frameBytesMax ?? frameBytesMax);
     if (last !== undefined && !last.sealed && last.bytes + bytes <= bytesMax) return last;
     const writer = this.#writers.pop() ?? new FrameWriter();

@@ -12,7 +12,7 @@ import { BulkWindow, receiptBytes } from "./bulk-window.js";
 import { decodePeerFrame, encodePeerFrame } from "./peer-frames.js";
 import { factsOf, type HelloFacts } from "./peer-hello.js";
 
-/** A frame holds at least one message of any size, and little else. */
+/** Allows one message of the maximum size, plus some overhead. */
 export const peerFrameBytesMax = 2 * limits.messageBytesMax;
 
 export type ConnectionEvents = {

@@ -119,7 +119,7 @@ export class PeerDialer {
   }
 
   /**
-   * A connection to the peer has ended.
+   * Called when a connection to the peer closes.
    * @param successor one that the same process has opened, and that takes the place of a retired
    * one
    */

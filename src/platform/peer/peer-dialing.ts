@@ -30,7 +30,7 @@ const channelOptions = {
 const { path } = peerServiceDefinition.exchange;
 
 /**
- * @param tls undefined = without TLS
+ * @param tls undefined for plaintext
  * @param onFallback called when the stream restarts as a gRPC call
  */
 export function dialPeer(

@@ -25,7 +25,7 @@ export function writePart(to: FrameWriter, part: Uint8Array, wholeBytes: number)
   to.uint(0x40, wholeBytes);
 }
 
-/** undefined = the bytes are malformed. */
+/** Returns undefined if the bytes are malformed. */
 export function decodePeerFrame(bytes: Uint8Array): cache.v1.PeerFrame | undefined {
   try {
     return cache.v1.PeerFrame.decode(bytes);

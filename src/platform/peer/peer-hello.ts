@@ -7,7 +7,7 @@ import { type ClusterVersion, type SpokenVersions, speaks } from "../../model/cl
 import { type ClusterId, clusterId, isSuccessor, type NodeId } from "../../model/ids.js";
 import type { PeerFacts } from "../../ports/peer-transport.js";
 
-/** A node's facts about itself and its cluster. */
+/** What a node advertises about itself and its cluster. */
 export type HelloFacts = PeerFacts & {
   readonly version: ClusterVersion;
   /** Empty until the node joins a cluster. */

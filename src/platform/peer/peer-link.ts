@@ -13,26 +13,26 @@ import { PeerDialer, type PeerDialerOptions } from "./peer-dialer.js";
 /** The control lane's share of the queue. Bulk gets the rest. */
 const controlShare = 1 / 8;
 /**
- * Milliseconds for which calls to another region wait for more: little beside the way there.
- * Meanwhile the replicas nearby answer, for which callers wait.
+ * The batching delay for cross-region calls, which is small compared with the link's latency. It
+ * lets the responses of local replicas, which callers wait for, go first.
  */
 const farPauseMs = 2;
 /**
- * Milliseconds without any message from a peer that is sent some all the time, after which the
- * connection counts as lost. That is sooner than its pings would detect it.
+ * The connection counts as lost after this long without a message from a peer that is being sent
+ * frames continuously. This is faster than keepalive pings.
  */
 const silentMsMax = 1500;
-/** A longer pause between two frames is not "all the time". */
+/** The longest gap between frames that still counts as continuous sending. */
 const sendingGapMsMax = 1000;
-/** Milliseconds after which a link looks whether its peer still takes what waits. */
+/** The interval at which a link checks that its queues are still draining. */
 const stuckMs = 500;
 
 export type PeerLinkOptions = PeerDialerOptions & {
   /** Whether the connection that the peer opened is the one to keep. */
   readonly yields: boolean;
-  /** The connections that processes of the peer's name have opened, and on which they listen. */
+  /** Inbound connections from processes with the peer's node ID that accept messages on them. */
   readonly offers: () => readonly PeerConnection[];
-  /** The most bytes that may wait on both lanes. */
+  /** The limit on queued bytes, for both lanes together. */
   readonly queueBytesMax: number;
   /** A peer may pause this long without a failover, so its responses should not be lost either. */
   readonly leaseMs: () => number;
@@ -46,19 +46,19 @@ export class PeerLink {
   readonly #dialer: PeerDialer;
   readonly #control: LaneQueue;
   readonly #bulk: LaneQueue;
-  /** Calls and answers. They take turns with the replication of the bulk lane. */
+  /** RPC requests and responses. They alternate with replication traffic on the bulk lane. */
   readonly #calls: LaneQueue;
   #isCallsTurn = false;
-  /** The connection that messages leave on. To keep their order, it stays while it lasts. */
+  /** The connection used for sending. To preserve message order, it is kept until it closes. */
   #carrier: PeerConnection | undefined;
   #isFlushScheduled = false;
   #isFlushNext = false;
-  /** Since when frames have left without a pause while the peer was silent. */
+  /** The start of continuous sending without any message from the peer. */
   #silentSince: number | undefined;
   #sentAt = 0;
   /** The timer for the next check of queued messages. */
   #again: NodeJS.Timeout | undefined;
-  /** What the metrics show already: counting each frame there is slow. */
+  /** The totals already added to the metrics. Updating them for each frame would be slow. */
   readonly #counted = new Map<LaneQueue, { bytes: number; frames: number }>();
 
   /** Whether the peer is in another region. */
@@ -81,7 +81,7 @@ export class PeerLink {
     return facts && connection ? { ...facts, address } : facts;
   }
 
-  /** Bytes sent to the peer so far, compressed as they were. */
+  /** Total bytes sent to the peer, after compression. */
   get sentBytes(): number {
     return this.#control.sentBytes + this.#bulk.sentBytes + this.#calls.sentBytes;
   }
@@ -96,7 +96,9 @@ export class PeerLink {
     this.#dialer.expedite();
   }
 
-  /** Queues a message. False = it is dropped, because the peer is unreachable or too slow. */
+  /**
+   * Queues a message. Returns false if it is dropped, because the peer is unreachable or too slow.
+   */
   send(lane: PeerLane, message: PeerMessage): boolean {
     const isCall = message.kind === "call" || message.kind === "answer";
     const problem = this.#add(lane, message, isCall);
@@ -104,35 +106,35 @@ export class PeerLink {
       this.#drop(lane, problem, 1);
       return false;
     }
-    // Calls gather for a turn. The others are sent at the end of one, all at once.
+    // Calls are batched for one turn. Other messages are already sent together at a turn's end.
     if (isCall) this.#scheduleFlush();
     else this.#flushSoon();
     return true;
   }
 
-  /** A message has come from the peer, on whatever connection. */
+  /** Records a message from the peer, on any connection. */
   recordContact(): void {
     this.#silentSince = undefined;
   }
 
-  /** A connection to the peer takes frames that it did not take before. */
+  /** Called when a connection to the peer becomes writable. */
   opened(connection: PeerConnection): void {
     if (connection !== this.#carrier) {
       this.arrange();
       return;
     }
-    // A receipt shows life, too: on a slow line a large message takes long.
+    // An acknowledgement also proves liveness: a large message takes long on a slow link.
     this.recordContact();
     this.#flush();
   }
 
-  /** Chooses the carrier, and retires a second connection to the same process. */
+  /** Chooses the sending connection, and retires a second connection to the same process. */
   arrange(): void {
     const { offers, yields } = this.#options;
     const reached = this.#dialer.connection;
     const carrier = this.#carrier;
     if (reached === undefined) {
-      // A process that is only admitted beside others may be a duplicate with the peer's ID.
+      // A process that is only provisionally admitted may be a duplicate of the peer's node ID.
       this.#use(carrier ?? offers().find(({ admission }) => admission === "welcome"));
       return;
     }
@@ -141,11 +143,11 @@ export class PeerLink {
     if (isSpare && this.#successorOf(reached) !== undefined) this.#dialer.retire();
   }
 
-  /** A connection to the peer has ended. */
+  /** Called when a connection to the peer closes. */
   ended(connection: PeerConnection, closeStatus: CloseStatus): void {
     if (connection === this.#carrier) {
       this.#carrier = undefined;
-      // Behind lost messages, those that wait would arrive out of their context, and late.
+      // After message loss, the queued messages would arrive late and with a gap before them.
       if (!connection.isRetiring) this.#clear();
     }
     const successor = connection.isRetiring ? this.#successorOf(connection) : undefined;
@@ -241,7 +243,7 @@ export class PeerLink {
     if (!this.isFar) this.#bulk.join(this.#calls, carrier);
     this.#flushBulk(carrier);
     if (this.#isEmpty()) return;
-    // Looks again, in case that nothing else is to be sent and the peer takes nothing any more.
+    // Check again later, in case the peer stops reading and no further send triggers a flush.
     this.#again ??= setTimeout(() => {
       this.#again = undefined;
       this.#flush();
@@ -252,7 +254,7 @@ export class PeerLink {
     return this.#control.isEmpty && this.#bulk.isEmpty && this.#calls.isEmpty;
   }
 
-  /** On a narrow link, neither queue waits for more than one frame of the other. */
+  /** On a slow link, neither queue waits for more than one frame of the other. */
   #flushBulk(carrier: PeerConnection): void {
     const bulk = this.#bulk;
     const calls = this.#calls;
@@ -268,7 +270,7 @@ export class PeerLink {
     }
   }
 
-  /** Whether the peer has been sent frames for long without saying anything. Call it for each. */
+  /** Whether the peer has timed out during continuous sending. Call it for each frame. */
   #isPeerSilent(now: number): boolean {
     if (now - this.#sentAt > sendingGapMsMax) this.#silentSince = undefined;
     this.#sentAt = now;

@@ -38,7 +38,7 @@ export type TcpPeerTransportOptions = {
   readonly metrics: Metrics;
   /** Default: without TLS. */
   readonly tls?: PeerTls | undefined;
-  /** The most bytes that may wait for one peer on both lanes. Default: limits.peerQueueBytesMax. */
+  /** The limit on queued bytes per peer. Default: limits.peerQueueBytesMax. */
   readonly queueBytesMax?: number;
   /** The address of this node that is advertised to peers; empty = they know it. */
   readonly address?: string;
@@ -166,7 +166,7 @@ export class TcpPeerTransport implements PeerTransport {
     return this.#links.get(node)?.facts !== undefined;
   }
 
-  /** @param proven the node that the caller's certificate names; undefined = none was asked for */
+  /** @param proven the node ID in the caller's certificate; undefined if none was required */
   accept(stream: FrameStream, proven?: CertifiedNode): void {
     awaitHello(stream, (hello) => this.#greet(stream, hello, proven));
   }

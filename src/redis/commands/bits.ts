@@ -108,10 +108,10 @@ function bitpos(items: Items, args: Args): Reply {
   return bit === 0 && stop === undefined && first < end ? end : -1;
 }
 
-/** Bytes that BITOP joins in about the time of reading one element of a collection. */
+/** Bytes that BITOP combines in about the time of reading one element of a collection. */
 const bytesPerElement = 2048;
 
-/** Changes the arguments of a result by as many others. */
+/** The bitwise operations, which combine an operand's words into the result in place. */
 const operations = new Map<string, (result: Int32Array, other: Int32Array) => void>([
   [
     "AND",

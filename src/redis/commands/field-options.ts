@@ -13,7 +13,7 @@ import {
 
 type Unit = Pick<GivenTime, "unitMs" | "isDate">;
 
-/** The latest date that Redis takes, in milliseconds since 1970. */
+/** The latest expiry that Redis accepts, as Unix time in milliseconds. */
 const wallMax = 2 ** 46 - 1;
 
 const units = new Map<string, Unit>([
@@ -23,7 +23,7 @@ const units = new Map<string, Unit>([
   ["PXAT", { unitMs: 1, isDate: true }],
 ]);
 
-/** The time at an index, in milliseconds since 1970. @throws {CommandError} when it is invalid */
+/** Parses an argument as Unix time in milliseconds. @throws {CommandError} when it is invalid */
 export function dateAt(args: Args, at: number, { unitMs, isDate }: Unit, now: number): number {
   const given = integerOf(args[at]);
   if (given < 0) throw new CommandError("ERR invalid expire time, must be >= 0");
@@ -49,7 +49,7 @@ export function fieldsOf(args: Args): string[] {
 
 type Syntax = {
   readonly from: number;
-  /** Arguments for each field. */
+  /** The number of arguments per field. */
   readonly width: 1 | 2;
   readonly noCount: string;
   /** Parses the option at an index. Returns its argument count, or 0 if it is unknown. */

@@ -21,7 +21,7 @@ import { distanceReply, pointAt, pointOfMember, pointReply, unitOf } from "./geo
 
 const none = emptyBytes;
 
-/** A shape, and the meters of the unit in which the client wants distances. */
+/** A shape, and the length of the client's distance unit in meters. */
 type Area = { readonly shape: Shape; readonly unit: number };
 
 type Search = {
@@ -32,7 +32,7 @@ type Search = {
   area?: Area;
   order?: "ASC" | "DESC";
   count?: number;
-  /** Options that are one argument. */
+  /** Options without a value. */
   readonly flags: Set<string>;
   target?: Uint8Array;
 };
@@ -56,7 +56,7 @@ function boxAt(args: Args, at: number): Area {
   return { shape: { width: width * unit, height: height * unit }, unit };
 }
 
-/** Where there are no members, the centre does not matter. */
+/** The centre is irrelevant if the set is empty. */
 function centreAt(scores: Scores, member: Uint8Array | undefined): Point {
   const centre = scores.size === 0 ? pointOf(0) : pointOfMember(scores, member);
   if (centre === undefined) throw new CommandError("ERR could not decode requested zset member");

@@ -63,7 +63,7 @@ export const allItemCommands: readonly ItemCommand[] = [
 
 const index = new CommandIndex(allItemCommands);
 
-/** The command that the first argument of a request names, in any case. */
+/** Looks up a request's command name, ignoring case. */
 export function itemCommand(name: Uint8Array | undefined): ItemCommand | undefined {
   return name && index.find(name, 0, name.length);
 }

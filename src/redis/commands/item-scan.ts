@@ -47,7 +47,7 @@ export function scanItem<E>(
     else count = Math.min(integerOf(value), countMax);
   }
   const part = all.part(Number(cursor), count);
-  // One call alone is never too much, but a transaction may have thousands.
+  // A single call is always within the work limit, but a transaction may have thousands.
   work.spend(Math.min(part.count, countMax, work.max), "scan outside of the transaction");
   work.charge(Math.max(0, part.count - countMax));
   const page = Array.from(all.from(part.index, part.count), show);

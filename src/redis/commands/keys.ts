@@ -110,9 +110,7 @@ function copy(items: Items, args: Args): Reply {
   return 1;
 }
 
-/**
- * Up to this many elements, each of at most this many bytes, Redis keeps a collection in one piece.
- */
+/** The element count and size up to which Redis uses a compact encoding. */
 const smallBytes = 64;
 const smallSizes = { hash: 512, set: 128, zset: 128 } as const;
 const smallListBytes = 8192;

@@ -30,7 +30,7 @@ function double(value: number): Reply {
   return { kind: "double", value };
 }
 
-/** Members, with their scores if the client wants them. */
+/** Members, with their scores if requested. */
 export function entriesReply(members: readonly Scored[], withScores: boolean): Reply {
   if (!withScores) return members.map((one) => bytesOf(one[0]));
   const entries = members.map((one) => [bytesOf(one[0]), double(one[1])] as const);
@@ -129,7 +129,7 @@ function rangeOptions(args: Args, at: number): RangeOptions & { readonly withSco
   return { by, isReverse, from: args[at], to: args[at + 1], limit, withScores };
 }
 
-/** The members that a client asks for. */
+/** The members in the requested range. */
 function returned(
   items: Items,
   key: Uint8Array,
@@ -174,7 +174,7 @@ function removeRange(by: RangeOptions["by"]): ItemCommand["run"] {
     items.work.spend(Math.min(gone, left), "remove a smaller range");
     if (gone <= left) take(items, key, scores, part);
     else if (gone > 0) {
-      // Writing the rest again costs less, and the old pages are freed incrementally.
+      // Rewriting the remaining members is cheaper, and the old pages are freed incrementally.
       const rest = [...scores.from(0, index), ...scores.from(index + gone, left)];
       items.putScores(key, new SmallScores(rest));
     }

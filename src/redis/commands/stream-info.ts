@@ -11,7 +11,7 @@ import { highestId, idText, lowestId } from "../types/streams/stream-id.js";
 import { itemCommands } from "./command.js";
 
 const none = emptyBytes;
-/** Entries in a node of Redis' tree, whose size tools show. */
+/** Entries per radix tree node in Redis. Tools display the node count. */
 const nodeEntries = 100;
 /** The default COUNT of the FULL form. */
 const fullCount = 10;

@@ -89,7 +89,7 @@ function unbalanced(name: string, isGroups: boolean): CommandError {
   return new CommandError(`ERR Unbalanced '${name}' list of streams: ${each}`);
 }
 
-/** A lagging reader gets at most one step's worth of entries per call. */
+/** A lagging reader gets at most one atomic operation's worth of entries per call. */
 function countFor({ work }: Stream, { count, keys }: Pick<Wanted, "count" | "keys">): number {
   return Math.min(count || unnamedCount, Math.max(1, Math.floor(work.max / keys.length)));
 }

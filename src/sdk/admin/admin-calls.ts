@@ -214,7 +214,7 @@ export class AdminCalls {
   }
 }
 
-/** @throws {CacheError} INVALID_ARGUMENT if the caller's timeout is not above 0 */
+/** @throws {CacheError} INVALID_ARGUMENT if the caller's timeout is not positive */
 export function waitOf(options: AdminOptions, settings: AdminParts["settings"]): number {
   return Math.min(timeoutOf(options) ?? settings.timeoutMs, timeoutMsMax);
 }

@@ -287,7 +287,7 @@ export class AdminClient {
   }
 
   /**
-   * One request of an export, to the shard's primary.
+   * Sends one export request to the shard's primary.
    * @internal
    */
   async exportShard(
@@ -504,7 +504,7 @@ export class AdminClient {
     const { action, keys = [] } = settled;
     const request = { namespace, keys: keys.map(utf8), drop: action === "drop" };
     checkArrival(origins.settleFailed, { namespace, drop: request.drop });
-    // Not hedged: a second node would find nothing left to settle.
+    // Not hedged: a second node would find nothing left to retry or drop.
     return failedItemViewsOf(await this.#calls.retried(origins.settleFailed, request, options));
   }
 

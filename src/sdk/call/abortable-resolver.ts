@@ -4,13 +4,13 @@
 
 import { type ChannelOptions, experimental } from "@grpc/grpc-js";
 
-/** The scheme of targets whose connections end with a signal. */
+/** The URI scheme of targets whose connections can be aborted. */
 export const abortableScheme = "holdfast";
 const signalOption = "holdfast.signal";
 
 type Uri = experimental.GrpcUri;
 
-/** Finds the addresses of a host, each with the signal that ends its connections. */
+/** Resolves a host name and attaches the abort signal to each address. */
 class AbortableResolver implements experimental.Resolver {
   readonly #names: experimental.Resolver;
 
@@ -42,7 +42,7 @@ class AbortableResolver implements experimental.Resolver {
 
 experimental.registerResolver(abortableScheme, AbortableResolver);
 
-/** Options with which the connections to targets of {@link abortableScheme} end with the signal. */
+/** Channel options that attach `signal` to connections of {@link abortableScheme}. */
 export function abortableWith(signal: AbortSignal | undefined): ChannelOptions {
   return { [signalOption]: signal };
 }

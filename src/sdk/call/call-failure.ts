@@ -27,7 +27,7 @@ export type FailureKind =
 /** The `details` of every {@link CacheError} from a call. */
 export type FailureDetails = {
   readonly kind: FailureKind;
-  /** The shard's record, from the node that refused. */
+  /** The shard's record, as reported by the rejecting node. */
   readonly shard: ShardView | undefined;
   /** For an invalidation: the shards that it did not reach. */
   readonly unreached: readonly ShardReceipt[];
@@ -66,7 +66,7 @@ export function errorOfMessage(message: cache.v1.Error.$Properties): CacheError 
   return new CacheError("INTERNAL", `${code}: ${text}`, { details, outcome });
 }
 
-/** The error for a failed call of grpc-js. */
+/** Converts a grpc-js error. */
 export function errorOfCall(error: ServiceError, address: string): CacheError {
   return errorOfCloseStatus(closeStatusOf(error), address);
 }
@@ -157,7 +157,7 @@ export function unreadableError(error: unknown): CacheError {
       });
 }
 
-/** The error in an encoded cache.v1.Error, or undefined when none decodes. */
+/** Decodes a cache.v1.Error; undefined if it is missing or malformed. */
 function describedError(bytes: Uint8Array | undefined): CacheError | undefined {
   if (bytes === undefined) return undefined;
   try {

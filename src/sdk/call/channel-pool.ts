@@ -36,7 +36,7 @@ const channelOptions = {
 } as const;
 
 export type ChannelTerms = {
-  /** Whether to use the proxy that the environment names. */
+  /** Whether to use the proxy configured in the environment. */
   readonly proxy: boolean;
   /** Undefined means no TLS. */
   readonly secure?: Pick<SecureChannels, "credentialsFor" | "certificate"> | undefined;
@@ -76,7 +76,7 @@ function sniOf(address: string): { readonly "grpc.ssl_target_name_override"?: st
   return isIP(host) === 0 ? {} : { "grpc.ssl_target_name_override": "holdfast" };
 }
 
-/** How soon an unreachable node is tried again when there is no other node to ask. */
+/** The reconnect backoff when no other node is available. */
 const urgentBackoff: BackoffOptions = { initialMs: 200, maxMs: 2000, random: Math.random };
 
 /**
@@ -85,7 +85,7 @@ const urgentBackoff: BackoffOptions = { initialMs: 200, maxMs: 2000, random: Mat
  */
 const connectMsMax = 10_000;
 
-/** Milliseconds for the first response on a socket, unless the address has given one before. */
+/** The timeout for a socket's first response, unless the address has responded before. */
 const firstResponseMsMax = 1000;
 
 const never = Number.POSITIVE_INFINITY;
@@ -107,7 +107,7 @@ export type ChannelPoolParts = {
    * @throws {Error} when the application's token cannot be obtained
    */
   readonly socket?: ((address: string) => Pick<DialOptions, "tls" | "authorization">) | undefined;
-  /** The trace of the call that runs now, for unary calls; undefined means none. */
+  /** The current trace context for unary calls, if any. */
   readonly trace?: (() => TraceContext | undefined) | undefined;
 };
 
@@ -122,7 +122,7 @@ const defaultParts = (): ChannelPoolParts => ({
 type Link = {
   readonly address: string;
   readonly client: Client;
-  /** Failed connections in a row. */
+  /** Consecutive connection failures. */
   failures: number;
   /** The earliest time to reconnect; infinite while the connection is healthy. */
   retryAt: number;
@@ -134,7 +134,7 @@ type Cancellable = { cancel(): void };
 export class ChannelPool {
   readonly #links = new Map<string, Link>();
   readonly #parts: ChannelPoolParts;
-  /** Running calls, which closing a channel does not end. */
+  /** In-flight calls. Closing a channel does not cancel them. */
   readonly #calls = new Set<Cancellable>();
   readonly #abort = new AbortController();
   /** Addresses that have accepted a request stream on a socket. */
@@ -172,8 +172,8 @@ export class ChannelPool {
   /**
    * Opens a request stream, on a raw socket if the node supports it. Any failure to connect also
    * affects the channel, which reports the cause and paces retries.
-   * @param channel carries the stream if no socket does
-   * @param verify decides whether a socket may
+   * @param channel the fallback if no socket can be used
+   * @param verify decides whether a socket may be used
    * @throws {CacheError} SHUTTING_DOWN when the pool is closed
    */
   requestStream(
@@ -206,7 +206,7 @@ export class ChannelPool {
   }
 
   /**
-   * Provides a channel with a new connection, which ends afterwards.
+   * Runs a function with a temporary channel on a new connection.
    * @throws {CacheError} SHUTTING_DOWN when the pool is closed
    */
   async withNewChannel<Result>(
@@ -233,7 +233,7 @@ export class ChannelPool {
     link?.client.close();
   }
 
-  /** The headers of a unary call that begins now. */
+  /** The headers for a new unary call. */
   get headers(): Metadata {
     const headers = new Metadata();
     const trace = this.#parts.trace?.();
@@ -245,7 +245,7 @@ export class ChannelPool {
     return this.#closed;
   }
 
-  /** Remembers a call, so that `close` can cancel it. */
+  /** Registers a call, so that `close` can cancel it. */
   began(call: Cancellable): void {
     this.#calls.add(call);
   }
@@ -295,7 +295,7 @@ export class ChannelPool {
     setTimeout(late, connectMsMax).unref();
   }
 
-  /** Reconnects to a member of the cluster after its pause, even without a request for it. */
+  /** Reconnects to a cluster member after the backoff, even if no request needs it. */
   #lost(link: Link, state: connectivityState): void {
     const { health, now, isMember } = this.#parts;
     const { address } = link;

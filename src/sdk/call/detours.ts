@@ -26,7 +26,7 @@ export class Detours {
     return this.#detours.size === 0;
   }
 
-  /** The node that reaches this primary for the client; undefined means ask the primary itself. */
+  /** The node that relays requests to this primary; undefined means connect directly. */
   to(primary: string | undefined): string | undefined {
     const detour = primary === undefined ? undefined : this.#detours.get(primary);
     if (primary === undefined || detour === undefined) return undefined;

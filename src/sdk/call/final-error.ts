@@ -10,12 +10,12 @@ export type EndedCourse = {
   readonly attempts: number;
   /** Whether an attempt may have taken effect. */
   readonly uncertain: boolean;
-  /** The last refusal that describes the state of the cluster. */
+  /** The last rejection that indicates a cluster failure. */
   readonly refusal: CacheError | undefined;
 };
 
 /**
- * A write is indeterminate if any of its attempts was. Otherwise a node's refusal is reported
+ * A write is indeterminate if any of its attempts was. Otherwise a node's rejection is reported
  * first, since it is more informative than a timeout.
  */
 export function finalError(failure: CacheError, ended: EndedCourse): CacheError {
@@ -38,7 +38,7 @@ function errorOf(failure: CacheError, ended: EndedCourse): CacheError {
       return new CacheError(code, `${message}${after}`, { cause: failure, details });
     }
     if (failureOf(failure) === undefined) {
-      // The caller ended it, not a call.
+      // The caller cancelled it; no attempt failed.
       return new CacheError("DEADLINE_EXCEEDED", failure.message, { cause: failure.cause });
     }
     const text = `get timed out: ${failure.message}${after}`;

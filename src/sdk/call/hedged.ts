@@ -17,7 +17,8 @@ export type HedgeOptions = {
 
 /**
  * Returns the first successful response from any address.
- * @throws {CacheError} a final refusal at once; otherwise the last error, when every address failed
+ * @throws {CacheError} a permanent error immediately; otherwise the last error, when every address
+ * failed
  */
 export function queryPeers<Reply>(
   ask: (address: string, timeoutMs: number, signal: AbortSignal) => Promise<Reply>,

@@ -6,7 +6,7 @@ import type { CloseStatus, FrameListener, FrameStream } from "../../stream/frame
 import { statusOf } from "../../stream/grpc-stream.js";
 import { unsentCloseStatus } from "../../stream/unsent.js";
 
-/** A call of grpc-js, below serialization. */
+/** A low-level grpc-js call, which carries serialized messages. */
 export type RawCall = ReturnType<ChannelInterface["createCall"]>;
 type Listener = Parameters<RawCall["start"]>[1];
 
@@ -15,7 +15,7 @@ const timerMsMax = 2 ** 31 - 1;
 
 export class HeldCall implements RawCall {
   #call: RawCall | undefined;
-  /** gRPC's streams write their next message only once the previous one was taken. */
+  /** A gRPC stream writes its next message only after the previous write's callback. */
   #queued: ((call: RawCall) => void)[] = [];
   #listener: Listener | undefined;
   #headers: Metadata | undefined;

@@ -29,7 +29,7 @@ export class Identities {
     this.#pool = pool;
   }
 
-  /** The identity behind the current connection; undefined means none, or not asked yet. */
+  /** The identity of the connected node; undefined if disconnected or not yet queried. */
   of(address: string): Identity | undefined {
     const client = this.#pool.channel(address);
     return isReady(client) ? this.#connected.get(client) : undefined;
@@ -45,7 +45,7 @@ export class Identities {
     return pending;
   }
 
-  /** Asks on a new connection: an established one does not show where the address leads now. */
+  /** Queries on a new connection, since the address may now resolve to another node. */
   refresh(address: string): Promise<Identity | CloseStatus> {
     return this.#pool
       .withNewChannel(address, (client) => this.#request(client))

@@ -21,7 +21,7 @@ export class InFlightWrites {
     this.#count++;
   }
 
-  /** Resolves when all have ended, or have taken too long; undefined if there are none. */
+  /** Resolves when all writes complete or the wait times out; undefined if there are none. */
   end(): Promise<void> | undefined {
     if (this.#count === 0) return undefined;
     this.#ending ??= new Promise((resolve) => {

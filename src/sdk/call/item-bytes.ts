@@ -16,9 +16,9 @@ export type ItemBytes = Encoded & { readonly slot: Slot };
 
 /** One pending call retains a whole chunk. Items above a quarter of this size get their own. */
 const pieceBytes = 16 * 1024;
-/** Room for the keys and lengths of two fields. */
+/** Space for the protobuf tags and lengths of two fields. */
 const headerBytes = 12;
-/** Up to this, a length is one byte. */
+/** The largest length that fits in a one-byte varint. */
 const shortMax = 127;
 /** GetRequest and SetRequest use the same field number. */
 const keyField = 0x12;
@@ -54,7 +54,7 @@ export function itemBytes(key: Key, value: Uint8Array = emptyBytes): ItemBytes {
 
 /** Encodes the fields shared by a namespace's calls: its name and, for sets, the client id. */
 export function commonFields(namespace: string, clientId = ""): Encoded {
-  // Some applications make a namespace's client for every call, and others keep thousands.
+  // Some applications create a namespace client per call, and others keep thousands.
   const name = `${clientId.length} ${clientId}${namespace}`;
   let fields = common.get(name);
   if (fields === undefined) {

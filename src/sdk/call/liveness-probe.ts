@@ -15,7 +15,6 @@ const nothing: Operation = {
   read: () => undefined,
 };
 
-/** The liveness check of one node. */
 export class LivenessProbe implements AttemptOwner {
   readonly #address: string;
   readonly #timeoutMs: number;
@@ -30,7 +29,7 @@ export class LivenessProbe implements AttemptOwner {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Whether a check is unanswered. */
+  /** Whether a probe is in flight. */
   get isAsked(): boolean {
     return this.#requested;
   }
@@ -40,7 +39,7 @@ export class LivenessProbe implements AttemptOwner {
     return this.#isSuspect;
   }
 
-  /** Creates the check as an attempt to be sent now. */
+  /** Creates the probe attempt, which the caller must send immediately. */
   ask(now: number): Attempt {
     this.#requested = true;
     const route = { address: this.#address, epoch: 0, settled: true };
@@ -52,7 +51,10 @@ export class LivenessProbe implements AttemptOwner {
     this.#isSuspect = false;
   }
 
-  /** A refusal is a response. If the stream broke, all its attempts have failed as well. */
+  /**
+   * An error response also proves liveness. If the stream broke, all its attempts have failed as
+   * well.
+   */
   failed(): void {
     this.answered();
   }

@@ -42,7 +42,7 @@ export function nextRoute(
   return { address, epoch: epoch(0), latestEpoch: router.epochOf(slot), settled: false };
 }
 
-/** The node that reaches the primary for this client, unless it has failed the operation. */
+/** The relay node for the primary, unless this operation has already failed there. */
 export function detourOf(
   parts: RouteParts,
   { slot }: Operation,
@@ -68,7 +68,7 @@ function replicaRoute(
   at: number,
 ): Route | undefined {
   const near = router.nearest(slot, tried, at);
-  // Other nodes of the region would have to ask the primary, far away.
+  // Other nodes in this region would have to forward the read to the remote primary.
   if (spreads !== true || (near !== undefined && router.isFar(slot))) return near;
   return router.lessBusy(slot, tried, at, (address) => streams.openAt?.(address) ?? 0);
 }

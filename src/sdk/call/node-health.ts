@@ -1,10 +1,10 @@
-// A circuit breaker for each node that was silent or lost its connection. While it is open, other
-// nodes are asked first, so a dead node costs one time-out, not one for each request. Then a single
-// request probes the node, and the others follow once it is answered. A restarted node is thus not
-// met by all clients at once.
+// A circuit breaker for each node that timed out or disconnected. While it is open, other nodes are
+// tried first, so a dead node costs one timeout instead of one per request. It then becomes
+// half-open: a single request probes the node, and the others follow once it succeeds. This
+// protects a restarted node from a thundering herd.
 
 export type BreakerOptions = {
-  /** Milliseconds for which a silent node is avoided. */
+  /** Milliseconds for which an unresponsive node is avoided. */
   readonly silentMs: number;
   /**
    * The backoff for a node without a connection: a random time in this range. All its clients lost
@@ -15,7 +15,7 @@ export type BreakerOptions = {
   readonly random: () => number;
 };
 
-/** With these times, about 200 of 10,000 clients return within a tenth of a second. */
+/** With these times, about 200 of 10,000 clients reconnect within 100 ms. */
 const defaultBreaker: BreakerOptions = {
   silentMs: 1000,
   unreachableMs: { least: 500, most: 10_000 },
@@ -23,8 +23,8 @@ const defaultBreaker: BreakerOptions = {
 };
 
 /**
- * If no request has probed a node for this many milliseconds after its pause, it counts as healthy.
- * Its shards may have moved, so that there is nothing to ask it.
+ * If no request has probed a node for this many milliseconds after its backoff, it counts as
+ * healthy. Its shards may have moved, so that no request is routed to it.
  */
 const untriedMs = 10_000;
 const never = Number.NEGATIVE_INFINITY;
@@ -71,7 +71,7 @@ export class NodeHealth {
     this.#open(address, now, least + (most - least) * this.#options.random());
   }
 
-  /** Records a response; a refusal is one too. */
+  /** Records any response, including an error. */
   answered(address: string, now: number): void {
     const breaker = this.#breakerOf(address);
     breaker.answeredAt = now;

@@ -23,7 +23,7 @@ import type { ItemBytes } from "./item-bytes.js";
 
 export type OperationKind = "get" | "set" | keyof RareRequests;
 
-/** An operation whose response reads as `Result`. */
+/** An operation whose response decodes to `Result`. */
 export type Operation<Result = unknown> = {
   readonly kind: OperationKind;
   readonly slot: Slot;
@@ -36,17 +36,17 @@ export type Operation<Result = unknown> = {
   /** Writes it as one operation of a SessionRequest. */
   write(to: FrameWriter, attempt: AttemptFields): void;
   /**
-   * Reads the response, which is attributed to `node` unless it names another.
+   * Decodes the response, which is attributed to `node` unless it names another.
    * @throws {FrameError} when it is malformed; any error of the application's codec
    */
   read(from: FrameReader, result: ResultFrame, node: string): Result;
-  /** Milliseconds for which the node may keep the caller waiting. */
+  /** How long the request may block at the node. */
   readonly waitMs?: number;
   /** Whether the request is so large that other operations should not queue behind it. */
   readonly isLarge?: boolean;
   /** Whether it has its own stream, so that it neither queues behind others nor slows them. */
   readonly isApart?: boolean;
-  /** Called when the response arrives after the caller has left. */
+  /** Called when the response arrives after the caller has stopped waiting. */
   onUndelivered?(from: FrameReader, result: ResultFrame): void;
 };
 
@@ -81,7 +81,7 @@ export type Seen = {
    * Records a successful read with a token up to this sequence, which proves that nothing was lost.
    */
   confirm(slot: Slot, upTo: number): void;
-  /** A reply was at this sequence of the slot's shard. */
+  /** Records the shard sequence number of a reply. */
   note(slot: Slot, sequence: number): void;
 };
 
@@ -205,7 +205,7 @@ export class SetOperation implements Operation<SetResult> {
   readonly #fields: SetFields;
   readonly #own: Pick<Seen, "note"> | undefined;
 
-  /** @param own notes the write */
+  /** @param own records the write for read-your-writes */
   constructor(fields: SetFields & { readonly item: ItemBytes }, own?: Pick<Seen, "note">) {
     this.slot = fields.item.slot;
     this.#own = own;
@@ -234,7 +234,7 @@ export class SetOperation implements Operation<SetResult> {
   }
 }
 
-/** Requests that are rare enough for the generated code. */
+/** Infrequent requests, which use the slower generated codec. */
 type RareRequests = {
   readonly delete: cache.v1.DeleteRequest.$Properties;
   readonly touch: cache.v1.TouchRequest.$Properties;
@@ -315,7 +315,7 @@ function traced(trace: TraceContext | undefined): { readonly trace?: Uint8Array 
   return trace === undefined ? {} : { trace };
 }
 
-/** Writes an operation with the generated code. */
+/** Encodes an operation with the generated codec. */
 export function writeWhole(
   to: FrameWriter,
   operation: cache.v1.SessionOperation.$Properties,

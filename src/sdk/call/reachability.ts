@@ -21,7 +21,7 @@ export type ReachabilityParts = {
   readonly askAny: () => Promise<unknown>;
   /** Whether this node responds. Resolves within about a second. */
   readonly answers: (address: string) => Promise<boolean>;
-  /** Learns a responsive remote node as the route to each one that is not. */
+  /** Records a responsive remote node as the relay for the unresponsive ones. */
   readonly detours?: Pick<Detours, "recordDetour">;
 };
 
@@ -127,7 +127,7 @@ export class ClusterReachability {
     return true;
   }
 
-  /** A primary has responded, or the entry node has not. */
+  /** Called when a primary responds or the entry node times out. */
   endPartition(): void {
     if (this.#entry === undefined) return;
     this.#entry = undefined;
@@ -222,7 +222,7 @@ export class ClusterReachability {
   }
 }
 
-/** The parts that {@link unlessDown} works with. */
+/** The dependencies of {@link unlessDown}. */
 export type GuardParts = {
   readonly reachability: Reachability;
   readonly now: () => number;

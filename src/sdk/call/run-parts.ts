@@ -36,13 +36,13 @@ export type Run = {
   readonly options: CallOptions;
   readonly startedAt: number;
   readonly deadline: number;
-  /** The span of the call that sends this operation. */
+  /** The tracing span of the application's call. */
   readonly span: CallSpan | undefined;
   /** Whether the caller has its result. */
   readonly over: boolean;
   /** The latest attempt. */
   readonly last: Attempt | undefined;
-  /** Makes the attempt with this number, from 1. The caller submits it. */
+  /** Creates an attempt, numbered from 1. The caller submits it. */
   attempt(route: Route, at: number, number: number): Attempt;
   /** Fails the operation without a response. */
   fail(failure: CacheError): void;

@@ -64,7 +64,7 @@ export class SecureChannels {
     return token === undefined ? secure : secure.compose(withToken(token));
   }
 
-  /** The TLS of one connection to "host:port". */
+  /** The TLS settings for one connection to "host:port". */
   securityFor(address: string): DialSecurity {
     const host = address.slice(0, address.lastIndexOf(":")).replace(/^\[|\]$/g, "");
     return {
@@ -77,14 +77,14 @@ export class SecureChannels {
     };
   }
 
-  /** The client certificate for a new connection, as of a second ago at most. */
+  /** The client certificate for a new connection, cached for up to a second. */
   certificate(): X509Certificate | undefined {
     const hasOne = this.#read.chain.length > 0;
     if (hasOne && performance.now() - this.#readAt >= rereadMs) this.#context();
     return this.#read.chain[0];
   }
 
-  /** The header with the present token, if there is one. @throws {Error} when its source fails */
+  /** The authorization header, if there is a token. @throws {Error} when its source fails */
   authorization(): string | undefined {
     const { token } = this.#settings;
     return token === undefined ? undefined : authorizationOf(token);
@@ -106,7 +106,7 @@ export class SecureChannels {
 }
 
 function authorizationOf(source: TokenSource): string {
-  // Checked here, since the text of the header's own error would hold the token.
+  // Validated here, because the error for an invalid header would contain the token.
   const token = tokenIn(typeof source === "string" ? source : source());
   if (token === undefined) throw invalid("the token function did not return a Holdfast token");
   return `Bearer ${token}`;
@@ -149,7 +149,7 @@ function contextOf({ ca, cert, key }: TlsOptions, before?: Material): Material {
   }
 }
 
-/** The text itself, or the content of the file that it names. */
+/** Returns a PEM string as is, or reads it from the given path. */
 function pem(name: string, given: string | undefined): PemText | undefined {
   if (given === undefined) return undefined;
   if (given.includes("-----BEGIN")) return { text: given, source: `tls.${name}` };

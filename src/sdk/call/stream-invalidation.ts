@@ -67,7 +67,7 @@ function operationOf(
     requestSeq: 0,
     anyReplica: false,
     isApart: true,
-    // The node may wait for others. It must then get further operations, and liveness probes.
+    // The node may wait for its peers. That must not block other operations or liveness probes.
     waitMs,
     write: (to, { tag, deadlineMs }) => writeWhole(to, { tag, deadlineMs, invalidate }),
     read(from, result) {

@@ -25,7 +25,7 @@ export type VerifiedPoolParts = {
   readonly health: NodeHealth;
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** The map whose cluster id every connection must report. */
+  /** The shard map. Every connection must report its cluster id. */
   readonly map: () => ClusterMap;
   /** Fetches the map, which may turn out to be another cluster's. Never rejects. */
   readonly refresh: () => Promise<void>;
@@ -48,7 +48,7 @@ const directMs = 250;
 const holdMs = 500;
 /** Milliseconds between checks of the addresses that could not be used. */
 const recheckMs = 5000;
-/** Milliseconds for which another cluster's node is not asked again. */
+/** How long to remember that an address belongs to another cluster. */
 const foreignMs = 1000;
 
 const statusPath = adminServiceDefinition.raftStatus.path;
@@ -61,12 +61,12 @@ export class VerifiedPool {
   readonly #identities: Identities;
   readonly #clients = new Map<string, Client>();
   readonly #searches = new Map<string, Search>();
-  /** For advertised addresses that cannot be used: the endpoint that is the same node. */
+  /** Maps unusable advertised addresses to a configured endpoint of the same node. */
   readonly #aliases = new Map<string, string>();
-  /** Addresses that have led to this cluster. A failure there is an ordinary outage. */
+  /** Addresses verified to belong to this cluster. A failure there is an ordinary outage. */
   readonly #proven = new Set<string>();
   readonly #foreign = new Map<string, { readonly identity: Identity; readonly until: number }>();
-  /** Open request streams, and the address that each was asked for. */
+  /** Open request streams and their advertised addresses. */
   readonly #streams = new Map<HeldStream, string>();
   #isSole = false;
   #recheck: NodeJS.Timeout | undefined;
@@ -129,7 +129,7 @@ export class VerifiedPool {
     }
   }
 
-  /** Drops all that is known about a node that has left the cluster. */
+  /** Drops the state of a node that has left the cluster. */
   forget(address: string): void {
     const states = [this.#clients, this.#aliases, this.#proven, this.#foreign];
     for (const state of states) state.delete(address);
@@ -195,7 +195,7 @@ export class VerifiedPool {
 
   async #routeOf(address: string, method: string): Promise<Route> {
     const isForNode = relayedPaths.has(method);
-    // Only the map says which node an address stands for.
+    // Only the shard map associates an address with a node id.
     if (isForNode && this.#isTrusted(address)) await this.#parts.refresh();
     const search = this.#search(address);
     const prompt = await search.prompt;
@@ -223,7 +223,7 @@ export class VerifiedPool {
     if (!("node" in identity)) return { target: identity };
     const isWanted = (one: Identity): boolean => this.#nodesAt(address).includes(one.node);
     if (isWanted(identity)) return { target };
-    // An endpoint that is the node itself also serves callers for whom nothing is relayed.
+    // A direct endpoint also works for callers whose requests are not relayed.
     const wrong = unsentCloseStatus(
       `the address leads to node ${identity.node} instead of ${node}`,
     );
@@ -265,7 +265,7 @@ export class VerifiedPool {
     return nodes.flatMap((one) => (one.address === address && one.state !== "GONE" ? one.id : []));
   }
 
-  /** Advertised addresses that nothing is known about yet. */
+  /** Advertised addresses that have not been tried yet. */
   #untried(): string[] {
     const { map, health } = this.#parts;
     return [...map().nodes.values()].flatMap(({ address, state }) => {
@@ -275,7 +275,7 @@ export class VerifiedPool {
     });
   }
 
-  /** Finds out where the calls for an address go. Concurrent calls share one search. */
+  /** Resolves an advertised address to a usable one. Concurrent calls share one lookup. */
   #search(address: string): Search {
     const running = this.#searches.get(address);
     if (running !== undefined) return running;
@@ -296,7 +296,7 @@ export class VerifiedPool {
         this.#failed(address);
         resolve(unsentCloseStatus("it does not respond"));
       };
-      // If this process was late itself, a response that has arrived is read first.
+      // After an event loop stall, read any pending response first.
       const waitMs = this.#parts.health.excluded.has(address) ? 0 : holdMs;
       timer = setTimeout(() => setImmediate(giveUp), waitMs).unref();
     });

@@ -1,5 +1,5 @@
-// Tracks operations that a node may hold, such as reads waiting for another caller's load. Once the
-// node has accepted one, it no longer counts against the client's in-flight limit.
+// Tracks blocking operations, such as reads waiting for another caller's load. Once the node has
+// accepted one, it no longer counts against the client's in-flight limit.
 
 import { RingBuffer } from "../../base/ring-buffer.js";
 import type { Attempt } from "./attempt.js";
@@ -23,7 +23,7 @@ export class WaitingCallers {
     this.#unaccepted.push(attempt);
   }
 
-  /** The node has read everything up to this place in the stream. */
+  /** Records that the node has read the stream up to this position. */
   reached(ticket: number): void {
     for (;;) {
       const attempt = this.#unaccepted.at(0);

@@ -18,7 +18,7 @@ export type LeaderOptions = Pick<LockOptions, "ttl" | "signal"> & {
 
 /** Milliseconds that one attempt waits for the lock before the next one starts. */
 const waitMs = 86_400_000;
-/** Milliseconds before this process tries again after a failure, so that others may be first. */
+/** The delay before campaigning again after a failure, which lets other processes win. */
 const pauseMs = 1000;
 
 /** This process's participation in a leader election. Stop it before the process exits. */
@@ -52,7 +52,7 @@ export class Leadership implements AsyncDisposable {
     const lead = async (held: Held): Promise<void> => {
       if (held.signal.aborted) return;
       change(true);
-      // Another process may lead by the time that the work has ended.
+      // Another process may become leader before the work ends.
       onAbort(held.signal, () => change(false));
       try {
         await work(held);

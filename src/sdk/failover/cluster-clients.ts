@@ -9,7 +9,7 @@ import { SeenSlots } from "../map/seen-slots.js";
 import { NamespaceClient, type NamespaceParts } from "../namespace-client.js";
 import type { RegionFailover } from "./region-failover.js";
 
-/** Maps the components of a cluster's client to a variant that behaves as during an outage. */
+/** Wraps a client's components so that they behave as during an outage. */
 const offlineParts = new WeakMap<NamespaceParts, NamespaceParts>();
 
 function offline(parts: NamespaceParts): NamespaceParts {
@@ -45,7 +45,9 @@ export class ClusterClients<Value> {
     return this.#clients[cluster];
   }
 
-  /** A client that loads as during an outage. It shares no load from before the latest change. */
+  /**
+   * A client that loads directly from the origin. It shares no load that predates the last change.
+   */
   get bypass(): NamespaceClient<Value> {
     const { changes } = this.#failover;
     if (this.#bypass?.changes !== changes) {

@@ -21,7 +21,7 @@ export class ClusterHealth {
   #servingAt = longAgo;
   #servingSince = never;
   #failingSince = never;
-  /** Failed probes in a row. */
+  /** Consecutive failed probes. */
   #failures = 0;
   #isDown = false;
 
@@ -33,14 +33,14 @@ export class ClusterHealth {
     return this.#isDown;
   }
 
-  /** When it had served without interruption for long enough; undefined = it has not yet. */
+  /** When the cluster became stable, after serving continuously for long enough; else undefined. */
   get stableSince(): number | undefined {
     // ⚑ failback-when-stable
     const since = this.#servingSince + stableMs;
     return this.#servingAt < since ? undefined : since;
   }
 
-  /** Whether it serves while the other fails, which shows that the fault is not the client's. */
+  /** Whether this cluster is up while the other is down, which rules out a client-side fault. */
   outlives(other: ClusterHealth): boolean {
     return !this.isSuspect && this.#servingAt > other.#failingSince;
   }

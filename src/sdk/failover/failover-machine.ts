@@ -27,7 +27,7 @@ export type Switch = {
   readonly reason: "unavailable" | "recovered";
 };
 
-/** Work for the driver, which reports the end of each request exactly once. */
+/** A task for the driver, which must report each request's completion exactly once. */
 export type FailoverTask =
   | ({ readonly kind: "switched" } & Switch)
   | { readonly kind: "probe" | "measure"; readonly cluster: number }
@@ -96,7 +96,7 @@ export class FailoverMachine {
     }
   }
 
-  /** Notes when a cluster last responded to the application. */
+  /** Records when a cluster last responded to the application. */
   heard(cluster: number, at: number): void {
     this.#at(cluster).health.lastContactAt = at;
   }

@@ -272,7 +272,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     return this.#run<IncrementResult>("increment", options, { keys: [key], send, write });
   }
 
-  /** Each cluster has its own counters, so this changes nothing that another one lacks. */
+  /** Counters are local to each cluster, so there is no change to replay. */
   override async limit(given: Key, options: LimitOptions): Promise<LimitResult> {
     if (!this.#isLinked() || !options) return super.limit(given, options);
     const key = ownKey(given);

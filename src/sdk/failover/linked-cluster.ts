@@ -32,7 +32,7 @@ const fenceTag = "holdfast:failover";
 
 export class LinkedCluster {
   readonly access: ClusterAccess;
-  /** Writes that went to another cluster instead, but may still take effect here. */
+  /** Writes that were retried in another cluster, but may still take effect here. */
   abandonedWrites = 0;
   /** The node that the last probe found ready. */
   #ready: string | undefined;

@@ -20,7 +20,7 @@ type Group = Omit<Change, "names"> & {
   /** The time of each name's last change, oldest first. */
   readonly names: Map<string, number>;
   bytes: number;
-  /** The time of the newest change that was dropped for lack of room. */
+  /** The time of the newest change that was dropped at the memory limit. */
   droppedAt: number;
   /** Set after a failed replay, so that it delays no other namespace. */
   notBefore: number;
@@ -119,7 +119,7 @@ export class MissingChanges {
     return isBlocked;
   }
 
-  /** The next invalidation to send, if any. Report its end to {@link repeated}. */
+  /** The next invalidation to send, if any. Report its completion to {@link repeated}. */
   take(now: number): Repetition | undefined {
     const { size } = this.#repeating;
     if (this.#bytes === 0 || size >= urgentRepetitionsMax) return undefined;

@@ -23,7 +23,7 @@ export type Placement = {
   readonly isBypassed: boolean;
   /** The call's remaining timeout; undefined = the full timeout. */
   readonly timeoutMs: number | undefined;
-  /** Keeps the call in this cluster. Returns false if it has left already. */
+  /** Pins the call to this cluster. Returns false if it has already failed over. */
   readonly pin: () => boolean;
 };
 
@@ -42,7 +42,7 @@ export type LinkedCall<Result> = {
 type Write<Result> = {
   /** Returns what the call changed or, without a result, what it may have changed. */
   readonly change: (result?: Result) => Change;
-  /** Whether a namespace with this `link` has forwarded all of that. */
+  /** Whether this `link` setting forwards the whole change. */
   readonly isForwarded: (link: string | undefined, result: Result) => boolean;
 };
 
@@ -59,7 +59,7 @@ export class RegionFailover {
   readonly #used = new Set<string>();
   /** Calls that wait for a replay or a switch. */
   readonly #waiting = new Set<() => void>();
-  /** Calls in flight in the active cluster, which leave it if it becomes unavailable. */
+  /** Calls in flight in the active cluster, which fail over if it becomes unavailable. */
   readonly #movable = new Set<() => void>();
   /** The last replay error of each namespace. */
   readonly #errors = new Map<string, unknown>();

@@ -46,7 +46,7 @@ export function msOf(name: string, given: number | string, min = 0): number {
   );
 }
 
-/** @param at the number of `ttl_ms`, which `no_ttl` follows */
+/** @param at the field number of `ttl_ms`, which `no_ttl` follows */
 export function ttlFields(ttl: Ttl | undefined, at: number): ProtoField[] {
   if (ttl === undefined || ttl === "default") return [];
   return ttl === "none" ? [[at + 1, true]] : [[at, msOf("ttl", ttl, 1)]];
@@ -77,7 +77,7 @@ export function tagsOf(tags: readonly string[], countMax = tagsPerItemMax): read
   return tags;
 }
 
-/** The number and value of the condition; undefined if there is none. */
+/** The field number and value of the condition; undefined if there is none. */
 export function conditionOf(options: SetOptions): ProtoField | undefined {
   const { ifAbsent, ifPresent, ifVersion, sourceVersion } = options;
   const given: ProtoField[] = [

@@ -10,7 +10,7 @@ const fixed32Kind = 5;
 
 type Single = number | boolean | string | Uint8Array | undefined;
 
-/** A field with its number; undefined means not sent, and a list means repeated. */
+/** A field number and value. An undefined value is omitted, and an array is a repeated field. */
 export type ProtoField = readonly [number: number, value: Single | readonly Single[]];
 
 export function encodeMessage(fields: readonly ProtoField[]): Uint8Array<ArrayBuffer> {
@@ -45,7 +45,7 @@ export function encodeMessage(fields: readonly ProtoField[]): Uint8Array<ArrayBu
   return message;
 }
 
-/** The fields of a message that was received. */
+/** A decoded message. */
 export class ProtoMessage {
   readonly #fields = new Map<number, (number | Uint8Array)[]>();
 
@@ -90,7 +90,7 @@ export class ProtoMessage {
     return fromUtf8.decode(this.bytes(field));
   }
 
-  /** All texts of a repeated field. */
+  /** All strings of a repeated field. */
   texts(field: number): string[] {
     return this.#all(field).map((bytes) => fromUtf8.decode(bytes));
   }

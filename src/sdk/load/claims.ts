@@ -86,8 +86,8 @@ export class Claims<Value> {
   }
 
   /**
-   * Asks for a value, or for the lease to load it. Returns undefined when the cache is unavailable
-   * and the caller may load without it.
+   * Requests a value, or the lease to load it. Returns undefined when the cache is unavailable and
+   * the caller may load without it.
    * @param waitMs how long to wait for another caller's load. Default: not at all
    * @throws {CacheError} errors in the caller's arguments or access; with `strict`, any error
    */
@@ -136,8 +136,8 @@ export class Claims<Value> {
   }
 
   /**
-   * Asks the primary for the lease to refresh a value that a replica has served stale. undefined if
-   * this client is asking already, or the primary is unavailable. Never rejects.
+   * Asks the primary for the lease to refresh a value that a replica has served stale. Returns
+   * undefined if such a request is already in flight, or the primary is unavailable. Never rejects.
    */
   async toRefresh(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
     const name = distinctName(request.key);
@@ -211,7 +211,7 @@ export class Claims<Value> {
     return this.#forward(request, claim);
   }
 
-  /** Passes a lease to the next waiting caller. This one loads without it. */
+  /** Releases the lease to the next waiter. This caller loads without it. */
   #forward({ key }: LoadQuery<Value>, claim: Claim<Value> | undefined): Claim<Value> | undefined {
     if (claim?.status !== "MISS") return claim;
     this.#calls.giveBack(key, claim);

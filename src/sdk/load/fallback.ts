@@ -4,7 +4,7 @@
 import { OriginPace } from "./origin-pace.js";
 import { SharedByKey } from "./shared-by-key.js";
 
-/** After this many failures in a row, callers no longer wait for the cache. It is only probed. */
+/** The number of consecutive failures that opens the circuit breaker. */
 const failuresMax = 5;
 /** One failure that took at least this many milliseconds opens the breaker at once. */
 const longMs = 1000;
@@ -16,10 +16,10 @@ const waitingMax = 10_000;
 /** If no load ends for this many milliseconds, another one may start. */
 const stallMs = 100;
 
-/** A caller that waits for its turn, but no longer than until the cache is back. */
+/** A rate-limited caller, which is woken early if the cache recovers. */
 type Pausing = () => void;
 
-/** A load that waits for its turn. `enter` has no effect after the first call. */
+/** A queued load. `enter` has no effect after the first call. */
 type Waiting = { isIn: boolean; readonly enter: () => void };
 
 /** The loads of one client that bypass the cache. */
@@ -63,7 +63,7 @@ export class Fallback {
     this.#pausing.clear();
   }
 
-  /** Running requests to the cache, whose responses also tell others whether it is available. */
+  /** In-flight cache requests, which also serve as availability probes for other callers. */
   probesOf(namespace: string): SharedByKey<Promise<unknown>> {
     let probes = this.#probes.get(namespace);
     if (probes === undefined) {
@@ -105,8 +105,8 @@ export class Fallback {
   }
 
   /**
-   * Runs a load when there is room, or after `timeoutMs` in any case. A running load may wait for
-   * other loads that it started itself, and these would find no room until it ends.
+   * Runs a load within the concurrency limit, or regardless of it after `timeoutMs`. Otherwise a
+   * load that waits for nested loads could deadlock.
    * @throws any error of `load`
    */
   async run<Result>(load: () => Promise<Result>, timeoutMs: number): Promise<Result> {
@@ -142,8 +142,8 @@ export class Fallback {
   }
 
   /**
-   * Starts the newest waiting load. If running loads wait for others that they started, those are
-   * the newest. Returns false when none waits.
+   * Starts the newest queued load, so that nested loads run first. Returns false if the queue is
+   * empty.
    */
   #enterNewest(): boolean {
     let newest = this.#waiting.pop();

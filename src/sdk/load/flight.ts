@@ -15,7 +15,7 @@ export class Flight<Result> {
   #callers = 0;
   #answered = 0;
 
-  /** Adds a caller. Returns its place. */
+  /** Adds a caller. Returns its ticket. */
   join(): number {
     return ++this.#callers;
   }

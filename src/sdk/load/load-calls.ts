@@ -40,7 +40,7 @@ const backoffMs = 1000;
 /** Keys whose last load failed while a stale value was available; cleared when full. */
 const failing = new Set<string>();
 const failingMax = 10_000;
-/** Claims a key without needing the response. */
+/** No-op callbacks for a claim whose response is not needed. */
 const nobody: Claimant<undefined> = {
   codec: { encode: () => new Uint8Array(), decode: () => undefined },
   saw: () => undefined,
@@ -68,11 +68,11 @@ export function requestOf<Value>(key: Key, settings: LoadSettings<Value>): LoadQ
   return { key: ownKey(key), hash: hashOf(key, item.slot), settings, item };
 }
 
-/** The parts of a client that the loads of a namespace need. */
+/** The dependencies of a namespace's loads. */
 export type LoadHome<Value> = {
   readonly name: string;
   readonly encodedName: Encoded;
-  /** The problem with the namespace's name, if any. */
+  /** The validation error for the namespace's name, if any. */
   readonly misnamed: Problem | undefined;
   readonly codec: Codec<Value>;
   readonly parts: RunParts & {
@@ -84,7 +84,7 @@ export type LoadHome<Value> = {
   readonly cached: (key: Key) => { readonly value: unknown } | undefined;
   /**
    * Reads from a nearby replica, if the namespace allows that; undefined means use the primary.
-   * @param loader the number of GetRequest.Loader
+   * @param loader the enum value of GetRequest.Loader
    */
   readonly nearby: (
     key: Key,
@@ -97,11 +97,11 @@ export type LoadHome<Value> = {
   readonly mayDrop: () => boolean;
   /** The negative caching TTL in milliseconds; undefined if no node has reported it. */
   readonly negativeMs: () => number | undefined;
-  /** Starts a read whose hit the near cache may keep. */
+  /** Starts a read whose result may be stored in the near cache. */
   readonly keep: (key: Key) => Keep<Value> | undefined;
-  /** Learns which keys are hot. */
+  /** Receives hot key hints. */
   readonly hot?: HotNamespace | undefined;
-  /** Records that this client has seen the shard at a sequence. */
+  /** Records a shard sequence number that this client has observed. */
   readonly saw: (slot: Slot, sequence: number) => void;
   /** Records that this client wrote the key. */
   readonly wrote: (key: Key, sequence: number) => void;
@@ -135,7 +135,7 @@ export class LoadCalls<Value> {
   }
 
   /**
-   * Asks for a value, or for the lease to load it. An unreadable value counts as a miss.
+   * Requests a value or its load lease. A value that cannot be decoded counts as a miss.
    * @param waitMs how long to wait for another caller's load
    */
   claim(query: LoadQuery<Value>, waitMs: number): Promise<Claim<Value>> {
@@ -177,13 +177,15 @@ export class LoadCalls<Value> {
     return new CacheError("ORIGIN_BUSY", `${text}; retry later`, { cause: error });
   }
 
-  /** A caller that could load the value within its time does not wait longer for the cache. */
+  /**
+   * Limits the wait for the cache to the load timeout, if the caller can fall back to the origin.
+   */
   #optionsFor({ hardMs }: LoadSettings<Value>): CallOptions {
     return hardMs < this.#home.parts.settings.timeoutMs ? { timeoutMs: hardMs } : noOptions;
   }
 
   /**
-   * Reads without a lease, which needs the role writer.
+   * Reads without a lease, since leases require the writer role.
    * @throws {CacheError} the denial, if the value is missing and the caller is strict
    */
   async #read(query: LoadQuery<Value>, denial: CacheError): Promise<Claim<Value>> {
@@ -194,7 +196,7 @@ export class LoadCalls<Value> {
     const operation = new LoadOperation(this.#claimant, request, keep);
     const claim = await new Promise<Claim<Value>>((resolve, reject) => {
       const failed = (error: unknown): void => {
-        // Whatever role the user is granted next applies at once.
+        // Clear the cached denial, so that a newly granted role applies immediately.
         if (isAccessError(error)) this.#denied = undefined;
         reject(error);
       };

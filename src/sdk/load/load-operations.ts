@@ -61,13 +61,13 @@ export function nearbyClaim<Value>(reply: ReplyFrame, value: Value | undefined):
 export type Claimant<Value> = {
   readonly codec: Codec<Value>;
   readonly hot?: HotNamespace | undefined;
-  /** Records that the caller has seen the shard at this sequence. */
+  /** Records a shard sequence number that the caller has observed. */
   readonly saw: (slot: Slot, sequence: number) => void;
   /** Called when the codec cannot read a value. */
   readonly unreadable: (error: unknown) => void;
   /** Receives a node's share of the loads per second allowed while the cache is unreachable. */
   readonly rated: (node: string, perSecond: number) => void;
-  /** Called with a lease that arrived after the caller had left. */
+  /** Called with a lease that arrived after the caller stopped waiting. */
   readonly giveBack: (key: Key, token: Uint8Array) => void;
 };
 
@@ -81,7 +81,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
   readonly #request: ReadFields;
   readonly #keep: Keep<Value> | undefined;
 
-  /** @param keep keeps a hit in the near cache */
+  /** @param keep stores a hit in the near cache */
   constructor(claimant: Claimant<Value>, request: ReadFields, keep: Keep<Value> | undefined) {
     this.slot = request.item.slot;
     this.waitMs = request.load?.waitMs ?? 0;

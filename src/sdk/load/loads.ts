@@ -52,7 +52,7 @@ export class Loads<Value> {
   readonly #fallback: Fallback;
   readonly #calls: LoadCalls<Value>;
   readonly #claims: Claims<Value>;
-  /** Loaded without the cache. */
+  /** Values loaded while the cache was unavailable. */
   readonly #held = new HeldValues<Value>();
   readonly #flights = new SharedByKey<Flight<Value | undefined>>();
   /** Flights that began in this turn. */
@@ -213,7 +213,7 @@ export class Loads<Value> {
     const owed: Owed<Value>[] = [];
     const waits: Promise<void>[] = [];
     const held = claims.some(({ token }) => token !== undefined);
-    /** Keys whose origin had no permit left. They come next, also in one call of the loader. */
+    /** Keys deferred by the origin's load limit. They are loaded next, also in one loader call. */
     const later: number[] = [];
     for (const [at, key] of keys.entries()) {
       const claim = claims[at] ?? nothing;

@@ -16,7 +16,7 @@ export class OriginPace {
     this.#random = random;
   }
 
-  /** Loads a second over the whole namespace; undefined if its origin has no budget. */
+  /** The allowed loads per second for the namespace; undefined if its origin has no limit. */
   get perSecond(): number | undefined {
     if (this.#rates.size === 0) return undefined;
     let sum = 0;
@@ -24,7 +24,7 @@ export class OriginPace {
     return sum;
   }
 
-  /** @param perSecond 0 means that the node does not know, or the origin has no budget any more */
+  /** @param perSecond 0 means that the node does not know, or the origin no longer has a limit */
   learn(node: string, perSecond: number, now: number): void {
     if (perSecond === 0) this.#rates.delete(node);
     else this.#rates.set(node, { perSecond, at: now });

@@ -11,7 +11,7 @@ export type LoaderResult<Value> = {
   /** Undefined means that the origin has no such value. */
   readonly value: StoredForm<Value> | undefined;
   readonly tags: readonly string[];
-  /** How long the cache remembers that there is no value. */
+  /** The TTL of a negative entry. */
   readonly negativeTtl: Ttl | undefined;
 };
 
@@ -19,7 +19,7 @@ export type LoaderResult<Value> = {
 export type LoadParts<Value> = {
   readonly codec: Codec<Value>;
   readonly settings: LoadSettings<Value>;
-  /** The expired value, if there is one within its grace. */
+  /** The expired value, if there is one within its grace period. */
   readonly stale?: Value | undefined;
 };
 
@@ -71,7 +71,7 @@ export function tagsOf<Value>(
   try {
     return tagList(settings.tagsOf(value));
   } catch {
-    // Few functions expect the null of a database that has no such row.
+    // Few tag functions handle the null that a database returns for a missing row.
     return settings.tags;
   }
 }

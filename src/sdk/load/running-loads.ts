@@ -9,13 +9,13 @@ import type { Router } from "../map/router.js";
 /** A running loader: the keys that it loads, and those that each of its calls waits for. */
 type Running = { readonly loads: readonly string[]; readonly awaits: Set<readonly string[]> };
 
-/** The loader that called the current code. */
+/** The enclosing loader of the current async context. */
 const around = new AsyncLocalStorage<Running>();
 const running = new Map<string, Set<Running>>();
 const unnamed = new WeakMap<Router, string>();
 let clients = 0;
 
-/** Names a key across all clients of the same cluster. */
+/** Identifies a key across all clients of the same cluster. */
 export function nameOfLoad(router: Router, namespace: string, key: Key): string {
   let cluster = router.map.clusterId || unnamed.get(router);
   if (cluster === undefined) {
@@ -49,7 +49,7 @@ export async function asLoader<Result>(
   }
 }
 
-/** Whether a loader called the current code. */
+/** Whether the current async context is inside a loader. */
 export function isInLoader(): boolean {
   return running.size > 0 && around.getStore() !== undefined;
 }

@@ -15,7 +15,7 @@ type Entry<Shared> = KeyRequest & {
   next: Entry<Shared> | undefined;
 };
 
-/** A key, which must not change, and how its caller waits. */
+/** An immutable key and its caller's timeouts. */
 export type KeyRequest<Settings extends Timeouts = Timeouts> = {
   readonly key: Key;
   /** Computed by {@link hashOf}. */
@@ -29,7 +29,7 @@ const rowsMin = 16;
 const endLength = 6;
 
 export class SharedByKey<Shared> {
-  /** Entries by the last bits of their keys' hashes. */
+  /** Indexed by the low bits of the key's hash. */
   #rows: (Entry<Shared> | undefined)[] = new Array(rowsMin).fill(undefined);
   #count = 0;
 
@@ -47,7 +47,7 @@ export class SharedByKey<Shared> {
     this.#put({ key, hash, settings, shared, next: undefined });
   }
 
-  /** Has no effect if it is gone already. */
+  /** Has no effect if the entry was already removed. */
   delete({ hash }: KeyRequest, shared: Shared): void {
     const row = hash & (this.#rows.length - 1);
     let before: Entry<Shared> | undefined;
@@ -91,7 +91,7 @@ export function hashOf(key: Key, slot: Slot): number {
   return hash;
 }
 
-/** A text and its bytes count as two keys. */
+/** A string and its UTF-8 bytes count as different keys. */
 function areSame(one: Key, other: Key): boolean {
   if (typeof one === "string" || typeof other === "string") return one === other;
   return Buffer.compare(one, other) === 0;
@@ -102,7 +102,7 @@ function areAlike(one: Timeouts, other: Timeouts): boolean {
   return one.softMs === other.softMs && one.hardMs === other.hardMs && one.strict === other.strict;
 }
 
-/** Distinguishes keys of both kinds. */
+/** A map key that never collides between string keys and binary keys. */
 export function distinctName(key: Key): string {
   if (typeof key === "string") return `t${key}`;
   return `b${Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1")}`;

@@ -53,7 +53,7 @@ export type ClusterSettingsView = VersionView & {
   readonly journal: "off" | "written" | "synced";
   /** Milliseconds that durable namespaces wait for their last replicas; 0 means no limit. */
   readonly recoveryTimeoutMs: number;
-  /** Absent = Redis Cluster ports announce the keys of all nodes. */
+  /** If absent, Redis Cluster ports publish the keyspace events of all nodes. */
   readonly redisEvents?: "node";
   /** The linked clusters that `wait: "all"` waits for. Absent if there are none. */
   readonly links?: readonly string[];

@@ -7,7 +7,7 @@ export type MeasuredRegionParts = {
   readonly pool: CallPool;
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** The region of the client's options; empty means none. */
+  /** The configured region; empty if there is none. */
   readonly configured: string;
   /** Called whenever the measured region changes. */
   readonly onRegion: (region: string) => void;
@@ -21,10 +21,10 @@ export const healthCheck = {
   responseDeserialize: (bytes: Buffer): Buffer => bytes,
 };
 
-/** Calls to one node. The first also makes the connection, and the fastest counts. */
+/** Pings per node. The fastest counts, since the first includes connection setup. */
 const callsEach = 4;
 const callMsMax = 2000;
-/** Nodes to ask in each region: one may be down. */
+/** Nodes to ping per region, since one may be down. */
 const nodesEach = 2;
 /** The interval between measurements, since the client may move or a region may be added. */
 const againMs = 10 * 60_000;
@@ -56,7 +56,7 @@ export class MeasuredRegion {
     this.#region = parts.configured;
   }
 
-  /** Looks for the nearest region if the map has several and the options name none of them. */
+  /** Detects the nearest region if the map has several and none of them is configured. */
   follow(map: ClusterMap): void {
     const { configured, now } = this.#parts;
     const regions = new Map<string, string[]>();

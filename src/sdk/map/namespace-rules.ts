@@ -19,7 +19,7 @@ export type AllRules = ReadonlyMap<string, NamespaceRules>;
 
 export const noRules: AllRules = new Map();
 
-/** The rules after a message that names changed and removed namespaces. */
+/** Applies the changed and removed namespaces of a topology message. */
 export function rulesAfter(
   before: AllRules,
   changed: readonly cache.v1.NamespaceSummary.$Properties[] = [],

@@ -10,12 +10,12 @@ export type ReadPolicy = {
   readonly maxStalenessMs: number;
 };
 
-/** The policies of the namespaces that do not always ask the primary. */
+/** The policies of the namespaces that do not always read from the primary. */
 export type ReadPolicies = ReadonlyMap<string, ReadPolicy>;
 
 export const noPolicies: ReadPolicies = new Map();
 
-/** The policies after a message that names changed and removed namespaces. */
+/** Applies the changed and removed namespaces of a topology message. */
 export function policiesAfter(
   before: ReadPolicies,
   changed: readonly cache.v1.NamespaceSummary.$Properties[] = [],

@@ -9,7 +9,7 @@ import { type ClusterMap, emptyMap, isNewer, mapWithShards, type ShardView } fro
 export type Route = {
   /** "host:port". */
   readonly address: string;
-  /** The epoch to send, which made this node the primary. 0 means not routed by the map. */
+  /** The epoch in which this node is the primary; 0 if the route is not from the shard map. */
   readonly epoch: Epoch;
   /** The latest known epoch of the shard; 0 means unknown. */
   readonly latestEpoch: Epoch;
@@ -44,7 +44,7 @@ export class Router {
   readonly #endpoints: readonly string[];
   readonly #health: NodeHealth;
   #locality: Locality;
-  /** Shards with a recent takeover, and until when their attempts go separately. */
+  /** Shards that recently failed over, and until when their attempts are sent separately. */
   readonly #unsettled = new Map<number, number>();
   #addresses: readonly string[];
   #elsewhere: readonly string[] = [];
@@ -57,7 +57,7 @@ export class Router {
   /** The last foreign cluster to respond, and when it became the only one responding. */
   #foreignCluster: { readonly id: string; readonly since: number } | undefined;
   #turn = 0;
-  /** The route to each shard's primary while all is well, by the shard's position in the map. */
+  /** The cached direct route to each primary, indexed by the shard's position in the map. */
   #direct: (Route | undefined)[] = [];
 
   constructor(endpoints: readonly string[], health: NodeHealth, locality: Locality) {
@@ -72,7 +72,7 @@ export class Router {
     return this.#locality.region;
   }
 
-  /** This client turned out to run in another region. */
+  /** Changes the client's region after a latency measurement. */
   moveTo(region: string): void {
     this.#locality = { ...this.#locality, region };
     this.#addresses = this.#sortedAddresses();
@@ -138,10 +138,10 @@ export class Router {
     this.#helpers = this.#activeNearby();
   }
 
-  /** Adopts one shard's record from a refusal. Returns whether it was newer. */
+  /** Adopts one shard's record from a rejection. Returns whether it was newer. */
   learnShard(shard: ShardView, now: number): boolean {
     const before = this.#map.shards[shard.id];
-    // The map lacks a shard from before its own version only if that was merged.
+    // A shard that predates the map but is missing from it must have been merged.
     const isGone = before === undefined && shard.epoch <= this.#map.mapVersion;
     if (isGone || !isNewer(shard, before)) return false;
     this.#record(before, shard, now);
@@ -256,7 +256,7 @@ export class Router {
     });
   }
 
-  /** A node for requests without a slot: a different one each time, none of those tried. */
+  /** Picks an untried node in round-robin order, for requests without a slot. */
   any(tried: ReadonlySet<string>, now: number): string {
     return this.#other(undefined, tried, now);
   }
@@ -277,7 +277,7 @@ export class Router {
     const fresh = order.filter((address) => !tried.has(address));
     const calm = (address: string) =>
       !this.#away.has(address) && !this.#health.isSuspect(address, now);
-    // A node that has just failed is more promising than an address that does not lead to one.
+    // Prefer a node that has just failed to an address that is known to be unusable.
     const usable = (address: string) => !this.#health.excluded.has(address);
     const next = fresh.find(calm) ?? fresh.find(usable) ?? rest.find(calm) ?? rest.find(usable);
     return next ?? fresh[0] ?? rest[0] ?? "";
@@ -308,7 +308,7 @@ export class Router {
       .filter((node) => node.state !== "GONE" && node.address !== "")
       .sort((a, b) => this.#distance(a.id) - this.#distance(b.id));
     this.#nearby = nodes.filter((node) => node.region === this.#locality.region).length;
-    // Endpoints may name nodes nearby once more.
+    // The configured endpoints may repeat local nodes.
     this.#elsewhere = nodes.slice(this.#nearby).map((node) => node.address);
     return [...new Set([...nodes.map((node) => node.address), ...this.#endpoints])];
   }

@@ -7,7 +7,7 @@ import type { SlotRange } from "../../model/shard-map.js";
 import type { Seen } from "../call/operation.js";
 import type { ShardView } from "./shard-view.js";
 
-/** The shard of a slot, whose slots share one series of sequences. */
+/** Returns a slot's shard. Sequence numbers are per shard. */
 type ShardOf = (slot: Slot) => Pick<ShardView, "slots" | "mergedThrough">;
 
 /** The newest version that a session has seen, for each slot. */

@@ -50,7 +50,7 @@ export const emptyMap: ClusterMap = {
   slotTable: new Uint16Array(slotCount).fill(noShard),
 };
 
-/** Makes a map from its parts. The shards may come in any order. */
+/** Builds a shard map. The shards may be in any order. */
 export function clusterMapOf(parts: {
   readonly clusterId: string;
   readonly mapVersion: MapVersion;

@@ -16,7 +16,7 @@ import type { ClusterMap } from "./shard-view.js";
 import { mapAfter, mapOfReply } from "./wire-records.js";
 
 export type TopologyParts = {
-  /** Default of `unverified`: the pool itself. */
+  /** `unverified` defaults to the pool itself. */
   readonly pool: CallPool & { readonly unverified?: CallPool };
   readonly router: Router;
   readonly backoff: BackoffOptions;
@@ -33,7 +33,7 @@ const requestTimeoutMs = 2000;
 const surveyMs = 10_000;
 /** The period over which a lost node's clients spread their reconnections. */
 const spreadMs = 1000;
-/** If the stream does not bring a known change within this many milliseconds, it is fetched. */
+/** How long to wait for the stream to deliver a known change before fetching the map. */
 const refreshAfterMs = 250;
 
 export class TopologyWatcher {
@@ -122,7 +122,7 @@ export class TopologyWatcher {
     }
   }
 
-  /** Starts to follow the stream of changes. */
+  /** Subscribes to topology changes. */
   watch(): void {
     if (this.#closed || this.#stream !== undefined) return;
     const { pool, router, now } = this.#parts;
@@ -151,7 +151,7 @@ export class TopologyWatcher {
     if (this.#watched === address) this.#stream?.cancel();
   }
 
-  /** A reply named this map version. If the stream does not bring it soon, it is fetched. */
+  /** Records a reply's map version, and fetches the map unless the stream delivers it soon. */
   observeVersion(version: number): void {
     if (version <= this.#newestObserved || version <= this.#parts.router.map.mapVersion) return;
     this.#newestObserved = version;
@@ -176,8 +176,8 @@ export class TopologyWatcher {
   }
 
   /**
-   * Asks the endpoints that have reported no cluster yet. Once this cluster is silent, it is too
-   * late to find out that one of them always belonged to another.
+   * Queries the endpoints whose cluster id is still unknown. Once this cluster is down, the client
+   * can no longer tell that an endpoint always belonged to another.
    */
   #survey(): void {
     const { router } = this.#parts;

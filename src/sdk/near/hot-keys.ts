@@ -14,7 +14,7 @@ type Key = string | Uint8Array;
 export type HotKey = {
   readonly key: Key;
   readonly slot: Slot;
-  /** Whether its value is worth keeping. */
+  /** Whether its value is worth caching. */
   isKept: boolean;
   /** When mitigation ends, on this client's clock. */
   until: number;
@@ -33,21 +33,24 @@ export type HotReply = {
 export type HotKeysParts = {
   /** The application's near cache, if it has one. */
   readonly near: NearCache | undefined;
-  /** Creates a near cache for one namespace. It follows the shards for which `follows` is true. */
+  /**
+   * Creates a near cache for one namespace. It subscribes to the shards for which `follows` is
+   * true.
+   */
   readonly open: (namespace: string, follows: (shard: ShardView) => boolean) => NearCache;
   /** Reports near cache hits to the primary of a slot's shard. */
   readonly report: (slot: Slot, reads: cache.v1.NearReads.$Properties) => void;
-  /** Called when a key becomes hot. From now on, {@link HotKeys.tick} has work. */
+  /** Called when a key becomes hot. From then on, {@link HotKeys.tick} must be called. */
   readonly onHot: (namespace: string, key: HotKey) => void;
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** From 0 up to 1. */
+  /** A number in [0, 1). */
   readonly random: () => number;
 };
 
 /** Milliseconds between ticks while there are hot keys. */
 export const hotTickMs = 400;
-/** Ticks between two reports. Nodes count by the second. */
+/** Ticks between two reports. Nodes use one-second windows. */
 const ticksPerReport = 2;
 /** The maximum hot keys that a client tracks per namespace. */
 const keysMax = 64;
@@ -84,7 +87,7 @@ export class HotKeys {
     for (const namespace of this.#namespaces.values()) namespace.tick(reports);
   }
 
-  /** Follows shards to their new primaries. Call this after every change of the map. */
+  /** Resubscribes at new primaries. Call this after every change of the map. */
   settle(): void {
     for (const { own } of this.#namespaces.values()) own?.settle();
   }
@@ -136,7 +139,7 @@ export class HotNamespace {
     this.own?.settle();
   }
 
-  /** @param reports whether to report near reads */
+  /** @param reports whether to report near cache hits */
   tick(reports: boolean): void {
     if (this.isIdle) return;
     const now = this.#parts.now();

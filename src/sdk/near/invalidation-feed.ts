@@ -9,7 +9,7 @@ import { type SavedPositions, ShardPositions } from "../../near/shard-positions.
 import { primaryAddressIn } from "../map/router.js";
 import type { ClusterMap, ShardView } from "../map/shard-view.js";
 
-/** The cluster that a feed follows. */
+/** The cluster that a feed subscribes to. */
 export type FeedSource = {
   readonly map: () => ClusterMap;
   readonly connect: NearConnect;
@@ -31,7 +31,7 @@ export type FeedParts = {
 };
 
 const reconnectMs = 500;
-/** A shard whose primary has been silent for this long no longer counts as followed. */
+/** A subscription counts as down after this long without a message from the primary. */
 const silenceMsMax = 10_000;
 
 export class InvalidationFeed {
@@ -68,7 +68,7 @@ export class InvalidationFeed {
     });
   }
 
-  /** The number of shards whose events arrive, and of all shards. */
+  /** The number of shards with a live subscription, and the total. */
   get following(): { readonly shards: number; readonly of: number } {
     const all = this.positions.all();
     return { shards: all.filter((one) => this.#follower.isCurrent(one)).length, of: all.length };

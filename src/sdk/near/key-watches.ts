@@ -72,7 +72,7 @@ export class KeyWatches {
         forgetAll: () => shards.forgetAll(),
         apply: (_shard, { slots, gap, events }) => {
           const isChanged = events.some((one) => one.kind === "key" && bytesEqual(one.key, bytes));
-          // A subscription begins with the shard's slots, and lacks the changes before it.
+          // A subscription's first message carries the slots. Earlier changes may have been missed.
           if (isChanged || gap || slots !== undefined) for (const wake of waiters) wake();
         },
       },

@@ -10,7 +10,7 @@ import type { ShardView } from "../map/shard-view.js";
 export type NearSettings = {
   readonly maxBytes: number;
   readonly maxStalenessMs: number;
-  /** The namespaces to keep; empty means all that allow it. */
+  /** The namespaces to cache; empty means all that allow it. */
   readonly namespaces: readonly string[];
 };
 
@@ -34,11 +34,11 @@ export type NearStats = {
   readonly misses: number;
 };
 
-/** Milliseconds between checks of the streams. Each check asks for a proof of freshness. */
+/** Milliseconds between checks of the streams. Each check sends a freshness probe. */
 export const nearTickMs = 200;
-/** A cache that the application did not ask for reconnects slowly: the node may have too many. */
+/** The hot key cache reconnects slowly, since the node may have too many subscribers. */
 const partialReconnectMs = 2000;
-/** Clocks run at slightly different speeds. The client's time must end before the node's. */
+/** Allows for clock drift: the staleness bound must expire on the client before the node. */
 const driftShare = 0.99;
 
 export class NearCache {
@@ -73,7 +73,7 @@ export class NearCache {
     });
   }
 
-  /** The near cache's part for a namespace; undefined when it is not cached. */
+  /** The near cache's entries for a namespace; undefined if it is not cached. */
   namespace(name: string): NearNamespace | undefined {
     const { namespaces } = this.#parts.settings;
     if (namespaces.length > 0 && !namespaces.includes(name)) return undefined;
@@ -81,8 +81,8 @@ export class NearCache {
   }
 
   /**
-   * The value under a key, if it may be used now.
-   * @param within the oldest age allowed, if less than the cache's own bound
+   * Returns a key's value if it is fresh enough.
+   * @param within the maximum staleness, if less than the cache's own bound
    */
   find(
     namespace: NearNamespace,

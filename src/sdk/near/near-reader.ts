@@ -72,8 +72,8 @@ export class NearReader<Value> {
   readonly #isShared: boolean;
 
   /**
-   * @param options `hot`: the namespace's hot keys, whose near reads are counted. `isShared`:
-   * whether all readers get the same value, as applications with a near cache have agreed to.
+   * @param options `hot`: the namespace's hot keys, whose near cache hits are counted. `isShared`:
+   * whether all readers get the same value, which applications accept by enabling the near cache.
    * Default: true
    */
   constructor(
@@ -89,9 +89,9 @@ export class NearReader<Value> {
     this.#codec = codec;
   }
 
-  /** The value under a key, if the read's options allow a response from the near cache. */
+  /** Looks up a key, if the read's options allow the near cache. */
   find(key: string | Uint8Array, options: Freshness | null): NearItem | undefined {
-    // Invalid arguments continue to the cluster's read, which reports them.
+    // Invalid arguments fall through to the cluster read, which reports them.
     if (options === null || (typeof key !== "string" && !(key instanceof Uint8Array))) {
       return undefined;
     }
@@ -102,8 +102,8 @@ export class NearReader<Value> {
   }
 
   /**
-   * Looks up a key in a near cache that the application did not request. It serves only reads with
-   * a staleness bound and reads that accept any replica.
+   * Looks up a key in the automatic hot key cache. It serves only reads with a staleness bound and
+   * reads that accept any replica.
    */
   findBounded(key: string | Uint8Array, options: Freshness | null): CachedItem | undefined {
     // ⚑ hot-key-read-allows-age
@@ -113,7 +113,7 @@ export class NearReader<Value> {
     return item && value instanceof StoredForm ? new OwnResponse(item, value.copy()) : item;
   }
 
-  /** Call before a read is sent; undefined if the result could not be kept. */
+  /** Call before a read is sent; undefined if the result cannot be cached. */
   begin(key: string | Uint8Array, slot: Slot): Keep<Value> | undefined {
     const { table, now } = this.#cache;
     const read = table.beginRead(this.#namespace, nameOf(key), slot);
@@ -130,7 +130,7 @@ export class NearReader<Value> {
         length: valueLength,
         version,
         tags,
-        // Counted from the request. The response was given later, so this is on the safe side.
+        // Measured from the start of the request, which is conservative.
         expiresAt: ttlMs < 0 ? Number.POSITIVE_INFINITY : requestedAt + ttlMs,
         keepUntil: requestedAt + nearTtlMs,
         writtenAt: requestedAt - ageMs,
@@ -140,19 +140,19 @@ export class NearReader<Value> {
     };
   }
 
-  /** Forgets a key that this client has changed, before the caller could read the old value. */
+  /** Invalidates a key that this client has changed, before the caller could read the old value. */
   wrote(key: string | Uint8Array, sequence: number): void {
     this.#cache.table.forget(this.#namespace, key, sequence);
   }
 
-  /** This client invalidated tags, or the whole namespace if there are none. */
+  /** Applies this client's invalidation of tags, or of the whole namespace if there are none. */
   invalidated(tags: readonly string[]): void {
     this.#cache.table.invalidate(this.#namespace, tags);
   }
 
   /** Applies an invalidation of keys by this client. */
   invalidatedKeys(keys: readonly Uint8Array[], { shards }: Receipt): void {
-    // A shard has one part for each of its keys. The one with the highest sequence covers them all.
+    // The receipt has one entry per key. A shard's highest sequence number covers them all.
     const ranges = new Map<string, Receipt["shards"][number]>();
     for (const part of shards) {
       const name = `${part.slots.lo} ${part.slots.hi}`;

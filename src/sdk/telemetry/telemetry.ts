@@ -5,7 +5,7 @@ import type { CacheError } from "../../model/cache-error.js";
 import { type TraceContext, traceContext } from "../../model/trace-context.js";
 import type { Attributes, OpenTelemetry, OtelContext, OtelSpan } from "./open-telemetry.js";
 
-/** A call of the application. */
+/** An application-level call. */
 export type Call = {
   readonly operation: string;
   readonly namespace: string;
@@ -16,7 +16,7 @@ export type Call = {
 /** How a call ended. */
 export type CallEnd = {
   readonly durationMs: number;
-  /** How many of the keys it read had a value; undefined means that it reads none. */
+  /** The number of cache hits; undefined for calls that are not reads. */
   readonly hits: number | undefined;
   readonly error: unknown;
 };
@@ -26,10 +26,10 @@ const scope = "holdfast";
 const clientKind = 2;
 const errorStatus = 2;
 const sampled = 1;
-/** Under this key, the context of a call has its {@link CallSpan}. */
+/** The context key of a call's {@link CallSpan}. */
 const ownKey = Symbol("holdfast call");
 
-/** Seconds, as the conventions advise. */
+/** In seconds, as the semantic conventions recommend. */
 const durationBuckets = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10];
 
 /** The span of one call, for the requests that it sends. */
@@ -53,7 +53,7 @@ export class CallSpan {
 
   /** Records the node that responded to one of the call's requests. */
   answeredBy(address: string): void {
-    // The keys of a list are on many nodes.
+    // A multi-key call is served by several nodes.
     if (this.#isList || !this.#span.isRecording()) return;
     const colon = address.lastIndexOf(":");
     this.#span.setAttributes({
@@ -62,7 +62,7 @@ export class CallSpan {
     });
   }
 
-  /** An attempt failed or is overdue, and another one follows. */
+  /** Records a retry after a failed or timed-out attempt. */
   retried({ code, message }: CacheError): void {
     this.#span.addEvent("retry", { "error.type": code, "error.message": message });
   }
@@ -121,7 +121,7 @@ export class Telemetry {
     return { result, end: (end) => this.#end(span, attributes, keys ?? 1, end) };
   }
 
-  /** The span of the call that runs now, if any. */
+  /** The span of the current call, if any. */
   get current(): CallSpan | undefined {
     return this.#api.context.active().getValue(ownKey) as CallSpan | undefined;
   }

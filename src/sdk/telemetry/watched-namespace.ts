@@ -21,14 +21,14 @@ import type { Receipt } from "../receipt.js";
 import type { SetOptions, WriteOptions } from "../set-fields.js";
 import type { CallWatch } from "./call-watch.js";
 
-/** The hits in the results of reads. */
+/** Functions that count the hits in a read's result. */
 export const one = (value: unknown): number => (value === undefined ? 0 : 1);
 export const hitsOf = ({ status }: { readonly status: string }): number =>
   status === "HIT" ? 1 : 0;
 export const many = (values: readonly unknown[]): number =>
   values.reduce<number>((sum, value) => sum + one(value), 0);
 
-/** The length of a list, which the call itself checks. */
+/** The length of a list argument. The wrapped call validates it. */
 const lengthOf = (list: unknown): number => (Array.isArray(list) ? list.length : 1);
 
 export type WatchedParts = NamespaceParts & { readonly watch: CallWatch };

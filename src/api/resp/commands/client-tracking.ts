@@ -57,7 +57,7 @@ function optionsOf(client: Client, args: Args): TrackingOptions {
   return { mode, prefixes, redirect, isNoLoop: chosen.has("NOLOOP") };
 }
 
-/** @throws {CommandError} when a client that tracks already cannot change to this mode */
+/** @throws {CommandError} when a client with tracking enabled cannot change to this mode */
 function requireSwitch(from: TrackingMode, to: TrackingMode): void {
   const isBroad = (from === "bcast") !== (to === "bcast");
   const isOpposite = from !== to && from.startsWith("opt") && to.startsWith("opt");

@@ -19,7 +19,7 @@ const none = emptyBytes;
 /** Commands whose options may name more keys. */
 const keysInOptions = new Set(["sort", "sort_ro", "georadius", "georadiusbymember"]);
 
-/** COMMAND LIST: commands and their subcommands. A category is a group here. */
+/** COMMAND LIST: commands and their subcommands. ACL categories map to command groups. */
 function listed(commands: readonly Command[], args: Args): Reply {
   const [, , option, by, wanted = none] = args;
   const filter = upper(by);

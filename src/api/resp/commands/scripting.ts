@@ -42,7 +42,7 @@ function sourceIn(arg: Uint8Array = none): Uint8Array {
 }
 
 /**
- * Reads EVAL or one of its variants; undefined if this node does not know the script.
+ * Parses EVAL or one of its variants; undefined if the script is not cached here.
  * @throws {CommandError} when the number of keys is wrong
  */
 export function scriptCallOf(client: Client, argv: Args): ScriptCall | undefined {
@@ -71,7 +71,7 @@ function mayBorrow({ kind }: Client, source: Uint8Array, keys: Args): boolean {
   return kind === "proxy" && keys.length <= borrowedMax && isForUpstash(source);
 }
 
-/** Whether a request to run a script is not rejected for the slots of its keys. */
+/** Whether a script call may have keys in several slots. */
 export function mayUseSeveralSlots(client: Client, args: Args, slotOf: SlotOf): boolean {
   const [name, arg = none, count] = args;
   const isHash = upper(name).startsWith("EVALSHA");

@@ -7,7 +7,7 @@ import type { Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 
 const versionNeeded = 3;
-/** The longest time of a timer. */
+/** The longest delay that a Node.js timer supports. */
 const timerMsMax = 2 ** 31 - 1;
 
 async function wait(client: Client, [, count, timeout]: Args): Promise<Reply> {

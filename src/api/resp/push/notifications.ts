@@ -32,7 +32,7 @@ export class Notifications implements RemovalListener {
   readonly #options: NotificationsOptions;
   readonly #waiting: Published[] = [];
   #bytes = 0;
-  /** Messages that were dropped, since too many were waiting. */
+  /** Messages dropped because the queue was full. */
   dropped = 0;
 
   constructor(options: NotificationsOptions) {
@@ -50,7 +50,9 @@ export class Notifications implements RemovalListener {
     this.announce(namespace, { key, ...eventOfCause[cause] });
   }
 
-  /** Publishes it after this turn, so that no subscriber is served in the middle of a change. */
+  /**
+   * Publishes an event after this turn, so that no subscriber is served in the middle of a change.
+   */
   announce(namespace: string, { letter, name, key }: KeyEvent): void {
     const { databases } = this.#options;
     const { keyspaceEvents: letters, import: phase } = databases.configOf(namespace);

@@ -8,8 +8,8 @@ import type { Sequence, ShardId } from "../../../model/ids.js";
 export type ShardRecord = { readonly shard: ShardId; readonly sequence: Sequence };
 
 /**
- * The client's last records, and changes that wait. Beyond that, it is notified of its own changes
- * too.
+ * The limit on tracked records and deferred events. Beyond it, the client is also notified of its
+ * own changes.
  */
 const recordsMax = 4096;
 
@@ -25,9 +25,7 @@ export class OwnChanges {
     return this.#records.size + this.#writes.size === 0;
   }
 
-  /**
-   * Call this before a write is sent, and the result with its record, if it has changed anything.
-   */
+  /** Call before sending a write. Then call the returned function with its log record, if any. */
   begin(): (record: ShardRecord | undefined) => void {
     const write = ++this.#last;
     this.#writes.add(write);

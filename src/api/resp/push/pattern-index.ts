@@ -4,7 +4,7 @@
 import { literalPrefix } from "../../../model/glob.js";
 import { bytesOf } from "../../../redis/types/args.js";
 
-/** Longer prefixes are cut, which bounds the lookups for one name. */
+/** Longer prefixes are truncated, which bounds the lookups for one name. */
 const prefixMax = 128;
 
 type Entry<Value> = { readonly glob: Uint8Array; readonly value: Value };
@@ -12,7 +12,7 @@ type Entry<Value> = { readonly glob: Uint8Array; readonly value: Value };
 const prefixOf = (pattern: string): string =>
   pattern.slice(0, literalPrefix(bytesOf(pattern.slice(0, prefixMax))).length);
 
-/** Patterns and names have one character for each byte. */
+/** Patterns and names are latin1 strings. */
 export class PatternIndex<Value> extends Map<string, Value> {
   /** Nested by prefix length, prefix and pattern. */
   readonly #lengths = new Map<number, Map<string, Map<string, Entry<Value>>>>();

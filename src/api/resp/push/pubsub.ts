@@ -56,7 +56,7 @@ export class PubSub {
     shard: new Map<string, Set<Subscriber>>(),
   };
 
-  /** @param mayRead decides for the subscribers of other nodes */
+  /** @param mayRead authorizes the subscribers of other nodes */
   constructor(peers: Peers, mayRead: (user: string, namespace: string) => boolean) {
     this.#peers = peers;
     this.#mayRead = mayRead;
@@ -169,8 +169,8 @@ export class PubSub {
   }
 
   /**
-   * The names that subscribers here follow, or these names, with their numbers of subscribers.
-   * Only subscribers that the viewer may see count.
+   * Subscriber counts for these names, or for all local subscriptions. Counts only subscribers that
+   * are visible to the viewer.
    */
   rows(kind: ChannelKind, names: readonly Uint8Array[], viewer: Viewer | undefined): PeerRows {
     const followers = this.#followers[kind];

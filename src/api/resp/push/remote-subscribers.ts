@@ -1,7 +1,7 @@
 // Replicates each node's subscriber counts to the other nodes (cluster version 4). A script runs on
 // the primary of its keys and cannot wait for the network, yet its PUBLISH must count the
-// subscribers. Each peer has one update in flight. If that is lost, or either process is new, all
-// is sent again.
+// subscribers. Each peer has one update in flight. If that is lost, or either process restarts, the
+// full state is resent.
 
 import {
   bytes,
@@ -31,7 +31,7 @@ export type Counts = ValueOf<typeof counts>;
 export const countsUpdate = struct({
   node: text<NodeId>(),
   incarnation: counter(),
-  /** Whether all earlier updates are void. */
+  /** Whether this update replaces all earlier state. */
   isFirst: flag,
   rows: list(struct({ of: word(channelKinds), name: bytes, counts })),
 });
@@ -100,7 +100,7 @@ export class RemoteSubscribers {
     this.#options = options;
   }
 
-  /** The subscribers of a name on this node have changed. */
+  /** Records a change in a name's local subscribers. */
   changed(kind: ChannelKind, name: string): void {
     this.#recordEventName(this.#eventNames, kind, name, () => this.#options.counts(kind, name));
     for (const { changed } of this.#outgoing.values()) changed[kind].add(name);
@@ -148,7 +148,7 @@ export class RemoteSubscribers {
     else names.add(`${kind} ${name}`);
   }
 
-  /** Notices new processes and lost updates. */
+  /** Detects restarted peers and lost updates. */
   tick(now: Instant): void {
     if (isSameBeat(this.#checkedAt, now, checkMs)) return;
     this.#checkedAt = now;

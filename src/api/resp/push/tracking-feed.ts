@@ -1,5 +1,5 @@
-// Delivers the changes of all shards while a client of this node uses CLIENT TRACKING. It follows
-// them as a near cache does, and reports the slots in which it may have missed a change.
+// Delivers the changes of all shards while a client of this node uses CLIENT TRACKING. It
+// subscribes as a near cache does, and reports the slots in which it may have missed a change.
 
 import type { NodeId, ShardId, Slot } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
@@ -27,7 +27,7 @@ export type TrackingConsumer = {
 type TrackingSource = PollPorts & { readonly map: () => ShardMap };
 
 const tickMs = 50;
-/** Proofs are renewed once the oldest has this age. */
+/** Freshness proofs are renewed when the oldest reaches this age. */
 const renewalMs = 200;
 const stalenessMs = limits.nearStalenessMs;
 const unproven = Number.NEGATIVE_INFINITY;

@@ -34,19 +34,19 @@ export type Tracker = {
   forget(keys: readonly Uint8Array[] | null): void;
 };
 
-/** The client's knowledge of a key. */
+/** The state of a key that a client has read. */
 type Reading = {
   /** The item's version; undefined means that the response is in flight. */
   version: Sequence | undefined;
   /** The last change received meanwhile. */
   changedAt: number;
-  /** The step of time in which the item expires; undefined means that it does not. */
+  /** The time bucket in which the item expires; undefined if it has no TTL. */
   due: number | undefined;
 };
 
-/** The response to a step of a tracking client. */
+/** The response to a tracking client's atomic operation. */
 export type StepUpdate = {
-  /** The record of the step, or the last one that it reveals. */
+  /** The operation's log record, or the last one that it observed. */
   readonly record: ShardRecord;
   readonly isChanged: boolean;
   readonly seen: readonly SeenKey[];
@@ -55,11 +55,11 @@ export type StepUpdate = {
 type ItemName = { readonly namespace: string; readonly key: string };
 
 const keysMax = 1_000_000;
-/** Expiries are noticed in steps of this many milliseconds. */
+/** The width of an expiry bucket. */
 const stepMs = 100;
 
 export class Tracking {
-  /** Keys that are remembered for clients. Beyond that, the oldest are dropped and invalidated. */
+  /** The size limit of the tracking table. Beyond that, the oldest are dropped and invalidated. */
   #keysMax = keysMax;
   readonly #slots: OneSlots;
   readonly #feed: TrackingFeed;
@@ -67,7 +67,7 @@ export class Tracking {
   readonly #beginning = new Set<Tracker>();
   /** The readers of each key, by namespace and key. */
   readonly #readers = new Map<string, Map<Tracker, Reading>>();
-  /** Keys by the step in which they expire. */
+  /** Keys by expiry bucket. */
   readonly #expiring = new Map<number, Set<string>>();
   /** The number of change reports from the feed. */
   #changes = 0;
@@ -103,7 +103,7 @@ export class Tracking {
     return this.#keysMax;
   }
 
-  /** 0 means as many as possible. */
+  /** 0 selects the highest limit. */
   set keysMax(max: number) {
     this.#keysMax = max > 0 ? Math.min(max, keysMax) : keysMax;
     this.#enforceLimit();
@@ -138,9 +138,9 @@ export class Tracking {
   }
 
   /**
-   * Call this before a client's step is sent, and the result when the reply has its place in the
-   * client's queue; without a response if it failed.
-   * @param read the keys that the step names; undefined means the client caches nothing of it
+   * Call before sending a client's operation. Call the returned function once the reply is queued
+   * for the client, without a response if the operation failed.
+   * @param read the operation's declared keys; undefined if the client does not cache the result
    */
   sends(
     tracker: Tracker,
@@ -158,7 +158,7 @@ export class Tracking {
         // ⚑ tracking-follows-execution
         const isRead = one.isRead && read !== undefined;
         if (isRead) {
-          // Nothing has watched a key whose name a script computed.
+          // Keys whose names a script computed were not tracked in advance.
           const mayBeMissed = !keeps.delete(name) && tracker.mode !== "bcast";
           if (mayBeMissed) this.#record(tracker, name);
           // `notifyOwnChanges` would notify the client before it has cached the reply.
@@ -273,7 +273,7 @@ export class Tracking {
 
   /**
    * Invalidates a key for the readers that cached it before a change.
-   * @param change the record of the change; absent means the key must be forgotten in any case
+   * @param change the record of the change; absent means the key is invalidated unconditionally
    */
   #forget(name: string, change?: ShardRecord): void {
     for (const tracker of [...(this.#readers.get(name)?.keys() ?? [])]) {
@@ -316,7 +316,7 @@ export class Tracking {
     for (const tracker of notified) this.#clear(tracker);
   }
 
-  /** Forgets all keys in these slots, or only those of one namespace. */
+  /** Invalidates all keys in these slots, or only those of one namespace. */
   #forgetSlots(hasSlot: (slot: Slot) => boolean, only?: string): void {
     for (const name of [...this.#readers.keys()]) {
       const { namespace, key } = itemNameOf(name);
