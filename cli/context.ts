@@ -109,7 +109,7 @@ export class Context implements AsyncDisposable {
     const { client } = this;
     // No retry: the user should see at once that no node responds.
     if (client.map.mapVersion === 0) {
-      await this.during("connecting", client.start({ retry: false }));
+      await this.withProgress("connecting", client.start({ retry: false }));
     }
     return client;
   }
@@ -117,16 +117,16 @@ export class Context implements AsyncDisposable {
   /**
    * Runs an admin query with a progress message. {@link emit} warns if no Raft leader confirmed the
    * response.
-   * @param ask must pass the options on
+   * @param query must pass the options on
    */
-  ask<Reply>(
+  query<Reply>(
     what: string,
-    ask: (admin: AdminClient, options: AdminOptions) => Promise<Reply>,
+    query: (admin: AdminClient, options: AdminOptions) => Promise<Reply>,
   ): Promise<Reply> {
     const onAnswer = (asOf: AsOf): void => {
       this.#asOf = asOf;
     };
-    return this.during(`fetching ${what}`, ask(this.client.admin, { onAnswer }));
+    return this.withProgress(`fetching ${what}`, query(this.client.admin, { onAnswer }));
   }
 
   /** A connected client for the namespace of `--namespace`. */
@@ -139,12 +139,12 @@ export class Context implements AsyncDisposable {
    * @returns the exit code for success
    */
   emit(value: unknown, text: () => string): ExitCode {
-    const doubt = this.#asOf === undefined ? undefined : stalenessWarning(this.#asOf);
+    const warning = this.#asOf === undefined ? undefined : stalenessWarning(this.#asOf);
     if (this.options.output !== "table") {
-      if (doubt !== undefined) this.note(`cachectl: ${doubt}`);
+      if (warning !== undefined) this.note(`cachectl: ${warning}`);
       this.terminal.out(structuredText(value, this.options.output, this.terminal.outIsTerminal));
     } else {
-      const shown = [...(doubt === undefined ? [] : [this.colours.red(doubt)]), text()].join(
+      const shown = [...(warning === undefined ? [] : [this.colours.red(warning)]), text()].join(
         "\n\n",
       );
       this.terminal.out(shown === "" ? "" : `${shown}\n`);
@@ -173,7 +173,7 @@ export class Context implements AsyncDisposable {
    * Asks an interactive user for confirmation. Scripts continue without a prompt.
    * @throws {UsageError} when the user declines
    */
-  async confirmed(prompt: string): Promise<void> {
+  async confirm(prompt: string): Promise<void> {
     const { ask } = this.terminal;
     if (ask === undefined || (await ask(prompt))) return;
     throw new UsageError("cancelled; nothing was changed");
@@ -194,10 +194,14 @@ export class Context implements AsyncDisposable {
 
   /**
    * Awaits work of unknown duration, showing its description after a second.
-   * @param goesOn describes the work that continues in the background after an interrupt
+   * @param backgroundWork describes the work that continues in the background after an interrupt
    */
-  async during<Result>(what: string, work: Promise<Result>, goesOn?: string): Promise<Result> {
-    using _progress = this.progress({ what, total: undefined, goesOn });
+  async withProgress<Result>(
+    what: string,
+    work: Promise<Result>,
+    backgroundWork?: string,
+  ): Promise<Result> {
+    using _progress = this.progress({ what, total: undefined, backgroundWork });
     return await work;
   }
 
@@ -208,7 +212,7 @@ export class Context implements AsyncDisposable {
 
   /** Waits for a change. If the user interrupts it, the outcome is unknown. */
   change<Result>(what: string, work: Promise<Result>): Promise<Result> {
-    return this.during(what, work, `interrupted while ${what}; the outcome is unknown`);
+    return this.withProgress(what, work, `interrupted while ${what}; the outcome is unknown`);
   }
 
   /** While `work` runs, Ctrl-C calls `stop`, and the command finishes with its results so far. */

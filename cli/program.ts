@@ -36,7 +36,7 @@ import { type ExitCode, exitCodes, exitOf, UsageError } from "./exit-code.js";
 import { coloursFor } from "./output/colour.js";
 import { type OutputFormat, outputFormats, structuredText } from "./output/json.js";
 import { malformedArgument, type Terminal } from "./terminal.js";
-import { choiceOption, collected, durationOption, type RegisterVerb } from "./verb.js";
+import { choiceOption, collect, durationOption, type RegisterVerb } from "./verb.js";
 
 type ParsedGlobals = {
   readonly endpoints?: readonly string[];
@@ -103,7 +103,7 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
     )
     .option("--profile <name>", "connection profile to use (default: $HOLDFAST_PROFILE)")
     .option("--proxy", "connect through the proxy set in $http_proxy")
-    .option("-n, --namespace <name>", "namespace for item commands (default `default`)", collected)
+    .option("-n, --namespace <name>", "namespace for item commands (default `default`)", collect)
     .configureHelp({ showGlobalOptions: true })
     .configureOutput({
       writeOut: (text) => terminal.out(text),
@@ -176,16 +176,16 @@ function pathOf(command: Command): string {
 function report(error: unknown, args: readonly string[], terminal: Terminal): ExitCode {
   if (error instanceof CommanderError && error.exitCode === 0) return exitCodes.ok;
   // The subcommand is missing, and commander has already printed the help to stderr.
-  const helped = error instanceof CommanderError && error.code === "commander.help";
-  const failure = exitOf(helped ? new UsageError("missing command") : error);
+  const printedHelp = error instanceof CommanderError && error.code === "commander.help";
+  const failure = exitOf(printedHelp ? new UsageError("missing command") : error);
   const { red } = coloursFor(terminal.errIsTerminal, terminal.env);
   // Keys may contain an "@" too, so other failures hide only what looks like a URL.
   const argv = [...args, ...args.map((arg) => arg.replace(/^--[\w-]+=/, ""))];
   const secret = failure.code === "USAGE" ? argv : argv.filter((arg) => /:\/|\/\//.test(arg));
   const line = oneLine(redactedIn(failure.message, secret));
   const code = failure.code === "USAGE" ? "" : ` [${failure.code}]`;
-  if (!helped) terminal.err(`cachectl: ${red(line)}${code}\n`);
-  const format = outputFormats.find((one) => one !== "table" && asksFor(one, args));
+  if (!printedHelp) terminal.err(`cachectl: ${red(line)}${code}\n`);
+  const format = outputFormats.find((one) => one !== "table" && requestsFormat(one, args));
   if (format !== undefined) {
     const { outcome } = failure;
     const shown = { error: { code: failure.code, outcome, message: line } };
@@ -196,7 +196,7 @@ function report(error: unknown, args: readonly string[], terminal: Terminal): Ex
 }
 
 /** Commands of other tools, and their equivalents here. */
-const elsewhere: Readonly<Record<string, string>> = {
+const equivalents: Readonly<Record<string, string>> = {
   del: "delete",
   rm: "delete",
   unlink: "delete",
@@ -222,7 +222,7 @@ const elsewhere: Readonly<Record<string, string>> = {
 function hintFor(error: unknown, args: readonly string[], verbNames: readonly string[]): unknown {
   const isVerb = error instanceof CommanderError && error.code === "commander.unknownCommand";
   const verb = isVerb ? (/'(.+?)'/.exec(error.message)?.[1] ?? "") : "";
-  const other = Object.hasOwn(elsewhere, verb) ? elsewhere[verb] : undefined;
+  const other = Object.hasOwn(equivalents, verb) ? equivalents[verb] : undefined;
   const before = args.slice(0, args.indexOf(verb));
   if (other === undefined || before.some((arg) => verbNames.includes(arg))) return error;
   const argv = other.startsWith("`") ? other : `\`cachectl ${other}\``;
@@ -238,7 +238,7 @@ function oneLine(message: string): string {
 }
 
 /** Whether the command line asks for a format, even if it could not be parsed. */
-function asksFor(format: OutputFormat, args: readonly string[]): boolean {
+function requestsFormat(format: OutputFormat, args: readonly string[]): boolean {
   return args.some((arg, index) => {
     if (["-o", "--output=", "--"].some((flag) => arg === flag + format)) return true;
     return arg === format && /^(?:-o|--output)$/.test(args[index - 1] ?? "");

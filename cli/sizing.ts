@@ -49,14 +49,14 @@ export type ClusterSize = {
 
 const mib = 1024 ** 2;
 /** Keys are never spread perfectly, and a namespace is full once one node's share is. */
-const unevenKeys = 1.05;
+const keySkewFactor = 1.05;
 /**
  * Memory per byte of `max_bytes`. Allows for fragmentation and nodes with more replicas than
  * others.
  */
 export const memoryPerBudget = 1.12 / 0.9;
 /** Above this CPU utilization, requests start to queue. */
-const busyMax = 0.6;
+const utilizationMax = 0.6;
 
 /**
  * CPU microseconds per request, per message and per KiB. They are fitted to `bench:size` on a slow
@@ -72,7 +72,7 @@ export function sizeOf(workload: Workload): ClusterSize {
   const { items, keyBytes: key, valueBytes: value, copies, regions, survive } = workload;
   const tags = Array.from({ length: workload.tags }, () => "t".repeat(16));
   const itemBytes = footprintOf({ key, value, tags, rare: false });
-  const maxBytes = roundedUp(items * itemBytes * unevenKeys, mib);
+  const maxBytes = roundedUp(items * itemBytes * keySkewFactor, mib);
   const isSpread = survive === "region" && regions > 1;
   const home = regionOf(
     { role: "home", copies: isSpread ? copies - 1 : copies },
@@ -84,19 +84,19 @@ export function sizeOf(workload: Workload): ClusterSize {
   return { itemBytes, maxBytes, regions: [home, ...others], needsWitness: isSpread && regions < 3 };
 }
 
-type Duty = Pick<RegionSize, "role" | "copies">;
+type RegionLoad = Pick<RegionSize, "role" | "copies">;
 
 /** The region must carry its load with one node missing, as during every upgrade. */
-function regionOf(duty: Duty, maxBytes: number, workload: Workload): RegionSize {
-  const bytes = maxBytes * duty.copies * memoryPerBudget;
-  const coresOf = (nodes: number): number => coresFor(duty, nodes, workload);
+function regionOf(load: RegionLoad, maxBytes: number, workload: Workload): RegionSize {
+  const bytes = maxBytes * load.copies * memoryPerBudget;
+  const coresOf = (nodes: number): number => coresFor(load, nodes, workload);
   // With more nodes, fewer requests share a message; at worst each has its own.
-  let forRequests = Math.ceil(coresOf(1) / busyMax);
-  while (coresOf(forRequests + 1) > forRequests * busyMax) {
-    forRequests = Math.ceil(coresOf(forRequests + 1) / busyMax);
+  let forRequests = Math.ceil(coresOf(1) / utilizationMax);
+  while (coresOf(forRequests + 1) > forRequests * utilizationMax) {
+    forRequests = Math.ceil(coresOf(forRequests + 1) / utilizationMax);
   }
   const needs = [
-    ["copies", Math.max(duty.copies, duty.role === "home" ? 2 : 1)],
+    ["copies", Math.max(load.copies, load.role === "home" ? 2 : 1)],
     ["memory", Math.ceil(bytes / workload.memoryBytesMax)],
     ["requests", forRequests],
   ] as const;
@@ -104,7 +104,7 @@ function regionOf(duty: Duty, maxBytes: number, workload: Workload): RegionSize 
   const nodes = working + 1;
   const memoryBytes = Math.min(roundedUp(bytes / working, 64 * mib), workload.memoryBytesMax);
   const containerBytes = containerBytesFor(memoryBytes);
-  return { ...duty, nodes, limitedBy, memoryBytes, containerBytes, cores: coresOf(nodes) };
+  return { ...load, nodes, limitedBy, memoryBytes, containerBytes, cores: coresOf(nodes) };
 }
 
 /** The memory of the container or machine for a node with this `--memory`. */
@@ -113,7 +113,7 @@ export function containerBytesFor(memoryBytes: number): number {
 }
 
 /** The total CPU cores that a region with this many nodes needs. */
-export function coresFor({ role, copies }: Duty, nodes: number, workload: Workload): number {
+export function coresFor({ role, copies }: RegionLoad, nodes: number, workload: Workload): number {
   const requestsPerMessage = Math.max(1, workload.inFlight / nodes);
   const us = ({ request, message, kib }: typeof costsUs.read): number =>
     request + message / requestsPerMessage + (kib * workload.valueBytes) / 1024;

@@ -60,7 +60,7 @@ export function choiceOption<Choice extends string>(
 }
 
 /** Collects an option that may be given more than once. */
-export function collected(text: string, before: readonly string[] | undefined): readonly string[] {
+export function collect(text: string, before: readonly string[] | undefined): readonly string[] {
   return [...(before ?? []), text];
 }
 

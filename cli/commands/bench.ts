@@ -7,7 +7,7 @@ import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
 import { percentileMs } from "../load/latency.js";
 import { SteadyLoad } from "../load/steady-load.js";
-import { facts } from "../output/table.js";
+import { propertyTable } from "../output/table.js";
 import { integerOption, type RegisterVerb, sizeOption } from "../verb.js";
 
 type Flags = {
@@ -46,7 +46,7 @@ export function addBench(program: Command, register: RegisterVerb): void {
 
 async function measured(context: Context, load: SteadyLoad, flags: Flags): Promise<void> {
   const plan = { ...flags, items: await context.items() };
-  await context.during(`writing ${flags.keys} keys`, load.fill(plan));
+  await context.withProgress(`writing ${flags.keys} keys`, load.fill(plan));
   using progress = context.progress({ what: "bench", total: Math.ceil(flags.seconds * 10) });
   const startedAt = performance.now();
   const shown = setInterval(() => {
@@ -71,7 +71,7 @@ function finish(context: Context, load: SteadyLoad): ExitCode {
     );
   }
   context.emit({ operations, opsPerSecond, errors, p50Ms, p99Ms }, () =>
-    facts([
+    propertyTable([
       ["operations", operations],
       ["per second", opsPerSecond],
       ["errors", errors === 0 ? errors : context.colours.red(`${errors}`)],

@@ -12,7 +12,7 @@ import type { ClusterSettingsView, VersionView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
 import { helpSection } from "../output/help.js";
-import { durationText, facts, sizeText } from "../output/table.js";
+import { durationText, propertyTable, sizeText } from "../output/table.js";
 import { OutputError } from "../terminal.js";
 import { argument, type RegisterVerb } from "../verb.js";
 import { regionTexts } from "./region.js";
@@ -84,10 +84,10 @@ function addBackup(cluster: Command, register: RegisterVerb): void {
     .description("back up settings and epochs (not items) for `raft recover`");
   register(backup.argument("<file>", "output file"), async (context, call) => {
     const file = argument(call, 0);
-    const content = await context.ask("the control plane state", (admin, how) => {
+    const content = await context.query("the control plane state", (admin, how) => {
       return admin.backUpCluster(how);
     });
-    writeWhole(file, content);
+    writeAtomically(file, content);
     const bytes = content.length;
     return context.emit(
       { file, bytes },
@@ -106,14 +106,14 @@ export function upgradeText(view: VersionView): string | undefined {
 }
 
 function settingsOf(context: Context): Promise<ClusterSettingsView> {
-  return context.ask("settings", (admin, how) => admin.cluster(how));
+  return context.query("settings", (admin, how) => admin.cluster(how));
 }
 
 function show(context: Context, view: ClusterSettingsView): ExitCode {
   return context.emit(clusterRecord(view), () => {
     const next = upgradeText(view);
     const version = next === undefined ? `${view.version}` : `${view.version}; ${next}`;
-    return facts([["version", version], ...settingTexts(view)]);
+    return propertyTable([["version", version], ...settingTexts(view)]);
   });
 }
 
@@ -198,18 +198,18 @@ function assignmentsOf(args: readonly string[]): Readonly<Record<string, string>
  * replacing it would destroy it.
  * @throws {OutputError} when it cannot be written
  */
-function writeWhole(file: string, content: Uint8Array): void {
+function writeAtomically(file: string, content: Uint8Array): void {
   const present = statSync(file, { throwIfNoEntry: false });
   try {
-    if (present === undefined) replaceWhole(file, content);
-    else if (present.isFile()) replaceWhole(realpathSync(file), content);
+    if (present === undefined) replaceAtomically(file, content);
+    else if (present.isFile()) replaceAtomically(realpathSync(file), content);
     else writeFileSync(file, content);
   } catch (error) {
     throw new OutputError(error, file);
   }
 }
 
-function replaceWhole(file: string, content: Uint8Array): void {
+function replaceAtomically(file: string, content: Uint8Array): void {
   const fresh = `${file}.new`;
   try {
     writeFileSync(fresh, content, { flush: true, mode: 0o600 });

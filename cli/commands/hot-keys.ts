@@ -41,7 +41,7 @@ async function watch(context: Context, stopped: Promise<"stopped">): Promise<Exi
 }
 
 async function show(context: Context): Promise<ExitCode> {
-  const report = await context.ask("hot keys", (admin, how) => admin.hotKeys(how));
+  const report = await context.query("hot keys", (admin, how) => admin.hotKeys(how));
   const { keys, silentNodes } = report;
   const value = { keys: keys.map((one) => ({ ...one, ...keyFields(one) })), silentNodes };
   return context.emit(value, () => {

@@ -6,6 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import { redacted } from "../../src/base/redaction.js";
 import {
+  changeImportPhase,
   clusterOf,
   type DatabaseReport,
   durabilityWarning,
@@ -17,7 +18,6 @@ import {
   importFile,
   importServer,
   importsOf,
-  turnImport,
 } from "../../src/importer/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, NotFoundError, UsageError } from "../exit-code.js";
@@ -72,7 +72,7 @@ export function addImport(program: Command, register: RegisterVerb): void {
   ] as const) {
     const command = group.command(turn).description(description);
     command.option("--force", `proceed even if ${forced}`);
-    register<Forced>(command, (context, { options }) => turnAll(context, turn, options), uses);
+    register<Forced>(command, (context, { options }) => setAllPhases(context, turn, options), uses);
   }
   const finish = group
     .command("finish")
@@ -101,15 +101,15 @@ async function run(context: Context, source: string, given: FromOptions): Promis
   const options = { ...rest, url: source, password, namespace: context.options.namespace };
   const cluster = clusterOf(await context.connected());
   if (follow) {
-    const importer = await Importer.start(options, { ...cluster, isAsked: true });
+    const importer = await Importer.start(options, { ...cluster, isExplicit: true });
     const warned = warnOfDurability(context, options, importer.namespaces);
     const [code] = await Promise.all([followUntilEnd(context, importer), warned]);
     return code;
   }
   let progress: ProgressBar | undefined;
   const onBegin = (total: number) => {
-    const goesOn = "interrupted; keys imported so far remain, and the command can be rerun";
-    progress = context.progress({ what: "importing", total, goesOn });
+    const backgroundWork = "interrupted; keys imported so far remain, and the command can be rerun";
+    progress = context.progress({ what: "importing", total, backgroundWork });
     return (done: number) => progress?.update(Math.min(done, total));
   };
   const parts = { ...cluster, replaces, onBegin };
@@ -235,21 +235,28 @@ async function namespacesInProgress(context: Context): Promise<string[]> {
   return views.map(({ namespace }) => namespace);
 }
 
-async function turnAll(context: Context, turn: "switch" | "back", { force = false }: Forced) {
+async function setAllPhases(context: Context, turn: "switch" | "back", { force = false }: Forced) {
   const namespaces = await namespacesInProgress(context);
   const who =
     turn === "switch" ? "Holdfast is authoritative" : "the source server is authoritative again";
   for (const [at, namespace] of namespaces.entries()) {
-    const goesOn = "interrupted; `cachectl import status` shows which side is authoritative";
-    using progress = context.progress({ what: `preparing ${namespace}`, total: undefined, goesOn });
+    const backgroundWork =
+      "interrupted; `cachectl import status` shows which side is authoritative";
+    using progress = context.progress({
+      what: `preparing ${namespace}`,
+      total: undefined,
+      backgroundWork,
+    });
     const onStatus = ({ scanned, keys, trouble }: ImportStatus) =>
       progress.update(0, trouble ?? `${scanned} of about ${keys} keys`);
-    await turnImport(context.client, namespace, { turn, isForced: force, onStatus }).catch(
-      (error: unknown) => {
-        if (at > 0) context.note(`cachectl: in ${namespaces.slice(0, at).join(", ")} ${who}`);
-        throw error;
-      },
-    );
+    await changeImportPhase(context.client, namespace, {
+      turn,
+      isForced: force,
+      onStatus,
+    }).catch((error: unknown) => {
+      if (at > 0) context.note(`cachectl: in ${namespaces.slice(0, at).join(", ")} ${who}`);
+      throw error;
+    });
     // A database may have joined the migration meanwhile.
     const present = await namespacesInProgress(context);
     namespaces.push(...present.filter((name) => !namespaces.includes(name)));
@@ -260,7 +267,7 @@ async function turnAll(context: Context, turn: "switch" | "back", { force = fals
 
 async function finishAll(context: Context, { force = false }: Forced): Promise<ExitCode> {
   const namespaces = await namespacesInProgress(context);
-  await context.confirmed(
+  await context.confirm(
     `Permanently stop replicating ${namespaces.join(", ")} to the source server?`,
   );
   for (const namespace of namespaces) {

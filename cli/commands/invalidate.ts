@@ -7,8 +7,8 @@ import type { InvalidationTrace, ReachedView, Receipt } from "../../src/sdk/inde
 import type { Context } from "../context.js";
 import { UsageError } from "../exit-code.js";
 import { type KeyFileFlag, keyFileHelp, keysOf } from "../key-file.js";
-import { durationText, facts, table } from "../output/table.js";
-import { argument, choiceOption, collected, type RegisterVerb } from "../verb.js";
+import { durationText, propertyTable, table } from "../output/table.js";
+import { argument, choiceOption, collect, type RegisterVerb } from "../verb.js";
 
 const waits = ["primary", "in-sync", "region", "all"] as const;
 
@@ -25,7 +25,7 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
     .command("invalidate")
     .description("invalidate items by key, tag or namespace")
     .argument("[key...]")
-    .option("--tag <tag>", "invalidate all items with this tag (repeatable)", collected)
+    .option("--tag <tag>", "invalidate all items with this tag (repeatable)", collect)
     .option("--all", "invalidate the whole namespace")
     .option("--all-namespaces", "apply --tag to every namespace")
     .option("--soft", "mark as stale; items can still be served during their grace period")
@@ -67,7 +67,7 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
     .argument("<receipt>", "receipt ID printed by `invalidate`");
   register(trace, async (context, call) => {
     const pending = context.client.admin.traceInvalidation(argument(call, 0));
-    const trace = await context.during("tracing the invalidation", pending);
+    const trace = await context.withProgress("tracing the invalidation", pending);
     return context.emit(trace, () => traceText(trace));
   });
 }
@@ -79,12 +79,12 @@ function checkEverywhere(context: Context, tags: readonly string[]): void {
 }
 
 function traceText({ namespace, ageMs, shards, nearCaches }: InvalidationTrace): string {
-  const reached = ({ name, ms }: ReachedView): string =>
+  const appliedText = ({ name, ms }: ReachedView): string =>
     ms === null ? `${name || "unnamed"} pending` : `${name || "unnamed"} ${ms} ms`;
-  const head = facts([
+  const head = propertyTable([
     ["namespace", namespace],
     ["started", `${durationText(ageMs)} ago`],
-    ["near caches", nearCaches.map(reached).join(", ") || "none"],
+    ["near caches", nearCaches.map(appliedText).join(", ") || "none"],
   ]);
   const columns = [
     { head: "SHARD", align: "right" },
@@ -94,7 +94,7 @@ function traceText({ namespace, ageMs, shards, nearCaches }: InvalidationTrace):
   const rows = shards.map((part) => [
     part.shard,
     part.sequence,
-    part.copies.map(reached).join(", ") || "unknown",
+    part.copies.map(appliedText).join(", ") || "unknown",
   ]);
   return `${head}\n\n${table(columns, rows)}`;
 }

@@ -12,7 +12,7 @@ import {
   argument,
   type Call,
   choiceOption,
-  collected,
+  collect,
   durationOption,
   integerOption,
   type RegisterVerb,
@@ -42,7 +42,7 @@ function addGet(program: Command, register: RegisterVerb): void {
       const key = await keyOf(context, call);
       const items = await context.items();
       const pending = items.lookup(key, { readMode: call.options.readMode });
-      const lookup = await context.during(readingFrom(context), pending);
+      const lookup = await context.withProgress(readingFrom(context), pending);
       if (lookup.status === "MISS") {
         context.note(`cachectl: no such key in namespace ${context.namespace}`);
         context.emit({ status: "MISS", key, value: null }, () => "");
@@ -72,7 +72,7 @@ function addSet(program: Command, register: RegisterVerb): void {
     .argument("<value>", "the value; `-` reads stdin")
     .option("--ttl <duration>", "time to live, such as 30s or 10m", durationOption)
     .option("--no-ttl", "store the item without expiry")
-    .option("--tag <tag>", "tag for invalidation (repeatable)", collected)
+    .option("--tag <tag>", "tag for invalidation (repeatable)", collect)
     .option("--if-absent", "write only if the key does not exist")
     .option("--if-present", "write only if the key exists")
     .option("--if-version <n>", "write only if the item has this version", versionOption)
@@ -165,7 +165,7 @@ function addTtl(program: Command, register: RegisterVerb): void {
       const items = await context.items();
       const looked =
         choice === undefined
-          ? await context.during(readingFrom(context), items.lookup(key))
+          ? await context.withProgress(readingFrom(context), items.lookup(key))
           : undefined;
       const touched =
         choice === undefined

@@ -31,7 +31,7 @@ export function addKeys(program: Command, register: RegisterVerb): void {
         }
         return { keys, isCut: false };
       };
-      const { keys, isCut } = await context.during(
+      const { keys, isCut } = await context.withProgress(
         `listing the keys of namespace ${context.namespace}`,
         list(),
       );

@@ -20,12 +20,12 @@ export function addLink(program: Command, register: RegisterVerb): void {
     .description("show the state and lag of each link")
     .option("--incoming", "only links from other clusters, which JSON output otherwise omits");
   register<{ readonly incoming?: boolean }>(status, async (context, call) => {
-    const incoming = await context.ask("links", (admin, how) => admin.incomingLinks(how));
+    const incoming = await context.query("links", (admin, how) => admin.incomingLinks(how));
     const below = incoming.length === 0 ? [] : [incomingTable(context, incoming)];
     if (call.options.incoming) {
       return context.emit(incoming, () => below[0] ?? "No other cluster is linked to this one.");
     }
-    const links = await context.ask("links", (admin, how) => admin.links(how));
+    const links = await context.query("links", (admin, how) => admin.links(how));
     return context.emit(links, () => [outgoingTable(context, links), ...below].join("\n\n"));
   });
   const remove = link

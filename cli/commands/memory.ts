@@ -33,7 +33,7 @@ export function addMemory(program: Command, register: RegisterVerb): void {
 async function show(context: Context, prefix: string | undefined): Promise<ExitCode> {
   const { timeout: timeoutMs } = context.options;
   const namespace = prefix === undefined ? context.options.namespace : context.namespace;
-  const report = await context.ask("memory samples", (admin, how) =>
+  const report = await context.query("memory samples", (admin, how) =>
     admin.memory.report({ ...how, namespace, prefix, timeoutMs }),
   );
   return context.emit(recordOf(report), () => {

@@ -16,7 +16,7 @@ export function addNamespaceStats(namespace: Command, register: RegisterVerb): v
     .option("--by-shard", "add a row for each shard");
   register<StatsOption>(stats, async (context, call) => {
     const request = { name: call.args[0], byShard: call.options.byShard };
-    const report = await context.ask("statistics", (admin, how) =>
+    const report = await context.query("statistics", (admin, how) =>
       admin.namespaceStats(request, how),
     );
     return context.emit(report, () => {

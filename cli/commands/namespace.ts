@@ -23,7 +23,7 @@ import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
 import { changesText, dryRunText } from "../output/changes.js";
 import { helpSection } from "../output/help.js";
-import { durationText, facts, sizeText, table } from "../output/table.js";
+import { durationText, propertyTable, sizeText, table } from "../output/table.js";
 import { argument, type RegisterVerb } from "../verb.js";
 import { addNamespaceRecover } from "./namespace-recover.js";
 import { addNamespaceStats } from "./namespace-stats.js";
@@ -38,7 +38,7 @@ export function addNamespace(program: Command, register: RegisterVerb): void {
     .command("namespace")
     .description("manage namespaces and their settings");
   register(namespace.command("list").description("list namespaces"), async (context) => {
-    const namespaces = await context.ask("namespaces", (admin, how) => admin.namespaces(how));
+    const namespaces = await context.query("namespaces", (admin, how) => admin.namespaces(how));
     return context.emit(namespaces.map(namespaceRecord), () => namespaceTable(namespaces));
   });
   const get = namespace
@@ -49,7 +49,7 @@ export function addNamespace(program: Command, register: RegisterVerb): void {
     const name = checkedName(argument(call, 0));
     return show(
       context,
-      await context.ask(`namespace ${name}`, (admin, how) => admin.namespace(name, how)),
+      await context.query(`namespace ${name}`, (admin, how) => admin.namespace(name, how)),
     );
   });
   addCreate(namespace, register);
@@ -170,7 +170,7 @@ async function finish(
   { name, change, wait, before }: CommittedChange,
 ): Promise<ExitCode> {
   if (wait) await effective(context, name, change);
-  const namespace = await applied(context, name, change);
+  const namespace = await awaitApplied(context, name, change);
   if (before === undefined) return show(context, namespace);
   return context.emit(namespaceRecord(namespace), () => {
     recordInactiveReadMode(context, namespace);
@@ -187,7 +187,7 @@ function recordInactiveReadMode(context: Context, { readModeWaits }: NamespaceVi
 
 async function effective(context: Context, name: string, change: ChangeView): Promise<void> {
   const { admin } = context.client;
-  await context.during(
+  await context.withProgress(
     `waiting for every shard to apply change ${change.index} to namespace ${name}`,
     admin.waitEffective(name, change.index, { timeoutMs: context.waitMs }),
     `the change to namespace ${name} is committed; the remaining shards will apply it shortly`,
@@ -195,7 +195,11 @@ async function effective(context: Context, name: string, change: ChangeView): Pr
 }
 
 /** Returns the namespace once the responding node has applied the change. */
-async function applied(context: Context, name: string, change: ChangeView): Promise<NamespaceView> {
+async function awaitApplied(
+  context: Context,
+  name: string,
+  change: ChangeView,
+): Promise<NamespaceView> {
   const deadline = performance.now() + (context.options.timeout ?? 5000);
   for (;;) {
     try {
@@ -258,7 +262,7 @@ function show(context: Context, namespace: NamespaceView): ExitCode {
     const { configVersion, effectiveVersion, generation } = namespace;
     recordInactiveReadMode(context, namespace);
     const behind = effectiveVersion < configVersion ? " (not yet applied by every shard)" : "";
-    const head = facts([
+    const head = propertyTable([
       ["namespace", namespace.name],
       ["version", `${configVersion}${behind}`],
       ["generation", generation],
@@ -268,7 +272,7 @@ function show(context: Context, namespace: NamespaceView): ExitCode {
 }
 
 function configText(config: NamespaceConfig): string {
-  return facts(
+  return propertyTable(
     settingRows.map(([key, setting]) => [setting.name, valueText(setting, config[key])]),
   );
 }
@@ -283,7 +287,7 @@ async function warnOfBareNumbers(context: Context, assignments: readonly string[
     if (ms === undefined) continue;
     const isBare = context.isBareNumber(text);
     context.milliseconds(`${name}=`, { ms, text });
-    if (isBare) await context.confirmed(`Set ${name} to ${durationText(ms)}?`);
+    if (isBare) await context.confirm(`Set ${name} to ${durationText(ms)}?`);
   }
 }
 

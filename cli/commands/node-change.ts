@@ -6,8 +6,8 @@ import { CacheError, type NodeView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { NotFoundError } from "../exit-code.js";
 import { argument, type RegisterVerb } from "../verb.js";
-import { type BeginOptions, follow, untilEnded, withBeginOptions } from "./operation.js";
-import { evenOut } from "./rebalance.js";
+import { awaitCompletion, type BeginOptions, follow, withBeginOptions } from "./operation.js";
+import { runRebalance } from "./rebalance.js";
 
 /** Milliseconds that a newly started node may take to register. */
 const registrationMs = 15_000;
@@ -17,7 +17,10 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
   register<BeginOptions>(withName(withBeginOptions(add)), async (context, call) => {
     const name = argument(call, 0);
     const { admin } = context.client;
-    const node = await context.during(`waiting for node ${name}`, registered(context, name));
+    const node = await context.withProgress(
+      `waiting for node ${name}`,
+      awaitRegistration(context, name),
+    );
     const { reason } = call.options;
     if (node.state !== "ACTIVE") {
       const back = admin.setNodeState({ node: name, state: "ACTIVE", reason });
@@ -27,7 +30,7 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
       value: { node: name, moves: 0 },
       text: `${name} already has its share of the shards`,
     };
-    return evenOut(context, call, { onto: name, ...result });
+    return runRebalance(context, call, { onto: name, ...result });
   });
   const drain = node.command("drain").description("move all replicas off a node");
   register<BeginOptions>(withName(withBeginOptions(drain)), async (context, call) => {
@@ -46,12 +49,12 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
     const { reason } = call.options;
     const present = await nodeNamed(context, name);
     if (present.pid !== null && present.state === "ACTIVE") {
-      await context.confirmed(`${name} is healthy. Remove it from the cluster permanently?`);
+      await context.confirm(`${name} is healthy. Remove it from the cluster permanently?`);
     }
     if (present.state === "ACTIVE" || present.state === "DRAINING") {
       const drain = admin.setNodeState({ node: name, state: "DRAINING", reason });
       const { id } = await context.change(`starting to drain ${name}`, drain);
-      await untilEnded(
+      await awaitCompletion(
         context,
         id,
         `; ${name} is not removed yet: run \`node remove\` again to finish`,
@@ -71,7 +74,7 @@ function addReload(node: Command, register: RegisterVerb): void {
   register(withName(reload), async (context, call) => {
     const { id, address } = await nodeNamed(context, argument(call, 0));
     const work = context.client.admin.reloadNode(address, { timeoutMs: context.options.timeout });
-    const { inEffect, needRestart } = await context.during(`reloading ${id}`, work);
+    const { inEffect, needRestart } = await context.withProgress(`reloading ${id}`, work);
     return context.emit({ node: id, inEffect, needRestart }, () => {
       const parts = [
         inEffect.length === 0 ? "no changes applied" : `applied ${inEffect.join(", ")}`,
@@ -99,14 +102,14 @@ export async function nodeNamed(context: Context, name: string): Promise<NodeVie
 }
 
 /** Waits for a newly started node to join the cluster. */
-async function registered(context: Context, name: string): Promise<NodeView> {
+async function awaitRegistration(context: Context, name: string): Promise<NodeView> {
   const deadline = performance.now() + (context.options.timeout ?? registrationMs);
   for (;;) {
     try {
       const node = await nodeNamed(context, name);
       const isHeard = node.state !== "FENCED";
       if (node.pid !== null && isHeard) return node;
-      if (performance.now() > deadline) throw new CacheError("CONFLICT", absenceOf(node));
+      if (performance.now() > deadline) throw new CacheError("CONFLICT", unavailableReason(node));
     } catch (error) {
       if (!(error instanceof NotFoundError) || performance.now() > deadline) throw error;
     }
@@ -115,7 +118,7 @@ async function registered(context: Context, name: string): Promise<NodeView> {
 }
 
 /** Why a node cannot take shards. */
-function absenceOf({ id, state, pid }: NodeView): string {
+function unavailableReason({ id, state, pid }: NodeView): string {
   if (state === "GONE") {
     return `${id} was removed from the cluster; to rejoin, start it with an empty data directory`;
   }

@@ -11,7 +11,7 @@ import { addNodeChanges } from "./node-change.js";
 export function addNode(program: Command, register: RegisterVerb): void {
   const node = program.command("node").description("list, add, drain and remove nodes");
   register(node.command("list").description("list nodes"), async (context) => {
-    const nodes = await context.ask("nodes", (admin, how) => admin.nodes(how));
+    const nodes = await context.query("nodes", (admin, how) => admin.nodes(how));
     return context.emit(nodes.map(nodeRecord), () => nodeTable(context, nodes));
   });
   addNodeChanges(node, register);
@@ -54,20 +54,20 @@ export function nodeTable(context: Context, nodes: readonly NodeView[]): string 
     ],
     nodes.map((node) => [
       node.id,
-      isSilent(node) ? colours.red("unreachable") : stateColour(colours, node.state),
-      isSilent(node) ? "–" : stateColour(colours, node.raftRole),
+      isUnresponsive(node) ? colours.red("unreachable") : stateColour(colours, node.state),
+      isUnresponsive(node) ? "–" : stateColour(colours, node.raftRole),
       node.address,
       node.httpAddress === "" ? "–" : node.httpAddress,
       node.pid ?? "–",
       location(node),
       isServing(node) ? node.primaries : colours.red(`${node.serving ?? 0} of ${node.primaries}`),
-      isSilent(node) && node.backups > 0 ? colours.red(`0 of ${node.backups}`) : node.backups,
+      isUnresponsive(node) && node.backups > 0 ? colours.red(`0 of ${node.backups}`) : node.backups,
     ]),
   );
 }
 
 /** Whether the node is unresponsive, so that its last known state is stale. */
-function isSilent({ pid, state }: NodeView): boolean {
+function isUnresponsive({ pid, state }: NodeView): boolean {
   return pid === null && state !== "GONE";
 }
 

@@ -5,7 +5,7 @@ import type { Command } from "commander";
 import { CacheError, type ChangeView, type OperationView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, NotFoundError } from "../exit-code.js";
-import { bytesText, facts, sizeText, table } from "../output/table.js";
+import { bytesText, propertyTable, sizeText, table } from "../output/table.js";
 import { argument, type Call, operationArgument, type RegisterVerb } from "../verb.js";
 
 /** Options of every command that starts an operation. */
@@ -18,7 +18,7 @@ export type BeginOptions = {
 /** Milliseconds between polls of an operation. */
 const pollMs = 200;
 /** The resolution of the progress bar. */
-const barParts = 1000;
+const barSteps = 1000;
 
 export function addOperation(program: Command, register: RegisterVerb): void {
   const operation = program
@@ -28,7 +28,7 @@ export function addOperation(program: Command, register: RegisterVerb): void {
   list.option("--all", "include finished operations");
   register<{ all?: boolean }>(list, async (context, call) => {
     const ended = call.options.all ?? false;
-    const operations = await context.ask("operations", (admin, how) =>
+    const operations = await context.query("operations", (admin, how) =>
       admin.operations({ ended }, how),
     );
     return context.emit(operations, () => operationTable(operations));
@@ -39,7 +39,7 @@ export function addOperation(program: Command, register: RegisterVerb): void {
     .argument("<id>");
   register(show, async (context, call) => {
     const id = operationArgument(argument(call, 0));
-    const matches = await context.ask(`operation ${id}`, (admin, how) =>
+    const matches = await context.query(`operation ${id}`, (admin, how) =>
       admin.operations({ ids: [id] }, how),
     );
     const [first, ...parts] = ordered(matches, id);
@@ -65,11 +65,14 @@ function addCancel(operation: Command, register: RegisterVerb): void {
     const id = operationArgument(argument(call, 0));
     const { admin } = context.client;
     const work = admin.cancelOperation({ id, reason: call.options.reason });
-    const change = await unlessSo(context.change(`cancelling operation ${id}`, work), async () => {
-      return (await admin.operations({ ids: [id] })).some((one) => {
-        return one.id === id && one.phase === "aborted";
-      });
-    });
+    const change = await unlessApplied(
+      context.change(`cancelling operation ${id}`, work),
+      async () => {
+        return (await admin.operations({ ids: [id] })).some((one) => {
+          return one.id === id && one.phase === "aborted";
+        });
+      },
+    );
     const index = change?.index ?? null;
     return context.emit({ id, cancelled: true, index }, () => {
       return change === undefined ? `${id} was already cancelled` : `cancelled ${id}`;
@@ -81,15 +84,15 @@ function addCancel(operation: Command, register: RegisterVerb): void {
  * Makes a change idempotent for scripts. Returns undefined if it was rejected as already applied.
  * @throws {CacheError} any other rejection
  */
-export async function unlessSo<Result>(
+export async function unlessApplied<Result>(
   change: Promise<Result>,
-  isSo: () => Promise<boolean>,
+  isApplied: () => Promise<boolean>,
 ): Promise<Result | undefined> {
   try {
     return await change;
   } catch (error) {
-    const mayBeSo = error instanceof CacheError && error.code === "CONFLICT";
-    if (mayBeSo && (await isSo())) return undefined;
+    const mayBeApplied = error instanceof CacheError && error.code === "CONFLICT";
+    if (mayBeApplied && (await isApplied())) return undefined;
     throw error;
   }
 }
@@ -114,7 +117,7 @@ export async function followToEnd(
   { begun, goal }: { readonly begun: Promise<ChangeView>; readonly goal: Goal },
 ): Promise<ExitCode> {
   let running: OperationView | undefined;
-  const change = await unlessSo(begun, async () => {
+  const change = await unlessApplied(begun, async () => {
     running = (await context.client.admin.operations()).find(goal.isPursuedBy);
     return running !== undefined || (await goal.isReached());
   });
@@ -143,7 +146,7 @@ export async function follow(
 }
 
 async function ended(context: Context, id: number): Promise<ExitCode> {
-  const last = await untilEnded(context, id);
+  const last = await awaitCompletion(context, id);
   return context.emit(last, () => operationText(last, []));
 }
 
@@ -152,7 +155,7 @@ async function ended(context: Context, id: number): Promise<ExitCode> {
  * @param afterwards what the command would do next; shown after an interrupt or a timeout
  * @throws {CacheError} CONFLICT when it was cancelled, DEADLINE_EXCEEDED after --timeout
  */
-export async function untilEnded(
+export async function awaitCompletion(
   context: Context,
   id: number,
   afterwards?: string,
@@ -163,7 +166,11 @@ export async function untilEnded(
   const watch = `watch it with \`cachectl operation watch ${id}\``;
   const cancel = `cancel it with \`cachectl operation cancel ${id}\``;
   const goesOn = `operation ${id} is still running: ${watch}, or ${cancel}${afterwards ?? ""}`;
-  using progress = context.progress({ what: `operation ${id}`, total: barParts, goesOn });
+  using progress = context.progress({
+    what: `operation ${id}`,
+    total: barSteps,
+    backgroundWork: goesOn,
+  });
   for (;;) {
     const operations = await context.client.admin.operations({ ids: [id] });
     const [operation] = ordered(operations, id);
@@ -172,7 +179,7 @@ export async function untilEnded(
       const why = operation.outcome === "" ? "" : `: ${operation.outcome}`;
       throw new CacheError("CONFLICT", `operation ${id} was ${operation.phase}${why}`);
     }
-    progress.update(Math.floor(barParts * shareOf(operation)), detailOf(operation, rate));
+    progress.update(Math.floor(barSteps * shareOf(operation)), detailOf(operation, rate));
     if (performance.now() > deadline) {
       throw new CacheError("DEADLINE_EXCEEDED", goesOn);
     }
@@ -244,7 +251,7 @@ function operationTable(operations: readonly OperationView[]): string {
 
 function operationText(operation: OperationView, parts: readonly OperationView[]): string {
   const { id, kind, phase, step, reason, outcome, progress } = operation;
-  const text = facts([
+  const text = propertyTable([
     ["operation", id],
     ["kind", kind],
     ["target", subjectOf(operation)],

@@ -16,7 +16,9 @@ export function addOrigin(program: Command, register: RegisterVerb): void {
   register(
     origin.command("status").description("show the workers, their state and counters"),
     async (context) => {
-      const workers = await context.ask("origin workers", (admin, how) => admin.originWorkers(how));
+      const workers = await context.query("origin workers", (admin, how) =>
+        admin.originWorkers(how),
+      );
       return context.emit(workers, () => workersTable(workers));
     },
   );
@@ -31,7 +33,7 @@ export function addOrigin(program: Command, register: RegisterVerb): void {
     const { timeout: timeoutMs } = context.options;
     const { admin } = await context.connected();
     const work = admin.inspectOrigin(argument(call, 0), { sample, timeoutMs });
-    const inspection = await context.during("comparing items with their rows", work);
+    const inspection = await context.withProgress("comparing items with their rows", work);
     const { sampled, compared, wrong, wrongKeys } = inspection;
     context.emit(inspection, () => {
       const result = `${wrong} of ${compared} compared items mismatch (${sampled} sampled)`;
@@ -52,7 +54,7 @@ function addFailed(origin: Command, register: RegisterVerb): void {
     verb("failed", "list write-behind changes that the origin rejected"),
     async (context, call) => {
       const namespace = argument(call, 0);
-      const failed = await context.ask("rejected changes", (admin, how) =>
+      const failed = await context.query("rejected changes", (admin, how) =>
         admin.failedWrites(namespace, how),
       );
       return context.emit(failed, () => failedTable(failed));
@@ -70,7 +72,7 @@ function addFailed(origin: Command, register: RegisterVerb): void {
       if (keys.length > 0 === (call.options.all ?? false)) {
         throw new UsageError("specify either keys or --all");
       }
-      const settled = await context.ask(`the result of the ${action}`, (admin, how) =>
+      const settled = await context.query(`the result of the ${action}`, (admin, how) =>
         admin.settleFailedWrites(namespace, { action, keys }, how),
       );
       const done = { retry: "resent", drop: "discarded" }[action];

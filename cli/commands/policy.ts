@@ -45,7 +45,7 @@ function onlyFile(path: string, previous: string | undefined): string {
 
 async function exportPolicy(context: Context): Promise<ExitCode> {
   const { policyRecord, policyYaml } = await import("../policy-file.js");
-  const policy = await context.ask("the policy", (admin) =>
+  const policy = await context.query("the policy", (admin) =>
     admin.policy.export().catch(async (error: unknown) => {
       if (!(error instanceof CacheError) || error.code !== "PERMISSION_DENIED") throw error;
       const partial = await admin.policy.export({ users: false });
@@ -76,8 +76,8 @@ async function applyPolicy(context: Context, { options }: Call<ApplyFlags>): Pro
       ? undefined
       : await context.change("applying the policy", client.admin.policy.apply(policy, options));
   if (options.wait) {
-    const goesOn = "the policy is committed; the remaining shards will apply it shortly";
-    await context.during("waiting for every shard", untilEffective(context), goesOn);
+    const backgroundWork = "the policy is committed; the remaining shards will apply it shortly";
+    await context.withProgress("waiting for every shard", untilEffective(context), backgroundWork);
   }
   const summary = applied === undefined ? "" : `\napplied at index ${applied.index}`;
   const index = applied?.index ?? null;
@@ -101,7 +101,7 @@ async function preview(
   try {
     const onWarning = (text: string): void => context.note(`cachectl: ${file.locate(text)}`);
     const diff = context.client.admin.policy.diff(policy, { prune, force, onWarning });
-    return { policy, changes: await context.during("comparing the policy", diff) };
+    return { policy, changes: await context.withProgress("comparing the policy", diff) };
   } catch (error) {
     if (!(error instanceof CacheError)) throw error;
     // A preview changes nothing, even if it times out.

@@ -45,10 +45,10 @@ export async function withQueueSettings(
 
 async function versionBlocker(context: Context): Promise<string | undefined> {
   for (let check = 1; ; check++) {
-    const status = await context.ask("the cluster version", (admin, how) => admin.status(how));
+    const status = await context.query("the cluster version", (admin, how) => admin.status(how));
     if (status.version >= durableSince) return undefined;
-    const isRising = status.nextVersion !== null && status.nextVersionWaitsFor.length === 0;
-    if (!isRising || check === upgradeWait.looksMax) {
+    const isUpgrading = status.nextVersion !== null && status.nextVersionWaitsFor.length === 0;
+    if (!isUpgrading || check === upgradeWait.looksMax) {
       return `it needs cluster version ${durableSince}, and this cluster has ${status.version}`;
     }
     await delay(upgradeWait.everyMs);

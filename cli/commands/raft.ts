@@ -11,7 +11,7 @@ import { addRecover } from "./recover.js";
 import { addVoterChanges } from "./voters.js";
 
 /** A node that did not respond. */
-type Silent = { readonly node: string; readonly address: string; readonly error: string };
+type Unresponsive = { readonly node: string; readonly address: string; readonly error: string };
 
 /** The timeout per node. */
 const requestMs = 1500;
@@ -23,7 +23,7 @@ export function addRaft(program: Command, register: RegisterVerb): void {
   register(
     raft.command("status").description("show the Raft state of each node"),
     async (context) => {
-      const views = await context.during("querying every node", viewsOf(context));
+      const views = await context.withProgress("querying every node", viewsOf(context));
       if (!views.some(isView)) {
         throw new CacheError("NO_LEADER", `no node responded: ${views.map(errorText).join("; ")}`);
       }
@@ -44,7 +44,7 @@ type Target = { readonly node: string; readonly address: string };
  * Queries every known node. The endpoints are always queried too, since the addresses that nodes
  * use among themselves may not be reachable from here.
  */
-async function viewsOf(context: Context): Promise<readonly (RaftView | Silent)[]> {
+async function viewsOf(context: Context): Promise<readonly (RaftView | Unresponsive)[]> {
   const endpoints = context.client.endpoints;
   const pending = Promise.all(endpoints.map((address) => ask(context, { node: address, address })));
   const status = await context.client.admin.status().catch(() => undefined);
@@ -63,7 +63,7 @@ async function viewsOf(context: Context): Promise<readonly (RaftView | Silent)[]
 }
 
 /** Whether there is a leader, or how many voters are missing to elect one. */
-function problemOf(views: readonly (RaftView | Silent)[]): string | undefined {
+function problemOf(views: readonly (RaftView | Unresponsive)[]): string | undefined {
   const responses = views.filter(isView);
   const newest = responses.reduce((a, b) => (b.appliedIndex > a.appliedIndex ? b : a));
   const { voters } = newest;
@@ -78,7 +78,7 @@ function problemOf(views: readonly (RaftView | Silent)[]): string | undefined {
     : `No leader: ${who}, but a quorum requires ${needed}.`;
 }
 
-async function ask(context: Context, target: Target): Promise<RaftView | Silent> {
+async function ask(context: Context, target: Target): Promise<RaftView | Unresponsive> {
   const timeoutMs = Math.min(requestMs, context.options.timeout ?? requestMs);
   try {
     return await context.client.admin.raftStatus(target.address, { timeoutMs });
@@ -88,15 +88,15 @@ async function ask(context: Context, target: Target): Promise<RaftView | Silent>
   }
 }
 
-function isView(view: RaftView | Silent): view is RaftView {
+function isView(view: RaftView | Unresponsive): view is RaftView {
   return "role" in view;
 }
 
-function errorText(view: RaftView | Silent): string {
+function errorText(view: RaftView | Unresponsive): string {
   return isView(view) ? "" : view.error;
 }
 
-function raftTable(context: Context, views: readonly (RaftView | Silent)[]): string {
+function raftTable(context: Context, views: readonly (RaftView | Unresponsive)[]): string {
   const { colours } = context;
   return table(
     [

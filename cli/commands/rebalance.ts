@@ -19,7 +19,7 @@ export function addRebalance(program: Command, register: RegisterVerb): void {
     .option("--onto <node>", "move shards only to this node");
   register<Onto>(plan, async (context, call) => {
     const { onto } = call.options;
-    const planned = await context.ask("the rebalance plan", (admin, how) =>
+    const planned = await context.query("the rebalance plan", (admin, how) =>
       admin.planRebalance({ onto }, how),
     );
     return showPlan(context, planned);
@@ -32,7 +32,7 @@ export function addRebalance(program: Command, register: RegisterVerb): void {
   );
   register<Onto & BeginOptions>(apply, (context, call) => {
     const result = { value: { moves: 0 }, text: "the cluster is balanced: nothing to move" };
-    return evenOut(context, call, { onto: call.options.onto, ...result });
+    return runRebalance(context, call, { onto: call.options.onto, ...result });
   });
 }
 
@@ -40,7 +40,7 @@ export function addRebalance(program: Command, register: RegisterVerb): void {
  * Moves shards until every node, or `onto`, has its share.
  * @param options `value` and `text` are the output when there is nothing to move
  */
-export async function evenOut(
+export async function runRebalance(
   context: Context,
   call: Call<BeginOptions>,
   options: { readonly onto?: string | undefined } & Pick<Goal, "value" | "text">,

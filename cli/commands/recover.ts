@@ -8,7 +8,7 @@ import { resolve } from "node:path";
 import type { Command } from "commander";
 import { CacheError } from "../../src/sdk/index.js";
 import { UsageError } from "../exit-code.js";
-import { facts } from "../output/table.js";
+import { propertyTable } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
 
 type Options = { readonly fromSnapshot: string; readonly data: string; readonly id: string };
@@ -37,7 +37,7 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
       const others = recovered.nodes.filter((node) => node !== id).join(", ") || "none";
       const contents =
         recovered.journalFiles > 0 ? "with the durable data of that node" : "all empty";
-      const text = facts([
+      const text = propertyTable([
         ["cluster", recovered.clusterId],
         ["log index", recovered.index],
         ["shards", `${recovered.shards}, ${contents}`],

@@ -5,7 +5,7 @@ import type { Command } from "commander";
 import type { RegionSettingsView, RegionsView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
-import { durationText, facts, sizeText, table } from "../output/table.js";
+import { durationText, propertyTable, sizeText, table } from "../output/table.js";
 import { argument, type RegisterVerb } from "../verb.js";
 import { showSettingsPlan } from "./settings-plan.js";
 
@@ -39,7 +39,7 @@ function addHome(region: Command, register: RegisterVerb): void {
       if (there.length > 0 && !dryRun) {
         const still = there.length === 1 ? "still responds" : "still respond";
         const text = `Region ${present} is not lost: ${there.join(", ")} ${still}`;
-        await context.confirmed(`${text}. Discard the data that exists only in ${present}?`);
+        await context.confirm(`${text}. Discard the data that exists only in ${present}?`);
       }
       settings["lost_region"] = present;
     }
@@ -80,7 +80,7 @@ async function change(
 }
 
 function regionsOf(context: Context): Promise<RegionsView> {
-  return context.ask("regions", (admin, how) => admin.regions(how));
+  return context.query("regions", (admin, how) => admin.regions(how));
 }
 
 function show(context: Context, view: RegionsView): ExitCode {
@@ -106,7 +106,7 @@ function show(context: Context, view: RegionsView): ExitCode {
         region.followers,
       ]),
     );
-    return view.home === null ? rows : `${facts(regionTexts(view))}\n\n${rows}`;
+    return view.home === null ? rows : `${propertyTable(regionTexts(view))}\n\n${rows}`;
   });
 }
 

@@ -8,9 +8,9 @@ import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
 import { Replay } from "../load/cache-aside.js";
 import { percentileMs } from "../load/latency.js";
-import { giveUpMs } from "../load/persistent.js";
+import { defaultTimeoutMs } from "../load/persistent.js";
 import { TraceReader } from "../load/trace-reader.js";
-import { facts } from "../output/table.js";
+import { propertyTable } from "../output/table.js";
 import { argument, choiceOption, integerOption, type RegisterVerb, sizeOption } from "../verb.js";
 
 type Flags = {
@@ -68,8 +68,8 @@ async function replayed(
   }, 200);
   try {
     const items = await context.items();
-    const patienceMs = timeoutOf(context.options.timeout);
-    const work = run.run({ trace, items, concurrency, valueBytes, patienceMs });
+    const timeoutMs = timeoutOf(context.options.timeout);
+    const work = run.run({ trace, items, concurrency, valueBytes, timeoutMs });
     await context.stoppable(() => run.stop(), work);
   } finally {
     clearInterval(shown);
@@ -78,7 +78,7 @@ async function replayed(
 
 /** At least the duration of a failover, so that a short `--timeout` does not fail the replay. */
 function timeoutOf(timeoutMs = 0): number {
-  return Math.max(giveUpMs, timeoutMs);
+  return Math.max(defaultTimeoutMs, timeoutMs);
 }
 
 function finish(context: Context, run: Replay): ExitCode {
@@ -94,7 +94,7 @@ function finish(context: Context, run: Replay): ExitCode {
     context.note(`cachectl: ${errors} requests failed; last error: ${outcomes.lastError.message}`);
   }
   context.emit({ requests, hits, hitRatio, errors, longestErrorMs, p50Ms, p99Ms }, () =>
-    facts([
+    propertyTable([
       ["requests", requests],
       ["hits", hits],
       ["hit ratio", hitRatio.toFixed(4)],
@@ -134,7 +134,7 @@ async function prepare(context: Context, flags: Flags): Promise<void> {
     await admin.setNamespace(name, config);
     index = (await admin.flushNamespace(name, { wait: false })).index;
   }
-  await context.during(
+  await context.withProgress(
     `waiting for every shard to apply the settings of namespace ${name}`,
     admin.waitEffective(name, index, { timeoutMs: context.waitMs }),
     `namespace ${name} was set up, but the replay had not started`,
@@ -144,7 +144,7 @@ async function prepare(context: Context, flags: Flags): Promise<void> {
 /** An upper limit on the bytes of an item besides its value. */
 const itemOverheadBytes = 256;
 /** Headroom for an uneven distribution of items over shards. */
-const unevenness = 2;
+const skewFactor = 2;
 const budgetMin = 16 * 1024 * 1024;
 
 /** The config of the namespace. With --items, the limit on bytes must never evict an item. */
@@ -154,7 +154,7 @@ function configOf(flags: Flags): Record<string, string> {
   if (flags.items !== undefined) {
     // A value may also be rounded up to a size class, by at most a quarter.
     const itemBytes = Math.ceil(flags.valueBytes * 1.25) + itemOverheadBytes;
-    const maxBytes = Math.max(budgetMin, flags.items * itemBytes * unevenness);
+    const maxBytes = Math.max(budgetMin, flags.items * itemBytes * skewFactor);
     config["max_items"] = `${flags.items}`;
     config["max_bytes"] = `${maxBytes}`;
   }

@@ -8,10 +8,16 @@ import { CacheError } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { NotFoundError } from "../exit-code.js";
 import { stateColour } from "../output/colour.js";
-import { facts, table } from "../output/table.js";
+import { propertyTable, table } from "../output/table.js";
 import { argument, integerOption, type RegisterVerb, shardArgument } from "../verb.js";
 import { nodeNamed } from "./node-change.js";
-import { type BeginOptions, follow, followToEnd, unlessSo, withBeginOptions } from "./operation.js";
+import {
+  type BeginOptions,
+  follow,
+  followToEnd,
+  unlessApplied,
+  withBeginOptions,
+} from "./operation.js";
 import { showPlan } from "./rebalance.js";
 
 export function addShard(program: Command, register: RegisterVerb): void {
@@ -19,13 +25,13 @@ export function addShard(program: Command, register: RegisterVerb): void {
     .command("shard")
     .description("list, move, split, merge and fail over shards");
   register(shard.command("list").description("list shards"), async (context) => {
-    const shards = await present(context, []);
+    const shards = await currentShards(context, []);
     return context.emit(shards.map(shardRecord), () => shardTable(context, shards));
   });
   const show = shard.command("show").description("show a shard").argument("<id>", "shard ID");
   register(show, async (context, call) => {
     const id = shardArgument(argument(call, 0));
-    const [view] = await present(context, [id]);
+    const [view] = await currentShards(context, [id]);
     if (view === undefined) throw new NotFoundError(`shard ${id} not found`);
     return context.emit(shardDetail(view), () => shardText(context, view));
   });
@@ -69,7 +75,7 @@ function addMove(shard: Command, register: RegisterVerb): void {
         text: `shard ${id} is already on ${to}`,
       };
       if (call.options.dryRun) {
-        const plan = await unlessSo(admin.planMove(request), goal.isReached);
+        const plan = await unlessApplied(admin.planMove(request), goal.isReached);
         context.note("dry run; nothing was changed");
         return plan ? showPlan(context, plan) : context.emit(goal.value, () => goal.text);
       }
@@ -112,8 +118,8 @@ function addMerge(shard: Command, register: RegisterVerb): void {
     const { reason, requestId } = call.options;
     const [shard, other] = [shardArgument(argument(call, 0)), shardArgument(argument(call, 1))];
     const work = context.client.admin.mergeShards({ shard, other, reason }, { requestId });
-    const doing = `starting to merge shards ${shard} and ${other}`;
-    return follow(context, await context.change(doing, work), call);
+    const activity = `starting to merge shards ${shard} and ${other}`;
+    return follow(context, await context.change(activity, work), call);
   });
 }
 
@@ -135,9 +141,12 @@ function addFailover(shard: Command, register: RegisterVerb): void {
       const { to, force, reason, wait } = call.options;
       const before = await shardOf(admin, id);
       const work = admin.failover({ shard: id, to, force, reason });
-      const change = await unlessSo(context.change(`failing over shard ${id}`, work), async () => {
-        return to !== undefined && primaryOf(await shardOf(admin, id)) === to;
-      });
+      const change = await unlessApplied(
+        context.change(`failing over shard ${id}`, work),
+        async () => {
+          return to !== undefined && primaryOf(await shardOf(admin, id)) === to;
+        },
+      );
       if (change === undefined) {
         const result = shardRecord(await shardOf(admin, id));
         return context.emit({ shard: id, index: null, operation: null, result }, () => {
@@ -148,7 +157,7 @@ function addFailover(shard: Command, register: RegisterVerb): void {
         throw new CacheError("CONFLICT", `shard ${id} changed concurrently; check it and retry`);
       }
       const epoch = before.record.epoch;
-      const after = wait ? await installed(context, { id, epoch }) : undefined;
+      const after = wait ? await awaitNewPrimary(context, { id, epoch }) : undefined;
       const record = { index: change.index, operation: change.id };
       return context.emit(
         { shard: id, ...record, ...(after ? { result: shardRecord(after) } : {}) },
@@ -162,7 +171,7 @@ function addFailover(shard: Command, register: RegisterVerb): void {
 }
 
 /** Waits until the shard has a primary of a later epoch. */
-async function installed(
+async function awaitNewPrimary(
   context: Context,
   before: { readonly id: number; readonly epoch: number },
 ): Promise<ShardStatus> {
@@ -179,7 +188,7 @@ async function installed(
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   };
-  return context.during(
+  return context.withProgress(
     `waiting for the new primary of shard ${before.id}`,
     check(),
     `the failover of shard ${before.id} continues; see \`cachectl shard show ${before.id}\``,
@@ -189,8 +198,11 @@ async function installed(
 /**
  * The shards' current state. The map lists each primary; the nodes report whether it is serving.
  */
-async function present(context: Context, ids: readonly number[]): Promise<readonly ShardStatus[]> {
-  const [shards, status] = await context.ask("shards", (admin, how) =>
+async function currentShards(
+  context: Context,
+  ids: readonly number[],
+): Promise<readonly ShardStatus[]> {
+  const [shards, status] = await context.query("shards", (admin, how) =>
     Promise.all([admin.shards(ids, how), admin.status()]),
   );
   const unserved = new Set(status.shards.unserved);
@@ -236,7 +248,7 @@ function shardDetail(shard: ShardStatus) {
 }
 
 function shardTable(context: Context, shards: readonly ShardStatus[]): string {
-  const areFollowed = shards.some(({ record }) => record.followers !== undefined);
+  const hasReadReplicas = shards.some(({ record }) => record.followers !== undefined);
   return table(
     [
       { head: "SHARD", align: "right" },
@@ -245,7 +257,7 @@ function shardTable(context: Context, shards: readonly ShardStatus[]): string {
       { head: "PRIMARY" },
       { head: "BACKUPS" },
       { head: "IN SYNC" },
-      ...(areFollowed ? [{ head: "READ REPLICAS" }] : []),
+      ...(hasReadReplicas ? [{ head: "READ REPLICAS" }] : []),
       { head: "EPOCH", align: "right" },
       { head: "CONFIG", align: "right" },
     ],
@@ -256,7 +268,7 @@ function shardTable(context: Context, shards: readonly ShardStatus[]): string {
       record.primary?.node ?? context.colours.red("none"),
       names(record.backups),
       names(record.inSync),
-      ...(areFollowed ? [names(record.followers ?? [])] : []),
+      ...(hasReadReplicas ? [names(record.followers ?? [])] : []),
       record.epoch,
       record.configVersion,
     ]),
@@ -265,7 +277,7 @@ function shardTable(context: Context, shards: readonly ShardStatus[]): string {
 
 function shardText(context: Context, { record, state }: ShardStatus): string {
   const primary = record.primary;
-  return facts([
+  return propertyTable([
     ["shard", record.id],
     ["state", stateColour(context.colours, state)],
     ["slots", `${record.slots.lo}–${record.slots.hi}`],

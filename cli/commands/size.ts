@@ -5,7 +5,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import { firstShardsFor } from "../../src/model/first-shards.js";
 import { limits } from "../../src/model/limits.js";
 import { UsageError } from "../exit-code.js";
-import { bytesText, facts, sizeText, table } from "../output/table.js";
+import { bytesText, propertyTable, sizeText, table } from "../output/table.js";
 import { type ClusterSize, sizeOf, type Workload } from "../sizing.js";
 import { choiceOption, integerOption, type RegisterVerb, sizeOption } from "../verb.js";
 
@@ -89,7 +89,7 @@ function textOf({ itemBytes, maxBytes, regions, needsWitness }: ClusterSize): st
   const witness = needsWitness ? "\nAdd a witness in a third region to keep a quorum." : "";
   return [
     table([{ head: "REGION" }, ...heads, { head: "LIMITED BY" }], rows),
-    facts([
+    propertyTable([
       ["size per item", bytesText(itemBytes)],
       ["max_bytes", `${maxBytes / mib}mb, for all namespaces together`],
       ["--shards", `${shardsFor(regions)}, so that the nodes fill evenly`],

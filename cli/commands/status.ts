@@ -9,7 +9,7 @@ import { CacheError, type ClusterStatus } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes } from "../exit-code.js";
 import { healthIn, stalenessWarning } from "../output/health.js";
-import { facts, sizeText, timeText } from "../output/table.js";
+import { propertyTable, sizeText, timeText } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
 import { emitNext, watch } from "../watch.js";
 import { upgradeText } from "./cluster.js";
@@ -22,7 +22,7 @@ export function addStatus(program: Command, register: RegisterVerb): void {
     .option("-w, --watch", "print the status again whenever it changes");
   register<{ watch?: boolean }>(status, async (context, call) => {
     if (call.options.watch) return watchStatus(context);
-    const report = await context.during("fetching status", context.client.admin.status());
+    const report = await context.withProgress("fetching status", context.client.admin.status());
     return context.emit(statusRecord(report), () => statusText(context, report));
   });
   const health = program
@@ -47,15 +47,15 @@ function watchStatus(context: Context): Promise<ExitCode> {
 async function showHealth(context: Context): Promise<ExitCode> {
   const pending = context.client.admin.status();
   // If no node responds, scripts still get the same fields.
-  const report = await context.during("fetching status", pending).catch((error: unknown) => {
+  const report = await context.withProgress("fetching status", pending).catch((error: unknown) => {
     if (error instanceof CacheError) return error;
     throw error;
   });
-  const isSilent = report instanceof CacheError;
-  const { isHealthy, summary } = isSilent
+  const isUnresponsive = report instanceof CacheError;
+  const { isHealthy, summary } = isUnresponsive
     ? { isHealthy: false, summary: report.message }
     : healthIn(report);
-  const shards = isSilent ? null : report.shards;
+  const shards = isUnresponsive ? null : report.shards;
   context.emit({ healthy: isHealthy, summary, shards }, () => {
     const { green, red } = context.colours;
     return `${isHealthy ? green("healthy") : red("unhealthy")}: ${summary}`;
@@ -68,7 +68,7 @@ function statusRecord(status: ClusterStatus) {
   const { clusterId, leader, term, mapVersion, shards, asOf } = status;
   const { version, nextVersion, nextVersionWaitsFor, lostVotes } = status;
   const nodes = status.nodes.map(nodeRecord);
-  const doubt = asOf === undefined || asOf.confirmed ? {} : { asOf };
+  const freshness = asOf === undefined || asOf.confirmed ? {} : { asOf };
   const versions = { version, nextVersion, nextVersionWaitsFor };
   const regions = status.regions === null ? {} : { regions: status.regions };
   const { recovering, disks = [], linkProblems = [] } = status;
@@ -81,7 +81,7 @@ function statusRecord(status: ClusterStatus) {
   const { redisRejections = {} } = status;
   const slowNodes = slowNodeProblems(status.delays ?? []).map(({ text }) => text);
   const slow = slowNodes.length === 0 ? {} : { slowNodes };
-  return { ...head, ...versions, lostVotes, redisRejections, ...slow, ...regions, ...doubt };
+  return { ...head, ...versions, lostVotes, redisRejections, ...slow, ...regions, ...freshness };
 }
 
 function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][] {
@@ -132,13 +132,13 @@ function statusText(context: Context, status: ClusterStatus): string {
   const { green, red, yellow } = context.colours;
   const { total, serving, underReplicated } = status.shards;
   const { isHealthy, isFlawless, summary: opening } = healthIn(status);
-  const doubt = status.asOf === undefined ? undefined : stalenessWarning(status.asOf);
+  const warning = status.asOf === undefined ? undefined : stalenessWarning(status.asOf);
   const servingText = `${serving} of ${total} serving`;
   const copies =
     underReplicated === 0
       ? green("none under-replicated")
       : yellow(`${underReplicated} under-replicated`);
-  const summary = facts([
+  const summary = propertyTable([
     ["cluster", status.clusterId],
     ["leader", status.leader === null ? red("none") : `${status.leader} (term ${status.term})`],
     ["map", status.mapVersion],
@@ -148,7 +148,7 @@ function statusText(context: Context, status: ClusterStatus): string {
   ]);
   const next = upgradeText(status);
   const text = [
-    next === undefined ? summary : `${summary}\n${facts([["upgrade", next]])}`,
+    next === undefined ? summary : `${summary}\n${propertyTable([["upgrade", next]])}`,
     nodeTable(context, status.nodes),
     ...setAsideTexts(status),
   ];
@@ -156,7 +156,7 @@ function statusText(context: Context, status: ClusterStatus): string {
     const rejected = `Redis requests rejected in the last hour (${reason}): ${count}`;
     text.push(`${yellow(rejected)}\n  ${remedyFor(reason)}`);
   }
-  if (doubt !== undefined) text.unshift(doubt);
+  if (warning !== undefined) text.unshift(warning);
   if (!isFlawless) text.unshift((isHealthy ? yellow : red)(`${opening}.`));
   return text.join("\n\n");
 }

@@ -7,14 +7,14 @@ import type { GrantView, UserView } from "../../src/sdk/index.js";
 import type { GivenDuration } from "../context.js";
 import { UsageError } from "../exit-code.js";
 import { table, timeText } from "../output/table.js";
-import { argument, type Call, collected, durationOption, type RegisterVerb } from "../verb.js";
+import { argument, type Call, collect, durationOption, type RegisterVerb } from "../verb.js";
 
 const namespacesHelp = "names, prefixes such as 'team-*', or '*' for all and the cluster itself";
 
 export function addUser(program: Command, register: RegisterVerb): void {
   const user = program.command("user").description("manage users, roles (RBAC) and tokens");
   register(user.command("list").description("list users"), async (context) => {
-    const users = await context.ask("users", (admin, how) => admin.users.list(how));
+    const users = await context.query("users", (admin, how) => admin.users.list(how));
     return context.emit(users.map(userRecord), () => usersTable(users));
   });
   const create = user
@@ -71,7 +71,7 @@ function addRevoke(user: Command, register: RegisterVerb): void {
     .argument("<name>")
     .argument("[role]", roles.join(", "))
     .argument("[namespaces...]", "the namespaces, exactly as they were granted")
-    .option("--token <id>", "token ID: the 12 characters after hf_ (repeatable)", collected)
+    .option("--token <id>", "token ID: the 12 characters after hf_ (repeatable)", collect)
     .option("--all-tokens", "revoke all of the user's tokens")
     .option("--certificates", "revoke all certificates issued to the user so far");
   register<RevokeFlags>(revoke, async (context, call) => {
@@ -107,8 +107,8 @@ function addToken(user: Command, register: RegisterVerb): void {
     const { expires } = call.options;
     const expiresAt =
       expires === undefined ? undefined : Date.now() + context.milliseconds("--expires ", expires);
-    const making = context.client.admin.users.newToken(name, { expiresAt });
-    const made = await context.change(`creating a token for ${name}`, making);
+    const creating = context.client.admin.users.newToken(name, { expiresAt });
+    const made = await context.change(`creating a token for ${name}`, creating);
     return context.emit({ name, ...made, expiresAt: expiresAt ?? null }, () => made.token);
   });
 }

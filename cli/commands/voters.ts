@@ -7,7 +7,7 @@ import type { Context } from "../context.js";
 import type { ExitCode } from "../exit-code.js";
 import { argument, type RegisterVerb } from "../verb.js";
 import { nodeNamed } from "./node-change.js";
-import { unlessSo } from "./operation.js";
+import { unlessApplied } from "./operation.js";
 
 type Force = { readonly force?: boolean };
 
@@ -24,7 +24,7 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
       const back = "to rejoin, start it with an empty data directory";
       throw new CacheError("CONFLICT", `${name} was removed from the cluster; ${back}`);
     }
-    return reached(context, `${name} has caught up`, (view) => hasCaughtUp(view, name));
+    return awaitChange(context, `${name} has caught up`, (view) => hasCaughtUp(view, name));
   });
   const promote = forced(raft.command("promote").description("promote a learner to voter"));
   register<Force>(promote.argument("<node>", "node ID"), async (context, call) => {
@@ -36,7 +36,7 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
     const { view } = await leaderView(context);
     const left = view?.voters.filter((id) => id !== name) ?? [];
     if (left.length === 1 && view?.voters.includes(name)) {
-      await context.confirmed(
+      await context.confirm(
         `${left[0]} would be the only voter, a single point of failure. Continue?`,
       );
     }
@@ -55,7 +55,7 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
     const lead = argument(call, 0);
     const work = context.client.admin.changeVoters({ lead });
     await context.change(`transferring leadership to ${lead}`, work);
-    return reached(context, `${lead} is the leader`, (view) => view.leader === lead);
+    return awaitChange(context, `${lead} is the leader`, (view) => view.leader === lead);
   });
 }
 
@@ -79,17 +79,17 @@ async function change(
       return !voters.includes(id) && (learners.includes(id) || !nodes.includes(id));
     });
   const work = context.client.admin.changeVoters(request).then(() => true);
-  const changed = await unlessSo(context.change("changing the voters", work), async () => {
+  const changed = await unlessApplied(context.change("changing the voters", work), async () => {
     const { view, nodes } = await leaderView(context);
     return view !== undefined && isDone(view, nodes);
   });
-  const isSo =
+  const isApplied =
     changed === undefined ? "the voters are already as requested" : "the voters have changed";
-  return reached(context, isSo, isDone);
+  return awaitChange(context, isApplied, isDone);
 }
 
 /** Waits until the leader reports the change, then shows the voters. */
-async function reached(
+async function awaitChange(
   context: Context,
   what: string,
   holds: (view: RaftView, nodes: readonly string[]) => boolean,
@@ -106,8 +106,12 @@ async function reached(
       await new Promise((resolve) => setTimeout(resolve, pollMs));
     }
   };
-  const goesOn = `the membership change continues; ${see}`;
-  const { leader, view } = await context.during(`waiting until ${what}`, check(), goesOn);
+  const backgroundWork = `the membership change continues; ${see}`;
+  const { leader, view } = await context.withProgress(
+    `waiting until ${what}`,
+    check(),
+    backgroundWork,
+  );
   const { voters, learners } = view;
   return context.emit({ leader, voters, learners }, () => {
     return `${what}: voters ${voters.join(", ")}; leader ${leader}`;

@@ -5,7 +5,7 @@
 import { createHistogram } from "node:perf_hooks";
 import type { NamespaceClient } from "../../src/sdk/index.js";
 import { recordMs } from "./latency.js";
-import { Outcomes, persist } from "./persistent.js";
+import { Outcomes, retry } from "./persistent.js";
 import type { TraceReader } from "./trace-reader.js";
 
 export type ReplayPlan = {
@@ -14,7 +14,7 @@ export type ReplayPlan = {
   readonly concurrency: number;
   readonly valueBytes: number;
   /** Milliseconds after which a request counts as failed. Default: ten seconds. */
-  readonly patienceMs?: number | undefined;
+  readonly timeoutMs?: number | undefined;
 };
 
 /** The progress of a replay. Its counts grow while it runs. */
@@ -56,10 +56,10 @@ export class Replay {
   }
 
   async #request(key: Uint8Array, value: Uint8Array, plan: ReplayPlan): Promise<void> {
-    const { items, patienceMs } = plan;
+    const { items, timeoutMs } = plan;
     const startedAt = performance.now();
     let hit = false;
-    const done = await persist(
+    const done = await retry(
       async (options) => {
         const lookup = await items.lookup(key, options());
         hit = lookup.status === "HIT";
@@ -68,7 +68,7 @@ export class Replay {
         }
       },
       this.outcomes,
-      patienceMs,
+      timeoutMs,
     );
     this.requests++;
     if (done && hit) this.hits++;

@@ -4,7 +4,7 @@
 import { CacheError, type CallOptions } from "../../src/sdk/index.js";
 
 /** Milliseconds after which a request counts as failed, unless more is allowed. */
-export const giveUpMs = 10_000;
+export const defaultTimeoutMs = 10_000;
 
 const pauseMs = 20;
 
@@ -48,10 +48,10 @@ export class Outcomes {
  * @returns whether it succeeded
  * @throws errors that a retry cannot fix: bugs and permanent rejections
  */
-export async function persist(
+export async function retry(
   request: (options: () => CallOptions) => Promise<void>,
   outcomes: Outcomes,
-  timeoutMs = giveUpMs,
+  timeoutMs = defaultTimeoutMs,
 ): Promise<boolean> {
   const startedAt = performance.now();
   let failed = false;

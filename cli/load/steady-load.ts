@@ -4,7 +4,7 @@
 import { createHistogram } from "node:perf_hooks";
 import { CacheError, type NamespaceClient } from "../../src/sdk/index.js";
 import { recordMs } from "./latency.js";
-import { Outcomes, persist } from "./persistent.js";
+import { Outcomes, retry } from "./persistent.js";
 
 export type LoadPlan = {
   readonly items: Pick<NamespaceClient<Uint8Array>, "lookup" | "set">;
@@ -50,12 +50,12 @@ export class SteadyLoad {
       while (next < plan.keys && !this.#stopped) {
         const key = keyOf(next++);
         const outcomes = new Outcomes();
-        await persist(
+        await retry(
           async (options) => void (await plan.items.set(key, value, options())),
           outcomes,
           fillTimeoutMs,
         );
-        if (outcomes.lastError !== undefined) throw notFilled(key, outcomes.lastError);
+        if (outcomes.lastError !== undefined) throw preloadError(key, outcomes.lastError);
       }
     });
   }
@@ -90,7 +90,7 @@ export class SteadyLoad {
     items: LoadPlan["items"],
   ): Promise<void> {
     const startedAt = performance.now();
-    await persist(async (options) => {
+    await retry(async (options) => {
       if (isRead) await items.lookup(key, options());
       else await items.set(key, value, options());
     }, this.outcomes);
@@ -100,7 +100,7 @@ export class SteadyLoad {
 }
 
 /** The error for a failed preload, before the workload has started. */
-function notFilled(key: string, cause: CacheError): CacheError {
+function preloadError(key: string, cause: CacheError): CacheError {
   const code = cause.outcome === "refused" ? cause.code : "NO_PRIMARY";
   const text = `benchmark not started: cannot write key ${key}: ${cause.message}`;
   return new CacheError(code, text, { cause });

@@ -16,7 +16,7 @@ const textChunkBytes = 64 * 1024;
 const headBytes = 8;
 
 /** Magic bytes of compressed files, and the tool that decompresses each format. */
-const packed = [
+const compressedFormats = [
   { by: "zstd", tool: "zstdcat", head: "28b52ffd" },
   { by: "xz", tool: "xzcat", head: "fd377a585a" },
   { by: "bzip2", tool: "bzcat", head: "425a68" },
@@ -25,7 +25,7 @@ const packed = [
 ] as const;
 
 /** Byte order marks. */
-const marks = [
+const byteOrderMarks = [
   { encoding: "utf-8", head: "efbbbf" },
   { encoding: "utf-16le", head: "fffe" },
   { encoding: "utf-16be", head: "feff" },
@@ -77,14 +77,14 @@ export class TraceText {
   }
 
   async *#decoded(): AsyncGenerator<string> {
-    let { head, bytes } = await peeked(this.#file());
-    if (head.startsWith("1f8b")) ({ head, bytes } = await peeked(this.#unpacked(bytes)));
-    const other = packed.find((one) => head.startsWith(one.head));
+    let { head, bytes } = await peek(this.#file());
+    if (head.startsWith("1f8b")) ({ head, bytes } = await peek(this.#decompress(bytes)));
+    const other = compressedFormats.find((one) => head.startsWith(one.head));
     if (other !== undefined) {
       const advice = `decompress it with \`${other.tool} ${this.#path} | cachectl replay -\``;
       throw this.#refusal(`is compressed with ${other.by}; ${advice}`);
     }
-    const mark = marks.find((one) => head.startsWith(one.head));
+    const mark = byteOrderMarks.find((one) => head.startsWith(one.head));
     if (mark === undefined || mark.encoding === "utf-8") {
       yield* this.#plain(bytes, (mark?.head.length ?? 0) / 2);
     } else {
@@ -117,7 +117,7 @@ export class TraceText {
     }
   }
 
-  async *#unpacked(bytes: Bytes): AsyncGenerator<Buffer> {
+  async *#decompress(bytes: Bytes): AsyncGenerator<Buffer> {
     const plain = createGunzip({ chunkSize: textChunkBytes });
     // Errors also propagate to the reader of `plain` below.
     pipeline(bytes, plain, () => {});
@@ -134,7 +134,7 @@ export class TraceText {
 }
 
 /** The first bytes as hexadecimal digits, and a stream of all bytes. */
-async function peeked(
+async function peek(
   source: AsyncGenerator<Buffer>,
 ): Promise<{ readonly head: string; readonly bytes: Bytes }> {
   let start = Buffer.alloc(0);

@@ -11,13 +11,13 @@ export type ProgressOptions = {
   /** The amount of work; undefined means unknown. */
   readonly total: number | undefined;
   /** Describes the work that continues in the background if the user interrupts the command. */
-  readonly goesOn?: string | undefined;
+  readonly backgroundWork?: string | undefined;
   readonly onEnd?: () => void;
 };
 
 type ProgressTerminal = Pick<Terminal, "err" | "errIsTerminal" | "env">;
 
-const quietMs = 1000;
+const showAfterMs = 1000;
 const barIntervalMs = 200;
 const plainIntervalMs = 5000;
 
@@ -48,8 +48,8 @@ export class ProgressBar implements Disposable {
 
   /** The message if the user interrupts the command now. */
   get exitMessage(): string {
-    const { what, goesOn } = this.#options;
-    return goesOn ?? `interrupted while ${what}`;
+    const { what, backgroundWork } = this.#options;
+    return backgroundWork ?? `interrupted while ${what}`;
   }
 
   /** Removes the bar or line from the screen and stops showing progress. */
@@ -63,7 +63,7 @@ export class ProgressBar implements Disposable {
 
   #show(): void {
     const elapsed = performance.now() - this.#startedAt;
-    if (elapsed < quietMs) return;
+    if (elapsed < showAfterMs) return;
     if (!this.#terminal.errIsTerminal) this.#showPlain(elapsed);
     else if (this.#options.total === undefined) this.#showLine(elapsed);
     else this.#showBar(this.#options.total);

@@ -34,7 +34,7 @@ export function table(
 }
 
 /** Name and value pairs, one per line. */
-export function facts(pairs: readonly (readonly [string, string | number])[]): string {
+export function propertyTable(pairs: readonly (readonly [string, string | number])[]): string {
   const width = Math.max(...pairs.map(([name]) => name.length));
   return pairs.map(([name, value]) => `${name.padEnd(width)}  ${value}`).join("\n");
 }

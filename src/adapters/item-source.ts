@@ -110,6 +110,6 @@ export class ItemSource<Value> {
 }
 
 /** Whether the error means that the cluster, or part of it, is temporarily unavailable. */
-export function isAway(error: unknown): boolean {
+export function isUnavailable(error: unknown): boolean {
   return error instanceof CacheError && error.retryable && error.code !== "OVERLOADED";
 }

@@ -3,19 +3,19 @@
 import type { Key, NamespaceClient } from "../sdk/index.js";
 
 /** The number of keys processed per batch. */
-export const portionMax = 500;
+export const batchSizeMax = 500;
 
 /** Yields batches of the keys with a prefix. A key may appear twice during a shard split. */
-export async function* portionsOf<Value>(
+export async function* keyBatches<Value>(
   items: NamespaceClient<Value>,
   prefix: string,
 ): AsyncGenerator<readonly Key[], void, undefined> {
-  let portion: Key[] = [];
+  let batch: Key[] = [];
   for await (const key of items.keys({ prefix })) {
-    portion.push(key);
-    if (portion.length < portionMax) continue;
-    yield portion;
-    portion = [];
+    batch.push(key);
+    if (batch.length < batchSizeMax) continue;
+    yield batch;
+    batch = [];
   }
-  if (portion.length > 0) yield portion;
+  if (batch.length > 0) yield batch;
 }

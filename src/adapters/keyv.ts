@@ -6,7 +6,7 @@ import type { NamespaceClient } from "../sdk/index.js";
 import { accessWarner } from "./access-errors.js";
 import { anyValue } from "./any-value.js";
 import { type CacheSource, ItemSource } from "./item-source.js";
-import { portionMax, portionsOf } from "./key-range.js";
+import { batchSizeMax, keyBatches } from "./key-range.js";
 
 export type { CacheSource } from "./item-source.js";
 
@@ -141,7 +141,7 @@ export class KeyvHoldfast extends EventEmitter {
     namespace = this.namespace,
   ): AsyncGenerator<[string, Value], void, undefined> {
     const items: NamespaceClient<unknown> = await this.#source.items();
-    for await (const keys of portionsOf(items, prefixOf(namespace))) {
+    for await (const keys of keyBatches(items, prefixOf(namespace))) {
       const names = keys.filter((key) => typeof key === "string");
       const values = await items.getMany(names);
       for (const [index, name] of names.entries()) {
@@ -162,8 +162,8 @@ export class KeyvHoldfast extends EventEmitter {
     work: (one: One) => Promise<Result>,
   ): Promise<Result[]> {
     const results: Result[] = [];
-    for (let from = 0; from < all.length; from += portionMax) {
-      results.push(...(await Promise.all(all.slice(from, from + portionMax).map(work))));
+    for (let from = 0; from < all.length; from += batchSizeMax) {
+      results.push(...(await Promise.all(all.slice(from, from + batchSizeMax).map(work))));
     }
     return results;
   }

@@ -127,7 +127,7 @@ class CachedDriver implements Driver, Savepoints {
 
   async rollbackTransaction(connection: Connection, ...more: unknown[]): Promise<void> {
     await this.#driver.rollbackTransaction(await begun(connection), ...more);
-    (connection as CachedConnection).statements.undone();
+    (connection as CachedConnection).statements.rolledBack();
   }
 
   async savepoint(connection: Connection, ...more: unknown[]): Promise<void> {

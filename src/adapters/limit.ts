@@ -42,7 +42,7 @@ export type RateLimitOptions<Request extends LimitedRequest> = Pick<
 /** Milliseconds that a request waits for the cache by default. */
 const defaultTimeoutMs = 1000;
 /** Errors that are not transient. */
-const mistakes: readonly unknown[] = [
+const permanentCodes: readonly unknown[] = [
   ...["INVALID_ARGUMENT", "KEY_TOO_LARGE", "UNKNOWN_NAMESPACE"],
   ...["UNAUTHENTICATED", "PERMISSION_DENIED"],
 ];
@@ -65,7 +65,7 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
     if (key === undefined) return undefined;
     return limits.limit(withPrefix(prefix, key), { max, per, timeoutMs }).catch((error) => {
       // Invalid arguments and credentials are the application's errors, so they never fail open.
-      if (strict || mistakes.includes(error.code)) throw error;
+      if (strict || permanentCodes.includes(error.code)) throw error;
       return undefined;
     });
   };

@@ -4,7 +4,7 @@
 import { createHash } from "node:crypto";
 import { type Cache, CacheError } from "../sdk/index.js";
 import type { CacheSource } from "./item-source.js";
-import { type Ask, askEach, type Rows } from "./query/database-session.js";
+import { type Rows, type RunSql, runEach } from "./query/database-session.js";
 import {
   type ComputedFields,
   isRead,
@@ -127,9 +127,9 @@ function wrap(executor: Executor): void {
     const run: Load<unknown> = (prelude) => {
       if (prelude === undefined) return execute.call(this, request);
       return inTransaction(executor._engine, async (transaction) => {
-        const ask: Ask = (sql, values = []) =>
+        const runSql: RunSql = (sql, values = []) =>
           executor.$queryRawUnsafe(sql, ...values).requestTransaction(transaction);
-        prelude.done(await askEach(ask, prelude.statements));
+        prelude.done(await runEach(runSql, prelude.statements));
         return execute.call(this, { ...request, transaction });
       });
     };
@@ -187,7 +187,7 @@ class CachedClient {
     this.#cache = new QueryCache(cache, options, {
       // The same call returns different fields under another schema, as during a deployment.
       kind: `prisma ${hashOf([models, engine?.inlineSchema, client._clientVersion])}`,
-      ask: (sql, values = []) => this.#ask(sql, values),
+      runSql: (sql, values = []) => this.#runSql(sql, values),
       decoders: () => ({ others: engine?.adapter?.options?.userDefinedTypeParser }),
       classes: [this.#decimals],
     });
@@ -214,7 +214,7 @@ class CachedClient {
     const needs = this.#needs.get(extensions) ?? hashOf(this.#tables.needsOf(computedOf));
     this.#needs.set(extensions, needs);
     const parts = [model, action, args, dataPath, this.#client._globalOmit, needs];
-    const name = `${model}.${action}(${inShort(request.args)})`;
+    const name = `${model}.${action}(${abbreviate(request.args)})`;
     const statement = `${model}.${action}(${shapeOf(request.args ?? {})})`;
     const bypass = this.#tables.unknownIn(model, args);
     return this.#cache.read({ name, statement, parts, reads: tables, bypass }, run);
@@ -223,7 +223,7 @@ class CachedClient {
   #raw(request: Request, run: Load<unknown>): Promise<unknown> {
     const { clientMethod, args, transaction } = request;
     const name = textOf(args);
-    this.#cache.notice(name, transaction !== undefined);
+    this.#cache.observe(name, transaction !== undefined);
     const isQuery = clientMethod.startsWith("$queryRaw") && classify(name).isQuery;
     if (transaction !== undefined || !isQuery) {
       return this.#write(request, writesOf(name), () => this.#direct({ name }, run));
@@ -251,7 +251,7 @@ class CachedClient {
     return run();
   }
 
-  async #ask(sql: string, values: readonly string[]): Promise<Record<string, unknown>[]> {
+  async #runSql(sql: string, values: readonly string[]): Promise<Record<string, unknown>[]> {
     const rows = (await this.#client.$queryRawUnsafe(sql, ...values)) as Record<string, unknown>[];
     for (const value of Object.values(rows[0] ?? {})) this.#decimals.learn(value);
     return rows;
@@ -281,7 +281,7 @@ function shapeOf(args: unknown): string {
 
 const shortMax = 200;
 
-function inShort(args: unknown): string {
+function abbreviate(args: unknown): string {
   const text = JSON.stringify(args, (_name, value) => {
     return typeof value === "bigint" ? `${value}` : value;
   });

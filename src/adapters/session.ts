@@ -3,8 +3,8 @@
 import type { EventEmitter } from "node:events";
 import { CacheError, json, type Lookup, type Ttl } from "../sdk/index.js";
 import { nextTick } from "../sdk/next-tick.js";
-import { type CacheSource, ItemSource, isAway } from "./item-source.js";
-import { portionsOf } from "./key-range.js";
+import { type CacheSource, ItemSource, isUnavailable } from "./item-source.js";
+import { keyBatches } from "./key-range.js";
 
 export type { CacheSource } from "./item-source.js";
 
@@ -34,7 +34,7 @@ type Done<Result = void> = (error?: unknown, result?: Result) => void;
 /** Milliseconds between checks of whether the cluster is back. */
 const probeMs = 500;
 
-const nobody = (): void => undefined;
+const noop = (): void => undefined;
 
 /** The sessions in the cluster. */
 class Sessions {
@@ -67,7 +67,7 @@ class Sessions {
   }
 
   async set(id: string, data: StoredSession): Promise<void> {
-    const ttl = lifeOf(data, this.#ttl);
+    const ttl = sessionTtl(data, this.#ttl);
     if (ttl === undefined) {
       await this.destroy(id);
       return;
@@ -91,7 +91,7 @@ class Sessions {
   }
 
   async touch(id: string, data: StoredSession): Promise<void> {
-    const ttl = lifeOf(data, this.#ttl);
+    const ttl = sessionTtl(data, this.#ttl);
     if (ttl === undefined) await this.destroy(id);
     else await (await this.#source.items()).touch(`${this.#prefix}${id}`, { ttl });
   }
@@ -104,7 +104,7 @@ class Sessions {
   async all(): Promise<Record<string, StoredSession>> {
     const items = await this.#source.items();
     const sessions = new Map<string, StoredSession>();
-    for await (const keys of portionsOf(items, this.#prefix)) {
+    for await (const keys of keyBatches(items, this.#prefix)) {
       const responses = await Promise.all(keys.map((key) => items.lookup(key)));
       for (const [index, key] of keys.entries()) {
         const value = sessionIn(responses[index]);
@@ -116,7 +116,7 @@ class Sessions {
 
   async length(): Promise<number> {
     const ids = new Set<string>();
-    for await (const keys of portionsOf(await this.#source.items(), this.#prefix)) {
+    for await (const keys of keyBatches(await this.#source.items(), this.#prefix)) {
       for (const key of keys) ids.add(String(key));
     }
     return ids.size;
@@ -124,7 +124,7 @@ class Sessions {
 
   async clear(): Promise<void> {
     const items = await this.#source.items();
-    for await (const keys of portionsOf(items, this.#prefix)) await items.invalidateKeys(keys);
+    for await (const keys of keyBatches(items, this.#prefix)) await items.invalidateKeys(keys);
   }
 
   close(): Promise<void> {
@@ -151,7 +151,7 @@ export function sessionStore<Store>(
   const Base = session.Store as unknown as new () => EventEmitter & SessionFactory;
 
   class SessionStore extends Base {
-    #isAway = false;
+    #isUnavailable = false;
 
     override createSession(request: object, data: object): object {
       const made = super.createSession(request, data);
@@ -159,16 +159,16 @@ export function sessionStore<Store>(
       return made;
     }
 
-    get(id: string, done: Done<StoredSession | undefined> = nobody): void {
+    get(id: string, done: Done<StoredSession | undefined> = noop): void {
       this.#run(id, done, sessions.get(id));
     }
-    set(id: string, data: StoredSession, done: Done = nobody): void {
+    set(id: string, data: StoredSession, done: Done = noop): void {
       this.#run(id, done, sessions.set(id, data));
     }
-    touch(id: string, data: StoredSession, done: Done = nobody): void {
+    touch(id: string, data: StoredSession, done: Done = noop): void {
       this.#run(id, done, sessions.touch(id, data));
     }
-    destroy(id: string, done: Done = nobody): void {
+    destroy(id: string, done: Done = noop): void {
       this.#run(id, done, sessions.destroy(id));
     }
     all(done: Done<Record<string, StoredSession>>): void {
@@ -177,7 +177,7 @@ export function sessionStore<Store>(
     length(done: Done<number>): void {
       this.#run("", done, sessions.length());
     }
-    clear(done: Done = nobody): void {
+    clear(done: Done = noop): void {
       this.#run("", done, sessions.clear());
     }
 
@@ -190,19 +190,19 @@ export function sessionStore<Store>(
       run.then(
         (result) => nextTick(done, null, result),
         (error: unknown) => {
-          if (isAway(error)) this.#leave(id);
+          if (isUnavailable(error)) this.#disconnect(id);
           nextTick(done, error);
         },
       );
     }
 
     /** Stays disconnected until a read of this session works again. */
-    #leave(id: string): void {
-      if (this.#isAway) return;
-      this.#isAway = true;
+    #disconnect(id: string): void {
+      if (this.#isUnavailable) return;
+      this.#isUnavailable = true;
       this.emit("disconnect");
-      whenBack(sessions, id, () => {
-        this.#isAway = false;
+      onRecovery(sessions, id, () => {
+        this.#isUnavailable = false;
         this.emit("connect");
       });
     }
@@ -210,10 +210,10 @@ export function sessionStore<Store>(
   return new SessionStore() as Store & SessionStore;
 }
 
-function whenBack(sessions: Sessions, id: string, then: () => void): void {
+function onRecovery(sessions: Sessions, id: string, then: () => void): void {
   const probe = async (): Promise<void> => {
-    const error: unknown = await sessions.get(id).then(nobody, (reason: unknown) => reason);
-    if (isAway(error)) whenBack(sessions, id, then);
+    const error: unknown = await sessions.get(id).then(noop, (reason: unknown) => reason);
+    if (isUnavailable(error)) onRecovery(sessions, id, then);
     else then();
   };
   setTimeout(probe, probeMs).unref();
@@ -233,7 +233,7 @@ function sessionIn(lookup: Lookup<StoredSession> | undefined): StoredSession | u
 }
 
 /** Returns a session's TTL, which matches its cookie's, or undefined if it has expired. */
-function lifeOf(session: StoredSession, otherwise: Ttl): Ttl | undefined {
+function sessionTtl(session: StoredSession, otherwise: Ttl): Ttl | undefined {
   const expiresAt = expiryOf(session);
   if (expiresAt === undefined) return otherwise;
   const ms = expiresAt - Date.now();

@@ -41,7 +41,7 @@ const link = new Link({
       const nodes = (view as Views["cluster"]).nodes.filter(({ url }) => url !== "");
       // Responsive nodes come first.
       nodes.sort((a, b) => Number(b.answers) - Number(a.answers));
-      link.know(nodes.map(({ url }) => url));
+      link.setNodes(nodes.map(({ url }) => url));
     }
     draw();
   },
@@ -53,14 +53,14 @@ const link = new Link({
 
 const { query } = link;
 
-function pageNow(): Page {
+function currentPage(): Page {
   const name = location.hash.slice(1);
   return Object.hasOwn(pages, name) ? (name as Page) : "cluster";
 }
 
 function App() {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
-  const [page, setPage] = useState(pageNow);
+  const [page, setPage] = useState(currentPage);
   const [question, setQuestion] = useState<ConfirmPrompt>();
   const [policy, setPolicy] = useState<NamespaceView>();
   useEffect(() => {
@@ -74,7 +74,7 @@ function App() {
         redraw(undefined as never);
       });
     };
-    const turn = (): void => setPage(pageNow());
+    const turn = (): void => setPage(currentPage());
     addEventListener("hashchange", turn);
     draw();
     return () => removeEventListener("hashchange", turn);
@@ -85,7 +85,7 @@ function App() {
     <>
       <header>
         <a class="brand" href="#cluster">
-          <Mark /> Holdfast
+          <Logo /> Holdfast
         </a>
         <nav aria-label="Pages">
           {(Object.keys(pages) as Page[]).map((one) => (
@@ -159,7 +159,7 @@ function Content({
 }
 
 /** The logo: three connected replicas. */
-function Mark() {
+function Logo() {
   return (
     <svg viewBox="0 0 24 24" aria-hidden="true">
       <circle cx="12" cy="12" r="9" pathLength="3" stroke-dasharray="0.86 0.14" />

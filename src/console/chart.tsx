@@ -19,10 +19,10 @@ export type ChartProps = {
 };
 
 export function Chart({ title, values, beside, text, max, stepMs }: ChartProps) {
-  const [pointed, setPointed] = useState<number>();
+  const [hovered, setPointed] = useState<number>();
   const present = [...values, ...(beside?.values ?? [])].filter((one) => one !== null);
   const top = Math.max(max ?? 0, ...present) * 1.08 || 1;
-  const at = pointed === undefined ? undefined : Math.min(pointed, values.length - 1);
+  const at = hovered === undefined ? undefined : Math.min(hovered, values.length - 1);
   const last = latestAt(values);
   const value = values[at ?? last] ?? null;
   const x = (index: number): number => (index / Math.max(1, values.length - 1)) * width;

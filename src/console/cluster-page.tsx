@@ -26,7 +26,7 @@ type ClusterPageProps = {
 export function ClusterPage(props: ClusterPageProps) {
   const { nodes, shards, traffic, operations, events, mayOperate, ask } = props;
   const [chosen, setChosen] = useState<Choice>();
-  const [pointed, setPointed] = useState<number>();
+  const [hovered, setPointed] = useState<number>();
   const [shard, setShard] = useState(0);
   const layout = nodes.map(({ id, region, zone }) => `${id} ${region} ${zone}`).join();
   // Node statistics change every second, but colours depend only on names and locations.
@@ -56,7 +56,7 @@ export function ClusterPage(props: ClusterPageProps) {
           <section class="card" aria-labelledby="shards">
             <h2 id="shards">Shards</h2>
             <Ring
-              {...{ shards, colourOf, chosen, shard: pointed }}
+              {...{ shards, colourOf, chosen, shard: hovered }}
               onShard={(one) => {
                 setPointed(one);
                 if (one !== undefined) setShard(one);

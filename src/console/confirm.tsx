@@ -20,7 +20,7 @@ export type ConfirmPrompt = {
 export type Act = (action: Action) => Promise<Done>;
 
 /** A random request id, so that a retry at another node is deduplicated. */
-function newRequest(request: ActionRequest): Action {
+function newRequestId(request: ActionRequest): Action {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   const requestId = [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
   return { ...request, requestId } as Action;
@@ -51,21 +51,21 @@ function Buttons({
   isBusy,
   isIdle = false,
   onClose,
-  onGo,
+  onSubmit,
 }: {
   readonly verb: string;
   readonly isBusy: boolean;
   /** Whether there is nothing to submit yet. */
   readonly isIdle?: boolean;
   readonly onClose: () => void;
-  readonly onGo: () => void;
+  readonly onSubmit: () => void;
 }) {
   return (
     <div class="buttons">
       <button type="button" onClick={onClose}>
         Cancel
       </button>
-      <button type="button" class="go" disabled={isBusy || isIdle} onClick={onGo}>
+      <button type="button" class="go" disabled={isBusy || isIdle} onClick={onSubmit}>
         {isBusy ? "Working…" : verb}
       </button>
     </div>
@@ -73,11 +73,11 @@ function Buttons({
 }
 
 /** Runs one action at a time and exposes its error. */
-function useAct(act: Act) {
+function useAction(act: Act) {
   const [state, setState] = useState({ isBusy: false, error: "" });
   const run = async (request: ActionRequest): Promise<boolean> => {
     setState({ isBusy: true, error: "" });
-    const { error } = await act(newRequest(request));
+    const { error } = await act(newRequestId(request));
     setState({ isBusy: false, error: error?.message ?? "" });
     return error === undefined;
   };
@@ -93,8 +93,8 @@ export function Confirm({
   readonly act: Act;
   readonly onClose: () => void;
 }) {
-  const { isBusy, error, run } = useAct(act);
-  const go = async (): Promise<void> => {
+  const { isBusy, error, run } = useAction(act);
+  const submit = async (): Promise<void> => {
     if (!(await run(wish))) return;
     onClose();
     onDone?.();
@@ -103,7 +103,7 @@ export function Confirm({
     <Dialog title={title} onClose={onClose}>
       <p>{text}</p>
       {error !== "" && <p role="alert">{error}</p>}
-      <Buttons verb={verb} isBusy={isBusy} onClose={onClose} onGo={() => void go()} />
+      <Buttons verb={verb} isBusy={isBusy} onClose={onClose} onSubmit={() => void submit()} />
     </Dialog>
   );
 }
@@ -124,10 +124,10 @@ export function PolicyForm({
   const [base] = useState({ config, version });
   const [wanted, setWanted] = useState<Readonly<Record<string, string>>>({});
   const [isChecked, setIsChecked] = useState(false);
-  const { isBusy, error, run } = useAct(act);
+  const { isBusy, error, run } = useAction(act);
   const changes = Object.entries(wanted).filter(([key, value]) => value !== base.config[key]);
   const request = { kind: "set-policy", namespace: name, version: base.version } as const;
-  const go = async (): Promise<void> => {
+  const submit = async (): Promise<void> => {
     const isDone = await run({
       ...request,
       config: Object.fromEntries(changes),
@@ -167,7 +167,7 @@ export function PolicyForm({
         isBusy={isBusy}
         isIdle={changes.length === 0}
         onClose={onClose}
-        onGo={() => void go()}
+        onSubmit={() => void submit()}
       />
     </Dialog>
   );

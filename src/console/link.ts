@@ -22,10 +22,10 @@ type Listener = {
 };
 
 /** The timeout after which a node counts as lost. Nodes send a keepalive every 500 ms. */
-const silenceMs = 1300;
+const idleTimeoutMs = 1300;
 const tickMs = 100;
 /** The retry delay after all nodes have failed to respond. */
-const pauseMs = 500;
+const retryMs = 500;
 const tokenKey = "holdfast-token";
 
 export class Link {
@@ -42,7 +42,7 @@ export class Link {
   }
 
   /** Sets the nodes to fail over to. */
-  know(urls: readonly string[]): void {
+  setNodes(urls: readonly string[]): void {
     this.#others = urls.filter((url) => url !== location.origin);
   }
 
@@ -64,7 +64,7 @@ export class Link {
   async run(): Promise<void> {
     const tried = new Set<string>();
     for (;;) {
-      const refusal = await this.#follow(() => tried.clear());
+      const refusal = await this.#readStream(() => tried.clear());
       if (refusal !== undefined) {
         this.#listener.onState(refusal);
         await new Promise<void>((resolve) => {
@@ -77,7 +77,7 @@ export class Link {
       const next = ["", ...this.#others].find((base) => !tried.has(base));
       if (next === undefined) {
         tried.clear();
-        await pause(pauseMs);
+        await pause(retryMs);
       }
       this.#base = next ?? "";
     }
@@ -135,12 +135,12 @@ export class Link {
   }
 
   /** Reads a node's stream to its end. Returns the node's error, or undefined on a disconnect. */
-  async #follow(onLive: () => void): Promise<LinkState | undefined> {
+  async #readStream(onLive: () => void): Promise<LinkState | undefined> {
     const abort = new AbortController();
     // Count ticks instead of reading the clock, so that a stalled page does not time out.
     let silentTicks = 0;
     const watch = setInterval(() => {
-      if (++silentTicks * tickMs > silenceMs) abort.abort();
+      if (++silentTicks * tickMs > idleTimeoutMs) abort.abort();
     }, tickMs);
     try {
       const response = await fetch(this.#url("stream"), {

@@ -32,20 +32,20 @@ export async function exportCluster(cache: CacheClient, target: RdbExport): Prom
   target.declare(await cache.admin.namespaces({ signal }));
   target.requireAllDeclared();
   const engine = createCacheEngine();
-  let giveUpAt: number | undefined;
+  let deadline: number | undefined;
   for (let slot = 0; slot < slotCount; ) {
     const image = await readShard(cache, target, slot as Slot, engine.open(scratch)).catch(
       (error: unknown) => {
-        giveUpAt ??= systemClock.now() + retryMs.total;
+        deadline ??= systemClock.now() + retryMs.total;
         requireTransient(error);
-        if (systemClock.now() > giveUpAt) throw error;
+        if (systemClock.now() > deadline) throw error;
         return delay(retryMs.pause, undefined, { signal });
       },
     );
     if (image !== undefined) {
       await target.add(image);
       slot = image.slots.hi + 1;
-      giveUpAt = undefined;
+      deadline = undefined;
     }
     engine.drop(scratch);
     while (engine.tidy());

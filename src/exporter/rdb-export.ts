@@ -64,7 +64,7 @@ type Place = Target & { readonly image: ShardImage; readonly namespace: Resolved
 const keyQuery = { prefix: emptyBytes, pattern: emptyBytes, looks: 4096, headBytes: 0 };
 /** One view of the items reads 160 MiB at most, so larger collections take several. */
 const oneViewBytesMax = 64 * 1024 * 1024;
-const largeElementsAtOnce = 8;
+const largeBatchElements = 8;
 const defaultDatabases = 16;
 
 export class RdbExport implements Disposable {
@@ -178,7 +178,7 @@ export class RdbExport implements Disposable {
     const { value = emptyBytes, bytes = 0 } = view.get(key) ?? {};
     const items = (): Items => new Items(view, image.wall, this.#itemOptions);
     const kind = kindOf(value);
-    const elementsAtOnce = bytes > oneViewBytesMax ? largeElementsAtOnce : Number.POSITIVE_INFINITY;
+    const elementsAtOnce = bytes > oneViewBytesMax ? largeBatchElements : Number.POSITIVE_INFINITY;
     const writer: ValueWriter =
       kind === "string"
         ? { type: 0, write: () => output.string(value) }

@@ -32,7 +32,7 @@ const openMsMax = 7000;
 /** Connects to any responsive node, and fails over to another if it goes down. */
 export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
   const server = new RedisServer("the cluster", async (_address, version) => {
-    const addresses = livingNodes(cluster);
+    const addresses = liveNodes(cluster);
     let failure: unknown = new Unreachable("no node of the cluster is reachable", false);
     while (addresses.length > 0) {
       const [address = ""] = addresses.splice(Math.floor(Math.random() * addresses.length), 1);
@@ -46,7 +46,7 @@ export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
     }
     throw failure;
   });
-  server.lacks.add("DUMP");
+  server.unsupported.add("DUMP");
   return server;
 }
 
@@ -57,14 +57,14 @@ export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
  */
 export async function settleNodes(cluster: Cluster, opening: Opening): Promise<void> {
   const settle = async (address: string) => (await open(cluster, address, opening)).close();
-  await Promise.all(livingNodes(cluster).map(settle));
+  await Promise.all(liveNodes(cluster).map(settle));
 }
 
 /** Whether nodes accept this importer for a namespace, which need not exist. */
 export async function mayImportInto(cluster: Cluster, namespace: string): Promise<boolean> {
   const side = clusterSide(cluster, { namespace, term: 0, configVersion: 0 });
   try {
-    await side.everywhere("PING");
+    await side.callAll("PING");
     return true;
   } catch {
     return false;
@@ -73,7 +73,7 @@ export async function mayImportInto(cluster: Cluster, namespace: string): Promis
   }
 }
 
-function livingNodes({ cache }: Cluster): string[] {
+function liveNodes({ cache }: Cluster): string[] {
   const nodes = [...cache.map.nodes.values()];
   return nodes.flatMap(({ state, address }) => (/^(?:GONE|FENCED)$/.test(state) ? [] : address));
 }

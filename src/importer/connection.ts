@@ -23,7 +23,7 @@ export class Unreachable extends Error {
 type Waiter = { resolve(reply: Uint8Array): void; reject(error: Unreachable): void };
 
 /** The reply timeout, after which a server counts as down. */
-const silenceMsMax = 15_000;
+const replyTimeoutMs = 15_000;
 const pushType = 0x3e;
 const lineEnd = Buffer.from("\r\n");
 
@@ -50,8 +50,8 @@ export class Connection {
     for (const end of ["end", "close"])
       stream.on(end, () => this.close("connection closed by the server"));
     this.#watchdog = setInterval(() => {
-      const isOwed = this.#waiters.length > this.#answered;
-      if (isOwed && performance.now() - this.#lastContactAt > silenceMsMax)
+      const isReplyPending = this.#waiters.length > this.#answered;
+      if (isReplyPending && performance.now() - this.#lastContactAt > replyTimeoutMs)
         this.close("timed out waiting for a response");
     }, 1000).unref();
   }

@@ -9,7 +9,7 @@ import { ServerError } from "../resp/reply-parser.js";
 import { ChangeWatch } from "./change-watch.js";
 import { messageOf, shownKey, textOf } from "./connection.js";
 import { readKey } from "./key-reader.js";
-import { isPassing, writeKey } from "./key-writer.js";
+import { isTransient, writeKey } from "./key-writer.js";
 import { MemberCopies, membersOf } from "./member-copies.js";
 import type { RedisServer, Sides } from "./redis-server.js";
 
@@ -24,12 +24,12 @@ export type CopierOptions = Sides & {
 };
 
 /** The number of keys copied concurrently. */
-const atOnce = 128;
+const concurrency = 128;
 /** The limit on tracked changed keys. Beyond it, a full pass is cheaper. */
 const changedMax = 500_000;
 const skippedMax = 10_000;
 /** The window in which a key's changes are coalesced into one copy. */
-const turnMs = 20;
+const coalesceMs = 20;
 const checkMs = 1000;
 /** Milliseconds for which a failure is shown. */
 const problemMs = 6000;
@@ -55,7 +55,7 @@ export class Copier {
   /** Keys visited by the current or last full pass. */
   scanned = 0;
   /** Why change notifications are unavailable; undefined if they work. */
-  deafness: string | undefined;
+  trackingError: string | undefined;
   /** How many passes over all keys have begun. */
   passes = 0;
   readonly isForward: boolean;
@@ -116,9 +116,9 @@ export class Copier {
   /** Starts copying. @param isEqual whether both sides were equal when tracking began */
   start(isEqual: boolean): void {
     if (isEqual) this.#covered = 1;
-    else this.doubt();
-    void this.#repeat(turnMs, () => this.#copyChanged());
-    void this.#repeat(turnMs, () => this.#passIfDue());
+    else this.requestFullPass();
+    void this.#repeat(coalesceMs, () => this.#copyChanged());
+    void this.#repeat(coalesceMs, () => this.#passIfDue());
     void this.#repeat(checkMs, () => this.#check());
     void this.#repeat(checkMs, () => this.#checkTarget());
   }
@@ -136,7 +136,7 @@ export class Copier {
     if (extent === "whole" || !this.#changed.has(name)) this.#changed.set(name, extent);
     if (this.#changed.size <= changedMax) return;
     this.#changed.clear();
-    this.doubt();
+    this.requestFullPass();
   }
 
   /** Call before relayed commands run, and call the returned function when they finish. */
@@ -155,7 +155,7 @@ export class Copier {
   }
 
   /** Schedules a full pass. Call this when any key may have changed. */
-  doubt(): void {
+  requestFullPass(): void {
     this.#options.onChange?.(undefined);
     this.#passesRequested++;
     this.#targetDisconnects = this.#options.to.disconnects;
@@ -182,7 +182,7 @@ export class Copier {
   /** Resolves once all earlier changes have been received. @throws {Error} on failure */
   async caughtUp(): Promise<void> {
     const watch = this.#watch;
-    if (watch === undefined && this.deafness !== undefined) return;
+    if (watch === undefined && this.trackingError !== undefined) return;
     if (watch === undefined) throw new Error(this.problem ?? "change tracking is not active");
     try {
       await watch.caughtUp();
@@ -190,7 +190,7 @@ export class Copier {
       if (watch === this.#watch) {
         watch.close();
         this.#watch = undefined;
-        this.doubt();
+        this.requestFullPass();
       }
       throw error;
     }
@@ -215,7 +215,7 @@ export class Copier {
           failure ??= problem;
         }
       };
-      await Promise.all(Array.from({ length: atOnce }, copyAll));
+      await Promise.all(Array.from({ length: concurrency }, copyAll));
       if (failure !== undefined) throw new Error(failure);
       if (!this.isComplete) throw new Error("changes were missed; copying all keys again");
     } finally {
@@ -236,7 +236,7 @@ export class Copier {
         if (error instanceof NotCopyable) return;
         throw error;
       }
-      await this.#copySoon(textOf(key));
+      await this.#scheduleCopy(textOf(key));
     });
   }
 
@@ -273,11 +273,11 @@ export class Copier {
     const { from } = this.#options;
     try {
       if (from.isCluster) await from.discover();
-      if (this.#watch === undefined && this.deafness === undefined) await this.#beginWatch();
+      if (this.#watch === undefined && this.trackingError === undefined) await this.#beginWatch();
       await this.caughtUp();
     } catch (error) {
       this.#failed(messageOf(error));
-      if (this.#watch === undefined) this.doubt();
+      if (this.#watch === undefined) this.requestFullPass();
     }
   }
 
@@ -286,9 +286,9 @@ export class Copier {
     const { to } = this.#options;
     try {
       if (to.isCluster) await to.discover();
-      await to.everywhere("PING");
+      await to.callAll("PING");
     } finally {
-      if (this.#targetDisconnects !== to.disconnects) this.doubt();
+      if (this.#targetDisconnects !== to.disconnects) this.requestFullPass();
     }
   }
 
@@ -296,14 +296,14 @@ export class Copier {
     const listener = {
       changed: (key: Uint8Array) =>
         this.#members.attribute(textOf(key)) ? this.#announce(key) : this.changed(key),
-      missed: () => this.doubt(),
+      missed: () => this.requestFullPass(),
     };
     try {
       this.#watch = await ChangeWatch.begin(this.#options.from, listener);
       if (this.#end.signal.aborted) this.#watch.close();
     } catch (error) {
-      if (!(error instanceof ServerError) || isPassing(error)) throw error;
-      this.deafness = error.message;
+      if (!(error instanceof ServerError) || isTransient(error)) throw error;
+      this.trackingError = error.message;
     }
   }
 
@@ -312,15 +312,15 @@ export class Copier {
     this.passes++;
     // Later changes are either reported or trigger another pass.
     await this.caughtUp();
-    const doubts = this.#passesRequested;
+    const requested = this.#passesRequested;
     this.scanned = 0;
     this.skipped.clear();
     await this.#eachKey(this.#options.from, async (key) => {
-      await this.#copySoon(textOf(key));
+      await this.#scheduleCopy(textOf(key));
       this.scanned++;
     });
     if (this.#options.isForward) await this.prune();
-    this.#covered = doubts;
+    this.#covered = requested;
   }
 
   async #eachKey(server: RedisServer, visit: (key: Uint8Array) => Promise<void>): Promise<void> {
@@ -331,7 +331,7 @@ export class Copier {
   }
 
   /** Copies a key now, or again afterwards if a copy is already in progress. */
-  async #copySoon(name: string): Promise<void> {
+  async #scheduleCopy(name: string): Promise<void> {
     this.#changed.set(name, "whole");
     if (!this.#running.has(name) && (await this.#copy(name)) !== undefined) await delay(checkMs);
   }
@@ -346,7 +346,7 @@ export class Copier {
     for (const name of this.#members.overdue(memberwiseMsMax)) this.#changed.set(name, "whole");
     let left = this.#changed.size;
     for (const name of this.#changed.keys()) {
-      while (this.#running.size >= 2 * atOnce) await delay(1);
+      while (this.#running.size >= 2 * concurrency) await delay(1);
       if (left-- === 0 || this.#drains > 0 || this.#end.signal.aborted) return;
       const extent = this.#changed.get(name);
       const isDue = extent === "members" || (extent === "whole" && !this.#pausedUntil.has(name));
@@ -393,12 +393,12 @@ export class Copier {
       if (isLarge || tookMs > slowMs) this.#pausedUntil.set(name, performance.now() + 5 * tookMs);
       if (end === "written") return;
     } catch (error) {
-      if (isPassing(error)) throw error;
+      if (isTransient(error)) throw error;
       if (this.skipped.size < skippedMax) this.skipped.set(name, messageOf(error));
     }
     // A miss is better than a stale value.
     await to.call(key, "UNLINK", key).catch((error: unknown) => {
-      if (isPassing(error)) throw error;
+      if (isTransient(error)) throw error;
     });
   }
 }

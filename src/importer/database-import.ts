@@ -12,7 +12,7 @@ import { isEqual } from "./comparison.js";
 import { bytesOf, messageOf, shownKey } from "./connection.js";
 import { Copier } from "./copier.js";
 import { EventForwarder } from "./event-forwarder.js";
-import { oldClientsOf } from "./old-clients.js";
+import { sourceClientsOf } from "./old-clients.js";
 import type { RedisServer, Sides } from "./redis-server.js";
 import { Relay } from "./relay.js";
 import { clusterTarget, forceHint, sourceTarget, Verification } from "./verification.js";
@@ -41,7 +41,7 @@ export class Refusal extends Error {
 
 /** The maximum time to hold requests, which time out after five seconds. */
 const holdMsMax = 3000;
-const comparedAtOnce = 10;
+const compareBatchSize = 10;
 const examplesMax = 5;
 
 export class DatabaseImport {
@@ -69,10 +69,11 @@ export class DatabaseImport {
     this.#events = new EventForwarder(this.#sides("following"), parts.database);
     this.relay = new Relay({
       old: parts.old,
-      onWritten: (key) => (key === undefined ? this.#copier.doubt() : this.#copier.changed(key)),
+      onWritten: (key) =>
+        key === undefined ? this.#copier.requestFullPass() : this.#copier.changed(key),
       beginWrite: (write) => this.#copier.beginWrite(write),
       caughtUp: () => this.#copier.caughtUp(),
-      lives: () => this.#namespace.config,
+      ttls: () => this.#namespace.config,
     });
   }
 
@@ -103,7 +104,7 @@ export class DatabaseImport {
   }
 
   progress(): Progress {
-    const { isComplete, scanned, pending, skipped, problem, deafness } = this.#copier;
+    const { isComplete, scanned, pending, skipped, problem, trackingError } = this.#copier;
     const skippedKeys = this.#copier.skippedExamples(examplesMax);
     return {
       ...this.#facts,
@@ -111,7 +112,7 @@ export class DatabaseImport {
       oldClients: this.#facts.oldClients?.slice(0, examplesMax) ?? null,
       phase: this.#namespace.config.import,
       relayed: this.relay.relayed,
-      deafness: deafness ?? null,
+      deafness: trackingError ?? null,
       trouble: problem ?? this.#scriptProblem ?? null,
     };
   }
@@ -159,14 +160,14 @@ export class DatabaseImport {
     this.#scriptProblem = copier.isForward
       ? await this.#parts.board.scriptProblem(name)
       : undefined;
-    facts.oldClients = await oldClientsOf(this.#parts.old, this.#parts.chosen);
+    facts.oldClients = await sourceClientsOf(this.#parts.old, this.#parts.chosen);
     // The cluster's own count would scan small namespaces in full.
     facts.keys = this.#isSwitched() ? await this.#itemCount() : await sides.from.count();
-    for (let turn = 0; turn < comparedAtOnce; turn++) {
-      if (!copier.isComplete || copier.deafness !== undefined) return;
-      const keys = (await sides.from.everywhere("RANDOMKEY")).filter((one) => one !== null);
+    for (let index = 0; index < compareBatchSize; index++) {
+      if (!copier.isComplete || copier.trackingError !== undefined) return;
+      const keys = (await sides.from.callAll("RANDOMKEY")).filter((one) => one !== null);
       if (keys.length === 0) return;
-      const key = bytesOf(keys[turn % keys.length]);
+      const key = bytesOf(keys[index % keys.length]);
       const different = await copier.findUnchanged([key], async () => {
         const verdict = await isEqual(sides, key);
         if (verdict === true) facts.compared++;
@@ -181,21 +182,21 @@ export class DatabaseImport {
   }
 
   /** @throws {Refusal} when the phase change is rejected without effect */
-  async turn({ turn, isForced }: PhaseRequest, isWanted: () => boolean): Promise<void> {
+  async changePhase({ turn, isForced }: PhaseRequest, isWanted: () => boolean): Promise<void> {
     if (this.#isSwitched() === (turn === "switch")) return;
     const wanted = (): void => {
       this.#parts.signal.throwIfAborted();
       if (!isWanted())
         throw new Refusal("the cutover or rollback request was cancelled or expired");
     };
-    const verification = await refusing(async () => {
+    const verification = await rejectOnError(async () => {
       const prepared = await this.#prepare(isForced, wanted);
       await settleNodes(this.#parts.cluster, this.#opening());
       wanted();
       return prepared;
     });
     try {
-      await (turn === "switch" ? this.#switch(verification) : this.#return(verification));
+      await (turn === "switch" ? this.#switch(verification) : this.#rollBack(verification));
       this.#openRelay();
     } catch (error) {
       // Otherwise the authoritative side is unknown: requests wait for the next term.
@@ -249,7 +250,7 @@ export class DatabaseImport {
       if (config.nearAllowed) return undefined;
       return "changes to the namespace cannot be tracked with near_allowed=false";
     }
-    const clients = (await oldClientsOf(this.#parts.old, this.#parts.chosen))
+    const clients = (await sourceClientsOf(this.#parts.old, this.#parts.chosen))
       ?.slice(0, examplesMax)
       .join(", ");
     if (clients) return `clients are still using the source server directly: ${clients}`;
@@ -263,9 +264,9 @@ export class DatabaseImport {
 
   async #switch(verification: Verification | undefined): Promise<void> {
     const [{ board }, { name }] = [this.#parts, this.#namespace];
-    await refusing(async () => {
+    await rejectOnError(async () => {
       await board.setAppliedFlushes(name, await board.latestFlushes(name));
-      await inTime(this.relay.hold().then(() => this.#copyLastChanges(verification)));
+      await withHoldTimeout(this.relay.hold().then(() => this.#copyLastChanges(verification)));
     });
     // A late copy, such as of a key that expires now, would overwrite new client writes.
     await this.#copier.stop();
@@ -282,12 +283,12 @@ export class DatabaseImport {
     next.start(true);
   }
 
-  async #return(verification: Verification | undefined): Promise<void> {
+  async #rollBack(verification: Verification | undefined): Promise<void> {
     await this.relay.hold();
     await this.#enter("returning");
     try {
-      await inTime(settleNodes(this.#parts.cluster, this.#opening()));
-      await inTime(this.#copyLastChanges(verification)).catch((error: unknown) => {
+      await withHoldTimeout(settleNodes(this.#parts.cluster, this.#opening()));
+      await withHoldTimeout(this.#copyLastChanges(verification)).catch((error: unknown) => {
         if (verification !== undefined) throw error;
       });
     } catch (error) {
@@ -342,7 +343,7 @@ export class DatabaseImport {
 }
 
 /** Runs work that leaves the phase unchanged. @throws {Refusal} on any error */
-async function refusing<T>(work: () => Promise<T>): Promise<T> {
+async function rejectOnError<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
@@ -354,7 +355,7 @@ async function refusing<T>(work: () => Promise<T>): Promise<T> {
  * @throws {CacheError} DEADLINE_EXCEEDED if the work outlasts the time for which requests can be
  * held
  */
-async function inTime(work: Promise<void>): Promise<void> {
+async function withHoldTimeout(work: Promise<void>): Promise<void> {
   const ended = new AbortController();
   const late = delay(holdMsMax, undefined, { signal: ended.signal }).then(() => {
     const cause = "a large key may be changing constantly, or a server is slow";

@@ -7,7 +7,7 @@ import type { ExportedNamespace } from "../redis/rdb/rdb-layout.js";
 import type { NamespaceView } from "../sdk/admin/admin-view.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import { messageOf } from "./connection.js";
-import { type OldAddress, oldDial } from "./old-address.js";
+import { type SourceAddress, sourceDial } from "./old-address.js";
 import { RedisServer } from "./redis-server.js";
 
 export type DatabaseChoice = {
@@ -18,8 +18,8 @@ export type DatabaseChoice = {
 };
 
 /** @throws {CacheError} ORIGIN_FAILED when it cannot be reached, or refuses the importer */
-export async function openOld(old: OldAddress, database: number): Promise<RedisServer> {
-  const server = new RedisServer(old.address, oldDial(old, database));
+export async function openSource(old: SourceAddress, database: number): Promise<RedisServer> {
+  const server = new RedisServer(old.address, sourceDial(old, database));
   try {
     await server.discover();
     return server;

@@ -3,7 +3,7 @@
 
 import type { CacheClient } from "../sdk/cache-client.js";
 import type { ImportOptions } from "./importer.js";
-import { oldAddressOf } from "./old-address.js";
+import { sourceAddressOf } from "./old-address.js";
 import { SourceCatalog } from "./source-catalog.js";
 
 export async function durabilityWarning(
@@ -11,7 +11,7 @@ export async function durabilityWarning(
   source: ImportOptions,
   targets: readonly string[],
 ): Promise<string | undefined> {
-  const catalog = new SourceCatalog(oldAddressOf(source));
+  const catalog = new SourceCatalog(sourceAddressOf(source));
   // A failure of this advisory check must not fail the import.
   const [persistence, views] = await Promise.all([
     catalog.persistence().catch(() => undefined),

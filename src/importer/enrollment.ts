@@ -13,9 +13,9 @@ import {
   type DatabaseChoice,
   namespaceOf,
   namespacesOf,
-  openOld,
+  openSource,
 } from "./databases.js";
-import type { OldAddress } from "./old-address.js";
+import type { SourceAddress } from "./old-address.js";
 import type { RedisServer } from "./redis-server.js";
 import { SourceCatalog } from "./source-catalog.js";
 
@@ -29,7 +29,7 @@ export type EnrolledDatabase = {
 
 export type EnrollmentParts = Cluster & {
   /** Whether to restart a finished import. A process that merely restarts must not do so. */
-  readonly isAsked?: boolean;
+  readonly isExplicit?: boolean;
 };
 
 type Phase = "following" | "switched";
@@ -42,7 +42,7 @@ export class Enrollment {
   /** Why a database that is in use may be missing from the migration. */
   problem: string | undefined;
   readonly chosen: readonly number[] | undefined;
-  readonly #old: OldAddress;
+  readonly #old: SourceAddress;
   readonly #choice: DatabaseChoice;
   readonly #parts: EnrollmentParts;
   readonly #board: Board;
@@ -52,7 +52,7 @@ export class Enrollment {
   readonly #requested = new Set<string>();
   #refreshing: Promise<void> | undefined;
 
-  constructor(old: OldAddress, choice: DatabaseChoice, parts: EnrollmentParts) {
+  constructor(old: SourceAddress, choice: DatabaseChoice, parts: EnrollmentParts) {
     this.#old = old;
     this.#choice = choice;
     this.#parts = parts;
@@ -103,13 +103,13 @@ export class Enrollment {
   }
 
   async #initialDatabases(): Promise<number[]> {
-    const begun = await this.#begun(await this.#parts.cache.admin.namespaces());
+    const begun = await this.#inProgress(await this.#parts.cache.admin.namespaces());
     const databases = new Set([...begun.values(), ...(await this.#catalog.used())]);
     return databases.size > 0 ? [...databases] : [0];
   }
 
   /** The database of each namespace that is being imported from this source. */
-  async #begun(views: readonly NamespaceView[]): Promise<Map<string, number>> {
+  async #inProgress(views: readonly NamespaceView[]): Promise<Map<string, number>> {
     const prefix = `${this.#old.address}/`;
     const begun = new Map<string, number>();
     for (const { name } of views.filter(isInProgress)) {
@@ -150,7 +150,7 @@ export class Enrollment {
     const absent = this.#unused.filter((one) => !this.#has(one) && !namespaceOf(views, one));
     this.reserved = phase === "following" ? absent.map((database) => `db${database}`) : [];
     if (active.length === 0) return undefined;
-    const [used, begun] = await Promise.all([this.#catalog.used(), this.#begun(views)]);
+    const [used, begun] = await Promise.all([this.#catalog.used(), this.#inProgress(views)]);
     let problem: string | undefined;
     for (const database of new Set([...used, ...begun.values(), ...this.#unused])) {
       if (this.#has(database)) continue;
@@ -200,21 +200,21 @@ export class Enrollment {
 
   async #open(database: number, namespace: string): Promise<EnrolledDatabase> {
     const source = `${this.#old.address}/${database}`;
-    return { database, namespace, source, old: await openOld(this.#old, database) };
+    return { database, namespace, source, old: await openSource(this.#old, database) };
   }
 
   /** The namespace, if its import has yet to begin. @throws {CacheError} when it cannot */
   async #checked(one: EnrolledDatabase, phase: Phase): Promise<NamespaceView | undefined> {
-    const { cache, isAsked } = this.#parts;
+    const { cache, isExplicit } = this.#parts;
     const { namespace: name, old, source } = one;
-    const roles = await old.everywhere("ROLE").catch(() => []);
+    const roles = await old.callAll("ROLE").catch(() => []);
     if (roles.some((role) => textOf(listOf(role)[0]) !== "master")) {
       throw invalid(`${source} is a read-only replica; use the primary that applications write to`);
     }
     const namespace = await cache.admin.namespace(name);
     const { config } = namespace;
     if (isInProgress(namespace)) await requireSource(one, this.#board);
-    if (isInProgress(namespace) || (config.import === "finished" && !isAsked)) return undefined;
+    if (isInProgress(namespace) || (config.import === "finished" && !isExplicit)) return undefined;
     if (config.origin !== "none" || config.writePolicy !== "cache" || !config.nearAllowed) {
       const needed = "origin=none write_policy=cache near_allowed=true";
       throw invalid(`namespace ${name} needs ${needed} for a live migration`);

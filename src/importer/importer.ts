@@ -21,7 +21,7 @@ import {
   isInProgress,
   requireSource,
 } from "./enrollment.js";
-import { type OldServerOptions, oldAddressOf } from "./old-address.js";
+import { type OldServerOptions, sourceAddressOf } from "./old-address.js";
 
 export type ImportOptions = OldServerOptions & DatabaseChoice;
 
@@ -75,7 +75,7 @@ export class Importer implements AsyncDisposable {
    * @throws {CacheError} INVALID_ARGUMENT when a namespace cannot take the import
    */
   static async start(options: ImportOptions, parts: ImporterParts): Promise<Importer> {
-    const enrollment = new Enrollment(oldAddressOf(options), options, parts);
+    const enrollment = new Enrollment(sourceAddressOf(options), options, parts);
     try {
       await enrollment.start();
       return new Importer(parts, enrollment);
@@ -234,8 +234,8 @@ export class Importer implements AsyncDisposable {
     let inspecting: Promise<void>[] = [];
     try {
       await work.begin();
-      const duties = [() => work.inspect(), () => work.applyFlushes(), () => work.forwardEvents()];
-      inspecting = duties.map((duty) => this.#every(inspectionMs, signal, assignment, duty));
+      const tasks = [() => work.inspect(), () => work.applyFlushes(), () => work.forwardEvents()];
+      inspecting = tasks.map((duty) => this.#every(inspectionMs, signal, assignment, duty));
       while (!signal.aborted && (await work.isCurrent().catch(() => true))) {
         if (request !== undefined && request.id !== assignment.answer?.id) {
           const { id } = request;
@@ -255,7 +255,7 @@ export class Importer implements AsyncDisposable {
 
   async #grant(work: DatabaseImport, request: PhaseRequest, isWanted: () => boolean) {
     try {
-      await work.turn(request, isWanted);
+      await work.changePhase(request, isWanted);
       // Reservations depend on the phase.
       await this.#checkDatabases();
       this.#parts.logger?.info("import phase changed", { phase: work.progress().phase });

@@ -104,14 +104,14 @@ async function callIfAvailable(
   name: "DUMP" | "HPTTL",
   ...args: Command
 ): Promise<ParsedReply | undefined> {
-  if (server.lacks.has(name)) return undefined;
+  if (server.unsupported.has(name)) return undefined;
   try {
     return await server.call(key, name, key, ...args);
   } catch (error) {
     // Ignoring a denied HPTTL would silently make fields permanent.
     const unavailable = name === "DUMP" ? /^(?:ERR|NOPERM) / : /^ERR (?!max number)/;
     if (!(error instanceof ServerError) || !unavailable.test(error.message)) throw error;
-    server.lacks.add(name);
+    server.unsupported.add(name);
     return undefined;
   }
 }

@@ -25,19 +25,19 @@ export type WriteMode = "in-place" | "replace" | "if-absent";
 export type WriteEnd = "written" | "empty" | "kept";
 
 /** The TTL of an unfinished collection, in case its importer dies. */
-const draftMs = 10 * 60_000;
+const tempTtlMs = 10 * 60_000;
 
 /** Transient errors that are unrelated to the key. */
-const passing = [
+const transientErrors = [
   ...["BUSY", "CLUSTERDOWN", "INDETERMINATE", "LOADING", "MASTERDOWN", "MOVED", "ASK", "MISCONF"],
   ...["NOREPLICAS", "READONLY", "TIMEOUT", "TRYAGAIN", "NOAUTH", "WRONGPASS", "ERR max number"],
   ...["WRONGTYPE", "NOGROUP", "ERR no such key"],
 ];
 
 /** Whether the same copy may succeed later. A key that changes while it is read has such errors. */
-export function isPassing(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   if (!(error instanceof ServerError)) return error instanceof Unreachable;
-  return passing.some((beginning) => error.message.startsWith(beginning));
+  return transientErrors.some((beginning) => error.message.startsWith(beginning));
 }
 
 /** @throws {NotCopyable} @throws {ServerError} @throws {Unreachable} */
@@ -49,7 +49,7 @@ export async function writeKey(
 ): Promise<WriteEnd> {
   const leftMs = () => (expiresAt === undefined ? undefined : expiresAt - Date.now());
   if ((leftMs() ?? 1) <= 0) return "empty";
-  const draft = new Draft(server, key, mode);
+  const temp = new TempCollection(server, key, mode);
   try {
     for await (const part of parts) {
       if (part[0] === "SET") {
@@ -60,11 +60,11 @@ export async function writeKey(
         return reply === null ? "kept" : "written";
       }
       if (tags.length > 0) throw new NotCopyable("only strings can be imported with tags");
-      await draft.add(part);
+      await temp.add(part);
     }
-    return await draft.finish(leftMs());
+    return await temp.finish(leftMs());
   } catch (error) {
-    await draft.discard();
+    await temp.discard();
     throw error;
   }
 }
@@ -74,13 +74,13 @@ function setCommand(
   [, ...value]: Part,
   { ms, mode, tags }: { ms: number | undefined; mode: WriteMode; tags: readonly string[] },
 ): Command {
-  const life = ms === undefined ? [] : ["PX", Math.max(1, ms)];
-  const args = [key, ...value, ...life, ...(mode === "if-absent" ? ["NX"] : [])];
+  const ttl = ms === undefined ? [] : ["PX", Math.max(1, ms)];
+  const args = [key, ...value, ...ttl, ...(mode === "if-absent" ? ["NX"] : [])];
   return tags.length === 0 ? ["SET", ...args] : ["HOLDFAST.SET", ...args, "TAGS", ...tags];
 }
 
 /** A partially written collection. */
-class Draft {
+class TempCollection {
   readonly #server: RedisServer;
   readonly #key: Uint8Array;
   readonly #mode: WriteMode;
@@ -99,8 +99,8 @@ class Draft {
   async add([name, ...args]: Part): Promise<void> {
     const bytes = sizeOf(args);
     const isFull = this.#args >= partArgsMax || this.#bytes + bytes > partBytesMax;
-    if (isFull && this.#name !== undefined) await this.#send([["PEXPIRE", this.#name, draftMs]]);
-    this.#name ??= this.#mode === "in-place" ? this.#key : draftNameOf(this.#key);
+    if (isFull && this.#name !== undefined) await this.#send([["PEXPIRE", this.#name, tempTtlMs]]);
+    this.#name ??= this.#mode === "in-place" ? this.#key : tempKeyOf(this.#key);
     this.#commands.push([...name.split(" "), this.#name, ...args]);
     this.#args += args.length;
     this.#bytes += bytes;
@@ -143,7 +143,7 @@ class Draft {
 }
 
 /** A temporary key name in the same slot. */
-function draftNameOf(key: Uint8Array): Uint8Array {
+function tempKeyOf(key: Uint8Array): Uint8Array {
   const tag = Uint8Array.of(0x7b, ...tagOf(slotOf(key)), 0x7d);
   return concatBytes([tag, Buffer.from(`import:${randomUUID()}`)]);
 }

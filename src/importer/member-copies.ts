@@ -33,7 +33,7 @@ const selectors: readonly (readonly [RegExp, (args: Args) => Args])[] = [
   [/^(?:p?expire(?:at)?|persist)$/i, () => []],
 ];
 
-const membersAtOnce = 500;
+const memberBatchSize = 500;
 const membersMax = 100_000;
 const keysMax = 10_000;
 
@@ -130,7 +130,12 @@ export class MemberCopies {
     const key = Buffer.from(name, "latin1");
     try {
       for (;;) {
-        const surplus = await copyMembers(this.#sides, key, access, members.splice(-membersAtOnce));
+        const surplus = await copyMembers(
+          this.#sides,
+          key,
+          access,
+          members.splice(-memberBatchSize),
+        );
         if (surplus === undefined) return false;
         // The sizes can only be compared once no write is open.
         if (members.length === 0) return !this.#closeIfIdle(name) || surplus === 0;

@@ -25,7 +25,7 @@ export type OldServerOptions = {
   readonly key?: string | undefined;
 };
 
-export type OldAddress = {
+export type SourceAddress = {
   /** "host:port". */
   readonly address: string;
   /** Undefined if the URL specifies no database. */
@@ -39,7 +39,7 @@ export const clientName = "holdfast-import";
 const connectMsMax = 5000;
 
 /** @throws {CacheError} INVALID_ARGUMENT when the URL is malformed, or a file cannot be read */
-export function oldAddressOf({ url, password, ...files }: OldServerOptions): OldAddress {
+export function sourceAddressOf({ url, password, ...files }: OldServerOptions): SourceAddress {
   const parsed = URL.canParse(url) ? new URL(url) : undefined;
   const database = /^\/?(\d{1,5})?$/.exec(parsed?.pathname ?? "?");
   const isRedis = /^(?:redis|valkey)s?:$/.test(parsed?.protocol ?? "");
@@ -65,7 +65,7 @@ function tlsOf({
   ca,
   cert,
   key,
-}: Pick<OldServerOptions, "ca" | "cert" | "key">): OldAddress["tls"] {
+}: Pick<OldServerOptions, "ca" | "cert" | "key">): SourceAddress["tls"] {
   if ((cert === undefined) !== (key === undefined))
     throw invalid("cert and key must be given together");
   try {
@@ -90,7 +90,7 @@ function pemIn(name: string, path: string): PemText {
 }
 
 /** Opens connections to one database of the source server, or of another node of its cluster. */
-export function oldDial(old: OldAddress, database: number): Dial {
+export function sourceDial(old: SourceAddress, database: number): Dial {
   return async (address, version) => {
     const connection = new Connection(await socketTo(address, old), address);
     try {
@@ -116,7 +116,7 @@ export function oldDial(old: OldAddress, database: number): Dial {
   };
 }
 
-async function socketTo(address: string, { tls, address: first }: OldAddress): Promise<Socket> {
+async function socketTo(address: string, { tls, address: first }: SourceAddress): Promise<Socket> {
   const hostOf = (one: string) => one.slice(0, one.lastIndexOf(":")).replace(/^\[|\]$/g, "");
   const host = hostOf(address);
   const endpoint = { host, port: Number(address.slice(address.lastIndexOf(":") + 1)) };

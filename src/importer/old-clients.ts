@@ -7,7 +7,7 @@ import { clientName } from "./old-address.js";
 import type { RedisServer } from "./redis-server.js";
 
 /** How many seconds a client counts as active after its last command. */
-const quietSeconds = 5;
+const activeSeconds = 5;
 /** Commands sent by monitors, replicas and idle pools. */
 const harmless = new Set([
   ...["NULL", "ping", "info", "client", "config", "cluster", "command", "hello", "auth", "select"],
@@ -18,13 +18,13 @@ const harmless = new Set([
  * Lists the source's clients by address and last command; null if it does not report them.
  * @param databases those that are migrated; undefined means all
  */
-export async function oldClientsOf(
+export async function sourceClientsOf(
   old: RedisServer,
   databases: readonly number[] | undefined,
 ): Promise<string[] | null> {
   let lines: string[];
   try {
-    lines = (await old.everywhere("CLIENT", "LIST")).flatMap((list) => textOf(list).split("\n"));
+    lines = (await old.callAll("CLIENT", "LIST")).flatMap((list) => textOf(list).split("\n"));
   } catch (error) {
     if (error instanceof ServerError) return null;
     throw error;
@@ -33,7 +33,7 @@ export async function oldClientsOf(
     const field = (name: string) => new RegExp(`(?:^| )${name}=(\\S*)`).exec(line)?.[1] ?? "";
     const [command, flags] = [field("cmd"), field("flags")];
     // Clients blocked on a job or a message appear idle, but would wait forever.
-    const isActive = Number(field("idle")) < quietSeconds || /[bP]/.test(flags);
+    const isActive = Number(field("idle")) < activeSeconds || /[bP]/.test(flags);
     const isOwn = field("name") === clientName || /[MS]/.test(flags);
     const isSentinel = /^sentinel-\w+-(?:cmd|pubsub)$/.test(field("name"));
     if (command === "" || isSentinel || isOwn || !isActive) return [];

@@ -36,7 +36,7 @@ export async function importsOf(cache: CacheClient, only?: string): Promise<Impo
  * Asks the importer to switch the authoritative side, and waits while it has keys to copy.
  * @throws {CacheError} CONFLICT when the importer refuses, ORIGIN_FAILED when none is running
  */
-export async function turnImport(
+export async function changeImportPhase(
   cache: CacheClient,
   namespace: string,
   {
@@ -80,8 +80,8 @@ export async function finishImport(
   isForced: boolean,
 ): Promise<void> {
   const { config, configVersion: expectVersion } = await admin.namespace(namespace);
-  const isGivenUp = config.import === "following";
-  if (isGivenUp && !isForced) {
+  const isAborted = config.import === "following";
+  if (isAborted && !isForced) {
     const fix =
       "run cachectl import switch first, or use --force to abort the " +
       "import and empty the namespace";
@@ -90,7 +90,7 @@ export async function finishImport(
       `namespace ${namespace} has not been cut over from the source server; ${fix}`,
     );
   }
-  if (!isGivenUp) {
+  if (!isAborted) {
     await admin.setNamespace(namespace, { import: "finished" }, { expectVersion });
     return;
   }

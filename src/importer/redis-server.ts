@@ -37,7 +37,7 @@ export class RedisServer {
   /** The number of lost connections. Each may indicate a server restart. */
   disconnects = 0;
   /** Commands that the server does not support or allow. */
-  readonly lacks = new Set<string>();
+  readonly unsupported = new Set<string>();
 
   constructor(address: string, dial: Dial) {
     this.#address = address;
@@ -105,14 +105,14 @@ export class RedisServer {
   }
 
   /** The replies of all primaries. @throws {ServerError} @throws {Unreachable} */
-  everywhere(...command: Command): Promise<ParsedReply[]> {
+  callAll(...command: Command): Promise<ParsedReply[]> {
     const ask = async (address: string) => (await this.#connection(address, 2)).call(...command);
     return Promise.all(this.primaries.map(ask));
   }
 
   /** Returns the key count, which may include expired keys. */
   async count(): Promise<number> {
-    return (await this.everywhere("DBSIZE")).reduce<number>((sum, one) => sum + Number(one), 0);
+    return (await this.callAll("DBSIZE")).reduce<number>((sum, one) => sum + Number(one), 0);
   }
 
   /** Returns a page of keys. A scan starts and ends with cursor 0. */

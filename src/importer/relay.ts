@@ -19,7 +19,7 @@ export type RelayParts = {
   /** Resolves once all earlier changes of the source server were received. */
   readonly caughtUp: () => Promise<void>;
   /** The namespace's TTL settings in milliseconds; 0 means none. */
-  readonly lives: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
+  readonly ttls: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
 };
 
 /**
@@ -33,7 +33,7 @@ type Commands = Extract<RelayRequest, { kind: "commands" }>;
 /** A request is not started within this time of its deadline. */
 const responseMs = 200;
 /** Idle connections for transactions that watch keys. */
-const sparesMax = 16;
+const idleConnectionsMax = 16;
 /** Nodes accept SCAN cursors below 2^52. Values from this one up are aliases for larger cursors. */
 const firstAlias = 2 ** 51;
 const mayBlock = /^(?:B[LRZ]|XREAD)/i;
@@ -44,7 +44,7 @@ export class Relay {
   readonly items: RelayedItems;
   readonly #parts: RelayParts;
   readonly #running = new Set<Promise<unknown>>();
-  readonly #spares: { readonly name: string; readonly connection: Connection }[] = [];
+  readonly #idleConnections: { readonly name: string; readonly connection: Connection }[] = [];
   readonly #cursors = new LRUCache<number, bigint>({ max: 10_000 });
   /** Undefined means requests are held. */
   #route: Route | undefined;
@@ -53,7 +53,7 @@ export class Relay {
   constructor(parts: RelayParts) {
     this.#parts = parts;
     const runIf = (request: Commands) => this.#run(request);
-    this.items = new RelayedItems({ ...parts, runIf, markOf });
+    this.items = new RelayedItems({ ...parts, runIf, digestOf });
   }
 
   /** Holds new requests. Resolves once the running ones have completed. */
@@ -70,7 +70,7 @@ export class Relay {
 
   close(reason: string): void {
     this.open({ kind: "again", reason });
-    for (const { connection } of this.#spares.splice(0)) connection.close();
+    for (const { connection } of this.#idleConnections.splice(0)) connection.close();
   }
 
   /** Never rejects. @param waitMs the node's timeout */
@@ -104,7 +104,7 @@ export class Relay {
         return { kind: "item", reply: await this.items.execute(request.request) };
       case "marks": {
         const dumps = request.keys.map((key) => old.run(key, [["DUMP", key]]));
-        const marks = (await Promise.all(dumps)).map(([dump]) => markOf(dump));
+        const marks = (await Promise.all(dumps)).map(([dump]) => digestOf(dump));
         const replies = marks.map((mark) => Buffer.from(`$${mark.length}\r\n${mark}\r\n`));
         return { kind: "replies", isAborted: false, replies };
       }
@@ -120,7 +120,7 @@ export class Relay {
         const { keys } = request;
         const unlink = (key: Uint8Array) => old.call(key, "UNLINK", key);
         const work = () =>
-          keys.length > 0 ? Promise.all(keys.map(unlink)) : old.everywhere("FLUSHDB", "ASYNC");
+          keys.length > 0 ? Promise.all(keys.map(unlink)) : old.callAll("FLUSHDB", "ASYNC");
         await this.#writing(keys.length > 0 ? keys : [undefined], work);
         return { kind: "replies", isAborted: false, replies: [] };
       }
@@ -180,14 +180,14 @@ export class Relay {
       const keys = watched.map((one) => one.key);
       const reads: Command[] = [["WATCH", ...keys], ...keys.map((one) => ["DUMP", one])];
       const [, ...dumps] = await Promise.all(reads.map((one) => connection.send(one)));
-      if (watched.every(({ mark }, at) => mark === markOf(dumps[at]))) {
+      if (watched.every(({ mark }, at) => mark === digestOf(dumps[at]))) {
         return await sendAll(connection, commands, { isAtomic: true });
       }
       await connection.call("UNWATCH");
       return undefined;
     } finally {
-      const isRetained = this.#spares.length < sparesMax && this.#route === "old";
-      if (isRetained) this.#spares.push({ name, connection });
+      const isRetained = this.#idleConnections.length < idleConnectionsMax && this.#route === "old";
+      if (isRetained) this.#idleConnections.push({ name, connection });
       else connection.close();
     }
   }
@@ -195,8 +195,8 @@ export class Relay {
   async #borrow(address: string, version: Version) {
     const name = `${version} ${address}`;
     for (;;) {
-      const at = this.#spares.findIndex((spare) => spare.name === name);
-      const [spare] = at < 0 ? [] : this.#spares.splice(at, 1);
+      const at = this.#idleConnections.findIndex((spare) => spare.name === name);
+      const [spare] = at < 0 ? [] : this.#idleConnections.splice(at, 1);
       if (spare === undefined) break;
       if (!spare.connection.isClosed) return spare;
     }
@@ -205,7 +205,7 @@ export class Relay {
 }
 
 /** A digest of a DUMP reply. @throws {ServerError} when the reply is an error */
-function markOf(dump: Uint8Array = new Uint8Array()): string {
+function digestOf(dump: Uint8Array = new Uint8Array()): string {
   if (dump[0] === 0x2d) throw new ServerError(textOf(dump.subarray(1, -2)));
   return isNull(dump) ? "" : createHash("sha1").update(dump).digest("hex");
 }

@@ -19,12 +19,12 @@ export type RelayedItemsParts = {
   readonly old: RedisServer;
   readonly onWritten: (key: Uint8Array) => void;
   readonly caughtUp: () => Promise<void>;
-  readonly lives: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
-  /** Runs commands unless a watched key's mark differs from its earlier {@link markOf} result. */
+  readonly ttls: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
+  /** Runs commands unless a watched key's mark differs from its earlier {@link digestOf} result. */
   readonly runIf: (
     request: Extract<RelayRequest, { kind: "commands" }>,
   ) => Promise<Extract<RelayResponse, { kind: "replies" }>>;
-  readonly markOf: (dump: Uint8Array | undefined) => string;
+  readonly digestOf: (dump: Uint8Array | undefined) => string;
 };
 
 /** A running load, or a completed load that found nothing. */
@@ -167,7 +167,7 @@ export class RelayedItems {
     }
     this.#loads.delete(name);
     if (loaded.kind !== "not-found") return { ...reply, status: "ENDED" };
-    const ms = typeof ttl === "number" ? ttl : this.#parts.lives().ttlNegativeMs;
+    const ms = typeof ttl === "number" ? ttl : this.#parts.ttls().ttlNegativeMs;
     if (ms > 0) this.#loads.set(name, { stamp: 0, isAbsent: true }, { ttl: ms });
     return { ...reply, status: "STORED" };
   }
@@ -205,7 +205,7 @@ export class RelayedItems {
       key,
       commands: [set.map((arg) => (arg instanceof Uint8Array ? arg : Buffer.from(`${arg}`)))],
       isRead: false,
-      watched: [{ key, mark: this.#parts.markOf(dump) }],
+      watched: [{ key, mark: this.#parts.digestOf(dump) }],
       written: [key],
     });
     for (const reply of replies) contentOf(reply);
@@ -255,7 +255,7 @@ export class RelayedItems {
 
   #ttlOf(ttl: data.TtlChoice): number | undefined {
     if (ttl === "none") return undefined;
-    return ttl === "default" ? this.#parts.lives().ttlDefaultMs || undefined : ttl;
+    return ttl === "default" ? this.#parts.ttls().ttlDefaultMs || undefined : ttl;
   }
 
   #lifeOf(ttl: data.TtlChoice): Command {

@@ -13,11 +13,11 @@ import {
 } from "../redis/rdb/key-content.js";
 import { type Cluster, clusterSide } from "./cluster-side.js";
 import { messageOf, shownKey } from "./connection.js";
-import { type DatabaseChoice, evictionsOf, namespacesOf, openOld } from "./databases.js";
+import { type DatabaseChoice, evictionsOf, namespacesOf, openSource } from "./databases.js";
 import type { ImportOptions } from "./importer.js";
 import { readKey } from "./key-reader.js";
-import { isPassing, writeKey } from "./key-writer.js";
-import { oldAddressOf } from "./old-address.js";
+import { isTransient, writeKey } from "./key-writer.js";
+import { sourceAddressOf } from "./old-address.js";
 import { RdbFile, type RdbOptions } from "./rdb-file.js";
 import type { RedisServer } from "./redis-server.js";
 import { SourceCatalog } from "./source-catalog.js";
@@ -45,7 +45,7 @@ export type SingleImportParts = Cluster & {
   readonly onBegin: (total: number) => (done: number) => void;
 };
 
-const atOnce = 128;
+const concurrency = 128;
 const examplesMax = 20;
 /** How long to keep retrying after a failure on either side. */
 const timeoutMs = 20_000;
@@ -55,25 +55,25 @@ export async function importServer(
   options: ImportOptions,
   parts: SingleImportParts,
 ): Promise<DatabaseReport[]> {
-  const old = oldAddressOf(options);
+  const old = sourceAddressOf(options);
   const named = options.databases ?? (old.database === undefined ? undefined : [old.database]);
   const servers = new Map<number, RedisServer>();
   const catalog = new SourceCatalog(old);
   try {
     for (const database of named ?? (await catalog.used())) {
-      servers.set(database, await openOld(old, database));
+      servers.set(database, await openSource(old, database));
     }
     const counts = await Promise.all(
       [...servers.values()].map((one) => one.count().catch(() => 0)),
     );
-    using intake = await Intake.open([...servers.keys()], options, parts);
-    intake.begin(counts);
+    using loader = await KeyLoader.open([...servers.keys()], options, parts);
+    loader.begin(counts);
     for (const [database, server] of servers) {
       const copy = (key: Uint8Array) =>
-        intake.take(database, key, () => readKey(server, key, { isTracked: false }));
+        loader.take(database, key, () => readKey(server, key, { isTracked: false }));
       for await (const keys of server.keyPages(withRetries)) await Promise.all(keys.map(copy));
     }
-    return await intake.reports((database) => servers.get(database)?.keyPages(withRetries) ?? []);
+    return await loader.reports((database) => servers.get(database)?.keyPages(withRetries) ?? []);
   } finally {
     catalog.close();
     for (const server of servers.values()) server.close();
@@ -89,8 +89,8 @@ export async function importFile(
   using file = await RdbFile.open(path, choice);
   const described = choice.namespace === undefined ? file.namespaces.keys() : [];
   const databases = choice.databases ?? [...new Set([...file.counts.keys(), ...described])];
-  using intake = await Intake.open(databases, choice, parts, file.namespaces);
-  intake.begin(databases.map((database) => file.counts.get(database) ?? 0));
+  using loader = await KeyLoader.open(databases, choice, parts, file.namespaces);
+  loader.begin(databases.map((database) => file.counts.get(database) ?? 0));
   let small: (() => Promise<void>)[] = [];
   let bytes = 0;
   const flush = async (): Promise<void> => {
@@ -102,21 +102,21 @@ export async function importFile(
     if (!databases.includes(database)) continue;
     const head = headOf(unread);
     bytes += head.bytes;
-    const take = () => intake.take(database, key, () => ({ expiresAt, tags, parts: head.parts() }));
+    const take = () => loader.take(database, key, () => ({ expiresAt, tags, parts: head.parts() }));
     // A large key is read while it is written, so the next one has to wait.
     if (head.isWhole) small.push(take);
     else await take();
-    if (small.length === atOnce || bytes > 16 * partBytesMax) await flush();
+    if (small.length === concurrency || bytes > 16 * partBytesMax) await flush();
   }
   await flush();
-  return await intake.reports((database) => liveKeysIn(file, database));
+  return await loader.reports((database) => liveKeysIn(file, database));
 }
 
 function* liveKeysIn(file: RdbFile, wanted: number): Iterable<readonly Uint8Array[]> {
   const page: Uint8Array[] = [];
   for (const { database, key, expiresAt = Number.POSITIVE_INFINITY } of file.keys()) {
     if (database !== wanted || expiresAt <= Date.now()) continue;
-    if (page.push(key) === atOnce) yield page.splice(0);
+    if (page.push(key) === concurrency) yield page.splice(0);
   }
   yield page;
 }
@@ -161,7 +161,7 @@ type Target = {
 };
 
 /** Writes keys into the namespaces of their databases, and counts the results. */
-class Intake implements Disposable {
+class KeyLoader implements Disposable {
   readonly #parts: SingleImportParts;
   readonly #targets = new Map<number, Target>();
   #onProgress: (done: number) => void = () => undefined;
@@ -176,8 +176,8 @@ class Intake implements Disposable {
     choice: DatabaseChoice,
     parts: SingleImportParts,
     exported?: RdbFile["namespaces"],
-  ): Promise<Intake> {
-    const intake = new Intake(parts);
+  ): Promise<KeyLoader> {
+    const loader = new KeyLoader(parts);
     const { cache } = parts;
     const names = await namespacesOf(cache, databases, choice.namespace, exported);
     for (const [database, namespace] of names) {
@@ -194,7 +194,7 @@ class Intake implements Disposable {
         missing: 0,
       };
       const persists = config.ttlDefaultMs > 0 && exported?.has(database) === true;
-      intake.#targets.set(database, {
+      loader.#targets.set(database, {
         server,
         persists,
         report: { database, namespace, ...counts },
@@ -202,10 +202,10 @@ class Intake implements Disposable {
     }
     try {
       // Fail early if the user lacks write permission.
-      for (const { server } of intake.#targets.values()) await server.everywhere("PING");
-      return intake;
+      for (const { server } of loader.#targets.values()) await server.callAll("PING");
+      return loader;
     } catch (error) {
-      intake[Symbol.dispose]();
+      loader[Symbol.dispose]();
       throw new CacheError("NO_PRIMARY", `cannot import into the cluster: ${messageOf(error)}`);
     }
   }
@@ -270,7 +270,7 @@ async function withRetries<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
     } catch (error) {
-      if (!isPassing(error)) throw error;
+      if (!isTransient(error)) throw error;
       until ??= performance.now() + timeoutMs;
       const text = `the import stopped and can safely be run again: ${messageOf(error)}`;
       if (performance.now() > until) throw new CacheError("ORIGIN_FAILED", text);

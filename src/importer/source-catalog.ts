@@ -3,7 +3,7 @@
 import { CacheError } from "../model/cache-error.js";
 import { errorIn, parseReply } from "../resp/reply-parser.js";
 import { type Connection, contentOf, listOf, messageOf, textOf } from "./connection.js";
-import { type OldAddress, oldDial } from "./old-address.js";
+import { type SourceAddress, sourceDial } from "./old-address.js";
 
 /** Redis has this many databases by default, and the cluster creates this many on demand. */
 const defaultCount = 16;
@@ -11,11 +11,11 @@ const probedMax = 10_000;
 
 /** Its methods must not overlap. They throw ORIGIN_FAILED when the server cannot be used. */
 export class SourceCatalog {
-  readonly #old: OldAddress;
+  readonly #old: SourceAddress;
   /** Not shared, because probing changes the selected database. */
   #connection: Connection | undefined;
 
-  constructor(old: OldAddress) {
+  constructor(old: SourceAddress) {
     this.#old = old;
   }
 
@@ -55,7 +55,7 @@ export class SourceCatalog {
   async #with<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
     try {
       if (this.#connection?.isClosed !== false) {
-        this.#connection = await oldDial(this.#old, 0)(this.#old.address, 2);
+        this.#connection = await sourceDial(this.#old, 0)(this.#old.address, 2);
       }
       return await work(this.#connection);
     } catch (error) {

@@ -47,7 +47,7 @@ export function clusterTarget(cache: CacheClient, namespace: string): Target {
 
 export function sourceTarget(server: RedisServer): Target {
   const losses = async (): Promise<string> => {
-    const info = await server.everywhere("INFO", "all").catch((error: unknown) => {
+    const info = await server.callAll("INFO", "all").catch((error: unknown) => {
       if (error instanceof ServerError) return [];
       throw error;
     });
@@ -70,8 +70,8 @@ export class Verification {
   async recopy(): Promise<void> {
     const { copier, from, to, throwIfCancelled } = this.#parts;
     const lastPass = copier.passes + passesMax;
-    await Promise.all([from.everywhere("PING"), to.everywhere("PING")]);
-    copier.doubt();
+    await Promise.all([from.callAll("PING"), to.callAll("PING")]);
+    copier.requestFullPass();
     while (!copier.isComplete) {
       throwIfCancelled();
       if (copier.passes > lastPass) {
@@ -79,7 +79,7 @@ export class Verification {
           copier.problem ?? "flushes, tag invalidations or failovers keep restarting the copy";
         throw new Error(`cannot finish copying all keys: ${cause}`);
       }
-      await Promise.all([from.everywhere("PING"), to.everywhere("PING"), delay(50)]);
+      await Promise.all([from.callAll("PING"), to.callAll("PING"), delay(50)]);
     }
     if (!copier.isForward) await copier.prune(throwIfCancelled);
     await copier.drain();

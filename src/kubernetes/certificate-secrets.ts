@@ -26,14 +26,14 @@ export type CertificateSecretsOptions = {
 /** Certificates for pods that do not exist yet: a Secret can take a minute to propagate. */
 const sparePods = 8;
 /** The time for a new CA to reach all pods before any pod presents a certificate signed by it. */
-const spreadMs = 300_000;
+const propagationMs = 300_000;
 
 /** The trusted CAs. The first one signs. */
 type Authority = KeyPair & {
   readonly bundle: string;
   readonly trusted: readonly X509Certificate[];
   /** Whether every pod trusts the first one by now. */
-  readonly hasSpread: boolean;
+  readonly isPropagated: boolean;
 };
 
 export class CertificateSecrets {
@@ -77,8 +77,8 @@ export class CertificateSecrets {
       throw new Error(`secret ${secret.name} must be empty, or contain ca.pem and ca.key as PEM`);
     }
     const { bundle: published, at } = this.#published;
-    const hasSpread = published === bundle && this.#options.now() >= at + spreadMs;
-    return { cert: first.toString(), key, bundle, trusted, hasSpread };
+    const isPropagated = published === bundle && this.#options.now() >= at + propagationMs;
+    return { cert: first.toString(), key, bundle, trusted, isPropagated };
   }
 
   async #fill(
@@ -103,13 +103,13 @@ export class CertificateSecrets {
     files: SecretFiles,
     file: string,
     subject: Subject,
-    { trusted, hasSpread }: Authority,
+    { trusted, isPropagated }: Authority,
   ): boolean {
     const [certificate] = certificatesIn(files[`${file}.pem`]);
     if (certificate === undefined || files[`${file}.key`] === undefined) return false;
     const signer = trusted.find((one) => certificate.verify(one.publicKey));
     if (signer === undefined) return false;
-    if (signer !== trusted[0]) return !hasSpread;
+    if (signer !== trusted[0]) return !isPropagated;
     const names = certificate.subjectAltName?.split(", ") ?? [];
     const hosts = subject.kind === "node" ? subject.hosts : [];
     if (!hosts.every((host) => names.includes(`DNS:${host}`))) return false;

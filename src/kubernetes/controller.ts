@@ -25,7 +25,7 @@ export type ControllerOptions = {
   readonly onProblem: (task: string, reason: string | undefined) => void;
 };
 
-const everyMs = 2000;
+const intervalMs = 2000;
 /** Certificates are checked when the number of replicas changes, and otherwise this often. */
 const certificatesEveryMs = 60_000;
 
@@ -54,7 +54,7 @@ export class Controller {
           rollingUpdate.step(await api.statefulSet(name), () => this.#admin().status()),
         );
       });
-      await delay(everyMs);
+      await delay(intervalMs);
     }
   }
 

@@ -13,7 +13,7 @@ export type ScaleDownOptions = {
 export type ScaleDownAdmin = Pick<AdminClient, "nodes" | "operations" | "setNodeState">;
 
 /** The pods that bootstrap the cluster. Fewer replicas mean a shutdown, not a smaller cluster. */
-const founders = 3;
+const bootstrapPods = 3;
 const reason = "fewer replicas";
 
 export class ScaleDown {
@@ -22,7 +22,7 @@ export class ScaleDown {
    * Nodes whose removal has started. It completes even if the replica count rises again, since
    * Kubernetes never cancels a termination; the next pod with that name joins as a new node.
    */
-  readonly #begun = new Set<string>();
+  readonly #removing = new Set<string>();
 
   constructor(options: ScaleDownOptions) {
     this.#options = options;
@@ -30,20 +30,20 @@ export class ScaleDown {
 
   /** Advances the removal of every surplus node. @throws {CacheError} the first rejection */
   async step(admin: ScaleDownAdmin, replicas: number): Promise<void> {
-    if (replicas < founders) return;
+    if (replicas < bootstrapPods) return;
     const drains = (await admin.operations()).filter(({ kind }) => kind === "drain");
-    for (const drain of drains) if (drain.reason === reason) this.#begun.add(drain.node ?? "");
+    for (const drain of drains) if (drain.reason === reason) this.#removing.add(drain.node ?? "");
     const nodes = await admin.nodes();
-    const refusals: unknown[] = [];
+    const errors: unknown[] = [];
     for (const node of nodes) {
       // A node that is active again was reactivated by an operator, or is a new node.
-      if (node.state === "GONE" || node.state === "ACTIVE") this.#begun.delete(node.id);
-      const isUnwanted = this.#begun.has(node.id) || this.#ordinalOf(node) >= replicas;
-      if (!isUnwanted || node.state === "GONE") continue;
+      if (node.state === "GONE" || node.state === "ACTIVE") this.#removing.delete(node.id);
+      const isSurplus = this.#removing.has(node.id) || this.#ordinalOf(node) >= replicas;
+      if (!isSurplus || node.state === "GONE") continue;
       const isDraining = drains.some((drain) => drain.node === node.id);
-      await this.#advance(admin, node, isDraining).catch((error) => refusals.push(error));
+      await this.#advance(admin, node, isDraining).catch((error) => errors.push(error));
     }
-    if (refusals.length > 0) throw refusals[0];
+    if (errors.length > 0) throw errors[0];
   }
 
   async #advance(admin: ScaleDownAdmin, node: NodeView, isDraining: boolean): Promise<void> {
@@ -52,11 +52,11 @@ export class ScaleDown {
     // An unresponsive node cannot hand over its shards.
     if (isEmpty || state === "FENCED") {
       await admin.setNodeState({ node: id, state: "GONE", reason });
-      this.#begun.delete(id);
+      this.#removing.delete(id);
       this.#options.onStep("removed", id);
     } else if (!isDraining) {
       await admin.setNodeState({ node: id, state: "DRAINING", reason });
-      this.#begun.add(id);
+      this.#removing.add(id);
       this.#options.onStep("draining", id);
     }
   }

@@ -17,9 +17,9 @@ export type DatabasePositions = {
 };
 
 /** A promoted replica has every change that still exists. */
-const beyondAll: LogPosition = 1n << 64n;
+const maxPosition: LogPosition = 1n << 64n;
 const queryMs = 5000;
-const flushesApartMs = 200;
+const flushIntervalMs = 200;
 
 export async function positionsFor(
   { replicas: urls, delayMs }: Pick<TargetSettings, "replicas" | "delayMs">,
@@ -35,7 +35,7 @@ export async function positionsFor(
     position: () => explained("the primary database", (signal) => wal.end(signal)),
     replayed: (at) =>
       explained(`database replica ${at + 1}`, async (signal) => {
-        const replayed = (await replicas[at]?.replayed(signal)) ?? beyondAll;
+        const replayed = (await replicas[at]?.replayed(signal)) ?? maxPosition;
         wal.flushBeyond(replayed);
         return replayed;
       }),
@@ -74,7 +74,7 @@ class PrimaryWal {
       .then(
         () => {
           this.#flushed = end;
-          this.#flushNotBefore = performance.now() + flushesApartMs;
+          this.#flushNotBefore = performance.now() + flushIntervalMs;
         },
         () => {
           this.#flushNotBefore = performance.now() + queryMs;

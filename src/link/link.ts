@@ -103,7 +103,7 @@ export class Link {
     this.#delivered = new ShardPositions(source.map, {});
     this.#source = { clusterId: source.map().clusterId, ...options.source };
     this.#heartbeats = options.isSelf ? undefined : new Heartbeats(this.#now());
-    const greeting = {
+    const initialRequest = {
       clientId: `link ${name}`,
       link: name,
       linkClusterId: this.#source.clusterId,
@@ -111,7 +111,7 @@ export class Link {
     };
     this.#feed = new InvalidationFeed({
       source,
-      greeting,
+      initialRequest,
       positions: saved.read,
       apply: (shard, update) => this.#apply(shard, update),
       replaced: () => {
@@ -120,8 +120,8 @@ export class Link {
         const { clusterId } = source.map();
         this.#source = { ...this.#source, clusterId, replaces: this.#source.clusterId };
         this.#heartbeats &&= new Heartbeats(this.#now());
-        greeting.linkClusterId = clusterId;
-        greeting.linkFromStart = false;
+        initialRequest.linkClusterId = clusterId;
+        initialRequest.linkFromStart = false;
       },
     });
     // ⚑ link-resumes-backlog
@@ -135,9 +135,9 @@ export class Link {
   }
 
   /** Call it at the start and after every change of the source's map. */
-  settle(): void {
+  reconcile(): void {
     this.#delivered.dropMerged();
-    this.#feed.settle();
+    this.#feed.reconcile();
     this.#beat();
   }
 

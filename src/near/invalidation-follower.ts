@@ -56,7 +56,7 @@ export class InvalidationFollower<View extends FollowedShard> {
   }
 
   /** Subscribes to every shard at its primary. Call after every change of the map. */
-  settle(): void {
+  reconcile(): void {
     if (this.#closed) return;
     const { router, follows } = this.#parts;
     const { clusterId } = router.map;
@@ -101,7 +101,7 @@ export class InvalidationFollower<View extends FollowedShard> {
 
   /** Call periodically: reopens broken streams and sends freshness probes. */
   tick(): void {
-    this.settle();
+    this.reconcile();
     for (const { stream } of this.#streams.values()) stream.probe();
   }
 
@@ -142,7 +142,7 @@ export class InvalidationFollower<View extends FollowedShard> {
       message: (response) => {
         if (this.#streams.get(address) !== entry) return;
         // A node that has stopped serving a shard may resume soon: resubscribe once.
-        if (stream.receive(response).length > 0) this.settle();
+        if (stream.receive(response).length > 0) this.reconcile();
       },
       ended: () => {
         if (this.#streams.get(address) !== entry) return;

@@ -21,16 +21,16 @@ export type NearFields = {
   readonly hot?: { reads: number } | undefined;
 };
 
-type Home = {
+type Owner = {
   readonly items: Map<string, NearItem>;
-  spares(since: number, tags: readonly string[]): boolean;
+  isUnaffected(since: number, tags: readonly string[]): boolean;
 };
 
 /** The approximate, measured memory of an item besides its key, value and tags. */
 const itemBytes = 400;
 
 export class NearItem {
-  readonly namespace: Home;
+  readonly namespace: Owner;
   readonly key: string;
   readonly slot: Slot;
   readonly fields: NearFields;
@@ -47,7 +47,7 @@ export class NearItem {
   #response: Promise<unknown> | undefined;
 
   constructor(
-    name: { readonly namespace: Home; readonly key: string; readonly slot: Slot },
+    name: { readonly namespace: Owner; readonly key: string; readonly slot: Slot },
     fields: NearFields,
     since: number,
   ) {

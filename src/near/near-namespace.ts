@@ -19,14 +19,14 @@ export class NearNamespace {
     this.name = name;
   }
 
-  invalidateAll(moment: number): void {
-    this.#all = moment;
+  invalidateAll(logicalTime: number): void {
+    this.#all = logicalTime;
   }
 
-  invalidateTag(tag: string, moment: number): void {
+  invalidateTag(tag: string, logicalTime: number): void {
     // Deleted first, so that the map stays ordered by time.
     this.#tags.delete(tag);
-    this.#tags.set(tag, moment);
+    this.#tags.set(tag, logicalTime);
     if (this.#tags.size <= tagsMax) return;
     const [oldest] = this.#tags;
     if (oldest === undefined) return;
@@ -35,7 +35,7 @@ export class NearNamespace {
   }
 
   /** Whether no invalidation after logical time `since` affects an item with these tags. */
-  spares(since: number, tags: readonly string[]): boolean {
+  isUnaffected(since: number, tags: readonly string[]): boolean {
     if (this.#all > since) return false;
     if (tags.length === 0) return true;
     if (this.#floor > since) return false;

@@ -27,10 +27,10 @@ export class NearShard {
     this.id = id;
   }
 
-  lose(lost: LostWrites, moment: number): void {
+  lose(lost: LostWrites, logicalTime: number): void {
     if (this.#lost.length < lostMax) this.#lost = [...this.#lost, lost];
     else {
-      this.staleBefore = moment;
+      this.staleBefore = logicalTime;
       this.#lost = [];
     }
   }

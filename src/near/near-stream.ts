@@ -38,7 +38,7 @@ export type NearStreamParts = {
   /** How long after a probe was sent its response proves freshness. */
   readonly stalenessMs: number;
   /** Sent with the first message. */
-  readonly greeting: cache.v1.SubscribeRequest.$Properties;
+  readonly initialRequest: cache.v1.SubscribeRequest.$Properties;
 };
 
 /** The maximum outstanding probes. Older ones could no longer prove freshness. */
@@ -48,7 +48,7 @@ export class NearStream {
   readonly #parts: NearStreamParts;
   readonly #followed = new Map<ShardId, { readonly shard: NearShard; readonly request: number }>();
   /** Shards whose events the node has started to send. */
-  readonly #begun = new Set<NearShard>();
+  readonly #streaming = new Set<NearShard>();
   /** Shards whose events stopped arriving here, and until when they were fresh at that time. */
   readonly #interrupted = new Map<NearShard, number>();
   /** When the latest probes were sent, by their numbers. */
@@ -57,7 +57,7 @@ export class NearStream {
   #requests = 0;
   #arrived = 0;
   #probes = 0;
-  #greeted = false;
+  #hasSentInitial = false;
   /** The latest mark that waits for an asynchronous consumer; 0 means none. */
   #pendingMark = 0;
 
@@ -75,7 +75,7 @@ export class NearStream {
 
   /** Whether the node has started to send the shard's events. */
   receives(shard: NearShard): boolean {
-    return this.#begun.has(shard);
+    return this.#streaming.has(shard);
   }
 
   get isIdle(): boolean {
@@ -135,16 +135,16 @@ export class NearStream {
         continue;
       }
       this.#parts.consumer.apply(shard, updateOf(update));
-      this.#begun.add(shard);
+      this.#streaming.add(shard);
       this.#interrupted.delete(shard);
     }
-    if (response.answers !== 0) this.#freshen(response.answers);
+    if (response.answers !== 0) this.#extendFreshness(response.answers);
     if (response.mark !== 0) this.#confirm(response.mark);
     return ended;
   }
 
   #interrupt(shard: NearShard): void {
-    if (this.#begun.delete(shard)) this.#interrupted.set(shard, shard.freshUntil);
+    if (this.#streaming.delete(shard)) this.#interrupted.set(shard, shard.freshUntil);
   }
 
   /**
@@ -177,18 +177,18 @@ export class NearStream {
   }
 
   /** The response proves that all changes up to the sending of the probe are known ⚑. */
-  #freshen(probe: number): void {
+  #extendFreshness(probe: number): void {
     const sentAt = this.#sentAt.get(probe);
     if (sentAt === undefined) return;
     // ⚑ proof-from-sending
     const until = sentAt + this.#parts.stalenessMs;
-    for (const shard of this.#begun) shard.freshUntil = Math.max(shard.freshUntil, until);
+    for (const shard of this.#streaming) shard.freshUntil = Math.max(shard.freshUntil, until);
   }
 
   #send(request: cache.v1.SubscribeRequest.$Properties): void {
-    const { send, greeting } = this.#parts;
-    send(this.#greeted ? request : { ...request, ...greeting });
-    this.#greeted = true;
+    const { send, initialRequest } = this.#parts;
+    send(this.#hasSentInitial ? request : { ...request, ...initialRequest });
+    this.#hasSentInitial = true;
   }
 }
 

@@ -50,9 +50,9 @@ export class NearTable {
   /** The sequence of the last change in each slot. */
   readonly #changed = new Float64Array(slotCount);
   /** A logical clock, advanced by each batch of events. */
-  #moment = 1;
+  #logicalTime = 1;
   /** The logical time of the last event that affected more than individual keys. */
-  #wide = 0;
+  #lastWideEvent = 0;
   #bytes = 0;
   #count = 0;
   #oldest: NearItem | undefined;
@@ -97,7 +97,10 @@ export class NearTable {
     const shard = this.#bySlot[item.slot] ?? nowhere;
     // The item stays: it is valid again if the shard's stream continues without a gap.
     if (now >= shard.freshUntil) return undefined;
-    if (now >= item.keepUntil || (item.since < this.#wide && !this.#survives(item, shard))) {
+    if (
+      now >= item.keepUntil ||
+      (item.since < this.#lastWideEvent && !this.#revalidate(item, shard))
+    ) {
       this.#remove(item);
       return undefined;
     }
@@ -109,7 +112,7 @@ export class NearTable {
   beginRead(namespace: NearNamespace, key: string, slot: Slot): NearRead | undefined {
     const { sequence } = this.#bySlot[slot] ?? nowhere;
     if (sequence === 0 || ambiguous.test(key)) return undefined;
-    return { namespace, key, slot, moment: this.#moment, sequence };
+    return { namespace, key, slot, moment: this.#logicalTime, sequence };
   }
 
   /** Caches the result of a read, unless a change has overtaken it. */
@@ -120,7 +123,8 @@ export class NearTable {
     if (changed > read.sequence && changed > fields.version) return;
     // ⚑ near-item-dates-from-read
     const item = new NearItem(read, fields, moment);
-    if (moment < this.#wide && !this.#survives(item, this.#bySlot[slot] ?? nowhere)) return;
+    if (moment < this.#lastWideEvent && !this.#revalidate(item, this.#bySlot[slot] ?? nowhere))
+      return;
     const present = namespace.items.get(key);
     if (present !== undefined) {
       if (present.fields.version > fields.version) return;
@@ -139,12 +143,12 @@ export class NearTable {
 
   /** Applies the events of a shard's stream. */
   apply(shard: NearShard, update: NearUpdate): void {
-    const moment = ++this.#moment;
+    const logicalTime = ++this.#logicalTime;
     if (update.slots !== undefined) this.#assign(shard, update.slots);
     // ⚑ gap-outdates-near-cache
     if (update.gap) {
-      shard.staleBefore = moment;
-      this.#wide = moment;
+      shard.staleBefore = logicalTime;
+      this.#lastWideEvent = logicalTime;
     }
     for (const event of update.events) {
       if (event.kind === "key") {
@@ -152,12 +156,12 @@ export class NearTable {
         if (namespace !== undefined) this.forget(namespace, event.key, event.sequence);
         continue;
       }
-      this.#wide = moment;
+      this.#lastWideEvent = logicalTime;
       if (event.kind === "lost") {
-        shard.lose({ after: event.after, before: event.sequence }, moment);
+        shard.lose({ after: event.after, before: event.sequence }, logicalTime);
       } else if (event.kind === "tag") {
-        this.#namespaces.get(event.namespace)?.invalidateTag(event.tag, moment);
-      } else this.#namespaces.get(event.namespace)?.invalidateAll(moment);
+        this.#namespaces.get(event.namespace)?.invalidateTag(event.tag, logicalTime);
+      } else this.#namespaces.get(event.namespace)?.invalidateAll(logicalTime);
     }
     shard.epoch = update.epoch;
     shard.sequence = update.sequence;
@@ -173,10 +177,10 @@ export class NearTable {
 
   /** Applies this client's invalidation of tags, or of the whole namespace if there are none. */
   invalidate(namespace: NearNamespace, tags: readonly string[]): void {
-    const moment = ++this.#moment;
-    this.#wide = moment;
-    for (const tag of tags) namespace.invalidateTag(tag, moment);
-    if (tags.length === 0) namespace.invalidateAll(moment);
+    const logicalTime = ++this.#logicalTime;
+    this.#lastWideEvent = logicalTime;
+    for (const tag of tags) namespace.invalidateTag(tag, logicalTime);
+    if (tags.length === 0) namespace.invalidateAll(logicalTime);
   }
 
   /** Drops the positions of the shard IDs that merges have freed. */
@@ -186,23 +190,23 @@ export class NearTable {
 
   /** Drops everything, because the client now follows another cluster. */
   forgetAll(): void {
-    const moment = ++this.#moment;
-    this.#wide = moment;
+    const logicalTime = ++this.#logicalTime;
+    this.#lastWideEvent = logicalTime;
     this.#changed.fill(0);
     for (const shard of this.#shards.values()) {
       shard.epoch = 0 as Epoch;
       shard.sequence = 0 as Sequence;
       shard.freshUntil = Number.NEGATIVE_INFINITY;
-      shard.staleBefore = moment;
+      shard.staleBefore = logicalTime;
     }
   }
 
   /** Checks the item against everything that has happened since its last check. */
-  #survives(item: NearItem, shard: NearShard): boolean {
+  #revalidate(item: NearItem, shard: NearShard): boolean {
     const { since, fields } = item;
     if (since < shard.staleBefore || shard.hasLost(fields.version)) return false;
-    if (!item.namespace.spares(since, fields.tags)) return false;
-    item.since = this.#moment;
+    if (!item.namespace.isUnaffected(since, fields.tags)) return false;
+    item.since = this.#logicalTime;
     return true;
   }
 

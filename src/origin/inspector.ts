@@ -25,7 +25,7 @@ const boundMs = 5000;
 /** The timeout for loading an item from the origin. */
 const loadMsMax = 5000;
 const pollMs = 100;
-const readsAtOnce = 8;
+const readConcurrency = 8;
 const keysShown = 20;
 
 type Parts = { readonly cache: CacheClient; readonly source: Source; readonly signal: AbortSignal };
@@ -49,7 +49,7 @@ export async function inspect(
       if (result === "wrong") wrongKeys.push(key);
     }
   };
-  await Promise.all(Array.from({ length: readsAtOnce }, work));
+  await Promise.all(Array.from({ length: readConcurrency }, work));
   const wrong = wrongKeys.length;
   return { sampled: keys.length, compared, wrong, wrongKeys: wrongKeys.slice(0, keysShown) };
 }
@@ -78,21 +78,21 @@ async function compare(
   const items = cache.namespace(namespace);
   const lookup = await items.lookup(key, { signal });
   if (lookup.status === "MISS") return "unlike";
-  const likeness = isLike(lookup.value, await loaded(parts, key));
-  if (likeness === undefined) return "unlike";
-  if (likeness) return "right";
+  const comparison = matchesRow(lookup.value, await loaded(parts, key));
+  if (comparison === undefined) return "unlike";
+  if (comparison) return "right";
   for (let waitedMs = 0; waitedMs < boundMs; waitedMs += pollMs) {
     await delay(pollMs, undefined, { signal });
     const now = await items.lookup(key, { signal });
     if (now.status === "MISS" || now.version !== lookup.version) return "right";
   }
   // With write-behind, the row may have caught up with the item in the meantime.
-  const isLikeNow = isLike(lookup.value, await loaded(parts, key));
-  return isLikeNow === false ? "wrong" : "right";
+  const matchesNow = matchesRow(lookup.value, await loaded(parts, key));
+  return matchesNow === false ? "wrong" : "right";
 }
 
 /** Whether a cached value matches the row in all shared fields; undefined if they share none. */
-export function isLike(cached: Uint8Array, item: SourceItem | undefined): boolean | undefined {
+export function matchesRow(cached: Uint8Array, item: SourceItem | undefined): boolean | undefined {
   const value = parsed(fromUtf8(cached));
   if (!isObject(value)) {
     return item === undefined ? undefined : Buffer.compare(cached, item.value) === 0 || undefined;

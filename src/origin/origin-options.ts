@@ -5,7 +5,7 @@ import * as z from "zod";
 import { unknownFieldName } from "../base/redaction.js";
 import type { TableMapping } from "../changes/table-mapping.js";
 import { Template } from "../changes/template.js";
-import { type ImportOptions, oldAddressOf } from "../importer/index.js";
+import { type ImportOptions, sourceAddressOf } from "../importer/index.js";
 import { namespaceNameProblem } from "../model/namespace-schema.js";
 import { parseDuration } from "../model/quantity.js";
 import { encodingHint, httpTargetOf } from "../sdk/http-target.js";
@@ -225,7 +225,7 @@ const importSchema = z
   )
   .transform((options, context): ImportOptions => {
     try {
-      oldAddressOf(options);
+      sourceAddressOf(options);
       return options;
     } catch (error) {
       return reject(context, `cannot be used: ${(error as Error).message}`);

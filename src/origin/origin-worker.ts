@@ -85,7 +85,7 @@ const followerConnections = 3;
 const waitingMs = 500;
 const failedMsMin = 250;
 const failedMsMax = 10_000;
-const importAgainMs = 1000;
+const importRetryMs = 1000;
 /** The interval of automatic inspections, and the sample size per namespace. */
 const inspectionEveryMs = 10_000;
 const inspectionSample = 50;
@@ -286,7 +286,7 @@ export class OriginWorker implements AsyncDisposable {
         this.#waitsFor("import", undefined);
       } catch (error) {
         this.#waitsFor("import", databaseProblem(error));
-        await delay(importAgainMs, undefined, { signal }).catch(() => undefined);
+        await delay(importRetryMs, undefined, { signal }).catch(() => undefined);
       }
     }
     if (this.#importer === undefined) return;

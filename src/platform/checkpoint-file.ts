@@ -13,13 +13,13 @@ const fileName = "copies";
 const headBytes = 8;
 /** The trailer: the last part's length, and a magic number that marks a complete file. */
 const endBytes = 8;
-const endWord = 0x68_66_63_31;
+const trailerMagic = 0x68_66_63_31;
 /** Far larger than any part, including the summary of all shards. */
 const partBytesMax = 512 * 1024 * 1024;
 /** The read size. It is large because each wait for the disk is expensive on a busy node. */
 const readBytes = 4 * 1024 * 1024;
 /** How long to process parts before yielding. */
-const takeMs = 10;
+const sliceMs = 10;
 /** The write buffer size. */
 const writeBytes = 4 * 1024 * 1024;
 /** Bytes that are written between two syncs. */
@@ -61,7 +61,7 @@ async function summaryIn(
     file = await open(path, "r");
     const { size } = await file.stat();
     const end = await bytesAt(file, Math.max(0, size - endBytes), endBytes);
-    if (end.readUInt32LE(4) !== endWord) return { damage: "the file is truncated" };
+    if (end.readUInt32LE(4) !== trailerMagic) return { damage: "the file is truncated" };
     const at = size - endBytes - headBytes - end.readUInt32LE(0);
     return { summary: await partAt(file, at), at };
   } catch (error) {
@@ -93,14 +93,14 @@ async function readParts(
       return block;
     };
     // Read the next block while this one's parts are processed.
-    for (let at = 0, coming = blockAt(0, 0); coming !== undefined; ) {
-      const block: Buffer = await coming;
+    for (let at = 0, nextBlock = blockAt(0, 0); nextBlock !== undefined; ) {
+      const block: Buffer = await nextBlock;
       const { parts, bytes, nextBytes } = partsIn(block, at);
       if (at + bytes < end && at + bytes + nextBytes > end) {
         throw new Error("the last part is incomplete");
       }
-      coming = blockAt(at + bytes, nextBytes);
-      let pauseAt = performance.now() + takeMs;
+      nextBlock = blockAt(at + bytes, nextBytes);
+      let pauseAt = performance.now() + sliceMs;
       for (const { part, checksum } of parts) {
         if (crc32(part) !== checksum) throw new Error(`damaged at byte ${at}`);
         at += headBytes + part.length;
@@ -108,7 +108,7 @@ async function readParts(
         // Yield between parts, so that the node can do other work.
         if (performance.now() < pauseAt) continue;
         await new Promise(setImmediate);
-        pauseAt = performance.now() + takeMs;
+        pauseAt = performance.now() + sliceMs;
       }
     }
   } finally {
@@ -164,8 +164,8 @@ async function fill(file: FileHandle, at: number, bytes: Buffer): Promise<Buffer
 async function writeParts(path: string, parts: Iterator<Uint8Array>): Promise<void> {
   // Only the checkpoint of a node's latest process is ever used, so the old one just takes space.
   await rm(path, { force: true });
-  const aside = `${path}.new`;
-  const file = await open(aside, "w");
+  const temporary = `${path}.new`;
+  const file = await open(temporary, "w");
   try {
     let gathered: Uint8Array[] = [];
     let bytes = 0;
@@ -204,18 +204,18 @@ async function writeParts(path: string, parts: Iterator<Uint8Array>): Promise<vo
     }
     const end = Buffer.alloc(endBytes);
     end.writeUInt32LE(last, 0);
-    end.writeUInt32LE(endWord, 4);
+    end.writeUInt32LE(trailerMagic, 4);
     gathered.push(end);
     bytes += endBytes;
     await flush();
     await writing;
     await file.sync();
     await file.close();
-    await rename(aside, path);
+    await rename(temporary, path);
     await syncPath(dirname(path));
   } catch (error) {
     await file.close().catch(() => undefined);
-    await rm(aside, { force: true }).catch(() => undefined);
+    await rm(temporary, { force: true }).catch(() => undefined);
     throw error;
   }
 }

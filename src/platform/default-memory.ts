@@ -13,7 +13,7 @@ const minMiB = 64;
 /**
  * The overhead of a process besides its items: a fixed number of MiB, plus a fraction of the items.
  */
-const beside = { mib: 250, part: 0.25 };
+const overhead = { mib: 250, part: 0.25 };
 
 /**
  * 1 GiB for each node, or less where the machine or container is small: the nodes' items take at
@@ -21,13 +21,13 @@ const beside = { mib: 250, part: 0.25 };
  * @param nodes the number of nodes on this machine
  * @param bytes the memory of the machine or container
  */
-export function defaultMemory(nodes = 1, bytes = memoryHere()): string {
+export function defaultMemory(nodes = 1, bytes = availableMemory()): string {
   const each = bytes / mib / nodes;
-  const max = Math.floor(Math.min(each / 2, (each - beside.mib) / (1 + beside.part)));
+  const max = Math.floor(Math.min(each / 2, (each - overhead.mib) / (1 + overhead.part)));
   return max >= defaultMiB ? "1gb" : `${Math.max(minMiB, max)}mb`;
 }
 
-function memoryHere(): number {
+function availableMemory(): number {
   // Without a limit, this is 0 or exceeds physical memory.
   const limit = process.constrainedMemory();
   return limit > 0 ? Math.min(limit, totalmem()) : totalmem();

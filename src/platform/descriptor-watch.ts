@@ -5,22 +5,22 @@ import { closeSync, openSync, readFileSync } from "node:fs";
 import type { Logger } from "../ports/logger.js";
 
 /** Milliseconds between checks. Each opens a file. */
-const everyMs = 2000;
+const intervalMs = 2000;
 
 /**
  * Logs when descriptors run out, and when some are free again. Returns a function that stops it.
  */
 export function watchDescriptors(logger: Logger): () => void {
-  let areOut = false;
+  let isExhausted = false;
   const timer = setInterval(() => {
-    const wereOut = areOut;
-    areOut = !canOpen();
-    if (areOut && !wereOut) {
+    const wasExhausted = isExhausted;
+    isExhausted = !canOpen();
+    if (isExhausted && !wasExhausted) {
       const hint = "raise the limit of open files (ulimit -n, LimitNOFILE)";
       logger.error("out of file descriptors; new connections fail", { hint });
     }
-    if (wereOut && !areOut) logger.info("file descriptors are available again");
-  }, everyMs);
+    if (wasExhausted && !isExhausted) logger.info("file descriptors are available again");
+  }, intervalMs);
   timer.unref();
   return () => clearInterval(timer);
 }

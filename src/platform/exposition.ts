@@ -19,7 +19,7 @@ const bounds = Array.from({ length: latencyBuckets }, (_, at) => at)
   .map((at) => ({ at, le: `le="${Number((latencyFrom(at) / 1000).toPrecision(6))}"` }));
 
 /** The number of characters encoded per chunk. */
-const pieceLength = 64 * 1024;
+const chunkLength = 64 * 1024;
 
 /** @param isShown whether the reader may see a row with these labels */
 export async function exposition(
@@ -37,7 +37,7 @@ export async function exposition(
       text += head + ("latencies" in row ? durationLines(name, row) : line(name, row));
       head = "";
       // Encoding all of it at once would take as long as several slices.
-      if (text.length > pieceLength) {
+      if (text.length > chunkLength) {
         pieces.push(Buffer.from(text));
         text = "";
       }

@@ -89,7 +89,7 @@ function recordAt(bytes: Uint8Array, at: number): PhysicalRecord | undefined {
  * Whether an intact record begins after `at`. Each write is synced before the next one begins, so a
  * crash can tear only the last record. An intact record after a bad one proves damage.
  */
-function beginsAgain(bytes: Uint8Array, at: number): boolean {
+function hasLaterRecord(bytes: Uint8Array, at: number): boolean {
   const nextBlock = at - (at % blockBytes) + blockBytes;
   const begins = (where: number): boolean => {
     const record = recordAt(bytes, where);
@@ -120,7 +120,7 @@ function checkLog(file: string): Uint8Array[] {
     }
     const record = recordAt(bytes, at);
     if (record === undefined) {
-      if (beginsAgain(bytes, at)) throw damaged(file, `bad record at byte ${at}`);
+      if (hasLaterRecord(bytes, at)) throw damaged(file, `bad record at byte ${at}`);
       break;
     }
     if (record.type === full || record.type === first) parts = [];

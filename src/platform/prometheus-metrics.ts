@@ -9,10 +9,13 @@ import { metricHelp, plainTotals } from "./metric-help.js";
 type Series = { readonly labels: MetricLabels; value: number };
 
 /** A metric whose values this class stores. Its series are keyed by their label values. */
-type Counted = { readonly labelNames: readonly string[]; readonly series: Map<string, Series> };
+type StoredMetric = {
+  readonly labelNames: readonly string[];
+  readonly series: Map<string, Series>;
+};
 
 /** A metric whose values another component supplies. */
-type ShownMetric = {
+type ExternalMetric = {
   readonly name: string;
   readonly kind: "counter" | "gauge";
   readonly help?: string;
@@ -21,7 +24,7 @@ type ShownMetric = {
 /** Metrics are created on first use. That use also fixes their label names. */
 export class PrometheusMetrics implements Metrics {
   readonly #registry = new Registry();
-  readonly #counted = new Map<string, Counted>();
+  readonly #counted = new Map<string, StoredMetric>();
   /** Each metric's current rows, by name. */
   readonly #families = new Map<string, () => Family>();
   #isProcessWatched = false;
@@ -64,7 +67,10 @@ export class PrometheusMetrics implements Metrics {
    * Replaces all rows of a metric. Rows that are no longer given disappear.
    * @param kind a counter's values are totals that were counted elsewhere
    */
-  show({ name, kind, help = metricHelp[name] ?? name }: ShownMetric, rows: readonly Row[]): void {
+  show(
+    { name, kind, help = metricHelp[name] ?? name }: ExternalMetric,
+    rows: readonly Row[],
+  ): void {
     this.#families.set(name, () => ({ name, kind, help, rows }));
   }
 
@@ -95,8 +101,8 @@ export class PrometheusMetrics implements Metrics {
     return found;
   }
 
-  #register(kind: "counter" | "gauge", name: string, labels: MetricLabels): Counted {
-    const counted: Counted = { labelNames: Object.keys(labels), series: new Map() };
+  #register(kind: "counter" | "gauge", name: string, labels: MetricLabels): StoredMetric {
+    const counted: StoredMetric = { labelNames: Object.keys(labels), series: new Map() };
     const help = metricHelp[name] ?? name;
     this.#counted.set(name, counted);
     this.#families.set(name, () => ({ name, kind, help, rows: counted.series.values() }));

@@ -45,22 +45,22 @@ export function readFormat(directory: string): ClusterVersion {
  */
 export function changeFormat(directory: string, version: ClusterVersion): void {
   const folder = join(directory, "durable-mark");
-  const aside = `${folder}.new`;
-  rmSync(aside, { recursive: true, force: true });
+  const temporary = `${folder}.new`;
+  rmSync(temporary, { recursive: true, force: true });
   if (version === 1) {
-    if (isFolder(folder)) renameDurably(folder, aside);
-    rmSync(aside, { recursive: true, force: true });
+    if (isFolder(folder)) renameDurably(folder, temporary);
+    rmSync(temporary, { recursive: true, force: true });
     return;
   }
   const isNew = !isFolder(folder);
-  const path = join(isNew ? aside : folder, "format");
-  if (isNew) mkdirSync(aside);
+  const path = join(isNew ? temporary : folder, "format");
+  if (isNew) mkdirSync(temporary);
   writeFileSync(`${path}.new`, `cluster version ${version}\n${notice}\n`, { flush: true });
   renameDurably(`${path}.new`, path);
   if (!isNew) return;
   // A directory cannot replace a file atomically. If neither exists, the version is 1.
   rmSync(folder, { force: true });
-  renameDurably(aside, folder);
+  renameDurably(temporary, folder);
 }
 
 /** Also false if the path cannot be a directory. Creating it will report the reason. */

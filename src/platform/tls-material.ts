@@ -19,14 +19,14 @@ export class TlsFileError extends Error {
 /** Milliseconds between checks of the files. */
 const pollMs = 1000;
 /** The log warns when the certificate expires within this many days. */
-const soonDays = 14;
+const warningDays = 14;
 const dayMs = 24 * 3_600_000;
 
 /**
  * A peer's clock may be behind by this much, and would refuse a certificate that has just become
  * valid.
  */
-const clocksDifferMs = 10_000;
+const clockSkewMs = 10_000;
 
 type Loaded = {
   readonly options: SecureContextOptions;
@@ -95,7 +95,7 @@ export class TlsMaterial implements Disposable {
       metrics.gauge("holdfast_certificate_expires_seconds", expiresAt / 1000);
       const now = Date.now();
       const days = Math.floor((expiresAt - now) / dayMs);
-      if (now >= beginsAt && days >= soonDays) this.#daysAtWarning = undefined;
+      if (now >= beginsAt && days >= warningDays) this.#daysAtWarning = undefined;
       else if (days !== this.#daysAtWarning) {
         this.#daysAtWarning = days;
         const whose = isAuthorityFirst ? "the CA" : "the node's";
@@ -240,7 +240,7 @@ function contextOf(options: SecureContextOptions, paths: TlsPaths): SecureContex
 /** Whether other nodes accept it now, even if their clocks differ a little. */
 function isUsable({ beginsAt, expiresAt }: Loaded): boolean {
   const now = Date.now();
-  return now >= beginsAt + clocksDifferMs && now < expiresAt;
+  return now >= beginsAt + clockSkewMs && now < expiresAt;
 }
 
 function isoOf(time: number): string {

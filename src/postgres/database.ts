@@ -63,15 +63,15 @@ export type ListedSlot = SlotState & {
 /** A connection checked out of the pool. */
 type Lease = {
   /** Resolves once no cancellation is pending. */
-  readonly calm: () => Promise<void>;
+  readonly cancelSettled: () => Promise<void>;
   /** Whether the connection can be reused; if undefined, its error decides. */
-  isSound: boolean | undefined;
+  isReusable: boolean | undefined;
 };
 
 export class Database implements AsyncDisposable {
   readonly #pool: Pool;
   /** Cancels queries on the other connections. It connects on demand. */
-  readonly #stopper: Pool;
+  readonly #cancelPool: Pool;
 
   /** @param connections the pool size */
   constructor(pg: Pg, url: string, connections: number) {
@@ -86,9 +86,9 @@ export class Database implements AsyncDisposable {
         void client.query(limited).catch(() => undefined);
       },
     });
-    this.#stopper = new pg.Pool({ ...connectionTo(url), query_timeout: connectMsMax, max: 1 });
+    this.#cancelPool = new pg.Pool({ ...connectionTo(url), query_timeout: connectMsMax, max: 1 });
     // An idle connection was lost. The next query opens another one.
-    for (const pool of [this.#pool, this.#stopper]) pool.on("error", () => undefined);
+    for (const pool of [this.#pool, this.#cancelPool]) pool.on("error", () => undefined);
   }
 
   /** @param signal also cancels the statement on the server */
@@ -257,11 +257,11 @@ export class Database implements AsyncDisposable {
       let result: Result;
       try {
         result = await work(client);
-        await lease.calm();
+        await lease.cancelSettled();
         signal?.throwIfAborted();
       } catch (error) {
-        await lease.calm();
-        lease.isSound = await client.query("ROLLBACK").then(
+        await lease.cancelSettled();
+        lease.isReusable = await client.query("ROLLBACK").then(
           () => true,
           () => false,
         );
@@ -272,7 +272,7 @@ export class Database implements AsyncDisposable {
         await client.query("SET LOCAL statement_timeout = 0; COMMIT");
         return result;
       } catch (error) {
-        lease.isSound = isUsableAfter(error);
+        lease.isReusable = isUsableAfter(error);
         throw commitError(error);
       }
     });
@@ -291,26 +291,26 @@ export class Database implements AsyncDisposable {
     const cancel = (): void => {
       cancelling = this.#stop(client, "pg_cancel_backend");
     };
-    const calm = async (): Promise<void> => {
+    const cancelSettled = async (): Promise<void> => {
       signal?.removeEventListener("abort", cancel);
       await cancelling;
     };
-    const lease: Lease = { calm, isSound: undefined };
+    const lease: Lease = { cancelSettled, isReusable: undefined };
     try {
       signal?.throwIfAborted();
       signal?.addEventListener("abort", cancel, { once: true });
       const result = await work(client, lease);
-      lease.isSound = true;
+      lease.isReusable = true;
       return result;
     } catch (error) {
-      lease.isSound ??= isUsableAfter(error);
+      lease.isReusable ??= isUsableAfter(error);
       throw error;
     } finally {
-      await calm();
+      await cancelSettled();
       // Closing only the client side would leave the statement running on the server.
       const isOpen = !client.connection.stream.destroyed;
-      if (!lease.isSound && isOpen) void this.#stop(client, "pg_terminate_backend");
-      client.release(!lease.isSound);
+      if (!lease.isReusable && isOpen) void this.#stop(client, "pg_terminate_backend");
+      client.release(!lease.isReusable);
     }
   }
 
@@ -320,10 +320,10 @@ export class Database implements AsyncDisposable {
     // Behind a pooler, this process id may belong to any other connection.
     const own = "pg_stat_activity WHERE pid = $1 AND application_name = $2";
     const stop = `SELECT ${how}(pid) FROM ${own}`;
-    return this.#stopper.query(stop, [processID, applicationName]).catch(() => undefined);
+    return this.#cancelPool.query(stop, [processID, applicationName]).catch(() => undefined);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([this.#pool.end(), this.#stopper.end()]);
+    await Promise.all([this.#pool.end(), this.#cancelPool.end()]);
   }
 }

@@ -5,7 +5,7 @@
  * Error classes not caused by a row: connection failures, conflicts, server resources and state,
  * operator actions and I/O. Also matches a demoted server and a dropped table.
  */
-const besidesRows = /^(?:08|28|40|53|55|57|58|25006|42P01)/;
+const nonRowErrors = /^(?:08|28|40|53|55|57|58|25006|42P01)/;
 /** Errors that may also come after a commit: the connection is ended, or the server is failing. */
 const afterCommit = /^(?:08|57|58|XX)/;
 
@@ -16,23 +16,24 @@ export function serverCode(error: unknown): string | undefined {
     readonly syscall?: unknown;
   };
   // Socket error codes such as EPIPE can look like a SQLSTATE.
-  const isServers = typeof code === "string" && syscall === undefined && /^[0-9A-Z]{5}$/.test(code);
-  return isServers && code !== "EPIPE" ? code : undefined;
+  const isServerError =
+    typeof code === "string" && syscall === undefined && /^[0-9A-Z]{5}$/.test(code);
+  return isServerError && code !== "EPIPE" ? code : undefined;
 }
 
 /** Whether the error is specific to one row, so that the other rows can still be written. */
-export function isOfRow(error: unknown): boolean {
+export function isRowError(error: unknown): boolean {
   const code = serverCode(error);
-  return code !== undefined && !besidesRows.test(code);
+  return code !== undefined && !nonRowErrors.test(code);
 }
 
 /** Whether the error is caused by values, possibly other rows', rather than by the table itself. */
-export function isOfValue(error: unknown): boolean {
+export function isValueError(error: unknown): boolean {
   return /^2[23]/.test(serverCode(error) ?? "");
 }
 
 /** Whether a lock wait timed out. */
-export function isOfLock(error: unknown): boolean {
+export function isLockTimeout(error: unknown): boolean {
   return serverCode(error) === "55P03";
 }
 

@@ -9,7 +9,7 @@ import { PurgeError, type PurgeTarget } from "./purge-target.js";
 /** The headers of a page are within the first bytes of its file. */
 const headBytes = 32 * 1024;
 /** Files that are read or removed at the same time. */
-const filesAtOnce = 64;
+const fileConcurrency = 64;
 /** The granularity of directory modification times. */
 const tickMs = 50;
 /** The maximum directory depth: enough for `levels=1:2` and any realistic setting. */
@@ -110,7 +110,7 @@ async function pageOf(path: string, cached: Page | undefined): Promise<Page | un
 }
 
 async function each<One>(all: readonly One[], work: (one: One) => Promise<unknown>): Promise<void> {
-  for (let from = 0; from < all.length; from += filesAtOnce) {
-    await Promise.all(all.slice(from, from + filesAtOnce).map(work));
+  for (let from = 0; from < all.length; from += fileConcurrency) {
+    await Promise.all(all.slice(from, from + fileConcurrency).map(work));
   }
 }

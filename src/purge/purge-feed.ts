@@ -43,7 +43,7 @@ export function purgeFeed(parts: PurgeFeedParts): InvalidationFeed {
   const terms = { unawaited: ignored, neverLapses: true, ignoresKeys: true };
   return new InvalidationFeed({
     source,
-    greeting: { clientId, namespaces: [...namespaces], ...terms },
+    initialRequest: { clientId, namespaces: [...namespaces], ...terms },
     positions,
     apply,
     flushed,

@@ -10,7 +10,7 @@ import { PurgeError, type PurgeTarget, type RequestRate } from "./purge-target.j
 export const everything = "";
 
 /** Every shard reports an invalidation separately, so keys are collected for this long. */
-const gatherMs = 20;
+const batchMs = 20;
 const requestMsMax = 10_000;
 const backoffMsMin = 250;
 const backoffMsMax = 30_000;
@@ -67,7 +67,7 @@ export class PurgeQueue {
   }
 
   add(keys: readonly string[]): void {
-    if (this.#queued.size === 0) this.#notBefore = Math.max(this.#notBefore, now() + gatherMs);
+    if (this.#queued.size === 0) this.#notBefore = Math.max(this.#notBefore, now() + batchMs);
     for (const key of keys) this.#enqueue(key, true);
     this.#lastAdded = this.#tickets;
     const [first] = this.#queued.values();

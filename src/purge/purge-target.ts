@@ -97,7 +97,7 @@ export function varnish(target: HttpTarget, way: "bans" | "xkey"): PurgeTarget {
         await ask("BAN", { "x-ban": "." }, signal);
         return;
       }
-      for (const some of fitting(keys)) {
+      for (const some of splitForHeader(keys)) {
         if (way === "xkey") await ask("PURGE", { "xkey-purge": some.join(" ") }, signal);
         else await ask("BAN", { "x-ban": patternOf(some) }, signal);
       }
@@ -106,7 +106,7 @@ export function varnish(target: HttpTarget, way: "bans" | "xkey"): PurgeTarget {
 }
 
 /** Splits keys into groups that each fit into one header. */
-function fitting(keys: readonly string[]): string[][] {
+function splitForHeader(keys: readonly string[]): string[][] {
   const lists: string[][] = [];
   let left = 0;
   for (const key of keys) {

@@ -26,7 +26,7 @@ import {
   checkInvalidateOptions,
   type InvalidateOptions,
   Invalidator,
-  inEach,
+  invalidateEach,
 } from "./invalidator.js";
 import { tagList } from "./item-fields.js";
 import { KeyScanner } from "./key-scanner.js";
@@ -62,12 +62,15 @@ const nearHitsPerCheck = 64;
 const hotBytes = 4 * 1024 * 1024;
 
 /** A client that sends anything keeps a connection to every node, up to this many nodes. */
-const preparedMax = 32;
+const preconnectMax = 32;
 /** Milliseconds over which all clients spread their connections to a new node. */
-const preparedWithinMs = 2000;
+const preconnectJitterMs = 2000;
 
 /** The connection settings. @throws {CacheError} INVALID_ARGUMENT when a TLS file is unusable */
-function dialingOf({ proxy, security }: ClientSettings): Pick<ChannelPoolParts, "make" | "socket"> {
+function connectionSettingsOf({
+  proxy,
+  security,
+}: ClientSettings): Pick<ChannelPoolParts, "make" | "socket"> {
   const secure = security && new SecureChannels(security);
   const socket: ChannelPoolParts["socket"] = (address) => ({
     tls: secure?.securityFor(address),
@@ -101,7 +104,7 @@ function nearCacheOf(
 }
 
 /** Milliseconds within which a reachable node responds. */
-const answerMsMax = 1000;
+const responseMsMax = 1000;
 
 function keyWatchesOf(clientId: string, pool: VerifiedPool, router: Router): KeyWatches {
   return new KeyWatches({ clientId, router, now, connect: nearConnections(pool) });
@@ -123,13 +126,13 @@ export class CacheClient implements AsyncDisposable {
   readonly #settings: ClientSettings;
   readonly #health = new NodeHealth();
   readonly #pool: VerifiedPool;
-  readonly #dialing: Pick<ChannelPoolParts, "make" | "socket">;
+  readonly #connectionSettings: Pick<ChannelPoolParts, "make" | "socket">;
   readonly #events = new Events();
   readonly #router: Router;
   readonly #topology: TopologyWatcher;
   readonly #reachability: ClusterReachability;
-  readonly #measured: MeasuredRegion;
-  readonly #own = new SlotSequences();
+  readonly #measuredRegion: MeasuredRegion;
+  readonly #ownWrites = new SlotSequences();
   readonly #inFlight = new InFlightWrites();
   /** The cluster that the sequence numbers of this client's own writes belong to. */
   #clusterId = "";
@@ -144,9 +147,9 @@ export class CacheClient implements AsyncDisposable {
   #hotTicks: NodeJS.Timeout | undefined;
   #nearTicks: NodeJS.Timeout | undefined;
   /** Addresses of all nodes in the latest map. */
-  #present: ReadonlySet<string> = new Set();
+  #memberAddresses: ReadonlySet<string> = new Set();
   /** Addresses with an open or pending connection. */
-  readonly #prepared = new Set<string>();
+  readonly #preconnected = new Set<string>();
   /** The admin API: cluster status, nodes, shards, namespaces, users and history. */
   readonly admin: AdminClient;
 
@@ -156,8 +159,8 @@ export class CacheClient implements AsyncDisposable {
     this.#settings = settings;
     this.#fallbacks = fallbackOptions(options).map((one) => new CacheClient(one));
     const telemetry = settings.telemetry && new Telemetry(settings.telemetry);
-    this.#dialing = dialingOf(settings);
-    const pool = this.#verified(this.#channels(telemetry), this.#health);
+    this.#connectionSettings = connectionSettingsOf(settings);
+    const pool = this.#verifiedPool(this.#channels(telemetry), this.#health);
     this.#pool = pool;
     const router = new Router(settings.endpoints, this.#health, settings);
     const topology = new TopologyWatcher({ pool, router, backoff: slowBackoff, now, sleep });
@@ -165,7 +168,7 @@ export class CacheClient implements AsyncDisposable {
       topology.avoid(address);
       this.#events.emit("suspect", { address });
     };
-    topology.onChange = (map) => this.#learned(map);
+    topology.onChange = (map) => this.#onMapChange(map);
     const identities = new IdentitySource(settings.clientId);
     this.#streams = new NodeStreams({
       pool,
@@ -182,13 +185,13 @@ export class CacheClient implements AsyncDisposable {
     this.#hot = this.#hotKeysOf(pool, router);
     this.#watches = keyWatchesOf(settings.name, pool, router);
     const answers = async (address: string): Promise<boolean> =>
-      (await pingMs({ pool, now }, address, answerMsMax)) !== undefined;
+      (await pingMs({ pool, now }, address, responseMsMax)) !== undefined;
     const detours = new Detours({ now, answers });
-    const probing = { now, nodes: router, askAny: () => topology.fetch(), answers, detours };
+    const probing = { now, nodes: router, pingAny: () => topology.fetch(), answers, detours };
     const reachability = new ClusterReachability({ health: this.#health, ...probing });
     this.#reachability = reachability;
     const onRegion = (region: string) => router.moveTo(region);
-    this.#measured = new MeasuredRegion({ pool, now, configured: settings.region, onRegion });
+    this.#measuredRegion = new MeasuredRegion({ pool, now, configured: settings.region, onRegion });
     const shared = { pool, router, settings, now, sleep, reachability };
     const parts: ClientParts = {
       router,
@@ -204,10 +207,10 @@ export class CacheClient implements AsyncDisposable {
       budget: new RetryBudget({ now: now() }),
       reachability,
       detours,
-      own: this.#own,
+      own: this.#ownWrites,
       backoff: dataBackoff,
       fallback: new Fallback(),
-      underWay: this.#inFlight,
+      inFlight: this.#inFlight,
       invalidator: new Invalidator({
         ...shared,
         streams: this.#streams,
@@ -216,19 +219,19 @@ export class CacheClient implements AsyncDisposable {
       }),
       keys: new KeyScanner({ ...shared, backoff: slowBackoff }),
     };
-    this.admin = new AdminClient({ ...shared, backoff: slowBackoff, onFlushed: this.#flushed });
+    this.admin = new AdminClient({ ...shared, backoff: slowBackoff, onFlushed: this.#onFlushed });
     this.#parts = { failover: this.#failoverOf(parts, telemetry), ...parts };
   }
 
-  readonly #flushed = (namespace: string): void => this.#parts.failover?.flushed(namespace);
+  readonly #onFlushed = (namespace: string): void => this.#parts.failover?.flushed(namespace);
 
   #channels(telemetry: Telemetry | undefined): ChannelPool {
     return new ChannelPool({
       trace: telemetry && (() => telemetry.current?.trace),
       health: this.#health,
       now,
-      isMember: (address) => this.#present.size === 0 || this.#present.has(address),
-      ...this.#dialing,
+      isMember: (address) => this.#memberAddresses.size === 0 || this.#memberAddresses.has(address),
+      ...this.#connectionSettings,
     });
   }
 
@@ -270,12 +273,12 @@ export class CacheClient implements AsyncDisposable {
     this.#topology.watch();
     const near = this.#near;
     if (near === undefined || this.#nearTicks !== undefined || this.#isClosed) return;
-    near.settle();
+    near.reconcile();
     this.#nearTicks = setInterval(() => near.tick(), nearTickMs);
     this.#nearTicks.unref();
   }
 
-  #verified(pool: ChannelPool, health: NodeHealth): VerifiedPool {
+  #verifiedPool(pool: ChannelPool, health: NodeHealth): VerifiedPool {
     const { endpoints, endpointsOnly } = this.#settings;
     const map = (): ClusterMap => this.#router.map;
     const refresh = (): Promise<void> => this.#topology.refresh();
@@ -289,8 +292,13 @@ export class CacheClient implements AsyncDisposable {
    */
   dial(address: string): Client {
     const health = new NodeHealth();
-    const channels = new ChannelPool({ health, now, isMember: () => false, ...this.#dialing });
-    return this.#verified(channels, health).soleChannel(address);
+    const channels = new ChannelPool({
+      health,
+      now,
+      isMember: () => false,
+      ...this.#connectionSettings,
+    });
+    return this.#verifiedPool(channels, health).soleChannel(address);
   }
 
   /**
@@ -301,15 +309,15 @@ export class CacheClient implements AsyncDisposable {
     return this.#watches.nextChange(namespace, key, timeoutMs);
   }
 
-  #learned(map: ClusterMap): void {
+  #onMapChange(map: ClusterMap): void {
     const isOtherCluster = this.#clusterId !== "" && this.#clusterId !== map.clusterId;
     this.#pool.follow(isOtherCluster);
-    this.#near?.settle();
-    this.#hot.settle();
-    if (isOtherCluster) this.#own.forget();
+    this.#near?.reconcile();
+    this.#hot.reconcile();
+    if (isOtherCluster) this.#ownWrites.forget();
     this.#clusterId = map.clusterId;
-    this.#measured.follow(map);
-    this.#follow(map);
+    this.#measuredRegion.follow(map);
+    this.#syncConnections(map);
     this.#events.emit("topology", { map });
   }
 
@@ -327,7 +335,7 @@ export class CacheClient implements AsyncDisposable {
       },
       onHot: (namespace, { key, isKept }) => {
         this.#events.emit("hotKey", { namespace, key, isKept });
-        this.#helpWithHotKeys();
+        this.#startHotKeyTimer();
       },
       now,
       random: Math.random,
@@ -335,7 +343,7 @@ export class CacheClient implements AsyncDisposable {
   }
 
   /** Runs the hot key timer while there are hot keys. */
-  #helpWithHotKeys(): void {
+  #startHotKeyTimer(): void {
     if (this.#hotTicks !== undefined) return;
     this.#hotTicks = setInterval(() => {
       this.#hot.tick();
@@ -347,24 +355,24 @@ export class CacheClient implements AsyncDisposable {
   }
 
   /** Drops connections to nodes that have left, and connects to all that may serve a shard. */
-  #follow({ nodes }: ClusterMap): void {
+  #syncConnections({ nodes }: ClusterMap): void {
     const present = new Set<string>();
     for (const { address, state } of nodes.values()) if (state !== "GONE") present.add(address);
-    for (const address of this.#present) {
+    for (const address of this.#memberAddresses) {
       if (present.has(address)) continue;
       this.#pool.forget(address);
-      this.#prepared.delete(address);
+      this.#preconnected.delete(address);
     }
-    this.#present = present;
-    if (present.size > preparedMax || !this.#streams.areUsed) return;
+    this.#memberAddresses = present;
+    if (present.size > preconnectMax || !this.#streams.areUsed) return;
     for (const address of present) {
-      if (this.#prepared.has(address)) continue;
-      this.#prepared.add(address);
+      if (this.#preconnected.has(address)) continue;
+      this.#preconnected.add(address);
       const prepare = (): void => {
         // Verifying the stream connects the channel too.
-        if (this.#present.has(address)) this.#streams.prepare(address);
+        if (this.#memberAddresses.has(address)) this.#streams.prepare(address);
       };
-      setTimeout(prepare, Math.random() * preparedWithinMs).unref();
+      setTimeout(prepare, Math.random() * preconnectJitterMs).unref();
     }
   }
 
@@ -435,11 +443,11 @@ export class CacheClient implements AsyncDisposable {
     const inOthers = async (): Promise<Receipt> => {
       const namespaces = tags.length === 0 ? [] : await unlessDown(guard, signal, ask);
       const others = namespaces.map(({ name }) => name).filter((name) => !linked.includes(name));
-      return inEach(others, invalidate);
+      return invalidateEach(others, invalidate);
     };
     if (linked.length === 0) return inOthers();
     // Linked namespaces must not depend on the client's own cluster.
-    return inEach([inOthers, () => inEach(linked, invalidate)], (run) => run());
+    return invalidateEach([inOthers, () => invalidateEach(linked, invalidate)], (run) => run());
   }
 
   /**

@@ -34,12 +34,12 @@ type Method = {
 type Zstd = { zstdCompressSync?: Method["pack"]; zstdDecompressSync?: Method["unpack"] };
 
 /** The byte F5 never occurs in UTF-8. */
-const mark = [0xf5, 0x48, 0x46, 0x5a];
-const headBytes = mark.length + 5;
+const magic = [0xf5, 0x48, 0x46, 0x5a];
+const headerBytes = magic.length + 5;
 /** The algorithm id of an uncompressed value that happens to begin with the magic bytes. */
 const verbatim = 0;
 /** The minimum saving, as a fraction. Nodes round allocation sizes up by as much. */
-const savedPartMin = 1 / 8;
+const savingRatioMin = 1 / 8;
 const defaults = { minBytes: 1024, maxBytes: 64 * 2 ** 20 };
 
 // Fast levels, because the application waits: brotli's default level takes 100 times as long.
@@ -100,41 +100,41 @@ export function compressed<Value>(
         throw new CacheError("ITEM_TOO_LARGE", text);
       }
       const packed = plain.length >= minBytes ? method.pack(plain) : plain;
-      if (headBytes + packed.length <= plain.length * (1 - savedPartMin)) {
-        return withHead(packed, { id: method.id, length: plain.length });
+      if (headerBytes + packed.length <= plain.length * (1 - savingRatioMin)) {
+        return withHeader(packed, { id: method.id, length: plain.length });
       }
-      return isMarked(plain, 0, plain.length)
-        ? withHead(plain, { id: verbatim, length: plain.length })
+      return hasMagic(plain, 0, plain.length)
+        ? withHeader(plain, { id: verbatim, length: plain.length })
         : plain;
     },
     decode: (stored) =>
-      codec.decode(isMarked(stored, 0, stored.length) ? unpacked(stored, maxBytes) : stored),
+      codec.decode(hasMagic(stored, 0, stored.length) ? decompress(stored, maxBytes) : stored),
     decodeRange(frame, from, to) {
-      if (isMarked(frame, from, to))
-        return codec.decode(unpacked(frame.subarray(from, to), maxBytes));
+      if (hasMagic(frame, from, to))
+        return codec.decode(decompress(frame.subarray(from, to), maxBytes));
       if (codec.decodeRange !== undefined) return codec.decodeRange(frame, from, to);
       return codec.decode(new Uint8Array(frame.subarray(from, to)));
     },
   };
 }
 
-function isMarked(bytes: Uint8Array, from: number, to: number): boolean {
-  return to - from >= headBytes && mark.every((byte, at) => bytes[from + at] === byte);
+function hasMagic(bytes: Uint8Array, from: number, to: number): boolean {
+  return to - from >= headerBytes && magic.every((byte, at) => bytes[from + at] === byte);
 }
 
-function withHead(body: Uint8Array, head: { id: number; length: number }): Uint8Array {
-  const stored = new Uint8Array(headBytes + body.length);
-  stored.set([...mark, head.id]);
-  new DataView(stored.buffer).setUint32(mark.length + 1, head.length, true);
-  stored.set(body, headBytes);
+function withHeader(body: Uint8Array, head: { id: number; length: number }): Uint8Array {
+  const stored = new Uint8Array(headerBytes + body.length);
+  stored.set([...magic, head.id]);
+  new DataView(stored.buffer).setUint32(magic.length + 1, head.length, true);
+  stored.set(body, headerBytes);
   return stored;
 }
 
 /** Decompresses into a new buffer. @throws {Error} if the value is corrupt or too large */
-function unpacked(stored: Uint8Array, maxBytes: number): Uint8Array {
-  const id = stored[mark.length];
-  const length = new DataView(stored.buffer, stored.byteOffset).getUint32(mark.length + 1, true);
-  const body = stored.subarray(headBytes);
+function decompress(stored: Uint8Array, maxBytes: number): Uint8Array {
+  const id = stored[magic.length];
+  const length = new DataView(stored.buffer, stored.byteOffset).getUint32(magic.length + 1, true);
+  const body = stored.subarray(headerBytes);
   if (length > maxBytes)
     throw new Error(`its uncompressed size of ${length} bytes exceeds maxBytes (${maxBytes})`);
   const method = Object.values(methods).find((one) => one.id === id);

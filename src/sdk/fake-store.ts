@@ -32,7 +32,7 @@ type Item = {
   /** Infinity if the item never expires. */
   readonly expiresAt: number;
   /** The time of the last soft invalidation; Infinity if there was none. */
-  readonly softenedAt: number;
+  readonly softInvalidatedAt: number;
   readonly graceMs: number;
   /** Whether this is a negative entry, which plain reads treat as a miss. */
   readonly isNegative: boolean;
@@ -45,7 +45,7 @@ type Maybe<T> = T | null | undefined;
 type Named = { readonly namespace: string; readonly key: Uint8Array };
 type Expiring = { readonly ttlMs?: Maybe<number>; readonly noTtl?: Maybe<boolean> };
 /** Fields that sets and fills share. */
-type Keeping = Pick<cache.v1.SetRequest, "tags" | "ttlJitterPct" | "graceMs">;
+type StoreFields = Pick<cache.v1.SetRequest, "tags" | "ttlJitterPct" | "graceMs">;
 
 const { FillResponse, GetRequest, GetResponse, SetResponse, TouchResponse } = cache.v1;
 const { LeaseMode } = GetRequest;
@@ -57,7 +57,7 @@ const never = Number.POSITIVE_INFINITY;
 export class FakeStore {
   readonly #namespaces: Set<string>;
   /** Whether namespaces are created on first use. */
-  readonly #takesAll: boolean;
+  readonly #autoCreates: boolean;
   readonly #items = new Map<string, Item>();
   /** The last invalidation of each key and scope. Values loaded earlier are rejected. */
   readonly #stamps = new Map<string, number>();
@@ -69,7 +69,7 @@ export class FakeStore {
 
   /** @param namespaces the existing namespaces; if undefined, any name is accepted */
   constructor(namespaces: readonly string[] | undefined) {
-    this.#takesAll = namespaces === undefined;
+    this.#autoCreates = namespaces === undefined;
     this.#namespaces = new Set(namespaces ?? [defaultNamespaceName]);
   }
 
@@ -78,7 +78,7 @@ export class FakeStore {
   }
 
   /** Executes one operation. @throws {CacheError} when it is rejected */
-  answer(operation: cache.v1.SessionOperation): cache.v1.SessionResult.$Properties {
+  execute(operation: cache.v1.SessionOperation): cache.v1.SessionResult.$Properties {
     const { get, set, touch, increment, fill, limit, lock } = operation;
     const removed = operation.delete;
     if (get) return { get: this.#get(get) };
@@ -132,7 +132,7 @@ export class FakeStore {
     const item = this.#items.get(name);
     // A row that was missing from the origin may exist by now.
     if (!soft || item === undefined || item.isNegative) this.#items.delete(name);
-    else this.#items.set(name, { ...item, softenedAt: this.now });
+    else this.#items.set(name, { ...item, softInvalidatedAt: this.now });
   }
 
   #get(request: cache.v1.GetRequest): cache.v1.GetResponse.$Properties {
@@ -169,7 +169,7 @@ export class FakeStore {
 
   #fill(request: cache.v1.FillRequest): cache.v1.FillResponse.$Properties {
     const { Status } = FillResponse;
-    checkKeeping(request);
+    checkStoreFields(request);
     const stamp = this.#leases.get(nameOf(request))?.stamp;
     const isHeld = stamp !== undefined && `${stamp}` === fromUtf8(request.token);
     if (!isHeld) return { status: Status.SUPERSEDED, achieved: 1 };
@@ -177,7 +177,7 @@ export class FakeStore {
     if (request.failed) return { status: Status.ENDED, achieved: 1 };
     const { namespace, tags, graceMs, notFound } = request;
     const scopes = scopesOf(namespace, tags);
-    if (this.#isLate([nameOf(request), ...scopes], stamp))
+    if (this.#isInvalidatedSince([nameOf(request), ...scopes], stamp))
       return { status: Status.SUPERSEDED, achieved: 1 };
     const retained = notFound
       ? { expiresAt: this.now, graceMs: request.ttlMs || negativeMs, isNegative: true }
@@ -192,12 +192,12 @@ export class FakeStore {
   }
 
   #set(request: cache.v1.SetRequest): cache.v1.SetResponse.$Properties {
-    checkKeeping(request);
+    checkStoreFields(request);
     const present = this.#live(request);
     const { loadStamp, condition, namespace, tags, value, graceMs } = request;
     const scopes = scopesOf(namespace, tags);
     const checked = request.ignoreDeletes ? scopes : [nameOf(request), ...scopes];
-    const isLate = loadStamp > 0 && this.#isLate(checked, loadStamp);
+    const isLate = loadStamp > 0 && this.#isInvalidatedSince(checked, loadStamp);
     if (isLate || !holds(condition, present)) {
       const version = present?.version ?? 0;
       return { status: SetResponse.Status.CONDITION_NOT_MET, version, achieved: 1 };
@@ -275,10 +275,10 @@ export class FakeStore {
     return decodeResponse(result);
   }
 
-  #put(name: Named, item: Omit<Item, "version" | "writtenAt" | "softenedAt">): number {
+  #put(name: Named, item: Omit<Item, "version" | "writtenAt" | "softInvalidatedAt">): number {
     const version = ++this.#sequence;
     this.#leases.delete(nameOf(name));
-    const written = { version, writtenAt: this.now, softenedAt: never };
+    const written = { version, writtenAt: this.now, softInvalidatedAt: never };
     this.#items.set(nameOf(name), { ...item, ...written });
     return version;
   }
@@ -296,7 +296,7 @@ export class FakeStore {
   }
 
   /** Whether an invalidation came after the value's load began. */
-  #isLate(scopes: readonly string[], loadStamp: number): boolean {
+  #isInvalidatedSince(scopes: readonly string[], loadStamp: number): boolean {
     return scopes.some((one) => (this.#stamps.get(one) ?? 0) > loadStamp);
   }
 
@@ -307,14 +307,14 @@ export class FakeStore {
   #requireNamespace(namespace: string): void {
     if (this.#namespaces.has(namespace)) return;
     assertValid(namespaceProblem(namespace));
-    if (!this.#takesAll)
+    if (!this.#autoCreates)
       throw new CacheError("UNKNOWN_NAMESPACE", `namespace "${namespace}" does not exist`);
     this.#namespaces.add(namespace);
   }
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT for the same values that a node refuses */
-function checkKeeping({ tags, ttlJitterPct, graceMs }: Keeping): void {
+function checkStoreFields({ tags, ttlJitterPct, graceMs }: StoreFields): void {
   assertValid(
     numberProblem("ttl_jitter_pct", ttlJitterPct ?? 0, 0, 100) ??
       tagsProblem(tags) ??
@@ -366,6 +366,6 @@ function tagOf(namespace: string, tag: string): string {
   return `${namespace} tag ${tag}`;
 }
 
-function staleFrom({ expiresAt, softenedAt }: Item): number {
-  return Math.min(expiresAt, softenedAt);
+function staleFrom({ expiresAt, softInvalidatedAt }: Item): number {
+  return Math.min(expiresAt, softInvalidatedAt);
 }

@@ -37,9 +37,9 @@ const lastAttemptMs = 100;
 /** The timeout for `wait: "all"`: the values of an unresponsive near cache expire by then. */
 const waitForAllTimeoutMs = 4000;
 /** Up to this many keys go to one node, which forwards them. More go directly to each primary. */
-const passedOnMax = 16;
+const forwardedKeysMax = 16;
 /** Namespaces invalidated at the same time. Each one fans out to every shard. */
-const namespacesAtOnce = 32;
+const namespaceConcurrency = 32;
 
 const { Mode, Wait } = cache.v1.InvalidateRequest;
 const waits: Readonly<Record<InvalidateWait, cache.v1.InvalidateRequest.Wait>> = {
@@ -120,7 +120,7 @@ export class Invalidator {
     const errors: unknown[] = [];
     const send = async (some: InvalidateTargets): Promise<void> => {
       try {
-        for (const part of parts(some)) {
+        for (const part of splitTargets(some)) {
           receipts.push(await this.#part({ namespace, ...part }, options, deadline, sleep));
         }
       } catch (error) {
@@ -128,13 +128,13 @@ export class Invalidator {
       }
     };
     await Promise.all(this.#byPrimary(targets).map(send));
-    if (errors.length > 0) throw worst(errors, receipts.length > 0);
+    if (errors.length > 0) throw partialFailureError(errors, receipts.length > 0);
     return withRegions(merged(receipts), this.#parts.router.map.nodes);
   }
 
   /** Groups the keys of a large invalidation by primary. */
   #byPrimary(targets: InvalidateTargets): readonly InvalidateTargets[] {
-    if (targets.keys.length <= passedOnMax) return [targets];
+    if (targets.keys.length <= forwardedKeysMax) return [targets];
     const { router } = this.#parts;
     const byNode = new Map<string | undefined, Uint8Array[]>();
     for (const key of targets.keys) {
@@ -234,7 +234,7 @@ export class Invalidator {
  * has nothing to invalidate.
  * @throws {CacheError} the first error; INDETERMINATE when other namespaces are invalidated already
  */
-export async function inEach<Namespace>(
+export async function invalidateEach<Namespace>(
   namespaces: readonly Namespace[],
   invalidate: (namespace: Namespace) => Promise<Receipt>,
 ): Promise<Receipt> {
@@ -252,24 +252,24 @@ export async function inEach<Namespace>(
       if (errors.length > 0) return;
     }
   };
-  await Promise.all(Array.from({ length: namespacesAtOnce }, work));
-  if (errors.length > 0) throw worst(errors, receipts.length > 0);
+  await Promise.all(Array.from({ length: namespaceConcurrency }, work));
+  if (errors.length > 0) throw partialFailureError(errors, receipts.length > 0);
   return merged(receipts);
 }
 
 /** The error to report for a partial failure. @param isBegun whether other parts succeeded */
-function worst(errors: readonly unknown[], isBegun: boolean): unknown {
+function partialFailureError(errors: readonly unknown[], isBegun: boolean): unknown {
   const cacheErrors = errors.filter((error) => error instanceof CacheError);
   const [first] = cacheErrors;
   if (first === undefined || cacheErrors.length < errors.length) {
     return errors.find((error) => !(error instanceof CacheError));
   }
   const isUncertain = isBegun || cacheErrors.some(({ outcome }) => outcome === "indeterminate");
-  return final(cacheErrors.length === 1 ? first : together(first, cacheErrors), isUncertain);
+  return final(cacheErrors.length === 1 ? first : combineErrors(first, cacheErrors), isUncertain);
 }
 
 /** Combines the errors of all parts, since each may name different unconfirmed targets. */
-function together(first: CacheError, all: readonly CacheError[]): CacheError {
+function combineErrors(first: CacheError, all: readonly CacheError[]): CacheError {
   const texts = [...new Set(all.map(({ message }) => message))];
   if (texts.length === 1) return first;
   const unreached = all.flatMap((error) => failureOf(error)?.unreached ?? []);
@@ -285,7 +285,7 @@ function final(error: CacheError, uncertain: boolean): CacheError {
 }
 
 /** Splits the targets into parts that fit into one request. */
-function parts(targets: InvalidateTargets): { keys: Uint8Array[]; tags: string[] }[] {
+function splitTargets(targets: InvalidateTargets): { keys: Uint8Array[]; tags: string[] }[] {
   const max = limits.invalidateTargetsMax;
   const pieces: { keys: Uint8Array[]; tags: string[] }[] = [];
   for (let at = 0; at < targets.keys.length; at += max) {

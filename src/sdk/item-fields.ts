@@ -118,14 +118,14 @@ function borrowedForm<Value>(codec: Codec<Value>, value: Value): Uint8Array {
 export function ttlOf(ttl: Ttl | undefined): number {
   if (ttl === undefined || ttl === "default") return 0;
   if (ttl === "none") return -1;
-  return keepingTime("ttl", ttl, 1);
+  return clampedDuration("ttl", ttl, 1);
 }
 
 /**
  * Like {@link durationOf}, for TTLs and grace periods. Clamps to the limit instead of failing,
  * since twenty years or Infinity both mean "as long as possible".
  */
-export function keepingTime(name: string, given: number | string, min: number): number {
+export function clampedDuration(name: string, given: number | string, min: number): number {
   const ms = typeof given === "string" ? parsed(given) : given;
   if (ms !== undefined && ms > limits.ttlMsMax) return limits.ttlMsMax;
   return durationOf(name, ms ?? given, min, limits.ttlMsMax);

@@ -101,7 +101,7 @@ export type NamespaceParts = RunParts & {
   readonly invalidator: Pick<Invalidator, "run">;
   readonly keys: Pick<KeyScanner, "page">;
   readonly fallback: Fallback;
-  readonly underWay?: InFlightWrites;
+  readonly inFlight?: InFlightWrites;
   /** The sequence numbers of this client's writes, for read-your-writes on replicas. */
   readonly own?: SlotSequences;
   /** The rules of all namespaces. Defaults to those in the shard map. */
@@ -244,10 +244,10 @@ export class NamespaceClient<Value> {
     if (options !== noOptions) warnOfOptions("set", options, setNames);
     const written = this.#set(key, value, options);
     if (!options?.orDelete) return written;
-    return written.catch((error: unknown) => this.#withoutOld(key, error, options));
+    return written.catch((error: unknown) => this.#deleteOld(key, error, options));
   }
 
-  async #withoutOld(key: Key, error: unknown, options: SetOptions): Promise<never> {
+  async #deleteOld(key: Key, error: unknown, options: SetOptions): Promise<never> {
     // A conditional write might not have replaced the item, so do not delete it.
     if (!isUnstorable(error) || hasCondition(options)) throw error;
     const { timeoutMs, signal } = options;
@@ -261,7 +261,7 @@ export class NamespaceClient<Value> {
       assertValid(this.#misnamed);
       checkCallOptions(options);
       const operation = new SetOperation(this.#setFields(key, value, options), parts.own);
-      new OperationRun(parts, operation, options, resolve, reject).begin(parts.underWay);
+      new OperationRun(parts, operation, options, resolve, reject).begin(parts.inFlight);
     });
     const isAlone = this.#seen === undefined && this.#notifiedReader() === undefined;
     return !parts.fallback.isOpen && isAlone ? written : this.#noted(key, written);
@@ -452,9 +452,9 @@ export class NamespaceClient<Value> {
   /** Also invalidates the near cache before the call resolves. */
   async #forgetting(targets: InvalidateTargets, options: InvalidateOptions): Promise<Receipt> {
     assertValid(this.#misnamed);
-    const { invalidator, underWay } = this.#parts;
+    const { invalidator, inFlight } = this.#parts;
     const running = invalidator.run(this.#name, targets, options);
-    const receipt = await (underWay?.add(running) ?? running);
+    const receipt = await (inFlight?.add(running) ?? running);
     this.#parts.fallback.worked();
     this.#seen?.recordAll(receipt.shards);
     this.#parts.own?.recordAll(receipt.shards);
@@ -610,7 +610,7 @@ export class NamespaceClient<Value> {
     return new Promise<Result>((resolve, reject) => {
       assertValid(this.#misnamed);
       checkCallOptions(options);
-      new OperationRun(this.#parts, make(), options, resolve, reject).begin(this.#parts.underWay);
+      new OperationRun(this.#parts, make(), options, resolve, reject).begin(this.#parts.inFlight);
     });
   }
 

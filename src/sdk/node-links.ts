@@ -20,9 +20,9 @@ export type NodeLinksParts = {
 
 /** Milliseconds between reports, and before a lost stream is opened again. */
 const reportMs = 500;
-const againMs = 250;
+const reconnectMs = 250;
 /** The timeout for a node to accept the worker, since a dead machine sends no rejection. */
-const acceptedMsMax = 5000;
+const acceptTimeoutMs = 5000;
 
 export class NodeLinks {
   readonly #parts: NodeLinksParts;
@@ -33,9 +33,9 @@ export class NodeLinks {
 
   constructor(parts: NodeLinksParts) {
     this.#parts = parts;
-    this.#stopListening = parts.cache.on("topology", () => this.#follow());
+    this.#stopListening = parts.cache.on("topology", () => this.#connectAll());
     this.#timer = setInterval(() => this.report(), reportMs);
-    this.#follow();
+    this.#connectAll();
   }
 
   /** Reports to all nodes. */
@@ -56,7 +56,7 @@ export class NodeLinks {
   }
 
   /** Opens a stream to every node that has none. */
-  #follow(): void {
+  #connectAll(): void {
     if (this.#isClosed) return;
     for (const { address, state } of this.#parts.cache.map.nodes.values()) {
       if (state !== "GONE" && !this.#links.has(address)) this.#open(address);
@@ -76,9 +76,9 @@ export class NodeLinks {
       client.close();
       if (this.#links.get(address)?.client === client) this.#links.delete(address);
       // An unreachable node needs no backoff: each retry costs only one connection attempt.
-      setTimeout(() => this.#follow(), againMs).unref();
+      setTimeout(() => this.#connectAll(), reconnectMs).unref();
     };
-    const late = setTimeout(over, acceptedMsMax).unref();
+    const late = setTimeout(over, acceptTimeoutMs).unref();
     stream.on("error", over);
     stream.on("end", over);
     stream.on("data", (task: cache.v1.OriginTask) => {

@@ -17,7 +17,7 @@ export const keyKindSql = `CASE
 
 export type KeyColumn = readonly [column: string, kind: KeyKind];
 
-export type FollowedTable = {
+export type TrackedTable = {
   /** Changes when the table's columns or row visibility change. */
   readonly version: string;
   /** The primary key columns; empty if the table has no per-row tags. */
@@ -54,8 +54,8 @@ export type QueryBoard = {
   readonly id: string;
   /** Changes with the definition of any table or view. */
   readonly schemaVersion: string;
-  /** Tables that have no cached results, with their {@link FollowedTable.changes}. */
-  readonly uncached: Readonly<Record<string, FollowedTable["changes"]>>;
+  /** Tables that have no cached results, with their {@link TrackedTable.changes}. */
+  readonly uncached: Readonly<Record<string, TrackedTable["changes"]>>;
   /** Whether the worker also waits for replicas. */
   readonly hasReplicas: boolean;
   /** Identifies the worker's {@link Watermark}. Older workers publish none. */
@@ -63,7 +63,7 @@ export type QueryBoard = {
   /** Whether the worker follows a standby, so that its heartbeat says nothing about the primary. */
   readonly followsStandby?: boolean;
   /** Keyed by {@link tableName}. A string is the reason why that table cannot be tracked. */
-  readonly tables: Readonly<Record<string, FollowedTable | string>>;
+  readonly tables: Readonly<Record<string, TrackedTable | string>>;
   readonly views: Readonly<Record<string, ViewParts>>;
   /** The names of the database's own functions that may write: the VOLATILE ones. */
   readonly writers: readonly string[];

@@ -52,7 +52,7 @@ export async function sharedClient<Client extends Closable>(
     await (await entry.client).close();
   };
   try {
-    return closingWith(await entry.client, leave);
+    return withRelease(await entry.client, leave);
   } catch (error) {
     if (all.get(name) === entry) all.delete(name);
     throw error;
@@ -62,7 +62,7 @@ export async function sharedClient<Client extends Closable>(
 type On = (...given: unknown[]) => () => void;
 
 /** A proxy of the client whose `close` removes its own listeners and calls `leave` once. */
-function closingWith<Client extends Closable>(client: Client, leave: () => Promise<void>): Client {
+function withRelease<Client extends Closable>(client: Client, leave: () => Promise<void>): Client {
   let left: Promise<void> | undefined;
   const listeners = new Set<() => void>();
   const close = (): Promise<void> => {

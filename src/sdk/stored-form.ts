@@ -44,7 +44,7 @@ export class StoredForm<Value> {
   }
 
   #read(otherwise: () => Value): Value {
-    if (!isChangeable(this.given) && makesNewBytes(this.#codec)) return this.given;
+    if (!isMutable(this.given) && makesNewBytes(this.#codec)) return this.given;
     if (this.#bytes === undefined) return otherwise();
     try {
       return this.#codec.decode(new Uint8Array(this.#bytes));
@@ -55,7 +55,7 @@ export class StoredForm<Value> {
 }
 
 /** Whether the value is mutable, so that one caller could change it for the others. */
-export function isChangeable(value: unknown): boolean {
+export function isMutable(value: unknown): boolean {
   return typeof value === "object" && value !== null;
 }
 

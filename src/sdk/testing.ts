@@ -25,7 +25,7 @@ import {
   checkInvalidateOptions,
   type InvalidateOptions,
   type InvalidateTargets,
-  inEach,
+  invalidateEach,
 } from "./invalidator.js";
 import { Fallback } from "./load/fallback.js";
 import { Router } from "./map/router.js";
@@ -73,7 +73,7 @@ export class FakeCache implements Cache {
       reachability: alwaysReachable,
       backoff: dataBackoff,
       fallback: new Fallback(),
-      underWay: this.#inFlight,
+      inFlight: this.#inFlight,
       rules: { droppable: true, negativeMs },
       // Injected errors are not retried.
       settings: { timeoutMs: limits.defaultDeadlineMs, tryTimeoutMs: 600, attemptsMax: 1 },
@@ -83,7 +83,7 @@ export class FakeCache implements Cache {
       invalidator: { run: (name, targets, options) => this.#invalidate(name, targets, options) },
       keys: {
         page: async (request) => {
-          this.#requireWorking();
+          this.#requireAvailable();
           return { keys: this.#store.keys(request), cursor: 0 };
         },
       },
@@ -127,7 +127,7 @@ export class FakeCache implements Cache {
 
   /** Invalidates every item that has one of these tags, in all namespaces. */
   invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
-    return inEach(this.#store.namespaces, (name) =>
+    return invalidateEach(this.#store.namespaces, (name) =>
       this.namespace(name).invalidateTags(tags, options),
     );
   }
@@ -160,7 +160,7 @@ export class FakeCache implements Cache {
   #respond(attempt: Attempt): void {
     let operation: cache.v1.SessionOperation;
     try {
-      operation = sentBy(attempt);
+      operation = decodeRequest(attempt);
     } catch (error) {
       attempt.owner.failed(attempt, asCacheError(error, "INVALID_ARGUMENT"));
       return;
@@ -175,14 +175,14 @@ export class FakeCache implements Cache {
           const text = "this client is closed";
           throw new CacheError("SHUTTING_DOWN", text, { outcome: "indeterminate" });
         }
-        this.#requireWorking();
-        const response = this.#store.answer(operation);
+        this.#requireAvailable();
+        const response = this.#store.execute(operation);
         if (response.get?.status === LOADING && operation.get?.waitMs) {
           this.#waiting.push(attempt);
           return;
         }
         if (!operation.get) this.#wake();
-        this.#hand(response, attempt);
+        this.#deliver(response, attempt);
       } catch (error) {
         attempt.owner.failed(attempt, asCacheError(error, "INTERNAL"));
       }
@@ -190,7 +190,7 @@ export class FakeCache implements Cache {
   }
 
   /** Passes the response to the operation as a frame, like a node's response. */
-  #hand(response: cache.v1.SessionResult.$Properties, attempt: Attempt): void {
+  #deliver(response: cache.v1.SessionResult.$Properties, attempt: Attempt): void {
     let read: unknown;
     try {
       const result = cache.v1.SessionResult.encode(response).finish();
@@ -218,7 +218,7 @@ export class FakeCache implements Cache {
   ): Promise<Receipt> {
     checkInvalidateOptions(options);
     if (options.signal?.aborted) throw unbegunError(options.signal);
-    this.#requireWorking();
+    this.#requireAvailable();
     const sequence = this.#store.invalidate(namespace, targets, options.soft);
     this.#wake();
     const { keys } = targets;
@@ -230,14 +230,14 @@ export class FakeCache implements Cache {
     return { id: `${node}.${sequence}`, shards, appliedMs: { [node]: 0 }, mapVersion: 1 };
   }
 
-  #requireWorking(): void {
+  #requireAvailable(): void {
     if (this.#refusal === undefined) return;
     throw new CacheError(this.#refusal, "simulated failure, set by FakeCache.refuse()");
   }
 }
 
 /** Decodes the operation as a node would. @throws when the caller's arguments cannot be encoded */
-function sentBy({ operation }: Attempt): cache.v1.SessionOperation {
+function decodeRequest({ operation }: Attempt): cache.v1.SessionOperation {
   const request = new FrameWriter();
   operation.write(request, { tag: 0, deadlineMs: 1, epoch: 0, ackedUpTo: 0 });
   const [sent] = cache.v1.SessionRequest.decode(request.written).operations;

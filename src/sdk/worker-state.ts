@@ -46,9 +46,9 @@ export class StateFile<State> {
       const text = JSON.stringify(state());
       if (text === this.#saved) return;
       // Two workers may share the file.
-      const draft = `${this.#path}.${process.pid}.new`;
-      await writeFile(draft, text);
-      await rename(draft, this.#path);
+      const temporary = `${this.#path}.${process.pid}.new`;
+      await writeFile(temporary, text);
+      await rename(temporary, this.#path);
       this.#saved = text;
     });
     this.#writing = written.catch(() => undefined);

@@ -30,8 +30,8 @@ const warning: Record<string, Use> = {
     return () => handler.updateTags(["tag"]);
   },
   "a query": (cache) => {
-    const ask = async () => [{ id: "1", replica: "false", schemas: "[]", state: "" }];
-    const queries = new QueryCache(cache, {}, { kind: "test", ask });
+    const runSql = async () => [{ id: "1", replica: "false", schemas: "[]", state: "" }];
+    const queries = new QueryCache(cache, {}, { kind: "test", runSql });
     return () => queries.read({ name: "query", parts: [], reads: [] }, async () => []);
   },
 };

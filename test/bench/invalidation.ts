@@ -145,7 +145,7 @@ class Audience implements AsyncDisposable {
       const connect = audience.#listening(nearConnections(pool));
       const common = { settings, router, connect, now: () => performance.now() };
       const near = new NearCache({ ...common, clientId: clientId(`bench-${one}`) });
-      near.settle();
+      near.reconcile();
       audience.#pools.push(pool);
       audience.#caches.push(near);
     }

@@ -6,7 +6,7 @@ import { createHistogram } from "node:perf_hooks";
 import { gzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { percentileMs, recordMs } from "../../cli/load/latency.js";
-import { Outcomes, persist } from "../../cli/load/persistent.js";
+import { Outcomes, retry } from "../../cli/load/persistent.js";
 import { TraceReader } from "../../cli/load/trace-reader.js";
 import { durationText, sizeText, timeText } from "../../cli/output/table.js";
 import { rangesText } from "../../src/model/id-ranges.js";
@@ -241,7 +241,7 @@ describe("a retried request", () => {
   it("succeeds after failures and records the delay", async () => {
     const outcomes = new Outcomes();
     let left = 2;
-    const done = await persist(async () => {
+    const done = await retry(async () => {
       if (left-- > 0) throw new CacheError("NO_PRIMARY", "wait");
     }, outcomes);
     expect(done).toBe(true);
@@ -251,7 +251,7 @@ describe("a retried request", () => {
 
   it("does not count a redirect as a failure", async () => {
     const outcomes = new Outcomes();
-    await persist(async (options) => {
+    await retry(async (options) => {
       options().onRetry?.(new CacheError("STALE_EPOCH", "moved"));
     }, outcomes);
     expect(outcomes.longestErrorMs).toBe(0);

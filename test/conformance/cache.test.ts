@@ -2,7 +2,7 @@
 // fake's own features.
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type CacheClient, CacheError, connect, text } from "../../src/sdk/index.js";
-import { inEach } from "../../src/sdk/invalidator.js";
+import { invalidateEach } from "../../src/sdk/invalidator.js";
 import { FakeCache } from "../../src/sdk/testing.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
@@ -75,7 +75,7 @@ describe("an invalidation in many namespaces", () => {
   const receipt = { id: "n1.1", shards: [], appliedMs: {}, mapVersion: 1 };
   /** Runs an invalidation that some of its targets reject. */
   const run = (refusal: CacheError, refusing: readonly string[]) =>
-    inEach(names, async (name) => {
+    invalidateEach(names, async (name) => {
       if (refusing.includes(name)) throw refusal;
       return receipt;
     });

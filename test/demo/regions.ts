@@ -1,7 +1,7 @@
 // `npm run demo:regions`: what people in three regions see while a row changes, a region is cut off
 // and comes back, and the home region dies.
 
-import { facts } from "../../cli/output/table.js";
+import { propertyTable } from "../../cli/output/table.js";
 import { oneWayMs, type RegionClient, RegionCluster } from "../bench/regions/region-cluster.js";
 import { readFlags, runMain, say } from "../support/command-line.js";
 import { median, quantile, rounded } from "../support/samples.js";
@@ -53,7 +53,7 @@ async function change(writer: RegionClient, readers: readonly RegionClient[], va
     }),
   );
   await written;
-  notify(facts(seen));
+  notify(propertyTable(seen));
 }
 
 async function demo(): Promise<void> {
@@ -73,21 +73,25 @@ async function demo(): Promise<void> {
   title("Everybody reads, and the row changes in eu");
   const reading = Promise.all(all.map(readersOf));
   await change(eu, all, "11 €");
-  notify(facts(await reading));
+  notify(propertyTable(await reading));
 
   title("us is cut off from everybody");
   world.setCut(away, true);
-  notify(facts(await Promise.all(all.map(readersOf))));
+  notify(propertyTable(await Promise.all(all.map(readersOf))));
   await change(eu, [eu, ap], "12 €");
   await world.untilRejecting(us);
   const { times } = await us.call("tryWrites", { count: 50 });
-  notify(facts([["us", `writes are refused, each within ${Math.ceil(quantile(times, 0.99))} ms`]]));
+  notify(
+    propertyTable([
+      ["us", `writes are refused, each within ${Math.ceil(quantile(times, 0.99))} ms`],
+    ]),
+  );
 
   title("us is back");
   const backAt = clock();
   world.setCut(away, false);
   const at = await us.call("awaitValue", { key, value: "12 €" });
-  notify(facts([["us", `sees 12 € after ${Math.round(at - backAt)} ms`]]));
+  notify(propertyTable([["us", `sees 12 € after ${Math.round(at - backAt)} ms`]]));
 
   title("eu, the home region, dies");
   await world.settle(home, "region");
@@ -97,7 +101,7 @@ async function demo(): Promise<void> {
   const kept = await ap.call("count", { keys: [key], value: "12 €" });
   if (kept !== 1) throw new Error("ap has lost the row");
   notify(
-    facts([
+    propertyTable([
       ["us", `writes again after ${Math.round(again - killedAt)} ms`],
       ["ap", "still reads 12 €"],
     ]),

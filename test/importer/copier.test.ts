@@ -3,8 +3,8 @@ import { Duplex } from "node:stream";
 import { expect, it } from "vitest";
 import { Connection, textOf } from "../../src/importer/connection.js";
 import { Copier } from "../../src/importer/copier.js";
-import { openOld } from "../../src/importer/databases.js";
-import { oldAddressOf } from "../../src/importer/old-address.js";
+import { openSource } from "../../src/importer/databases.js";
+import { sourceAddressOf } from "../../src/importer/old-address.js";
 import { RedisServer } from "../../src/importer/redis-server.js";
 import { Relay } from "../../src/importer/relay.js";
 import { hasRedis7, RedisProcess } from "../support/redis-server.js";
@@ -13,10 +13,10 @@ import { contentsOf } from "./sample-keys.js";
 function relayTo(old: RedisServer, copier: Copier): Relay {
   const relay = new Relay({
     old,
-    onWritten: () => copier.doubt(),
+    onWritten: () => copier.requestFullPass(),
     beginWrite: (write) => copier.beginWrite(write),
     caughtUp: () => copier.caughtUp(),
-    lives: () => ({ ttlDefaultMs: 0, ttlNegativeMs: 0 }),
+    ttls: () => ({ ttlDefaultMs: 0, ttlNegativeMs: 0 }),
   });
   relay.open("old");
   return relay;
@@ -28,7 +28,7 @@ it.skipIf(!hasRedis7())(
     await using source = await RedisProcess.start();
     await using target = await RedisProcess.start();
     const [original, copy] = [source.client({ protocol: 2 }), target.client({ protocol: 2 })];
-    const open = ({ url }: RedisProcess) => openOld(oldAddressOf({ url }), 0);
+    const open = ({ url }: RedisProcess) => openSource(sourceAddressOf({ url }), 0);
     const [from, to] = [await open(source), await open(target)];
     const copier = new Copier({ from, to, isForward: true });
     const relay = relayTo(from, copier);

@@ -19,7 +19,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   const run = (...args: string[]) =>
     cachectl(["import", ...args, "--endpoints", listener.endpoint]);
   const cluster = () => clusterOf(cache);
-  const follow = (url: string) => Importer.start({ url }, { ...cluster(), isAsked: true });
+  const follow = (url: string) => Importer.start({ url }, { ...cluster(), isExplicit: true });
   /** On a busy machine a phase change may be refused, since requests cannot wait for it. */
   const turn = (...args: string[]) =>
     eventually(async () => expect(await run(...args)).toMatchObject({ code: 0 }));
@@ -361,11 +361,11 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     const [earlier, later] = [1, 2].map((term) =>
       clusterSide(cluster(), { namespace: "default", configVersion, term }),
     );
-    await earlier?.everywhere("SET", "k", 1);
-    await later?.everywhere("SET", "k", 2);
-    await expect(earlier?.everywhere("SET", "k", 3)).rejects.toThrow(/another importer/);
+    await earlier?.callAll("SET", "k", 1);
+    await later?.callAll("SET", "k", 2);
+    await expect(earlier?.callAll("SET", "k", 3)).rejects.toThrow(/another importer/);
     await cache.admin.setNamespace("default", { import: "switched" });
-    await expect(later?.everywhere("SET", "k", 4)).rejects.toThrow(/is not being copied/);
+    await expect(later?.callAll("SET", "k", 4)).rejects.toThrow(/is not being copied/);
     expect(await ours.get("k")).toBe("2");
     for (const side of [earlier, later]) side?.close();
   });

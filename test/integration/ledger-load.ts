@@ -1,6 +1,6 @@
 // A load that records each key's acknowledged and indeterminate writes, so that every key can be
 // verified after faults.
-import { Outcomes, persist } from "../../cli/load/persistent.js";
+import { Outcomes, retry } from "../../cli/load/persistent.js";
 import { CacheError, type CallOptions, type NamespaceClient } from "../../src/sdk/index.js";
 
 /** The value of a key: text, or undefined for nothing. */
@@ -97,7 +97,7 @@ export class LedgerLoad {
     for (const content of steps) {
       entry.possible.add(content);
       const bring = (options: () => CallOptions) => this.#bring(key, content, options());
-      const done = await persist(bring, this.outcomes, timeoutMs);
+      const done = await retry(bring, this.outcomes, timeoutMs);
       // The outcome is indeterminate: the write stays possible, and no later one depends on it.
       if (!done) return;
       entry.possible.delete(content);

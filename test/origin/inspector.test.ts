@@ -1,6 +1,6 @@
 // When a cached value matches its row, however a driver has serialized it.
 import { expect, it } from "vitest";
-import { isLike } from "../../src/origin/inspector.js";
+import { matchesRow } from "../../src/origin/inspector.js";
 
 const bytes = (value: unknown) => Buffer.from(JSON.stringify(value));
 const row = { id: 7, price: 12.5, at: "2026-01-02T03:04:05+00:00", tags: ["a"], name: null };
@@ -24,7 +24,7 @@ it.each([
   ["no field of it", { note: "x" }, undefined],
   ["no object", "text", undefined],
 ])("compares a row with %s", (_what, value, result) => {
-  expect(isLike(bytes(value), item)).toBe(result);
+  expect(matchesRow(bytes(value), item)).toBe(result);
 });
 
 it("accepts driver-specific column formats", () => {
@@ -35,13 +35,13 @@ it("accepts driver-specific column formats", () => {
     ...{ friends: ["5", "6"], until: null },
   };
   const shown = { ...item, value: bytes(rich) };
-  expect(isLike(bytes(cached), shown)).toBe(true);
+  expect(matchesRow(bytes(cached), shown)).toBe(true);
   for (const wrong of [
     { born: "1990-05-03T22:00:00.000Z" },
     { seen: "2026-01-02T02:04:06.500Z" },
     { friends: ["5", "7"] },
   ]) {
-    expect(isLike(bytes({ ...cached, ...wrong }), shown)).toBe(false);
+    expect(matchesRow(bytes({ ...cached, ...wrong }), shown)).toBe(false);
   }
 });
 
@@ -54,13 +54,13 @@ it("distinguishes large numbers", () => {
     '{"share":0.3333333333333333}',
     '{"n":1000000000000000000000}',
   ]) {
-    expect(isLike(Buffer.from(right), shown)).toBe(true);
+    expect(matchesRow(Buffer.from(right), shown)).toBe(true);
   }
   for (const wrong of ['{"id":1234567890123456800}', '{"share":0.33333333333333333334}']) {
-    expect(isLike(Buffer.from(wrong), shown)).toBe(false);
+    expect(matchesRow(Buffer.from(wrong), shown)).toBe(false);
   }
 });
 
 it("reports a cached value of a deleted row as stale", () => {
-  expect(isLike(bytes({ id: 7 }), undefined)).toBe(false);
+  expect(matchesRow(bytes({ id: 7 }), undefined)).toBe(false);
 });

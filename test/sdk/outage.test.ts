@@ -42,7 +42,7 @@ class World {
         return { cancel: () => undefined };
       },
     }),
-    began: () => undefined,
+    trackCall: () => undefined,
     ended: () => undefined,
     isClosed: false,
   } as unknown as ChannelPool;
@@ -57,7 +57,7 @@ class World {
     health: this.health,
     now,
     nodes: this.router,
-    askAny: () => this.topology.fetch(),
+    pingAny: () => this.topology.fetch(),
     answers: async () => this.isUp,
   });
   readonly items: NamespaceClient<string>;

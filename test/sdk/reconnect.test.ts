@@ -145,7 +145,7 @@ it("staggers topology subscriptions on the next node", () => {
     const channel = () => ({ makeServerStreamRequest }) as unknown as Client;
     const pool = {
       channel,
-      began: () => {},
+      trackCall: () => {},
       ended: () => {},
       isClosed: false,
       headers: new Metadata(),

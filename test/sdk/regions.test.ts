@@ -38,7 +38,7 @@ const member = (id: string) => ({ node: nodeId(id), incarnation: incarnation(1) 
 type Asked = { readonly at: string; readonly operation: cache.v1.SessionOperation };
 type Reply = cache.v1.SessionResult.$Properties | "cut off" | "silent";
 
-const askAny = async () => undefined;
+const pingAny = async () => undefined;
 
 /** A client in region `us` of a cluster whose only shard has its primary in `eu`. */
 class World {
@@ -91,7 +91,7 @@ class World {
         health,
         now,
         nodes: router,
-        askAny,
+        pingAny,
         answers,
         detours,
       }),
@@ -221,7 +221,7 @@ it("probes all other nodes in parallel once a node reports a partition", async (
   for (const reachable of [[], ["ap1:1"]]) {
     const asked: string[] = [];
     const reachability = new ClusterReachability({
-      askAny,
+      pingAny,
       health: new NodeHealth(),
       now: () => 1000,
       nodes: { addresses: ["us1:1", ...others], nearby: [], elsewhere: others },
@@ -241,7 +241,7 @@ it("probes all other nodes in parallel once a node reports a partition", async (
 it("trusts its region's partition reports until a remote node responds", async () => {
   for (const isReachable of [false, true]) {
     const reachability = new ClusterReachability({
-      askAny,
+      pingAny,
       health: new NodeHealth(),
       now: () => 1000,
       nodes: {
@@ -263,7 +263,7 @@ it("does not mistake a local response for a remote one", async () => {
   const nearby = ["us1:1", "us2:1", "us3:1"];
   const asked: string[] = [];
   const reachability = new ClusterReachability({
-    askAny,
+    pingAny,
     health: new NodeHealth(),
     now: () => 1000,
     nodes: { addresses: [...nearby, "eu1:1"], nearby, elsewhere: ["eu1:1"] },

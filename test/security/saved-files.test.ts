@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { oldAddressOf } from "../../src/importer/old-address.js";
+import { sourceAddressOf } from "../../src/importer/old-address.js";
 import { TlsMaterial, type TlsPaths } from "../../src/platform/tls-material.js";
 import { SecureChannels } from "../../src/sdk/call/secure-channel.js";
 import { securityOf } from "../../src/sdk/security-options.js";
@@ -133,10 +133,10 @@ describe("the importer", () => {
 
   it("reads files as nodes do, and names what is wrong with them", () => {
     const marked = saved(Buffer.from(`\ufeff${ca}${cert}`, "utf16le"));
-    expect(oldAddressOf({ url, cert: marked, key: pair.key }).tls?.cert).toBe(cert + ca);
+    expect(sourceAddressOf({ url, cert: marked, key: pair.key }).tls?.cert).toBe(cert + ca);
     const locked = saved(keyAs("pkcs8", "aes-256-cbc"));
-    expect(() => oldAddressOf({ url, cert: pair.cert, key: locked })).toThrow("is encrypted");
-    expect(() => oldAddressOf({ url, cert: pair.cert })).toThrow("must be given together");
+    expect(() => sourceAddressOf({ url, cert: pair.cert, key: locked })).toThrow("is encrypted");
+    expect(() => sourceAddressOf({ url, cert: pair.cert })).toThrow("must be given together");
   });
 });
 

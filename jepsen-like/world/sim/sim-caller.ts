@@ -6,7 +6,7 @@ import { utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";
 import type { DataRequest, GetReply } from "../../../src/model/data-request.js";
 import type { NodeId } from "../../../src/model/ids.js";
-import { OriginPace } from "../../../src/sdk/load/origin-pace.js";
+import { OriginRateLimiter } from "../../../src/sdk/load/origin-pace.js";
 import type { LimitedOrigin } from "./limited-origin.js";
 import type { Scheduler } from "./scheduler.js";
 import type { Attempt, SimListener } from "./sim-listener.js";
@@ -29,11 +29,11 @@ const pauseMs = 40;
 
 export class SimCaller {
   readonly #options: SimCallerOptions;
-  readonly pace: OriginPace;
+  readonly pace: OriginRateLimiter;
 
   constructor(options: SimCallerOptions) {
     this.#options = options;
-    this.pace = new OriginPace(() => options.random.float());
+    this.pace = new OriginRateLimiter(() => options.random.float());
   }
 
   /** @param patienceMs for the whole call, and for a load */

@@ -174,7 +174,7 @@ export class SimHot {
     door.ask(random.pick([...nodes.keys()]), { kind: "map" }, timeoutMs, (attempt) => {
       if (attempt.kind === "map" && !this.isStill) {
         learnMap(this.#router, attempt.map, scheduler.now);
-        this.#hot.settle();
+        this.#hot.reconcile();
       }
       scheduler.after(mapMs, () => this.#askForMap());
     });

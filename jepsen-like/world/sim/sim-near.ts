@@ -179,7 +179,7 @@ export class SimNear {
     door.ask(random.pick(this.#asked), { kind: "map" }, timeoutMs, (attempt) => {
       if (attempt.kind === "map" && !this.#isStill && this.hearsMaps) {
         learnMap(this.#router, attempt.map, scheduler.now);
-        this.#cache.settle();
+        this.#cache.reconcile();
       }
       scheduler.after(mapMs, () => this.#askForMap());
     });

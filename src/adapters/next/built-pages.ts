@@ -24,7 +24,7 @@ const buildMs = 365 * 24 * 3_600_000;
 const lost = "lost";
 const pageKinds = ["APP_PAGE", "APP_ROUTE", "PAGES"];
 /** Pages whose guards are written concurrently. */
-const pagesAtOnce = 16;
+const guardConcurrency = 16;
 
 export class BuiltPages {
   readonly id: string;
@@ -101,7 +101,7 @@ export class BuiltPages {
         await Promise.all(lists.map((list) => areUnchanged(items, baseline, list)));
       }
     };
-    await Promise.all(Array.from({ length: pagesAtOnce }, work));
+    await Promise.all(Array.from({ length: guardConcurrency }, work));
     return true;
   }
 

@@ -4,7 +4,7 @@
 
 import { replacesValue, unmarked } from "../../sdk/failover/cluster-marks.js";
 import { anyValue } from "../any-value.js";
-import { type CacheSource, ItemSource, isAway } from "../item-source.js";
+import { type CacheSource, ItemSource, isUnavailable } from "../item-source.js";
 import { RecentStamps } from "./recent-stamps.js";
 import { RevalidationQueue } from "./revalidation-queue.js";
 import {
@@ -294,7 +294,7 @@ export class NextItems {
   /** Warns once of each kind of error that is not an outage. */
   #warn(what: string, error: unknown): void {
     const { code, message } = error as { code?: string; message?: string };
-    if (isAway(error) || this.#warned.has(`${code}`)) return;
+    if (isUnavailable(error) || this.#warned.has(`${code}`)) return;
     this.#warned.add(`${code}`);
     process.emitWarning(`the Next.js cache cannot ${what}: ${message}`, "HoldfastWarning");
   }

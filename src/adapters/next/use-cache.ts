@@ -52,8 +52,8 @@ export function createUseCacheHandler(
   const starts = new RenderStarts();
   const nameOf = (key: string): string => `next:use:${key}`;
 
-  const store = async (key: string, coming: Promise<UseCacheEntry>): Promise<void> => {
-    const { value, tags, timestamp, stale, expire, revalidate } = await coming;
+  const store = async (key: string, pendingEntry: Promise<UseCacheEntry>): Promise<void> => {
+    const { value, tags, timestamp, stale, expire, revalidate } = await pendingEntry;
     // Next.js never serves it from a cache.
     if (expire === 0) return;
     const start = starts.before(key, timestamp);
@@ -84,9 +84,9 @@ export function createUseCacheHandler(
       };
     },
 
-    async set(key, coming) {
+    async set(key, pendingEntry) {
       // A result that fails in flight is not stored. Next.js reports why.
-      const stored = store(key, coming).catch(() => undefined);
+      const stored = store(key, pendingEntry).catch(() => undefined);
       pending.set(key, stored);
       await stored;
       if (pending.get(key) === stored) pending.delete(key);

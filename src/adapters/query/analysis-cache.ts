@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { QueryBoard } from "../../sdk/query-board.js";
-import type { Ask, Batch, Rows, SessionFacts } from "./database-session.js";
+import type { Batch, Rows, RunSql, SessionState } from "./database-session.js";
 import { busyReason } from "./explain-statement.js";
 import { behindReason, hasReplayed, replayQuery } from "./query-load.js";
 import { type Analysis, analyze } from "./statement-analysis.js";
@@ -25,7 +25,7 @@ const perSecond = 5;
 const timeoutMs = 10_000;
 
 export class AnalysisCache {
-  readonly #ask: Ask;
+  readonly #runSql: RunSql;
   readonly #batch: Batch;
   readonly #worker: WorkerStatus;
   /** A position at which a standby has the schema of this version. */
@@ -37,14 +37,14 @@ export class AnalysisCache {
   #queue: Promise<unknown> = Promise.resolve();
   #queued = 0;
 
-  constructor(ask: Ask, batch: Batch, worker: WorkerStatus) {
+  constructor(runSql: RunSql, batch: Batch, worker: WorkerStatus) {
     this.#worker = worker;
-    this.#ask = ask;
+    this.#runSql = runSql;
     this.#batch = batch;
   }
 
   /** Returns the analysis or a failure reason. Asynchronous only if it must query the database. */
-  get(sql: string, facts: SessionFacts, board: QueryBoard): NonNullable<Entry["result"]> {
+  get(sql: string, facts: SessionState, board: QueryBoard): NonNullable<Entry["result"]> {
     const entry = this.#entries.get(sql);
     const isCurrent = entry.schemaVersion === board.schemaVersion && entry.session === facts.text;
     const isDue = entry.retryAt !== undefined && performance.now() >= entry.retryAt;
@@ -77,12 +77,12 @@ export class AnalysisCache {
     return entry.result;
   }
 
-  async #analyze(sql: string, facts: SessionFacts, board: QueryBoard): Promise<Analysis | string> {
+  async #analyze(sql: string, facts: SessionState, board: QueryBoard): Promise<Analysis | string> {
     try {
       if (await this.#isTransactionOpen()) return "a connection of the pool is in a transaction";
       const { epoch } = board;
       if (facts.isReplica && epoch !== undefined) return await this.#onStandby(sql, board, epoch);
-      return await analyze(sql, board, { ask: this.#ask, batch: this.#batch });
+      return await analyze(sql, board, { runSql: this.#runSql, batch: this.#batch });
     } catch (error) {
       // Drizzle wraps the driver's error in one that quotes the whole query.
       return `its analysis failed: ${(error as Error).cause ?? error}`;
@@ -102,14 +102,14 @@ export class AnalysisCache {
       replayed = results[0];
       return results.slice(1);
     };
-    const analysis = await analyze(sql, board, { ask: this.#ask, batch });
+    const analysis = await analyze(sql, board, { runSql: this.#runSql, batch });
     return hasReplayed(replayed, at) ? analysis : behindReason;
   }
 
   /** Test harnesses may wrap a pool in one transaction, which the analysis must not end. */
   async #isTransactionOpen(): Promise<boolean> {
-    await this.#ask("SELECT set_config('holdfast.probe', 'open', true)");
-    const [row] = await this.#ask("SELECT current_setting('holdfast.probe', true) AS state");
+    await this.#runSql("SELECT set_config('holdfast.probe', 'open', true)");
+    const [row] = await this.#runSql("SELECT current_setting('holdfast.probe', true) AS state");
     return row?.["state"] === "open";
   }
 

@@ -3,7 +3,7 @@
 const socketCodes = "ECONN|ENOTFOUND|EPIPE|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|EAI_AGAIN";
 const postgresCodes = "08|57P0";
 const clientCodes = "P1001|P1002|P1008|P1017|P2024|CONNECT_|CONNECTION_";
-const away = new RegExp(`^(?:${socketCodes}|${postgresCodes}|${clientCodes})`);
+const unavailableCodes = new RegExp(`^(?:${socketCodes}|${postgresCodes}|${clientCodes})`);
 const texts = /connection (?:terminated|timeout|closed|refused)|can't reach database/i;
 const depthMax = 5;
 
@@ -12,8 +12,8 @@ const refused = /^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|57P03|P1001|P2024|CONNECT_
 const refusedTexts =
   /^(?:connect E|Connection terminated due to connection timeout|timeout exceeded when trying)/;
 
-export function isDatabaseAway(error: unknown): boolean {
-  return matches(error, away, texts);
+export function isDatabaseUnavailable(error: unknown): boolean {
+  return matches(error, unavailableCodes, texts);
 }
 
 /** Whether no connection was established, so that the statement had no effect. */

@@ -9,17 +9,17 @@ export type Rows = readonly Readonly<Record<string, unknown>>[];
 export type Statement = readonly [sql: string, values?: readonly string[]];
 
 /** Runs SQL on one of the application's connections. */
-export type Ask = (...statement: Statement) => Promise<Rows>;
+export type RunSql = (...statement: Statement) => Promise<Rows>;
 /** Runs statements in one transaction. Drivers over HTTP need all of them in advance. */
 export type Batch = (statements: readonly Statement[]) => Promise<readonly Rows[]>;
 
-export async function askEach(ask: Ask, statements: readonly Statement[]): Promise<Rows[]> {
+export async function runEach(runSql: RunSql, statements: readonly Statement[]): Promise<Rows[]> {
   const results: Rows[] = [];
-  for (const statement of statements) results.push(await ask(...statement));
+  for (const statement of statements) results.push(await runSql(...statement));
   return results;
 }
 
-export type SessionFacts = {
+export type SessionState = {
   /** The database id, as workers compute it. */
   readonly database: string;
   /** The search path for unqualified table names. */
@@ -77,9 +77,9 @@ export class CalledFunctions extends Set<string> {
 }
 
 export class DatabaseSession {
-  readonly #ask: Ask;
+  readonly #runSql: RunSql;
   readonly #decoders: () => Decoders;
-  #facts: SessionFacts | undefined;
+  #facts: SessionState | undefined;
   /** Earlier results, and when each was replaced. */
   readonly #history = new Map<string, number>();
   #pendingQuery: Promise<void> | undefined;
@@ -91,27 +91,27 @@ export class DatabaseSession {
   #disabledReason: string | undefined;
   #problem: { readonly text: string; readonly until: number } | undefined;
 
-  constructor(ask: Ask, decoders: () => Decoders = () => ({})) {
+  constructor(runSql: RunSql, decoders: () => Decoders = () => ({})) {
     this.#decoders = decoders;
-    this.#ask = ask;
+    this.#runSql = runSql;
   }
 
   /**
    * Returns the session state or a failure reason. Asynchronous only if it must query the database.
    */
-  get(): SessionFacts | string | Promise<SessionFacts | string> {
+  get(): SessionState | string | Promise<SessionState | string> {
     const now = performance.now();
     if (now >= this.#nextAt) this.#pendingQuery ??= this.#refresh(now);
-    const facts = this.#factsAt(now);
+    const facts = this.#stateAt(now);
     if (facts !== undefined || this.#pendingQuery === undefined)
       return facts ?? "the database session's settings are not known yet";
     return this.#pendingQuery.then(
-      () => this.#factsAt(performance.now()) ?? "the database session's settings are not known yet",
+      () => this.#stateAt(performance.now()) ?? "the database session's settings are not known yet",
     );
   }
 
   /** Disables caching: one connection's settings have changed, and any caller may get it next. */
-  spoil(text: string): void {
+  disableCaching(text: string): void {
     this.#disabledReason = text;
   }
 
@@ -120,12 +120,12 @@ export class DatabaseSession {
     for (const name of names) {
       this.#called.add(name);
       if (this.#setters.includes(name)) {
-        this.spoil(`settings of pooled connections may differ after a call to ${name}()`);
+        this.disableCaching(`settings of pooled connections may differ after a call to ${name}()`);
       }
     }
   }
 
-  #factsAt(now: number): SessionFacts | string | undefined {
+  #stateAt(now: number): SessionState | string | undefined {
     if (this.#disabledReason !== undefined) return this.#disabledReason;
     if (this.#problem !== undefined && now < this.#problem.until) return this.#problem.text;
     return this.#facts;
@@ -133,7 +133,7 @@ export class DatabaseSession {
 
   async #refresh(now: number): Promise<void> {
     try {
-      const [row = {}] = await this.#ask(query);
+      const [row = {}] = await this.#runSql(query);
       const { id, replica, schemas, state, role, exempt } = row;
       const bodies = JSON.parse(`${row["setters"] ?? "[]"}`) as [name: string, body: string][];
       this.#setters = bodies.filter(([, body]) => codeChangesSettings(body)).map(([name]) => name);

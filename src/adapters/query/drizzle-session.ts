@@ -3,7 +3,7 @@
 
 import type { EventEmitter } from "node:events";
 import type { CacheSource } from "../item-source.js";
-import { type Ask, askEach, type Rows, type Statement } from "./database-session.js";
+import { type Rows, type RunSql, runEach, type Statement } from "./database-session.js";
 import type { Decoders, TypeParsers } from "./decoding.js";
 import type { Invalidation } from "./drizzle-option.js";
 import {
@@ -78,7 +78,7 @@ export class CachedSession {
     this.#cache = new QueryCache(cache, options, {
       // Drivers return different objects for the same query.
       kind: `drizzle ${Reflect.get(session.constructor, Symbol.for("drizzle:entityKind"))}`,
-      ask: askOn(session, (result) => {
+      runSql: runnerOn(session, (result) => {
         this.#types = result["_types"] as TypeParsers | undefined;
       }),
       decoders: () => this.#decoders(),
@@ -94,7 +94,7 @@ export class CachedSession {
     if (batch === undefined) return;
     session.batch = async (queries) => {
       const texts = queries.map((query) => query._prepare().getQuery().sql);
-      for (const text of texts) this.#cache.notice(text, true);
+      for (const text of texts) this.#cache.observe(text, true);
       const results = await this.#cache.write(texts.flatMap(writesOf), () => batch(queries));
       for (const name of texts) this.#cache.readDirectly({ name });
       return results;
@@ -122,7 +122,7 @@ export class CachedSession {
 
   async #batch(statements: readonly Statement[]): Promise<Rows[]> {
     if (this.#neon) return (await neonBatch(this.#neon, statements)).map(({ rows }) => rows);
-    return this.#transact((tx) => askEach(this.#askIn(tx), statements)) as Promise<Rows[]>;
+    return this.#transact((tx) => runEach(this.#runnerIn(tx), statements)) as Promise<Rows[]>;
   }
 
   /**
@@ -141,7 +141,7 @@ export class CachedSession {
     }
     let result: unknown;
     const work = async (tx: Pick<Transaction, "session">): Promise<void> => {
-      done(await askEach(this.#askIn(tx), statements));
+      done(await runEach(this.#runnerIn(tx), statements));
       const prepared = tx.session.prepareQuery({ sql, params }, ...more);
       if (isUndecoded) skipDecoding(prepared);
       result = await (prepared.executor?.(params) ?? driverResultOf(prepared));
@@ -151,9 +151,9 @@ export class CachedSession {
     return result;
   }
 
-  #askIn({ session }: Pick<Transaction, "session">): Ask {
+  #runnerIn({ session }: Pick<Transaction, "session">): RunSql {
     if (session === this.#session) throw new Error(this.pin());
-    return askOn(session);
+    return runnerOn(session);
   }
 
   #intercept(prepared: Prepared, { sql }: Text, more: readonly unknown[]): Prepared {
@@ -191,8 +191,8 @@ export class CachedSession {
   }
 
   #run(query: Execution): Promise<unknown> {
-    this.#cache.notice(query.sql, false);
-    this.#cache.noticePooled(query.sql);
+    this.#cache.observe(query.sql, false);
+    this.#cache.observePooled(query.sql);
     const run = classify(query.sql).isQuery ? () => this.#read(query) : () => query.load();
     const writes = writesOf(query.sql);
     if (writes.length === 0) return run();
@@ -227,7 +227,7 @@ export class CachedSession {
         const prepare = session.prepareQuery.bind(session);
         session.prepareQuery = (query, ...more) => {
           writes.push(...writesOf(query.sql));
-          this.#cache.notice(query.sql, true);
+          this.#cache.observe(query.sql, true);
           this.#cache.readDirectly({ name: query.sql });
           return prepare(query, ...more);
         };
@@ -237,7 +237,7 @@ export class CachedSession {
   }
 }
 
-function askOn(session: Session, onResult?: (result: Fields) => void): Ask {
+function runnerOn(session: Session, onResult?: (result: Fields) => void): RunSql {
   const prepare = session.prepareQuery.bind(session);
   // Drizzle 1.0 has this method, and takes different parameters.
   const asRaw = "arrays" in session ? ["raw", false] : [undefined, undefined, false];
@@ -261,12 +261,12 @@ async function inPgTransaction(
   client.on("error", ignore);
   const { prepareQuery } = Object.getPrototypeOf(pooled) as Session;
   const session: Session = Object.assign(Object.create(pooled), { client, prepareQuery });
-  const ask = askOn(session);
+  const runSql = runnerOn(session);
   try {
-    await ask("BEGIN ISOLATION LEVEL READ COMMITTED");
+    await runSql("BEGIN ISOLATION LEVEL READ COMMITTED");
     await work({ session });
   } finally {
-    const ended = await ask("COMMIT").catch(ignore);
+    const ended = await runSql("COMMIT").catch(ignore);
     client.release(ended === undefined);
     client.off("error", ignore);
   }

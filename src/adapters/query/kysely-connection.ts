@@ -4,7 +4,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { CacheSource } from "../item-source.js";
 import { wasNeverSent } from "./database-errors.js";
-import { type Ask, askEach, type Batch } from "./database-session.js";
+import { type Batch, type RunSql, runEach } from "./database-session.js";
 import type { TypeParsers } from "./decoding.js";
 import { QueryCache, writesOf } from "./query-cache.js";
 import type { Load, Prelude } from "./query-load.js";
@@ -58,7 +58,7 @@ const internalQueries = new WeakSet<Compiled>();
 /** Queries that are passing through the cache, which itself tracks whether they bypass it. */
 const cacheableQueries = new WeakSet<Compiled>();
 
-export function askOn(connection: Pick<Connection, "executeQuery">): Ask {
+export function runnerOn(connection: Pick<Connection, "executeQuery">): RunSql {
   return async (sql, parameters = []) => {
     const query = {
       sql,
@@ -72,12 +72,12 @@ export function askOn(connection: Pick<Connection, "executeQuery">): Ask {
 
 async function inTransaction<Result>(
   connection: Connection,
-  work: (ask: Ask) => Promise<Result>,
+  work: (runSql: RunSql) => Promise<Result>,
 ): Promise<Result> {
-  const ask = askOn(connection);
-  await ask("BEGIN ISOLATION LEVEL READ COMMITTED");
+  const runSql = runnerOn(connection);
+  await runSql("BEGIN ISOLATION LEVEL READ COMMITTED");
   // On a broken connection, the work's own error is more informative.
-  return work(ask).finally(() => ask("ROLLBACK").catch(() => undefined));
+  return work(runSql).finally(() => runSql("ROLLBACK").catch(() => undefined));
 }
 
 function after(
@@ -85,8 +85,8 @@ function after(
   connection: Connection,
   execute: (connection: Connection) => Promise<Rows>,
 ): Promise<Rows> {
-  return inTransaction(connection, async (ask) => {
-    done(await askEach(ask, statements));
+  return inTransaction(connection, async (runSql) => {
+    done(await runEach(runSql, statements));
     return execute(connection);
   });
 }
@@ -114,7 +114,7 @@ async function reportParsers(
   // With a callback, Kysely gets no result and throws. The class's own method does not log that.
   const { executeQuery = connection.executeQuery } = Object.getPrototypeOf(connection) ?? {};
   try {
-    await askOn({ executeQuery: executeQuery.bind(connection) })(sql);
+    await runnerOn({ executeQuery: executeQuery.bind(connection) })(sql);
   } catch {
     await Promise.race([called, delay(callbackMs)]);
   }
@@ -129,9 +129,9 @@ export function kyselyCache(
   const intervals = new Intervals();
   let hasExample = false;
   let types: TypeParsers | undefined;
-  const ask: Ask = (sql, values) =>
+  const runSql: RunSql = (sql, values) =>
     withConnection(async (connection) => {
-      const run = askOn(connection);
+      const run = runnerOn(connection);
       if (!hasExample) {
         await reportParsers(connection, (found) => {
           types = found;
@@ -142,10 +142,12 @@ export function kyselyCache(
       return run(sql, values);
     });
   const batch: Batch = (statements) =>
-    withConnection((connection) => inTransaction(connection, (ask) => askEach(ask, statements)));
+    withConnection((connection) =>
+      inTransaction(connection, (runSql) => runEach(runSql, statements)),
+    );
   return new QueryCache(cache, options, {
     kind: "kysely",
-    ask,
+    runSql,
     batch,
     decoders: () => ({ types }),
     classes: [intervals],
@@ -155,7 +157,7 @@ export function kyselyCache(
 /** Observes the statements of a pool. */
 export type Listener = Pick<
   QueryCache,
-  "notice" | "readDirectly" | "committed" | "mayHaveCommitted"
+  "observe" | "readDirectly" | "committed" | "mayHaveCommitted"
 >;
 
 /**
@@ -176,10 +178,10 @@ export class Statements {
   async run(query: Compiled, run: () => Promise<Rows>): Promise<Rows> {
     if (internalQueries.has(query)) return run();
     const { sql } = query;
-    this.#listener.notice(sql, this.isInTransaction);
+    this.#listener.observe(sql, this.isInTransaction);
     this.#writes.push(...writesOf(sql));
     if (beginsTransaction(sql)) this.isInTransaction = true;
-    if (/^\s*rollback\s*;?\s*$/i.test(sql)) this.undone();
+    if (/^\s*rollback\s*;?\s*$/i.test(sql)) this.rolledBack();
     const result = await (!this.isInTransaction || endsWithCommit(sql) ? this.commit(run) : run());
     if (!cacheableQueries.has(query)) this.#listener.readDirectly({ name: sql });
     return result;
@@ -188,7 +190,7 @@ export class Statements {
   /** Runs a statement that commits the pending writes. */
   commit<Result>(run: () => Promise<Result>): Promise<Result> {
     const writes = this.#writes;
-    this.undone();
+    this.rolledBack();
     if (writes.length === 0) return run();
     return run().then(
       (result) => this.#committed(writes).then(() => result),
@@ -199,7 +201,7 @@ export class Statements {
     );
   }
 
-  undone(): void {
+  rolledBack(): void {
     this.isInTransaction = false;
     this.#writes = [];
   }
@@ -232,8 +234,8 @@ export class CachedConnection implements Connection {
   readonly #queries: QueryCache;
   readonly #withConnection: WithConnection;
   /** The underlying connection, acquired on demand, and its release function. */
-  #taken: { readonly real: Promise<Connection>; readonly back: () => Promise<void> } | undefined;
-  readonly #takenAfter = compilations;
+  #acquired: { readonly real: Promise<Connection>; readonly back: () => Promise<void> } | undefined;
+  readonly #acquiredAfter = compilations;
   #isPinned = false;
   /** Whether the caller awaits {@link release} before it sees the result. */
   #isReleaseAwaited = false;
@@ -245,9 +247,9 @@ export class CachedConnection implements Connection {
 
   constructor(queries: QueryCache, withConnection: WithConnection) {
     this.statements = new Statements(queries, async (writes) => {
-      const real = await this.#taken?.real;
+      const real = await this.#acquired?.real;
       if (this.#isReleaseAwaited) this.#deferred.push(...writes);
-      else await queries.committed(writes, real && askOn(real));
+      else await queries.committed(writes, real && runnerOn(real));
     });
     this.#queries = queries;
     this.#withConnection = withConnection;
@@ -267,15 +269,15 @@ export class CachedConnection implements Connection {
   }
 
   async release(): Promise<void> {
-    if (this.#onlyStatement !== undefined) this.#queries.noticePooled(this.#onlyStatement);
-    const taken = this.#taken;
-    this.#taken = undefined;
+    if (this.#onlyStatement !== undefined) this.#queries.observePooled(this.#onlyStatement);
+    const taken = this.#acquired;
+    this.#acquired = undefined;
     await taken?.back();
     if (this.#deferred.length > 0) await this.#queries.committed(this.#deferred.splice(0));
   }
 
   executeQuery(query: Compiled, ...more: unknown[]): Promise<Rows> {
-    const wasPinned = this.#isPinned || (compilationOf.get(query) ?? 0) > this.#takenAfter;
+    const wasPinned = this.#isPinned || (compilationOf.get(query) ?? 0) > this.#acquiredAfter;
     // A second statement proves that the connection is pinned.
     this.pin();
     // With an abort signal, Kysely releases the connection in the background.
@@ -319,7 +321,7 @@ export class CachedConnection implements Connection {
 
   async #cancel(method: "cancelQuery" | "killSession"): Promise<void> {
     this.#isCancelled = true;
-    const real = await this.#taken?.real;
+    const real = await this.#acquired?.real;
     if (real === undefined) return;
     if (real[method] === undefined) throw new Error(`this dialect does not support ${method}`);
     await real[method](this.#withConnection);
@@ -344,7 +346,7 @@ export class CachedConnection implements Connection {
   }
 
   #real(): Promise<Connection> {
-    if (this.#taken !== undefined) return this.#taken.real;
+    if (this.#acquired !== undefined) return this.#acquired.real;
     let end = (): void => undefined;
     const ended = new Promise<void>((resolve) => {
       end = resolve;
@@ -361,7 +363,7 @@ export class CachedConnection implements Connection {
       end();
       await borrowed;
     };
-    this.#taken = { real, back };
+    this.#acquired = { real, back };
     return real;
   }
 }

@@ -7,14 +7,14 @@ import type { Connection, Listener, WithConnection } from "./kysely-connection.j
 const triesMax = 32;
 
 export class ReserveHooks {
-  readonly #listener: Pick<Listener, "notice">;
+  readonly #listener: Pick<Listener, "observe">;
   readonly #hasScope: boolean;
   readonly #watched = new WeakSet<Connection>();
   readonly #borrowed = new WeakSet<Connection>();
   #isHooked = false;
 
   /** @param hasScope whether the application sets the option `scope` */
-  constructor(listener: Pick<Listener, "notice">, hasScope: boolean) {
+  constructor(listener: Pick<Listener, "observe">, hasScope: boolean) {
     this.#listener = listener;
     this.#hasScope = hasScope;
   }
@@ -55,6 +55,6 @@ export class ReserveHooks {
   #onStatement(sql: string, parameters: readonly unknown[]): void {
     // A scope separates the results, but their tags would name the tables of another schema.
     const setsSchema = /search_path|\bset\s+schema\b/i.test([sql, ...parameters].join());
-    if (setsSchema || !this.#hasScope) this.#listener.notice(sql, false);
+    if (setsSchema || !this.#hasScope) this.#listener.observe(sql, false);
   }
 }

@@ -4,14 +4,14 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { CacheSource } from "../item-source.js";
-import { type Ask, CalledFunctions } from "./database-session.js";
+import { CalledFunctions, type RunSql } from "./database-session.js";
 import { recordAccess } from "./direct-access.js";
 import {
-  askOn,
   CachedConnection,
   type Connection,
   kyselyCache,
   type Listener,
+  runnerOn,
   Statements,
   type WithConnection,
 } from "./kysely-connection.js";
@@ -95,7 +95,7 @@ class Pool implements Listener {
     }
   }
 
-  async committed(writes: readonly Write[], held?: Ask): Promise<void> {
+  async committed(writes: readonly Write[], held?: RunSql): Promise<void> {
     this.#hasWritten = true;
     await this.#queries?.committed(writes, held);
   }
@@ -110,15 +110,15 @@ class Pool implements Listener {
     else recordAccess(undefined, classify(query.name).names);
   }
 
-  notice(statement: string, isInTransaction: boolean): void {
-    if (this.#queries !== undefined) this.#queries.notice(statement, isInTransaction);
+  observe(statement: string, isInTransaction: boolean): void {
+    if (this.#queries !== undefined) this.#queries.observe(statement, isInTransaction);
     else if (changesSettings(statement, isInTransaction)) this.#setting = statement;
     else for (const name of classify(statement).unknownCalls) this.#called.add(name);
   }
 
   #begin(cache: CacheSource): QueryCache {
     this.#queries = kyselyCache(cache, {}, this.#withConnection);
-    if (this.#setting !== undefined) this.#queries.notice(this.#setting, false);
+    if (this.#setting !== undefined) this.#queries.observe(this.#setting, false);
     this.#queries.recordCalls(this.#called);
     if (this.#hasWritten) this.#queries.mayHaveCommitted([{ tables: undefined, calls: [] }]);
     return this.#queries;
@@ -135,7 +135,9 @@ class Pool implements Listener {
   #watch(connection: Connection): void {
     if (watched.has(connection)) return;
     watched.add(connection);
-    const statements = new Statements(this, (writes) => this.committed(writes, askOn(connection)));
+    const statements = new Statements(this, (writes) =>
+      this.committed(writes, runnerOn(connection)),
+    );
     const execute = connection.executeQuery.bind(connection);
     connection.executeQuery = (query, ...more) =>
       statements.run(query, () => execute(query, ...more));

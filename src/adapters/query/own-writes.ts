@@ -10,14 +10,14 @@ import {
   walEndQuery,
   writersKey,
 } from "../../sdk/query-board.js";
-import type { Ask } from "./database-session.js";
+import type { RunSql } from "./database-session.js";
 import { bareName, recordAccess } from "./direct-access.js";
 import type { Write } from "./query-types.js";
 import { positionOf, type WorkerStatus } from "./worker-status.js";
 import { cachedTablesOf, isEffective, redefinedTablesOf } from "./write-effects.js";
 
 export type OwnWritesParts = {
-  readonly ask: Ask;
+  readonly runSql: RunSql;
   readonly worker: WorkerStatus;
   /** Invalidates tags in near caches, too. */
   readonly invalidate: (tags: readonly string[]) => Promise<unknown>;
@@ -29,7 +29,7 @@ type Commit = {
   /** Undefined if not yet known, which matches any database. */
   database: string | undefined;
   tables: readonly string[] | undefined;
-  ask: Ask;
+  runSql: RunSql;
   /** Unblocks the write; undefined once it has returned. */
   release: (() => void) | undefined;
 };
@@ -67,21 +67,28 @@ export class OwnWrites {
    * rejects.
    * @param held the connection that the caller holds meanwhile, since the pool may have no other
    */
-  committed(writes: readonly Write[], waitMs: number, held?: Ask): Promise<void> {
-    const { ask, worker } = this.#parts;
+  committed(writes: readonly Write[], waitMs: number, held?: RunSql): Promise<void> {
+    const { runSql, worker } = this.#parts;
     const mayMatter = (write: Write) => !worker.isCurrent || isEffective(write, worker.board);
     if (!writes.some(mayMatter)) return Promise.resolve();
     return new Promise((resolve) => {
       const release = (): void => {
         clearTimeout(timer);
-        commit.ask = ask;
+        commit.runSql = runSql;
         commit.release = undefined;
         unconfirmed.add(commit);
         resolve();
       };
       const timer = setTimeout(release, waitMs);
       const [at, { database }] = [performance.now(), this];
-      const commit: Commit = { at, writes, database, tables: undefined, ask: held ?? ask, release };
+      const commit: Commit = {
+        at,
+        writes,
+        database,
+        tables: undefined,
+        runSql: held ?? runSql,
+        release,
+      };
       if (waitMs === 0) release();
       void this.#settle(commit);
     });
@@ -109,7 +116,7 @@ export class OwnWrites {
   async #confirm(commit: Commit): Promise<Outcome> {
     const { worker, invalidate } = this.#parts;
     const { writes } = commit;
-    this.database ??= Object.values((await commit.ask(databaseIdQuery))[0] ?? {}).join();
+    this.database ??= Object.values((await commit.runSql(databaseIdQuery))[0] ?? {}).join();
     const { database } = this;
     commit.database = database;
     await worker.refresh(database);
@@ -141,11 +148,11 @@ export class OwnWrites {
 
 /** A WAL position after the commit. If the caller waits, the WAL is flushed up to it. */
 async function walEndOf(commit: Commit): Promise<bigint> {
-  const [{ at, flushed } = {}] = await commit.ask(commitEndQuery);
+  const [{ at, flushed } = {}] = await commit.runSql(commitEndQuery);
   const end = positionOf(`${at}`);
   if (commit.release && positionOf(`${flushed}`) < end) {
     // If this is not permitted, the worker flushes with its next heartbeat.
-    await commit.ask(flushWalQuery("application"), [`${at}`]).catch(() => undefined);
+    await commit.runSql(flushWalQuery("application"), [`${at}`]).catch(() => undefined);
   }
   return end;
 }

@@ -3,7 +3,7 @@
 // That runs under the load lease: if the key changes afterwards, the result is invalidated anyway,
 // since it also depends on the row that holds the key.
 
-import type { FollowedTable, KeyColumn, KeyKind } from "../../sdk/query-board.js";
+import type { KeyColumn, KeyKind, TrackedTable } from "../../sdk/query-board.js";
 import type { Rows, Statement } from "./database-session.js";
 import type { Join, TableUse } from "./query-types.js";
 import { combinationsOf, tagsMax, type UsedTable } from "./result-tags.js";
@@ -67,7 +67,7 @@ export class ParentLookup {
   }
 }
 
-function uniqueKeysOf({ key, columns, unique = [] }: FollowedTable): (readonly KeyColumn[])[] {
+function uniqueKeysOf({ key, columns, unique = [] }: TrackedTable): (readonly KeyColumn[])[] {
   const others = columns.filter(([name]) => unique.includes(name)).map((column) => [column]);
   return key.length === 0 ? others : [key, ...others];
 }

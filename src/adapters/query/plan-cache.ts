@@ -1,25 +1,25 @@
 // Reuses the plans of recent SQL queries: computing the key and tags would take a third of a near
 // cache hit. A plan is a pure function of the query and its context.
 
-import { type Circumstances, type Plan, planOf } from "./query-plan.js";
+import { type Plan, type PlanContext, planOf } from "./query-plan.js";
 import type { ReadQuery } from "./query-types.js";
 
 const plansMax = 1000;
 const charactersMax = 4000;
 
-type Entry = { readonly plan: Plan | string; readonly given: Circumstances };
+type Entry = { readonly plan: Plan | string; readonly given: PlanContext };
 
 export class PlanCache {
   readonly #kind: string;
   readonly #entries = new Map<string, Entry>();
-  #board: Circumstances["board"] | undefined;
+  #board: PlanContext["board"] | undefined;
 
   constructor(kind: string) {
     this.#kind = kind;
   }
 
   /** The same as {@link planOf}. */
-  get(query: ReadQuery, given: Circumstances): Plan | string {
+  get(query: ReadQuery, given: PlanContext): Plan | string {
     const text = textOf(query, given);
     if (text === undefined || text.length > charactersMax) return planOf(this.#kind, query, given);
     if (given.board !== this.#board || this.#entries.size >= plansMax) this.#entries.clear();
@@ -32,13 +32,13 @@ export class PlanCache {
   }
 }
 
-function isSame(one: Circumstances, other: Circumstances): boolean {
+function isSame(one: PlanContext, other: PlanContext): boolean {
   return (
     one.facts === other.facts && one.analysis === other.analysis && one.options === other.options
   );
 }
 
-function textOf(query: ReadQuery, given: Circumstances): string | undefined {
+function textOf(query: ReadQuery, given: PlanContext): string | undefined {
   // Such a plan may refer to the caller's arguments, which can change later.
   if (query.reads !== undefined) return undefined;
   try {

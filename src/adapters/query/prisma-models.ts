@@ -27,7 +27,7 @@ export type ComputedFields = (
 ) => Readonly<Record<string, { readonly needs: readonly string[] }>> | undefined;
 
 /** The values to which each column is restricted. */
-type Only = TableUse["only"];
+type ColumnValues = TableUse["only"];
 type Rows = { readonly model: string; readonly use: TableUse };
 /** The pairs of local and foreign fields that a relation joins. */
 type Link = readonly (readonly [own: string, other: string])[];
@@ -183,7 +183,7 @@ export class PrismaTables {
     uses.push(use);
     // A relation without a foreign key has a join table, in the schema of either model.
     for (const one of link === undefined ? [from.model, model] : []) {
-      uses.push({ ...this.#tableOf(one), table: `_${relationName}`, isMaybe: true });
+      uses.push({ ...this.#tableOf(one), table: `_${relationName}`, isOptional: true });
     }
     return { model, use };
   }
@@ -208,7 +208,7 @@ export class PrismaTables {
   }
 
   /** The values that the rows must have, by column. */
-  #rowsOf(model: string, where: unknown): Only {
+  #rowsOf(model: string, where: unknown): ColumnValues {
     const { fields = [] } = this.#models[model] ?? {};
     const only = new Map<string, readonly unknown[]>();
     const add = (conditions: unknown): void => {

@@ -9,7 +9,7 @@ export type Engine = {
   transaction(
     action: string,
     headers: unknown,
-    target: Identified | typeof forReading,
+    target: Identified | typeof readTimeouts,
   ): Promise<Identified>;
 };
 
@@ -17,7 +17,7 @@ export type Engine = {
 type Open = { depth: number; cache?: QueryCache; readonly writes: Write[] };
 
 /** A query outside a transaction has no time limit, so these timeouts must not add one. */
-const forReading = { isolationLevel: "ReadCommitted", maxWait: 60_000, timeout: 86_400_000 };
+const readTimeouts = { isolationLevel: "ReadCommitted", maxWait: 60_000, timeout: 86_400_000 };
 
 export type Transaction = { readonly kind: string; readonly id?: unknown };
 
@@ -26,7 +26,7 @@ export async function inTransaction<Result>(
   engine: Engine,
   work: (transaction: Transaction) => Promise<Result>,
 ): Promise<Result> {
-  const started = await engine.transaction("start", {}, forReading);
+  const started = await engine.transaction("start", {}, readTimeouts);
   try {
     return await work({ kind: "itx", ...started });
   } finally {

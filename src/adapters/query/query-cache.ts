@@ -13,15 +13,15 @@ import {
 } from "../../sdk/query-board.js";
 import { type CacheSource, ItemSource } from "../item-source.js";
 import { AnalysisCache } from "./analysis-cache.js";
-import { isDatabaseAway, wasNeverSent } from "./database-errors.js";
-import { type Ask, type Batch, DatabaseSession, type SessionFacts } from "./database-session.js";
+import { isDatabaseUnavailable, wasNeverSent } from "./database-errors.js";
+import { type Batch, DatabaseSession, type RunSql, type SessionState } from "./database-session.js";
 import type { Decoders } from "./decoding.js";
 import { bareName, recordAccess, wasAccessed } from "./direct-access.js";
 import { busyReason } from "./explain-statement.js";
 import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
 import { PlanCache } from "./plan-cache.js";
 import { behindReason, type Load, type Loaded, loadQuery } from "./query-load.js";
-import { allTagsOf, type Circumstances, type Plan } from "./query-plan.js";
+import { allTagsOf, type Plan, type PlanContext } from "./query-plan.js";
 import type {
   Explained,
   QueryCacheOptions,
@@ -56,8 +56,8 @@ const noSql: Analysis = { scans: [], views: [], calls: [], gap: undefined, bypas
 export type QueryCacheParts = {
   /** Distinguishes this adapter's cached results from other adapters'. */
   readonly kind: string;
-  readonly ask: Ask;
-  /** Called after `ask` has returned. */
+  readonly runSql: RunSql;
+  /** Called after `runSql` has returned. */
   readonly decoders?: () => Decoders;
   /** Without it, SQL is cached only if the application names its tables. */
   readonly batch?: Batch;
@@ -98,7 +98,7 @@ export class QueryCache {
   readonly #options: QueryCacheOptions;
   readonly #writeWaitMs: number;
   readonly #plans: PlanCache;
-  readonly #ask: Ask;
+  readonly #runSql: RunSql;
   readonly #source: ItemSource<Uint8Array>;
   readonly #session: DatabaseSession;
   readonly #worker: WorkerStatus;
@@ -115,15 +115,15 @@ export class QueryCache {
     this.#options = options;
     this.#writeWaitMs = writeWaitMsOf(options) ?? defaultWriteWaitMs;
     this.#plans = new PlanCache(parts.kind);
-    this.#ask = parts.ask;
+    this.#runSql = parts.runSql;
     this.#source = new ItemSource(cache, { ...queriesSource, codec: asIs });
     this.#worker = new WorkerStatus(cache);
-    this.#session = new DatabaseSession(parts.ask, parts.decoders);
+    this.#session = new DatabaseSession(parts.runSql, parts.decoders);
     this.#codec = new ResultCodec(parts.classes ?? []);
-    this.#analyses = parts.batch && new AnalysisCache(parts.ask, parts.batch, this.#worker);
+    this.#analyses = parts.batch && new AnalysisCache(parts.runSql, parts.batch, this.#worker);
     this.#records = statementRecords(cache);
     const invalidate = (tags: readonly string[]) => this.#invalidateTags(tags);
-    this.#writes = new OwnWrites({ ask: parts.ask, worker: this.#worker, invalidate });
+    this.#writes = new OwnWrites({ runSql: parts.runSql, worker: this.#worker, invalidate });
   }
 
   /** Returns a query's result from the cache, or from the database through `load`. */
@@ -154,7 +154,7 @@ export class QueryCache {
    * rejects.
    * @param held the connection that the caller holds meanwhile
    */
-  committed(writes: readonly Write[], held?: Ask): Promise<void> {
+  committed(writes: readonly Write[], held?: RunSql): Promise<void> {
     const waitMs = writeWaitMsOf(chosen.getStore()) ?? this.#writeWaitMs;
     return this.#writes.committed(writes, waitMs, held);
   }
@@ -171,12 +171,12 @@ export class QueryCache {
   }
 
   /** Call this for every statement. Changing a connection's settings disables all caching. */
-  notice(statement: string, isInTransaction: boolean): void {
+  observe(statement: string, isInTransaction: boolean): void {
     const { unknownCalls, mayChangeSettings } = classify(statement);
     this.recordCalls(unknownCalls);
     if (!mayChangeSettings || !changesSettings(statement, isInTransaction)) return;
     const text = statement.trim().slice(0, 60);
-    this.#session.spoil(
+    this.#session.disableCaching(
       `settings of pooled connections may differ after "${text}"; use SET LOCAL in a transaction`,
     );
   }
@@ -184,9 +184,9 @@ export class QueryCache {
   /**
    * Also call this for each statement whose connection returns to the pool immediately afterwards.
    */
-  noticePooled(statement: string): void {
+  observePooled(statement: string): void {
     if (!beginsTransaction(statement) || endsWithCommit(statement)) return;
-    this.#session.spoil("BEGIN was sent to the pool; use the ORM's transactions instead");
+    this.#session.disableCaching("BEGIN was sent to the pool; use the ORM's transactions instead");
   }
 
   /** A function that changes the settings of its connection disables all caching, too. */
@@ -254,7 +254,7 @@ export class QueryCache {
 
   #analysisOf(
     query: ReadQuery,
-    facts: SessionFacts,
+    facts: SessionState,
     board: QueryBoard,
   ): ReturnType<AnalysisCache["get"]> {
     if (query.reads !== undefined) return noSql;
@@ -264,7 +264,7 @@ export class QueryCache {
 
   #usablePlan(
     { query, options, record, startedAt }: Read,
-    { facts, board, analysis }: Pick<Circumstances, "facts" | "board" | "analysis">,
+    { facts, board, analysis }: Pick<PlanContext, "facts" | "board" | "analysis">,
   ): Plan | string {
     const scope = typeof options.scope === "function" ? options.scope() : options.scope;
     const isScopeFixed = scope !== undefined && scope === this.#options.scope;
@@ -288,7 +288,7 @@ export class QueryCache {
     let reason: string | undefined;
     const loader: Loader<Uint8Array> = async ({ setTags }) => {
       const startedAt = performance.now();
-      own = loadQuery(load, plan, { ask: this.#ask, worker: this.#worker });
+      own = loadQuery(load, plan, { runSql: this.#runSql, worker: this.#worker });
       const loaded = await own;
       loadMs = performance.now() - startedAt;
       if (loaded.tags === undefined) {
@@ -311,9 +311,9 @@ export class QueryCache {
     if (own === undefined && stored !== undefined) return this.#hit(read, plan, stored);
     // Another caller's error is not passed on: that caller may have cancelled its query.
     const result = own?.then((loaded) => loaded.result) ?? load();
-    const isAway = await result.then(() => false, isDatabaseAway);
+    const isUnavailable = await result.then(() => false, isDatabaseUnavailable);
     // The stored result has expired but is within its grace period.
-    if (isAway && stored !== undefined) return this.#hit(read, plan, stored, unreachable);
+    if (isUnavailable && stored !== undefined) return this.#hit(read, plan, stored, unreachable);
     record.miss(plan.key, loadMs, performance.now());
     this.#explain(read, { outcome: "miss", reason, tags });
     return result;
@@ -325,7 +325,7 @@ export class QueryCache {
     try {
       return await this.#bypass(read, reason);
     } catch (error) {
-      if (!isDatabaseAway(error)) throw error;
+      if (!isDatabaseUnavailable(error)) throw error;
       const { board, heartbeatAt } = this.#worker;
       const hasGrace = Number.parseFloat(`${read.options.grace}`) > 0;
       if (!hasGrace && wasAccessed(plan, board?.views ?? {}, heartbeatAt)) throw error;

@@ -2,8 +2,8 @@
 // On a standby the order is essential: load lease, watermark, replay position, query
 // (test/origin/cdc/watermark-model.test.ts).
 
-import { isDatabaseAway } from "./database-errors.js";
-import type { Ask, Rows, Statement } from "./database-session.js";
+import { isDatabaseUnavailable } from "./database-errors.js";
+import type { Rows, RunSql, Statement } from "./database-session.js";
 import type { Plan } from "./query-plan.js";
 import { positionOf, type WorkerStatus } from "./worker-status.js";
 
@@ -40,11 +40,11 @@ export function hasReplayed(rows: Rows | undefined, watermark: bigint): boolean 
 export async function loadQuery<Result>(
   load: Load<Result>,
   { tags, standbyEpoch, parents }: Plan,
-  { ask, worker }: { readonly ask: Ask; readonly worker: Pick<WorkerStatus, "watermark"> },
+  { runSql, worker }: { readonly runSql: RunSql; readonly worker: Pick<WorkerStatus, "watermark"> },
 ): Promise<Loaded<Result>> {
   const lookup = parents?.statement();
   if (standbyEpoch === undefined) {
-    const keys = lookup && (await ask(...lookup).catch(() => undefined));
+    const keys = lookup && (await runSql(...lookup).catch(() => undefined));
     return { result: await load(), tags: parents?.tagsOf(keys) ?? tags };
   }
   const watermark = await worker.watermark(standbyEpoch);
@@ -56,7 +56,7 @@ export async function loadQuery<Result>(
     if (!hasReplayed(results[0], watermark)) return { result, tags: undefined };
     return { result, tags: parents?.tagsOf(results[1]) ?? tags };
   } catch (error) {
-    if (results.length > 0 || isDatabaseAway(error)) throw error;
+    if (results.length > 0 || isDatabaseUnavailable(error)) throw error;
     // The query must not fail because a server withholds its position.
     return { result: await load(), tags: undefined };
   }

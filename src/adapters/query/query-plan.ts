@@ -2,17 +2,17 @@
 
 import { hash } from "node:crypto";
 import {
-  type FollowedTable,
   pausedReason,
   type QueryBoard,
+  type TrackedTable,
   tableName,
   tableWideTags,
 } from "../../sdk/query-board.js";
-import type { SessionFacts } from "./database-session.js";
+import type { SessionState } from "./database-session.js";
 import { ParentLookup } from "./parent-lookup.js";
 import type { QueryOptions, ReadQuery, TableUse } from "./query-types.js";
 import { dependenciesOf, tagsMax, type UsedTable } from "./result-tags.js";
-import { changingOf, isMoment, truncated } from "./sql-words.js";
+import { firstVolatile, isRelativeTime, truncated } from "./sql-words.js";
 import { type Analysis, readsOf } from "./statement-analysis.js";
 
 export type Plan = {
@@ -30,8 +30,8 @@ export type Plan = {
   readonly parents: ParentLookup | undefined;
 };
 
-export type Circumstances = {
-  readonly facts: SessionFacts;
+export type PlanContext = {
+  readonly facts: SessionState;
   readonly board: QueryBoard;
   readonly analysis: Analysis;
   readonly options: Omit<QueryOptions, "scope">;
@@ -42,7 +42,7 @@ export type Circumstances = {
   readonly encode: (parts: unknown) => string;
 };
 
-export function planOf(kind: string, query: ReadQuery, given: Circumstances): Plan | string {
+export function planOf(kind: string, query: ReadQuery, given: PlanContext): Plan | string {
   const { facts, options, scope, analysis, encode } = given;
   const { reads = [], values = [] } = query;
   const sources = new Sources(given);
@@ -90,7 +90,7 @@ export function planOf(kind: string, query: ReadQuery, given: Circumstances): Pl
 /** A set of tags of which every result from these tables has at least one. */
 export function allTagsOf(
   uses: readonly TableUse[],
-  facts: SessionFacts,
+  facts: SessionState,
   board: QueryBoard,
 ): readonly string[] {
   const names = uses.flatMap((use) => nameOf(use, facts, board) ?? []);
@@ -98,7 +98,7 @@ export function allTagsOf(
 }
 
 /** Why a query cannot be cached, whatever its tables are. */
-function blockerOf(values: readonly unknown[], given: Circumstances): string | undefined {
+function blockerOf(values: readonly unknown[], given: PlanContext): string | undefined {
   const { facts, board, analysis, options, scope } = given;
   // An older worker has no watermark, and invalidates again for the replicas that it lists.
   if (facts.isReplica && board.epoch === undefined && !board.hasReplicas) {
@@ -107,8 +107,8 @@ function blockerOf(values: readonly unknown[], given: Circumstances): string | u
   if (!facts.isReplica && board.followsStandby) {
     return "it runs on the primary database, but the origin worker follows a standby";
   }
-  const moment = values.flat().find(isMoment);
-  if (moment !== undefined) return `it has the time-dependent parameter "${moment}"`;
+  const relativeTime = values.flat().find(isRelativeTime);
+  if (relativeTime !== undefined) return `it has the time-dependent parameter "${relativeTime}"`;
   const blocker = analysis.bypass ?? blockerInCalls(analysis.calls, scope, "it");
   if (blocker !== undefined || options.tables !== undefined) return blocker;
   return analysis.gap && `${analysis.gap}: name its tables, for example { tables: ["users"] }`;
@@ -120,7 +120,7 @@ function blockerInCalls(
   scope: string | undefined,
   caller: string,
 ): string | undefined {
-  const changing = changingOf(calls);
+  const changing = firstVolatile(calls);
   if (changing !== undefined) return `${caller} calls ${changing}`;
   if (scope !== undefined || !calls.includes("current_setting")) return undefined;
   return `${caller} reads a session setting; set the option scope, for example to the tenant`;
@@ -131,11 +131,11 @@ class Sources {
   readonly used: UsedTable[] = [];
   readonly paused: string[] = [];
   readonly versions: string[];
-  readonly #given: Circumstances;
+  readonly #given: PlanContext;
   /** Policies may refer to each other's tables. */
   readonly #expanded = new Set<string>();
 
-  constructor(given: Circumstances) {
+  constructor(given: PlanContext) {
     const { analysis, board } = given;
     this.#given = given;
     this.versions = analysis.views.map((name) => `${name} ${board.views[name]?.version}`);
@@ -165,7 +165,7 @@ class Sources {
     const name = nameOf(use, facts, board);
     const table = name === undefined ? undefined : board.tables[name];
     if (name === undefined || table === undefined) {
-      return use.isMaybe ? undefined : `no origin worker tracks the table ${use.table}`;
+      return use.isOptional ? undefined : `no origin worker tracks the table ${use.table}`;
     }
     if (typeof table === "object")
       return this.#addTable({ name, table, only: use.only, joins: use.joins });
@@ -200,7 +200,7 @@ class Sources {
   }
 
   /** Whether the table's policies do not apply. Views and functions may run as another role. */
-  #isExempt({ exemptOwner }: FollowedTable): boolean {
+  #isExempt({ exemptOwner }: TrackedTable): boolean {
     const { facts, analysis, options, isScopeFixed } = this.#given;
     if (!isScopeFixed || analysis.views.length > 0 || options.tables !== undefined) return false;
     return facts.bypassesRowSecurity || facts.role === exemptOwner;
@@ -222,7 +222,7 @@ function useOf(name: string): TableUse {
   return dot < 0 ? { table: name } : { schema: name.slice(0, dot), table: name.slice(dot + 1) };
 }
 
-function nameOf(use: TableUse, facts: SessionFacts, board: QueryBoard): string | undefined {
+function nameOf(use: TableUse, facts: SessionState, board: QueryBoard): string | undefined {
   const schemas = use.schema === undefined ? facts.schemas : [use.schema];
   const names = schemas.map((schema) => tableName(schema, truncated(use.table)));
   return names.find((name) => Object.hasOwn(board.tables, name));

@@ -8,7 +8,7 @@ export type TableUse = {
   readonly schema?: string | undefined;
   readonly table: string;
   /** Whether the table may not exist, like the join table of a Prisma relation. */
-  readonly isMaybe?: boolean | undefined;
+  readonly isOptional?: boolean | undefined;
   /** The values to which the query restricts these columns, if any. */
   readonly only?: ReadonlyMap<string, readonly unknown[]> | undefined;
   readonly joins?: readonly Join<TableUse>[] | undefined;

@@ -14,7 +14,7 @@ export type ValueClass = {
 const plainMark = 0;
 const classesMark = 1;
 /** The only field of an instance's placeholder. No column can have this name. */
-const stand = "\0class";
+const placeholderField = "\0class";
 
 /** The result contains a value that would not survive serialization. */
 export class Uncacheable extends Error {
@@ -75,7 +75,7 @@ export class ResultCodec {
       throw new Uncacheable(`it contains an object of class ${prototype?.constructor?.name}`);
     }
     this.#hasMatch = true;
-    return { [stand]: at, text: valueClass.write(value) };
+    return { [placeholderField]: at, text: valueClass.write(value) };
   }
 
   /** Copies the object only if a field needs conversion. */
@@ -95,7 +95,8 @@ export class ResultCodec {
     if (Array.isArray(value)) return mapped(value, (one) => this.#unpack(one));
     if (Object.getPrototypeOf(value) !== Object.prototype) return value;
     const fields = value as Fields;
-    if (stand in fields) return this.#classes[Number(fields[stand])]?.read(`${fields["text"]}`);
+    if (placeholderField in fields)
+      return this.#classes[Number(fields[placeholderField])]?.read(`${fields["text"]}`);
     for (const name of Object.keys(fields)) fields[name] = this.#unpack(fields[name]);
     return fields;
   }

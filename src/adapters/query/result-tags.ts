@@ -4,10 +4,10 @@
 
 import {
   columnTag,
-  type FollowedTable,
   type KeyColumn,
   type KeyKind,
   rowTag,
+  type TrackedTable,
   tableTag,
   valueTag,
   wholeTag,
@@ -16,7 +16,7 @@ import type { TableUse } from "./query-types.js";
 
 export type UsedTable = Pick<TableUse, "only" | "joins"> & {
   readonly name: string;
-  readonly table: FollowedTable;
+  readonly table: TrackedTable;
 };
 
 /** The rows of a table that a result depends on. */

@@ -34,11 +34,11 @@ const safeCalls = new Set(
 );
 
 /** Volatile functions: nondeterministic ones, and those with side effects. */
-const changingCalls = anyOf(String.raw`now age timeofday (?:clock|statement|transaction)_timestamp
+const volatileCalls = anyOf(String.raw`now age timeofday (?:clock|statement|transaction)_timestamp
   random\w* gen_random_\w+ gen_salt uuid_generate_v[14]\w* uuidv[47] array_sample array_shuffle
   nextval currval lastval setval set_config txid_\w+ inet_\w+_(?:addr|port) pg_\w+`);
 /** SQL keywords that make a statement nondeterministic, or that lock rows. */
-const changingWords = anyOf(String.raw`current_(?:date|time|timestamp) localtime(?:stamp)?
+const volatileKeywords = anyOf(String.raw`current_(?:date|time|timestamp) localtime(?:stamp)?
   tablesample for\s+(?:(?:no\s+)?key\s+)?(?:update|share)`);
 
 /** Builds a regular expression that matches any of the space-separated patterns as a whole word. */
@@ -56,7 +56,8 @@ const tokens = new RegExp(
   "gis",
 );
 /** Literals that PostgreSQL interprets relative to the current time, such as "today 10:00". */
-const moments = /^[\s\d:.[({",-]*(?:now|today|tomorrow|yesterday)(?:[\s\d:.\])}"+-]*$|,|\s+\d)/i;
+const relativeTimes =
+  /^[\s\d:.[({",-]*(?:now|today|tomorrow|yesterday)(?:[\s\d:.\])}"+-]*$|,|\s+\d)/i;
 
 /** The properties of a statement that can be derived from its text. */
 export type Classification = {
@@ -79,7 +80,7 @@ const classifications = new TextMap((text): Classification => {
   const byCalls = calls.length > 0 ? { tables: [], calls } : undefined;
   return {
     isQuery,
-    bypass: isQuery ? (unreadableIn(text) ?? changingIn(text)) : undefined,
+    bypass: isQuery ? (unreadableIn(text) ?? volatileReason(text)) : undefined,
     write: writes ? { tables: targetOf(text), calls, redefines: redefinedBy(text) } : byCalls,
     unknownCalls: calls,
     names: isQuery ? namesIn(text) : [],
@@ -153,8 +154,8 @@ export function isSafeCall(name: string): boolean {
 }
 
 /** Whether a value may be a relative time, whose meaning changes. */
-export function isMoment(value: unknown): boolean {
-  return typeof value === "string" && value.length < 60 && moments.test(value);
+export function isRelativeTime(value: unknown): boolean {
+  return typeof value === "string" && value.length < 60 && relativeTimes.test(value);
 }
 
 /** All names that precede a parenthesis: functions, but also keywords and aliases. */
@@ -188,19 +189,21 @@ function isDoBlock(text: string): boolean {
 }
 
 /** The first of these functions that may return a different result for the same rows. */
-export function changingOf(calls: readonly string[]): string | undefined {
-  return calls.find((name) => changingCalls.test(name));
+export function firstVolatile(calls: readonly string[]): string | undefined {
+  return calls.find((name) => volatileCalls.test(name));
 }
 
 /** Why a statement may return a different result for the same rows; undefined if it does not. */
-export function changingIn(text: string): string | undefined {
-  const call = changingOf(callsIn(text));
+export function volatileReason(text: string): string | undefined {
+  const call = firstVolatile(callsIn(text));
   if (call !== undefined) return `it calls ${call}`;
-  const [words] = changingWords.exec(wordsOf(text)) ?? [];
+  const [words] = volatileKeywords.exec(wordsOf(text)) ?? [];
   if (words !== undefined) return /^for/i.test(words) ? "it locks rows" : `it contains ${words}`;
   const literals = [...text.matchAll(tokens)].flatMap(({ groups }) => groups?.["literal"] ?? []);
-  const moment = literals.find((literal) => isMoment(literal.replace(/^e?'|'$|\$\w*\$/gi, "")));
-  return moment && `it contains ${moment}`;
+  const relativeTime = literals.find((literal) =>
+    isRelativeTime(literal.replace(/^e?'|'$|\$\w*\$/gi, "")),
+  );
+  return relativeTime && `it contains ${relativeTime}`;
 }
 
 /** A statement without its literals, quoted names and comments: a column may be called `update`. */

@@ -3,11 +3,11 @@
 // conditions and function calls after views and policies have been expanded.
 
 import { type QueryBoard, tableName } from "../../sdk/query-board.js";
-import { type Ask, type Batch, firstUserOid } from "./database-session.js";
+import { type Batch, firstUserOid, type RunSql } from "./database-session.js";
 import { type Explanation, explain } from "./explain-statement.js";
 import { type Filters, nodesOf, PlanFilters, type PlanNode } from "./plan-filters.js";
 import type { Join, TableUse } from "./query-types.js";
-import { callsIn, changingIn, isSafeCall, namesIn } from "./sql-words.js";
+import { callsIn, isSafeCall, namesIn, volatileReason } from "./sql-words.js";
 
 type Scan = {
   readonly schema: string;
@@ -56,7 +56,7 @@ const knownNodes = new Set(
 export async function analyze(
   sql: string,
   board: QueryBoard,
-  { ask, batch }: { readonly ask: Ask; readonly batch: Batch },
+  { runSql, batch }: { readonly runSql: RunSql; readonly batch: Batch },
 ): Promise<Analysis | string> {
   const explanation = await explain(sql, batch);
   if (typeof explanation === "string") return explanation;
@@ -79,9 +79,9 @@ export async function analyze(
     views: views.sort(),
     calls,
     gap:
-      (root ? undefined : await gapWithoutPlan(sql, explanation, ask)) ??
-      (await opaqueCodeIn(`${sql}\n${expressions}`, calls, ask)),
-    bypass: unknown === undefined ? changingIn(expressions) : `its plan has a ${unknown} node`,
+      (root ? undefined : await gapWithoutPlan(sql, explanation, runSql)) ??
+      (await opaqueCodeIn(`${sql}\n${expressions}`, calls, runSql)),
+    bypass: unknown === undefined ? volatileReason(expressions) : `its plan has a ${unknown} node`,
   };
 }
 
@@ -116,11 +116,11 @@ function expressionsOf(node: PlanNode): string[] {
 async function gapWithoutPlan(
   sql: string,
   { relations }: Explanation,
-  ask: Ask,
+  runSql: RunSql,
 ): Promise<string | undefined> {
   const names = namesIn(sql);
   // Casts can be implicit, and `row.name` can call a function.
-  const code = await ask(opaqueCodeQuery, [JSON.stringify(names)]);
+  const code = await runSql(opaqueCodeQuery, [JSON.stringify(names)]);
   const mayHide =
     code.some(({ kind, own }) => own === "true" && kind !== "operator") ||
     relations?.some(({ view, hasChildren }) => view !== null || hasChildren) ||
@@ -131,9 +131,9 @@ async function gapWithoutPlan(
 async function opaqueCodeIn(
   text: string,
   calls: readonly string[],
-  ask: Ask,
+  runSql: RunSql,
 ): Promise<string | undefined> {
-  for (const { kind, name, own } of await ask(opaqueCodeQuery, [JSON.stringify(calls)])) {
+  for (const { kind, name, own } of await runSql(opaqueCodeQuery, [JSON.stringify(calls)])) {
     if (kind === "function") {
       // The option `scope` covers settings.
       const isSafe = isSafeCall(`${name}`) || name === "current_setting";

@@ -35,7 +35,7 @@ const sendingMax = 50_000;
 const pollMsMin = 1;
 const pollMsMax = 20;
 /** The retry delay for an unresponsive replica. */
-const absentMs = 500;
+const replicaRetryMs = 500;
 const confirmMs = 200;
 /** The ping interval, and the idle time after which another connection checks on the database. */
 const pingMs = 1000;
@@ -95,7 +95,7 @@ export class FeedDriver {
   }
 
   /** Call it after each input to the feed. */
-  noted(): void {
+  schedule(): void {
     this.#lastContactAt = performance.now();
     if (this.#feed.isFull !== this.#isPaused) this.#throttle();
     if (this.#isScheduled) return;
@@ -182,7 +182,7 @@ export class FeedDriver {
       if (position !== undefined) this.#feed.replayed(replica, position);
       this.#work();
       if (this.#feed.awaitedReplay(replica) === undefined) break;
-      await this.#pause(position === undefined ? absentMs : pollMsMax);
+      await this.#pause(position === undefined ? replicaRetryMs : pollMsMax);
     }
     this.#requested.delete(replica);
   }

@@ -27,7 +27,7 @@ const namesMin = 64;
 const namesMax = 256;
 const slowMs = 500;
 /** Requests in flight in each lane. */
-const requestsAtOnce = 2;
+const concurrency = 2;
 
 export type Terms = {
   readonly signal: AbortSignal;
@@ -132,11 +132,11 @@ export class Invalidations {
   }
 
   #dispatch(lane: Lane): void {
-    while (lane.running < requestsAtOnce) {
+    while (lane.running < concurrency) {
       const [first] = lane.waiting;
       if (first === undefined) return;
       lane.running++;
-      void this.#request(lane, taken(lane, first)).then(() => {
+      void this.#request(lane, dequeueBatch(lane, first)).then(() => {
         lane.running--;
         this.#dispatch(lane);
       });
@@ -204,7 +204,7 @@ function finish(job: Job): void {
 }
 
 /** Dequeues as many parts as fit into one request, counting duplicate names once. */
-function taken(lane: Lane, first: Part): Request {
+function dequeueBatch(lane: Lane, first: Part): Request {
   const { waiting } = lane;
   const names = new Set(first.names);
   let count = 1;

@@ -19,7 +19,7 @@ import { type LoggedTables, loggedTables, notifyFeed, skipped } from "./log-mess
 import { QueryInvalidator } from "./query-invalidator.js";
 import { replayedBy } from "./replicas.js";
 import { type OpenSlot, openSlot, slotError, sweepSlots } from "./slot.js";
-import { leaveSlot } from "./slot-handover.js";
+import { handOverSlot } from "./slot-handover.js";
 import { statusMessages } from "./standby-status.js";
 import { type Gap, SlotRenamed, TableWatcher } from "./table-watcher.js";
 
@@ -66,7 +66,7 @@ const nothing: Pgoutput.Message = { tag: "origin", originLsn: null, originName: 
  * The idle timeout after which the database closes the connection, so that another worker can take
  * over a dead host's slot.
  */
-const goneMs = 6000;
+const senderTimeoutMs = 6000;
 /** The timeout for a graceful close. */
 const closeMs = 1000;
 /** How often to look for unused slots. */
@@ -127,7 +127,7 @@ class LogStream {
       this.#received = logPosition(end);
       this.#feed?.advanceTo(this.#received);
       if (wantsResponse) this.#sendStatus(undefined, false);
-      this.#driver?.noted();
+      this.#driver?.schedule();
     });
   }
 
@@ -191,7 +191,7 @@ class LogStream {
     const { stream } = client.connection;
     this.#socket = stream;
     this.#client = client;
-    await client.query(`${textSettings}; SET wal_sender_timeout = ${goneMs}`);
+    await client.query(`${textSettings}; SET wal_sender_timeout = ${senderTimeoutMs}`);
     const followed = this.#former?.reached ?? this.#parts.followed;
     const onWaiting = (reason: string) => this.#parts.onWaiting("transactions", reason);
     const renamed = this.#former?.nextSlot;
@@ -203,7 +203,7 @@ class LogStream {
     const hasSuccessors = slot.nameFor(catalogue.text) !== undefined;
     const feed = new ChangeFeed({ from: slot.from, replicas: replicas.length, hasSuccessors });
     this.#feed = feed;
-    queries?.board.feeds(feed);
+    queries?.board.setFeed(feed);
     this.#slot = slot;
     const driver = new FeedDriver(feed, {
       snapshot: () => database.snapshot(),
@@ -260,7 +260,7 @@ class LogStream {
   /** Decodes the log with a new schema snapshot from now on. */
   #useSchema(catalogue: Catalogue): void {
     const { settings, queries } = this.#parts;
-    queries?.board.decodesWith(catalogue);
+    queries?.board.setSchema(catalogue);
     this.#tables = loggedTables(settings.tables, catalogue.tables, queries?.board.queriedOf);
   }
 
@@ -276,12 +276,12 @@ class LogStream {
       const rows = feed && skipped(feed, this.#tables, bytes);
       if (rows !== undefined) {
         this.#parts.onChanges(rows);
-        this.#driver?.noted();
+        this.#driver?.schedule();
         return nothing;
       }
       const message = decode();
       if (feed !== undefined) this.#parts.onChanges(notifyFeed(feed, this.#tables, message));
-      this.#driver?.noted();
+      this.#driver?.schedule();
       return message;
     } catch (error) {
       this.#driver?.fail(error);
@@ -291,7 +291,7 @@ class LogStream {
 
   /** Confirms that the WAL has been processed up to the position. */
   #confirm(position: LogPosition): void {
-    if (position > 0n && this.#watcher?.mayForget) this.#sendStatus(position, false);
+    if (position > 0n && this.#watcher?.mayDiscardWal) this.#sendStatus(position, false);
   }
 
   #sendStatus(confirmed: LogPosition | undefined, wantsAnswer: boolean): void {
@@ -307,22 +307,22 @@ class LogStream {
   }
 
   /** Copies a temporary slot, so that the next worker can resume from it. */
-  async #leavePosition(): Promise<void> {
+  async #handOverPosition(): Promise<void> {
     const [slot, feed, watcher] = [this.#slot, this.#feed, this.#watcher];
-    if (slot === undefined || feed === undefined || !watcher?.mayLeave) return;
+    if (slot === undefined || feed === undefined || !watcher?.mayHandOver) return;
     const { text } = watcher.catalogue;
     const isPersistent = !slot.isTemporary || slot.nameFor(text) !== undefined;
     // The next worker could not tell if this one had confirmed WAL without waiting for the
     // replicas.
     if (isPersistent || feed.confirmed < feed.forgettable) return;
-    const renaming = { name: slot.name, as: slot.leftName(text) };
-    await leaveSlot(await loadPg(), this.#parts.url, renaming);
+    const renaming = { name: slot.name, as: slot.handoverName(text) };
+    await handOverSlot(await loadPg(), this.#parts.url, renaming);
   }
 
   async #close(): Promise<void> {
     clearInterval(this.#sweeping);
     this.#driver?.stop();
-    if (this.#parts.signal.aborted && this.#parts.keepsPosition()) await this.#leavePosition();
+    if (this.#parts.signal.aborted && this.#parts.keepsPosition()) await this.#handOverPosition();
     this.#socket?.resume();
     const late = setTimeout(() => this.#socket?.destroy(), closeMs);
     await this.#service.stop().catch(() => undefined);

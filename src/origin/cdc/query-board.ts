@@ -16,12 +16,12 @@ import { type Database, databaseProblem, fix } from "../../postgres/database.js"
 import {
   type QueryBoard as Board,
   columnTag,
-  type FollowedTable,
   type KeyColumn,
   type KeyKind,
   pausedReason,
   queriesName,
   rowTag,
+  type TrackedTable,
   tableName,
   tableTag,
   tableWideTags,
@@ -111,12 +111,12 @@ export class QueryBoard {
   };
 
   /** Sets the feed that receives changes. */
-  feeds(feed: ChangeFeed): void {
+  setFeed(feed: ChangeFeed): void {
     this.#feed = feed;
   }
 
   /** Sets the schema with which the WAL is decoded. */
-  decodesWith({ text }: Catalogue): void {
+  setSchema({ text }: Catalogue): void {
     this.#schemaInUse = text;
   }
 
@@ -171,8 +171,8 @@ export class QueryBoard {
   #build(description: Description, feed: ChangeFeed): Board {
     const { catalogue, relations, writers, settled, isStandby } = description;
     const { unread, settings } = this.#parts;
-    const tables: Record<string, FollowedTable | string> = {};
-    const uncached: Record<string, FollowedTable["changes"]> = {};
+    const tables: Record<string, TrackedTable | string> = {};
+    const uncached: Record<string, TrackedTable["changes"]> = {};
     const views: Record<string, ViewParts> = {};
     const wanted = catalogue.tables.filter((one) => this.#isWanted(one));
     const snapshots = new Map(wanted.map((one) => [tableName(one.schema, one.table), one]));
@@ -193,7 +193,7 @@ export class QueryBoard {
     return { id: hashOf([this.epoch, fields]), epoch: this.epoch, ...fields };
   }
 
-  #entryOf(relation: Relation, snapshot: SchemaSnapshot, feed: ChangeFeed): FollowedTable | string {
+  #entryOf(relation: Relation, snapshot: SchemaSnapshot, feed: ChangeFeed): TrackedTable | string {
     const { name, changes, security, unique } = relation;
     const { unread } = this.#parts;
     if (unread.stateOf(name) !== "active") return pausedReason;

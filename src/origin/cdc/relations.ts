@@ -3,17 +3,17 @@
 
 import type { Database } from "../../postgres/database.js";
 import {
-  type FollowedTable,
   type KeyColumn,
   keyKindSql,
   partitionReason,
+  type TrackedTable,
   type ViewParts,
 } from "../../sdk/query-board.js";
 
-export type Relation = Pick<FollowedTable, "columns" | "changes"> & {
+export type Relation = Pick<TrackedTable, "columns" | "changes"> & {
   readonly name: string;
   readonly unique: readonly string[];
-  readonly security: Pick<FollowedTable, "guards" | "calls" | "exemptOwner">;
+  readonly security: Pick<TrackedTable, "guards" | "calls" | "exemptOwner">;
   /** undefined if the relation is not a view. */
   readonly view: ViewParts | undefined;
   /**

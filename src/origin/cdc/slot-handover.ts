@@ -10,7 +10,7 @@ import type { Pg } from "../../postgres/packages.js";
 
 const heldS = 120;
 /** The handover timeout. It is short because it delays the worker's shutdown. */
-const leaveMsMax = 1000;
+const handoverMsMax = 1000;
 
 /** COMMIT releases the snapshot, which would otherwise hold back VACUUM. */
 const holding = `DO $$ BEGIN
@@ -19,7 +19,7 @@ const holding = `DO $$ BEGIN
 END $$`;
 
 /** Copies a slot for the next worker. Does nothing if the database does not allow it. */
-export async function leaveSlot(
+export async function handOverSlot(
   pg: Pg,
   url: string,
   slot: { readonly name: string; readonly as: string },
@@ -27,7 +27,7 @@ export async function leaveSlot(
   const client = new pg.Client(connectionTo(url));
   client.on("error", () => undefined);
   const over = new AbortController();
-  const late = delay(leaveMsMax, undefined, { signal: over.signal });
+  const late = delay(handoverMsMax, undefined, { signal: over.signal });
   await Promise.race([copy(client, slot), late]).catch(() => undefined);
   over.abort();
   client.connection.stream.destroy();

@@ -37,7 +37,7 @@ export type OpenSlot = {
   /** The persistent name for a snapshot; undefined = the slot may not outlast its worker. */
   readonly nameFor: (tables: string) => string | undefined;
   /** The name under which the slot is handed over to the next worker. */
-  readonly leftName: (tables: string) => string;
+  readonly handoverName: (tables: string) => string;
 };
 
 /** Another worker has the slot. */
@@ -57,10 +57,10 @@ const waitingForPrimary =
 
 /** The error for a failed command on a slot. */
 export function slotError(error: unknown): unknown {
-  return inUse.has((error as { code?: unknown })?.code) ? taken(error) : error;
+  return inUse.has((error as { code?: unknown })?.code) ? inUseError(error) : error;
 }
 
-function taken(cause?: unknown): SlotInUse {
+function inUseError(cause?: unknown): SlotInUse {
   return new SlotInUse("another worker holds the replication slot", { cause });
 }
 
@@ -91,7 +91,7 @@ export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
   for (;;) {
     const own = temporaryName(line);
     const existing = created === undefined ? await database.slot(names, line, own) : undefined;
-    if (existing?.isActive) throw taken();
+    if (existing?.isActive) throw inUseError();
     const end = logPosition(xlogpos);
     switch (nextSlotStep({ existing, end, followed, isCreated: created !== undefined })) {
       case "drop":
@@ -105,14 +105,14 @@ export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
       case "stream": {
         const isPersistent = existing !== undefined && existing.leftWith === undefined;
         if (existing !== undefined && !isPersistent) await takeSlot(parts, existing, own);
-        const leftName = (present: string) => slotName(settings.slot, history, present);
+        const handoverName = (present: string) => slotName(settings.slot, history, present);
         return {
           name: isPersistent ? existing.name : own,
           from: existing?.from ?? created ?? 0n,
           isTemporary: !isPersistent,
           tables: existing?.name === name ? tables : undefined,
-          nameFor: (present) => (isPersistent || mayBeRetained ? leftName(present) : undefined),
-          leftName,
+          nameFor: (present) => (isPersistent || mayBeRetained ? handoverName(present) : undefined),
+          handoverName,
         };
       }
     }

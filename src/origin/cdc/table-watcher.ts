@@ -71,12 +71,12 @@ const timeoutMs = 100;
 /** The SQLSTATE code for no free replication slot, and the retry delay. */
 const noFreeSlot = "53400";
 const slotMs = 5000;
-const slotsLack =
+const noFreeSlotText =
   "max_replication_slots is too small: " +
   "without a second free slot, the next worker must flush the namespaces";
 
 /** The time of a snapshot. */
-type Moment = {
+type SnapshotPoint = {
   /** The next transaction ID. */
   readonly next: bigint;
   /** The end of the WAL after all earlier transactions finished; undefined = some are running. */
@@ -89,7 +89,7 @@ export class TableWatcher {
   /** Items that may be stale. */
   #suspect = new Targets();
   #facts: WatchFacts;
-  #moment: Moment = { next: 0n, end: undefined };
+  #moment: SnapshotPoint = { next: 0n, end: undefined };
   #snapshotAt = 0;
   #quickCheckMs = 0;
   /** When a slot may be free again. */
@@ -110,13 +110,13 @@ export class TableWatcher {
   }
 
   /** Whether the database may discard the WAL that was read. */
-  get mayForget(): boolean {
+  get mayDiscardWal(): boolean {
     // No other worker uses a temporary slot, so none relies on its name.
     return this.#parts.slot.isTemporary || mayForget(this.#facts);
   }
 
   /** Whether the next worker can safely resume from this position. */
-  get mayLeave(): boolean {
+  get mayHandOver(): boolean {
     return mayLeave(this.#facts);
   }
 
@@ -157,7 +157,7 @@ export class TableWatcher {
         await this.#wait();
         return;
       case "name":
-        if (performance.now() >= this.#slotAt) await this.#name();
+        if (performance.now() >= this.#slotAt) await this.#renameSlot();
         await this.#awaitNextCheck();
         return;
       case "rest":
@@ -170,7 +170,7 @@ export class TableWatcher {
    * Copies the slot under its new name, unless no slot is free.
    * @throws {SlotRenamed} on success
    */
-  async #name(): Promise<void> {
+  async #renameSlot(): Promise<void> {
     const { database, slot, onFollowing, onSettled, onWaiting } = this.#parts;
     const name = slot.nameFor(this.#catalogue.text) ?? slot.name;
     try {
@@ -180,7 +180,7 @@ export class TableWatcher {
       this.#slotAt = performance.now() + slotMs;
       onFollowing(this.#gap());
       onSettled(this.#catalogue);
-      onWaiting(slotsLack);
+      onWaiting(noFreeSlotText);
       return;
     }
     throw new SlotRenamed(`the replication slot was renamed to ${name}`);

@@ -14,7 +14,7 @@ export function needed(problem: string, fix: string): OriginFinding {
   return { problem, cure: fix, isNeeded: true };
 }
 
-export function better(problem: string, fix: string): OriginFinding {
+export function recommendation(problem: string, fix: string): OriginFinding {
   return { problem, cure: fix, isNeeded: false };
 }
 

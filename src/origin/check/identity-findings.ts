@@ -3,7 +3,7 @@
 // omits some of its columns.
 
 import { nameOf } from "../../changes/schema-snapshot.js";
-import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
+import { needed, type OriginFinding, quoted, recommendation, tableInSql } from "./finding.js";
 import { type About, inSql, plain, wantedOf } from "./table-facts.js";
 
 export const generatedOption = "publish_generated_columns = stored";
@@ -49,7 +49,7 @@ export function identityFindings(about: About): OriginFinding[] {
   if (unlogged.length > 0) {
     const problem = `generated columns of ${name} are not replicated: ${unlogged.join(", ")}`;
     const fix = "-- map the columns that they are generated from instead";
-    findings.push(better(`${problem}; each change invalidates the whole namespace`, fix));
+    findings.push(recommendation(`${problem}; each change invalidates the whole namespace`, fix));
   }
   return findings;
 }

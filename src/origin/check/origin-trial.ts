@@ -10,7 +10,7 @@ import type { MappedTable, OriginSettings } from "../origin-options.js";
 import { hidesRows } from "../row-security.js";
 import { fenceTables } from "../sources/fence.js";
 import { TableRows } from "../sources/table-rows.js";
-import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
+import { needed, type OriginFinding, quoted, recommendation, tableInSql } from "./finding.js";
 
 export type TrialParts = {
   readonly pg: Pg;
@@ -54,7 +54,7 @@ export async function logFindings(parts: TrialParts): Promise<OriginFinding[]> {
           ? ["open transactions", "-- SELECT pid, xact_start, query FROM pg_stat_activity;"]
           : ["the primary", "-- on the primary: SELECT pg_log_standby_snapshot();"];
       const problem = `timed out creating a replication slot: PostgreSQL is waiting for ${cause}`;
-      findings.push(better(problem, fix));
+      findings.push(recommendation(problem, fix));
     } else {
       const reason = databaseProblem(error);
       const fix = "-- the worker needs a direct connection to the server with replication=database";
@@ -79,20 +79,20 @@ export async function rowFindings(
   const findings: OriginFinding[] = [];
   for (const table of tables) {
     const isWritten = table.mappings.some(({ namespace }) => written?.has(namespace));
-    const right = await rightsOf(parts, table);
+    const right = await privilegesOf(parts, table);
     // Missing tables are reported elsewhere.
     if (right === undefined) continue;
-    const lacking = rightFindings(parts, table, right, isWritten);
+    const lacking = privilegeFindings(parts, table, right, isWritten);
     findings.push(...lacking);
     if (isWritten) findings.push(...indexFindings(table, right, written));
     if (await hidesRows(parts.database, table))
       findings.push(rowSecurityFix(parts, table, isWritten));
-    else if (lacking.length === 0) findings.push(...(await tried(parts, table, written)));
+    else if (lacking.length === 0) findings.push(...(await tryRow(parts, table, written)));
   }
   return findings;
 }
 
-type Rights = {
+type Privileges = {
   readonly usage: boolean;
   readonly select: boolean;
   readonly insert: boolean;
@@ -102,12 +102,12 @@ type Rights = {
   readonly unique: readonly (readonly string[])[];
 };
 
-async function rightsOf(
+async function privilegesOf(
   { database }: TrialParts,
   { schema, table }: MappedTable,
-): Promise<Rights | undefined> {
+): Promise<Privileges | undefined> {
   const may = (right: string) => `has_table_privilege(c.oid, '${right}') AS ${right}`;
-  const [rights] = await database.rows<Rights>(
+  const [rights] = await database.rows<Privileges>(
     `SELECT has_schema_privilege(n.oid, 'USAGE') AS usage,
        ${["select", "insert", "update", "delete"].map(may).join(", ")},
        COALESCE((SELECT jsonb_agg(ARRAY(SELECT attname FROM pg_attribute
@@ -121,10 +121,10 @@ async function rightsOf(
   return rights;
 }
 
-function rightFindings(
+function privilegeFindings(
   { role }: TrialParts,
   table: MappedTable,
-  right: Rights,
+  right: Privileges,
   isWritten: boolean,
 ): OriginFinding[] {
   const findings: OriginFinding[] = [];
@@ -142,14 +142,14 @@ function rightFindings(
     findings.push(needed(problem, `GRANT ${all.toUpperCase()} ON ${name} ${to}`));
   } else if (!right.select) {
     const problem = `the worker's role lacks SELECT on ${name}, which loads and inspections need`;
-    findings.push(better(problem, `GRANT SELECT ON ${name} ${to}`));
+    findings.push(recommendation(problem, `GRANT SELECT ON ${name} ${to}`));
   }
   return findings;
 }
 
 function indexFindings(
   table: MappedTable,
-  { unique }: Rights,
+  { unique }: Privileges,
   written: ReadonlySet<string> | undefined,
 ): OriginFinding[] {
   const name = tableInSql(table);
@@ -165,7 +165,7 @@ function indexFindings(
 }
 
 /** Runs `work` in a transaction that is rolled back. Returns the server's error, if any. */
-async function refused(
+async function errorOfDryRun(
   database: Database,
   work: (client: PoolClient) => Promise<unknown>,
 ): Promise<unknown> {
@@ -200,13 +200,13 @@ function rowSecurityFix(
 }
 
 /** Reads a row as the worker would and, if items are written, writes it back unchanged. */
-async function tried(
+async function tryRow(
   { pg, database }: TrialParts,
   table: MappedTable,
   written: ReadonlySet<string> | undefined,
 ): Promise<OriginFinding[]> {
   const name = tableInSql(table);
-  const reading = await refused(database, (client) => {
+  const reading = await errorOfDryRun(database, (client) => {
     return client.query(`SELECT FROM ${name} LIMIT 1`);
   });
   if (reading !== undefined) return [findingFor(`read ${name}`, reading)];
@@ -214,7 +214,7 @@ async function tried(
     if (key === undefined || written?.has(namespace) !== true) continue;
     const rows = new TableRows(database, { pg, mapped: table, key, value });
     await rows.prepare();
-    const writing = await refused(database, (client) => rows.dryRun(client));
+    const writing = await errorOfDryRun(database, (client) => rows.dryRun(client));
     // A missing index has already been reported.
     if (writing === undefined || serverCode(writing) === "42P10") continue;
     return [findingFor(`write items of ${namespace} to ${name}`, writing)];
@@ -225,10 +225,10 @@ async function tried(
 /** A lock or a busy server does not indicate a problem with the worker. */
 function findingFor(what: string, refusal: unknown): OriginFinding {
   const reason = refusal instanceof Error ? refusal.message : String(refusal);
-  const isPassing = /^(?:40|53|55|57)/.test(serverCode(refusal) ?? "");
+  const isTransient = /^(?:40|53|55|57)/.test(serverCode(refusal) ?? "");
   const problem = `the worker's role cannot ${what}: ${reason}`;
-  return isPassing
-    ? better(problem, "-- this may be temporary; run the check again later")
+  return isTransient
+    ? recommendation(problem, "-- this may be temporary; run the check again later")
     : needed(problem, "-- change the table or the mapping");
 }
 

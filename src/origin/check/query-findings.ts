@@ -6,7 +6,7 @@ import type { Database } from "../../postgres/database.js";
 import { snapshotOf } from "../catalogue.js";
 import { taggedColumnsSql } from "../cdc/relations.js";
 import { isAt, type OriginSettings } from "../origin-options.js";
-import { better, needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
+import { needed, type OriginFinding, quoted, recommendation, tableInSql } from "./finding.js";
 
 type TableRow = {
   readonly schema: string;
@@ -83,8 +83,10 @@ async function publicationFindings(
       return needed(problem, one.mayBeFull ? fullIdentity(one) : `-- give ${name} a primary key`);
     }
     const problem = `${name} has no primary key, so it cannot be published as it is`;
-    if (unsafe.has(one.oid)) return better(problem, `-- give ${name} a primary key`);
-    return isKeyless(one) && !unsafe.has(one.root) ? better(problem, fullIdentity(one)) : [];
+    if (unsafe.has(one.oid)) return recommendation(problem, `-- give ${name} a primary key`);
+    return isKeyless(one) && !unsafe.has(one.root)
+      ? recommendation(problem, fullIdentity(one))
+      : [];
   });
   const exists = "SELECT FROM pg_publication WHERE pubname = $1";
   const isThere = (await database.rows(exists, [publication])).length > 0;
@@ -106,7 +108,7 @@ async function publicationFindings(
   if (missing.length === 0) return findings;
   const problem = `queries that read ${list} are not cached: the publication omits these tables`;
   const fix = `ALTER PUBLICATION ${quoted(publication)} ADD TABLE ${list};`;
-  return [...findings, better(problem, fix)];
+  return [...findings, recommendation(problem, fix)];
 }
 
 function oldValueFindings(table: TableRow): OriginFinding[] {
@@ -118,7 +120,7 @@ function oldValueFindings(table: TableRow): OriginFinding[] {
     "so each update or delete invalidates all queries that select by them";
   const byIndex =
     "-- create a unique index with these columns and the primary key, for REPLICA IDENTITY";
-  return [better(problem, mayBeFull ? fullIdentity(table) : byIndex)];
+  return [recommendation(problem, mayBeFull ? fullIdentity(table) : byIndex)];
 }
 
 function isKeyless({ isPartitioned, identity }: TableRow): boolean {

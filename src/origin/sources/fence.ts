@@ -29,7 +29,7 @@ function explained(error: unknown): never {
 }
 
 /** An arbitrary advisory lock id that no other application uses. */
-const lockOfTables = 7401_0014;
+const advisoryLockId = 7401_0014;
 
 /** Some parts of a transaction were superseded by newer batches for their slots. */
 export class OutdatedParts extends Error {
@@ -59,7 +59,7 @@ export class Fence {
     if (this.#checkedId === id) return;
     await this.#database.transaction(
       async (client) => {
-        await client.query("SELECT pg_advisory_xact_lock($1)", [lockOfTables]);
+        await client.query("SELECT pg_advisory_xact_lock($1)", [advisoryLockId]);
         const { rows } = await client.query<{ exists: boolean }>(
           "SELECT to_regclass('holdfast.fence') IS NOT NULL AS exists",
         );

@@ -4,7 +4,12 @@
 import type { PoolClient } from "pg";
 import type { Template } from "../../changes/template.js";
 import type { Flushed, FlushPart, FlushRow, RefusedRow } from "../../model/flush.js";
-import { isOfLock, isOfRow, isOfValue, serverCode } from "../../postgres/server-errors.js";
+import {
+  isLockTimeout,
+  isRowError,
+  isValueError,
+  serverCode,
+} from "../../postgres/server-errors.js";
 import { exchange, type IndexName, indexIn } from "./row-swaps.js";
 import {
   KeptRowError,
@@ -15,7 +20,7 @@ import {
 } from "./table-rows.js";
 
 /** A row to write, or to delete if it has no fields. */
-type Wanted = {
+type PendingRow = {
   readonly part: number;
   readonly row: number;
   readonly key: string;
@@ -24,8 +29,8 @@ type Wanted = {
 };
 
 /** A row that the table has rejected so far. */
-type Blamed = {
-  readonly wanted: Wanted;
+type RejectedRow = {
+  readonly wanted: PendingRow;
   readonly message: string;
   /** The unique index that it violates. */
   readonly index: IndexName | undefined;
@@ -38,7 +43,7 @@ type BatchOptions = {
 };
 
 /** The retry limit for rows that may have failed because they depend on other rows. */
-const againMax = 3;
+const retriesMax = 3;
 /** Milliseconds to wait for another session's lock, and after this many waits. */
 const lockMs = { first: 200, last: 1 };
 const lockWaitsMax = 10;
@@ -65,13 +70,13 @@ export class RowBatch {
   readonly #rows: TableRows;
   readonly #refused: RefusedRow[] = [];
   readonly #delayed: RefusedRow[] = [];
-  #blamed: Blamed[] = [];
+  #rejected: RejectedRow[] = [];
   #mayDelay = false;
   #lockWaits = 0;
   /** Column lists that the table is known to accept; undefined represents deletes. */
-  readonly #taken = new Set<string | undefined>();
+  readonly #acceptedColumns = new Set<string | undefined>();
   /** Rows grouped by column list, so that one statement can write each group. */
-  readonly #groups = new Map<string, Wanted[]>();
+  readonly #groups = new Map<string, PendingRow[]>();
 
   private constructor(rows: TableRows) {
     this.#rows = rows;
@@ -87,7 +92,7 @@ export class RowBatch {
   }
 
   async #add(
-    item: Pick<Wanted, "part" | "row">,
+    item: Pick<PendingRow, "part" | "row">,
     { key: name, value }: FlushRow,
     key: Template,
   ): Promise<void> {
@@ -118,9 +123,9 @@ export class RowBatch {
     // Check deferred constraints now, so that a violation rejects only its own row.
     await client.query(`SET CONSTRAINTS ALL IMMEDIATE${limit}`);
     for (const group of this.#groups.values()) await this.#put(client, group, signal);
-    await this.#putAgain(client, signal);
-    if (await this.#exchange(client)) await this.#putAgain(client, signal);
-    const refused = this.#blamed.map(({ wanted: { part, row }, message }) => {
+    await this.#retryRejected(client, signal);
+    if (await this.#exchange(client)) await this.#retryRejected(client, signal);
+    const refused = this.#rejected.map(({ wanted: { part, row }, message }) => {
       return { part, row, message };
     });
     return { refused: [...this.#refused, ...refused], delayed: this.#delayed };
@@ -129,34 +134,38 @@ export class RowBatch {
   /**
    * Retries rows that referenced a later row, or conflicted with a row that has since been deleted.
    */
-  async #putAgain(client: PoolClient, signal: AbortSignal): Promise<void> {
-    for (let time = 0; time < againMax; time++) {
-      const before = this.#blamed;
-      this.#blamed = [];
+  async #retryRejected(client: PoolClient, signal: AbortSignal): Promise<void> {
+    for (let time = 0; time < retriesMax; time++) {
+      const before = this.#rejected;
+      this.#rejected = [];
       for (const { wanted } of before) await this.#put(client, [wanted], signal);
-      if (this.#blamed.length === before.length) break;
+      if (this.#rejected.length === before.length) break;
     }
   }
 
   /** Writes rows that need each other's unique values. Returns whether there were any. */
   async #exchange(client: PoolClient): Promise<boolean> {
-    const clashes = this.#blamed.flatMap(({ wanted: { key, fields }, index }) => {
+    const conflicts = this.#rejected.flatMap(({ wanted: { key, fields }, index }) => {
       return fields === undefined || index === undefined ? [] : { row: { key, fields }, index };
     });
-    if (clashes.length < 2) return false;
-    const ends = await exchange(client, this.#rows, clashes);
-    const before = this.#blamed;
-    this.#blamed = before.flatMap((blamed) => {
-      const { key } = blamed.wanted;
-      if (!ends.has(key)) return blamed;
+    if (conflicts.length < 2) return false;
+    const ends = await exchange(client, this.#rows, conflicts);
+    const before = this.#rejected;
+    this.#rejected = before.flatMap((rejected) => {
+      const { key } = rejected.wanted;
+      if (!ends.has(key)) return rejected;
       const reason = ends.get(key);
-      return reason === undefined ? [] : { ...blamed, message: `${blamed.message}; ${reason}` };
+      return reason === undefined ? [] : { ...rejected, message: `${rejected.message}; ${reason}` };
     });
-    return this.#blamed.length < before.length;
+    return this.#rejected.length < before.length;
   }
 
   /** Writes rows together. If one is rejected, retries each half separately. */
-  async #put(client: PoolClient, wanted: readonly Wanted[], signal: AbortSignal): Promise<void> {
+  async #put(
+    client: PoolClient,
+    wanted: readonly PendingRow[],
+    signal: AbortSignal,
+  ): Promise<void> {
     signal.throwIfAborted();
     await client.query("SAVEPOINT piece");
     let refusal: unknown = new Error(misnamed);
@@ -171,12 +180,12 @@ export class RowBatch {
       }
       if (results.length === 0) refusal = new Error(untaken);
     } catch (error) {
-      const isOwn = error instanceof KeptRowError || isOfRow(error);
-      if (!isOwn && !(this.#mayDelay && isOfLock(error))) throw error;
+      const isOwn = error instanceof KeptRowError || isRowError(error);
+      if (!isOwn && !(this.#mayDelay && isLockTimeout(error))) throw error;
       refusal = error;
     }
     await client.query("ROLLBACK TO SAVEPOINT piece");
-    const rest = isOfLock(refusal) ? await this.#unlocked(client, wanted) : wanted;
+    const rest = isLockTimeout(refusal) ? await this.#unlocked(client, wanted) : wanted;
     const [first] = rest;
     if (rest.length < wanted.length) {
       if (first !== undefined) await this.#put(client, rest, signal);
@@ -184,25 +193,28 @@ export class RowBatch {
       const half = Math.ceil(wanted.length / 2);
       await this.#put(client, wanted.slice(0, half), signal);
       await this.#put(client, wanted.slice(half), signal);
-    } else if (first !== undefined) await this.#blame(client, first, refusal);
+    } else if (first !== undefined) await this.#reject(client, first, refusal);
   }
 
-  async #blame(client: PoolClient, wanted: Wanted, refusal: unknown): Promise<void> {
+  async #reject(client: PoolClient, wanted: PendingRow, refusal: unknown): Promise<void> {
     const message = refusal instanceof Error ? refusal.message : String(refusal);
-    if (isOfLock(refusal)) {
+    if (isLockTimeout(refusal)) {
       this.#delay(wanted, message);
       return;
     }
     const isFromServer = serverCode(refusal) !== undefined;
-    if (isFromServer && !isOfValue(refusal)) await this.#requireTable(client, wanted);
-    this.#blamed.push({ wanted, message, index: indexIn(refusal) });
+    if (isFromServer && !isValueError(refusal)) await this.#requireTable(client, wanted);
+    this.#rejected.push({ wanted, message, index: indexIn(refusal) });
   }
 
   /**
    * Defers locked rows, and returns the rest.
    * @throws when the table itself is locked
    */
-  async #unlocked(client: PoolClient, wanted: readonly Wanted[]): Promise<readonly Wanted[]> {
+  async #unlocked(
+    client: PoolClient,
+    wanted: readonly PendingRow[],
+  ): Promise<readonly PendingRow[]> {
     this.#lockWaits++;
     // A lock wait also delays the rows already written, and the callers that wait for them.
     if (this.#lockWaits === lockWaitsMax) {
@@ -210,17 +222,19 @@ export class RowBatch {
     }
     const isDelete = wanted[0]?.fields === undefined;
     const keys = wanted.map(({ values }) => values);
-    const held = await this.#rows.held(client, keys, isDelete).catch(async (error: unknown) => {
-      if (isOfLock(error)) throw new Error("the table is locked by another transaction");
-      if (!isOfRow(error)) throw error;
-      await client.query("ROLLBACK TO SAVEPOINT piece");
-      return new Set<string>();
-    });
+    const held = await this.#rows
+      .lockedRows(client, keys, isDelete)
+      .catch(async (error: unknown) => {
+        if (isLockTimeout(error)) throw new Error("the table is locked by another transaction");
+        if (!isRowError(error)) throw error;
+        await client.query("ROLLBACK TO SAVEPOINT piece");
+        return new Set<string>();
+      });
     for (const one of wanted) if (held.has(one.key)) this.#delay(one, heldRow);
     return wanted.filter(({ key }) => !held.has(key));
   }
 
-  #delay({ part, row }: Wanted, message: string): void {
+  #delay({ part, row }: PendingRow, message: string): void {
     this.#delayed.push({ part, row, message });
   }
 
@@ -228,17 +242,17 @@ export class RowBatch {
    * Runs the same statement without rows, and rolls it back.
    * @throws when the table itself is at fault, such as for a missing privilege or index
    */
-  async #requireTable(client: PoolClient, { fields }: Wanted): Promise<void> {
+  async #requireTable(client: PoolClient, { fields }: PendingRow): Promise<void> {
     const columns = fields && [...fields.keys()];
     const kind = columns && JSON.stringify(columns);
-    if (this.#taken.has(kind)) return;
+    if (this.#acceptedColumns.has(kind)) return;
     if (columns === undefined) await this.#rows.deleteNone(client);
     else await this.#rows.upsertNone(client, columns);
     await client.query("ROLLBACK TO SAVEPOINT piece");
-    this.#taken.add(kind);
+    this.#acceptedColumns.add(kind);
   }
 
-  #together(client: PoolClient, wanted: readonly Wanted[]): Promise<readonly LoadedRow[]> {
+  #together(client: PoolClient, wanted: readonly PendingRow[]): Promise<readonly LoadedRow[]> {
     const rows = wanted.flatMap(({ key, fields }) => (fields === undefined ? [] : { key, fields }));
     if (rows.length > 0) return this.#rows.upsert(client, rows);
     return this.#rows.delete(

@@ -2,16 +2,16 @@
 // violate the unique constraint.
 
 import type { PoolClient } from "pg";
-import { isOfRow, serverCode } from "../../postgres/server-errors.js";
+import { isRowError, serverCode } from "../../postgres/server-errors.js";
 import type { NewRow, TableRows } from "./table-rows.js";
 
 /** PostgreSQL's unique_violation error code. */
-const notUnique = "23505";
+const uniqueViolation = "23505";
 
 export type IndexName = { readonly schema: string; readonly name: string };
 
 /** A row that a unique index rejects. */
-export type Clash = { readonly row: NewRow; readonly index: IndexName };
+export type UniqueConflict = { readonly row: NewRow; readonly index: IndexName };
 
 type Index = {
   readonly columns: readonly string[];
@@ -22,11 +22,11 @@ type Index = {
 };
 
 /** A uniqueness conflict with another row that is also being written. */
-type BlockedRow = Clash & { readonly its: Index; readonly holder: string };
+type BlockedRow = UniqueConflict & { readonly its: Index; readonly holder: string };
 
 /** The unique index that a row violates; undefined if the error is about something else. */
 export function indexIn(error: unknown): IndexName | undefined {
-  if (serverCode(error) !== notUnique) return undefined;
+  if (serverCode(error) !== uniqueViolation) return undefined;
   const { schema, constraint: name } = error as Readonly<Record<string, string | undefined>>;
   return schema === undefined || name === undefined ? undefined : { schema, name };
 }
@@ -38,29 +38,29 @@ export function indexIn(error: unknown): IndexName | undefined {
 export async function exchange(
   client: PoolClient,
   rows: TableRows,
-  clashes: readonly Clash[],
+  conflicts: readonly UniqueConflict[],
 ): Promise<ReadonlyMap<string, string | undefined>> {
   const blockedRows = new Map<string, BlockedRow>();
-  for (const clash of clashes) {
-    const its = await indexOf(client, clash.index);
-    const holder = its && (await rows.holderOf(client, clash.row, its.columns));
-    if (its && holder) blockedRows.set(clash.row.key, { ...clash, its, holder });
+  for (const conflict of conflicts) {
+    const its = await indexOf(client, conflict.index);
+    const holder = its && (await rows.holderOf(client, conflict.row, its.columns));
+    if (its && holder) blockedRows.set(conflict.row.key, { ...conflict, its, holder });
   }
   const ends = new Map<string, string | undefined>();
-  for (const circle of circlesIn(blockedRows)) {
-    const isWritten = await writeCircle(client, rows, circle);
-    for (const blocked of circle)
+  for (const cycle of cyclesIn(blockedRows)) {
+    const isWritten = await writeCycle(client, rows, cycle);
+    for (const blocked of cycle)
       ends.set(blocked.row.key, isWritten ? undefined : refusalOf(blocked));
   }
   return ends;
 }
 
 /** Cycles of rows, each of which needs a value that the next one holds. */
-function circlesIn(
+function cyclesIn(
   blockedRows: ReadonlyMap<string, BlockedRow>,
 ): readonly (readonly BlockedRow[])[] {
   const seen = new Set<BlockedRow>();
-  const circles: (readonly BlockedRow[])[] = [];
+  const cycles: (readonly BlockedRow[])[] = [];
   for (const first of blockedRows.values()) {
     const path: BlockedRow[] = [];
     let next: BlockedRow | undefined = first;
@@ -70,33 +70,33 @@ function circlesIn(
       next = blockedRows.get(next.holder);
     }
     const begin = next === undefined ? -1 : path.indexOf(next);
-    if (begin >= 0) circles.push(path.slice(begin));
+    if (begin >= 0) cycles.push(path.slice(begin));
   }
-  return circles;
+  return cycles;
 }
 
 /** Returns whether the table accepted the rows. */
-async function writeCircle(
+async function writeCycle(
   client: PoolClient,
   rows: TableRows,
-  circle: readonly BlockedRow[],
+  cycle: readonly BlockedRow[],
 ): Promise<boolean> {
-  const [first, last] = [circle[0], circle.at(-1)];
+  const [first, last] = [cycle[0], cycle.at(-1)];
   if (first === undefined || last === undefined) return false;
   await client.query("SAVEPOINT circle; SET CONSTRAINTS ALL DEFERRED");
   try {
     // Otherwise the last row would find its value taken. A deferrable index does not need this.
     const spare = last.its.loose.find((column) => first.row.fields.has(column));
-    if (!last.its.isDeferrable && spare !== undefined) await rows.blank(client, first.row, spare);
+    if (!last.its.isDeferrable && spare !== undefined) await rows.setNull(client, first.row, spare);
     // In reverse order, each row frees the value that the next one needs.
-    for (const { row } of circle.toReversed()) {
+    for (const { row } of cycle.toReversed()) {
       const [written] = await rows.upsert(client, [row]);
       if (written === undefined || rows.keyOf(written) !== row.key) throw new RangeError("untaken");
     }
     await client.query("SET CONSTRAINTS ALL IMMEDIATE; RELEASE SAVEPOINT circle");
     return true;
   } catch (error) {
-    if (!isOfRow(error) && !(error instanceof RangeError)) throw error;
+    if (!isRowError(error) && !(error instanceof RangeError)) throw error;
     await client.query("ROLLBACK TO SAVEPOINT circle; SET CONSTRAINTS ALL IMMEDIATE");
     return false;
   }

@@ -22,7 +22,7 @@ const cachedBytesMax = 32 * 1024 * 1024;
 /** Directives that set a response's lifetime. Without them, the namespace's TTL applies. */
 const lifetime = /\b(?:s-maxage|max-age|no-cache|no-store|private)\b/;
 /** Matches field-specific directives, and a directive that only restates the default behaviour. */
-const besides = /\b(?:(?:no-cache|private)\s*=\s*"[^"]*"|proxy-revalidate)/g;
+const ignoredDirectives = /\b(?:(?:no-cache|private)\s*=\s*"[^"]*"|proxy-revalidate)/g;
 /** The longest single backoff that a service can request, in milliseconds. */
 const pauseMsMax = 60_000;
 
@@ -77,8 +77,8 @@ export class ServiceSource implements Source {
   /** Builds the item, and stores its validators for the next conditional request. */
   #itemOf(key: string, headers: Fields, value: Uint8Array): SourceItem {
     const { isStorable, ttlMs } = lifetimeOf(headers);
-    const canAsk = headers["etag"] !== undefined || headers["last-modified"] !== undefined;
-    if (canAsk && isStorable) this.#cached.set(key, { headers, value });
+    const canRevalidate = headers["etag"] !== undefined || headers["last-modified"] !== undefined;
+    if (canRevalidate && isStorable) this.#cached.set(key, { headers, value });
     else this.#cached.delete(key);
     return { value, tags: [], ttlMs };
   }
@@ -148,7 +148,7 @@ async function bodyOf({ body }: Response, signal: AbortSignal): Promise<Uint8Arr
  */
 function lifetimeOf(headers: Fields): { readonly isStorable: boolean; ttlMs: number | undefined } {
   const { "set-cookie": _cookie, "cache-control": given, ...rest } = headers;
-  const control = given?.toLowerCase().replaceAll(besides, "");
+  const control = given?.toLowerCase().replaceAll(ignoredDirectives, "");
   const reported = control === undefined ? rest : { ...rest, "cache-control": control };
   const request = { method: "GET", headers: {} };
   const policy = new CachePolicy(request, { status: 200, headers: reported }, { shared: true });

@@ -223,7 +223,7 @@ export class TableRows {
    * Returns the rows locked by other transactions, and locks the rest.
    * @param isAll whether the rows will be deleted, which must also block references to them
    */
-  async held(
+  async lockedRows(
     client: PoolClient,
     keys: readonly Values[],
     isAll: boolean,
@@ -234,9 +234,9 @@ export class TableRows {
     const free = `${select} FOR ${isAll ? "UPDATE" : "NO KEY UPDATE"} OF t SKIP LOCKED`;
     const own = (await client.query<LoadedRow>(free, [this.#named(keys)])).rows;
     const all = (await client.query<LoadedRow>(select, [this.#named(keys)])).rows;
-    const held = new Set(all.map((row) => this.keyOf(row)));
-    for (const row of own) held.delete(this.keyOf(row));
-    return held;
+    const lockedRows = new Set(all.map((row) => this.keyOf(row)));
+    for (const row of own) lockedRows.delete(this.keyOf(row));
+    return lockedRows;
   }
 
   /** Returns the key of the row that currently holds a new row's values in these columns. */
@@ -258,7 +258,7 @@ export class TableRows {
   }
 
   /** Sets a row's column to NULL. */
-  async blank(client: PoolClient, row: NewRow, column: string): Promise<void> {
+  async setNull(client: PoolClient, row: NewRow, column: string): Promise<void> {
     const text = `
       UPDATE ${this.#table} AS t SET ${this.#quoted(column)} = NULL
       FROM ${this.#given(row)} WHERE ${this.#isSame("given")}`;

@@ -16,7 +16,7 @@ import { type LoadedRow, type RowsOptions, TableRows } from "./table-rows.js";
 /** PostgreSQL's codes for text that is not a valid value of the column: there is no such row. */
 const noValue = /^22/;
 /** How long the row visibility check is cached. */
-const seenMs = 10_000;
+const visibilityTtlMs = 10_000;
 
 export type TableSourceParts = RowsOptions & {
   readonly database: Database;
@@ -61,7 +61,7 @@ export class TableSource implements Source {
     const now = performance.now();
     if (this.#hides === undefined || this.#hides.until < now) {
       const answer = hidesRows(this.#database, this.#table);
-      this.#hides = { answer, until: now + seenMs };
+      this.#hides = { answer, until: now + visibilityTtlMs };
     }
     const { answer } = this.#hides;
     const hides = await answer.catch((error: unknown) => {

@@ -10,7 +10,7 @@ const bytesMin = 1024;
 /** The minimum fraction of bytes that compression must save. */
 const savedMin = 0.1;
 /** Frames sent uncompressed after an incompressible one. */
-const restFrames = 32;
+const backoffFrames = 32;
 /** A fast level: cross-region links are slow, but the sender's CPU is limited too. */
 const level = 1;
 
@@ -18,7 +18,7 @@ export class FrameCompression {
   #rest = 0;
 
   /** Whether a frame of this size should be compressed. */
-  isWorth(bytes: number): boolean {
+  shouldCompress(bytes: number): boolean {
     if (bytes < bytesMin) return false;
     if (this.#rest === 0) return true;
     this.#rest--;
@@ -31,7 +31,7 @@ export class FrameCompression {
       const isSmaller = error === null && compressed.length < plain.length * (1 - savedMin);
       if (isSmaller) done(encodePeerFrame({ compressed }));
       else {
-        this.#rest = restFrames;
+        this.#rest = backoffFrames;
         done(plain);
       }
     });

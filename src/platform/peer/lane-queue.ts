@@ -99,15 +99,15 @@ export class LaneQueue {
   }
 
   /** Writes as much as the connection accepts now. */
-  flush(connection: PeerConnection, isFar: boolean): void {
-    while (this.writeNext(connection, isFar));
+  flush(connection: PeerConnection, isRemote: boolean): void {
+    while (this.writeNext(connection, isRemote));
   }
 
   /**
    * Writes one frame, or one part of a frame. Returns false if nothing can be written now.
    * @param partner another queue of the lane. The peer assembles only one frame at a time.
    */
-  writeNext(connection: PeerConnection, isFar: boolean, partner?: LaneQueue): boolean {
+  writeNext(connection: PeerConnection, isRemote: boolean, partner?: LaneQueue): boolean {
     if (connection !== this.#connection) {
       this.#connection = connection;
       this.#partsBytes = 0;
@@ -118,7 +118,7 @@ export class LaneQueue {
     if (frame === undefined || this.#framesInFlight >= framesInFlightMax) return false;
     // A frame that has to wait stays open for more messages.
     if (isBulk && connection.roomFor(1) === 0) return false;
-    const bytes = frame.sealed ?? this.#seal(frame, isFar);
+    const bytes = frame.sealed ?? this.#seal(frame, isRemote);
     if (bytes === "compressing") return false;
     const room = isBulk ? connection.roomFor(bytes.length - this.#partsBytes) : bytes.length;
     if (room >= bytes.length) {
@@ -134,10 +134,10 @@ export class LaneQueue {
     return true;
   }
 
-  #seal(frame: Frame, isFar: boolean): Buffer | "compressing" {
+  #seal(frame: Frame, isRemote: boolean): Buffer | "compressing" {
     const { written } = frame.writer;
     frame.sealed = written;
-    if (!isFar || !this.#compression.isWorth(written.length)) return written;
+    if (!isRemote || !this.#compression.shouldCompress(written.length)) return written;
     frame.sealed = "compressing";
     this.#compression.compress(written, (smaller) => {
       frame.sealed = smaller;

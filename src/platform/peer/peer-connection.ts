@@ -33,7 +33,7 @@ export type ConnectionOptions = {
   /** Whether this node opened it. */
   readonly isDialed: boolean;
   /** Whether it is usable in both directions: a socket, with TLS if this node uses TLS. */
-  readonly isFit: boolean;
+  readonly isBidirectional: boolean;
   readonly events: ConnectionEvents;
 };
 
@@ -43,13 +43,13 @@ const now = (): number => performance.now();
 
 /**
  * Listens to a stream whose first frame must be a hello.
- * @param greeted gets the hello, or undefined if the frame is not a hello; returns undefined to
+ * @param onHello gets the hello, or undefined if the frame is not a hello; returns undefined to
  * refuse
  * @param refused called when the stream ends without having become a connection
  */
 export function awaitHello(
   stream: FrameStream,
-  greeted: (hello: cache.v1.PeerHello | undefined) => PeerConnection | undefined,
+  onHello: (hello: cache.v1.PeerHello | undefined) => PeerConnection | undefined,
   refused: (closeStatus: CloseStatus) => void = ignore,
 ): void {
   let connection: PeerConnection | undefined;
@@ -58,7 +58,7 @@ export function awaitHello(
     frame: (bytes) => {
       if (!isFirst) return connection?.frame(bytes);
       isFirst = false;
-      connection = greeted(decodePeerFrame(bytes)?.hello ?? undefined);
+      connection = onHello(decodePeerFrame(bytes)?.hello ?? undefined);
     },
     finished: () => (connection ?? stream).end(),
     closed: (closeStatus) => (connection ? connection.closed(closeStatus) : refused(closeStatus)),
@@ -72,9 +72,9 @@ export class PeerConnection implements FrameListener {
   readonly lane: number;
   readonly isDialed: boolean;
   /** Whether the peer supports acknowledgements and fragments. Earlier releases do not. */
-  readonly takesParts: boolean;
+  readonly supportsFragments: boolean;
   /** Whether the connection is usable in both directions. */
-  readonly isFit: boolean;
+  readonly isBidirectional: boolean;
   /** How this node admitted the peer process; undefined = its messages here are not accepted. */
   admission: "welcome" | "beside" | undefined;
   /** Whether the peer accepts messages on this connection. */
@@ -94,32 +94,32 @@ export class PeerConnection implements FrameListener {
   #wholeBytes = 0;
   #isEnded = false;
 
-  constructor({ stream, peer, hello, isDialed, isFit, events }: ConnectionOptions) {
+  constructor({ stream, peer, hello, isDialed, isBidirectional, events }: ConnectionOptions) {
     this.guest = { node: peer, process: hello.process, address: hello.address };
     this.facts = factsOf(hello);
     this.lane = hello.lane;
     this.isDialed = isDialed;
     this.isListenedTo = isDialed;
-    this.takesParts = hello.twoWay;
+    this.supportsFragments = hello.twoWay;
     // Only the process identifiers show that two connections lead to the same process.
-    this.isFit = isFit && hello.twoWay && hello.process !== "";
+    this.isBidirectional = isBidirectional && hello.twoWay && hello.process !== "";
     this.#stream = stream;
     this.#events = events;
   }
 
   /** How many bytes of a bulk frame of this size may be sent now. */
   roomFor(bytes: number): number {
-    if (!this.takesParts) return bytes;
+    if (!this.supportsFragments) return bytes;
     return this.#window.admits(bytes) ? Math.min(bytes, this.#window.stepBytes) : 0;
   }
 
   /** Roughly the bytes that a slow link transfers in 100 ms. */
   get frameBytesMax(): number {
-    return this.takesParts ? 4 * this.#window.stepBytes : Number.POSITIVE_INFINITY;
+    return this.supportsFragments ? 4 * this.#window.stepBytes : Number.POSITIVE_INFINITY;
   }
 
   write(frame: Buffer, taken: () => void = ignore): void {
-    if (this.takesParts) this.#window.sent(frame.length, now);
+    if (this.supportsFragments) this.#window.sent(frame.length, now);
     this.#stream.write(frame, taken);
   }
 
@@ -153,7 +153,7 @@ export class PeerConnection implements FrameListener {
     if (frame === undefined) return;
     if (frame.messages.length > 0 || frame.compressed.length > 0) this.#deliver(frame);
     else this.#handleControlFrame(frame);
-    if (!this.takesParts) return;
+    if (!this.supportsFragments) return;
     this.#unconfirmedBytes += bytes.length;
     if (this.#unconfirmedBytes < this.#receiptBytes || this.#isEnded || this.isRetiring) return;
     this.write(encodePeerFrame({ receipt: this.#unconfirmedBytes }));
@@ -179,7 +179,7 @@ export class PeerConnection implements FrameListener {
         this.write(encodePeerFrame({ receiptBytes: this.#window.stepBytes }));
       }
       this.#events.opened(this);
-    } else if (listens && this.isFit) {
+    } else if (listens && this.isBidirectional) {
       this.isListenedTo = true;
       this.#events.opened(this);
     } else if (retires && !this.isDialed) {
@@ -192,8 +192,8 @@ export class PeerConnection implements FrameListener {
 
   #takePart(part: Uint8Array, wholeBytes: number): void {
     const filled = this.#wholeBytes + part.length;
-    const isSound = wholeBytes === (this.#whole?.length ?? wholeBytes) && filled <= wholeBytes;
-    if (!isSound || wholeBytes > peerFrameBytesMax) {
+    const isValid = wholeBytes === (this.#whole?.length ?? wholeBytes) && filled <= wholeBytes;
+    if (!isValid || wholeBytes > peerFrameBytesMax) {
       this.#refuse("inconsistent frame fragments");
       return;
     }

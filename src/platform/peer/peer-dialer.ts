@@ -11,7 +11,7 @@ import type { CloseStatus, FrameStream } from "../../stream/frame-stream.js";
 import { awaitHello, type ConnectionOptions, type PeerConnection } from "./peer-connection.js";
 import { dialPeer } from "./peer-dialing.js";
 import { encodePeerFrame } from "./peer-frames.js";
-import { factsOf, type Greeter } from "./peer-hello.js";
+import { factsOf, type Handshake } from "./peer-hello.js";
 
 /** The timeout for the peer to answer the hello, or to close a retiring connection. */
 const helloMsMax = 1000;
@@ -24,7 +24,7 @@ const oneWayMs = 3000;
 const retryMs = 100;
 
 export type PeerDialerOptions = {
-  readonly hello: Greeter;
+  readonly hello: Handshake;
   readonly peer: NodeId;
   /** Possible addresses of the peer, the likeliest first. */
   readonly addresses: readonly string[];
@@ -100,7 +100,7 @@ export class PeerDialer {
   }
 
   /** The peer is alive, so reconnect without waiting. */
-  expedite(): void {
+  reconnectNow(): void {
     if (this.#stream !== undefined || this.#connection !== undefined) return;
     clearTimeout(this.#timer);
     this.#connect();
@@ -157,8 +157,8 @@ export class PeerDialer {
       (response) => {
         if (this.#stream !== stream || !this.#validateHello(response)) return undefined;
         this.#options.logger.debug("peer connected", { peer, carrier });
-        const isFit = carrier === "socket" && (tls !== undefined || !hasTls);
-        const parts = { stream, peer, hello: response, isDialed: true, isFit };
+        const isBidirectional = carrier === "socket" && (tls !== undefined || !hasTls);
+        const parts = { stream, peer, hello: response, isDialed: true, isBidirectional };
         return this.#reached(this.#options.open(parts));
       },
       (closeStatus) => {
@@ -187,7 +187,7 @@ export class PeerDialer {
     this.#blocker = undefined;
     this.#failures = 0;
     this.#isOneWayReported = false;
-    if (connection.isFit) this.#listen(connection);
+    if (connection.isBidirectional) this.#listen(connection);
     this.#onChange();
     this.#options.onAdmission("welcome");
     return connection;

@@ -15,7 +15,7 @@ export type HelloFacts = PeerFacts & {
 };
 
 /** Creates this node's hellos and validates those of others. */
-export class Greeter {
+export class Handshake {
   readonly #self: NodeId;
   readonly #address: string;
   readonly #facts: PeerFacts;

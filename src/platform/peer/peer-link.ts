@@ -16,7 +16,7 @@ const controlShare = 1 / 8;
  * The batching delay for cross-region calls, which is small compared with the link's latency. It
  * lets the responses of local replicas, which callers wait for, go first.
  */
-const farPauseMs = 2;
+const remoteBatchMs = 2;
 /**
  * The connection counts as lost after this long without a message from a peer that is being sent
  * frames continuously. This is faster than keepalive pings.
@@ -25,7 +25,7 @@ const silentMsMax = 1500;
 /** The longest gap between frames that still counts as continuous sending. */
 const sendingGapMsMax = 1000;
 /** The interval at which a link checks that its queues are still draining. */
-const stuckMs = 500;
+const stallCheckMs = 500;
 
 export type PeerLinkOptions = PeerDialerOptions & {
   /** Whether the connection that the peer opened is the one to keep. */
@@ -50,19 +50,19 @@ export class PeerLink {
   readonly #calls: LaneQueue;
   #isCallsTurn = false;
   /** The connection used for sending. To preserve message order, it is kept until it closes. */
-  #carrier: PeerConnection | undefined;
+  #active: PeerConnection | undefined;
   #isFlushScheduled = false;
   #isFlushNext = false;
   /** The start of continuous sending without any message from the peer. */
   #silentSince: number | undefined;
   #sentAt = 0;
   /** The timer for the next check of queued messages. */
-  #again: NodeJS.Timeout | undefined;
+  #stallTimer: NodeJS.Timeout | undefined;
   /** The totals already added to the metrics. Updating them for each frame would be slow. */
   readonly #counted = new Map<LaneQueue, { bytes: number; frames: number }>();
 
   /** Whether the peer is in another region. */
-  isFar = false;
+  isRemote = false;
 
   constructor(options: PeerLinkOptions) {
     this.#options = options;
@@ -70,13 +70,13 @@ export class PeerLink {
     this.#control = new LaneQueue("control", controlBytes, this.#flush);
     this.#bulk = new LaneQueue("bulk", options.queueBytesMax - controlBytes, this.#flush);
     this.#calls = new LaneQueue("bulk", options.queueBytesMax - controlBytes, this.#flush);
-    this.#dialer = new PeerDialer(options, () => this.arrange());
-    this.arrange();
+    this.#dialer = new PeerDialer(options, () => this.selectConnection());
+    this.selectConnection();
   }
 
   /** What the receiving process announced about itself; undefined without a connection. */
   get facts(): PeerFacts | undefined {
-    const facts = this.#carrier?.facts;
+    const facts = this.#active?.facts;
     const { connection, address } = this.#dialer;
     return facts && connection ? { ...facts, address } : facts;
   }
@@ -92,8 +92,8 @@ export class PeerLink {
   }
 
   /** The peer is alive, so dial without waiting. */
-  expedite(): void {
-    this.#dialer.expedite();
+  reconnectNow(): void {
+    this.#dialer.reconnectNow();
   }
 
   /**
@@ -119,8 +119,8 @@ export class PeerLink {
 
   /** Called when a connection to the peer becomes writable. */
   opened(connection: PeerConnection): void {
-    if (connection !== this.#carrier) {
-      this.arrange();
+    if (connection !== this.#active) {
+      this.selectConnection();
       return;
     }
     // An acknowledgement also proves liveness: a large message takes long on a slow link.
@@ -129,10 +129,10 @@ export class PeerLink {
   }
 
   /** Chooses the sending connection, and retires a second connection to the same process. */
-  arrange(): void {
+  selectConnection(): void {
     const { offers, yields } = this.#options;
     const reached = this.#dialer.connection;
-    const carrier = this.#carrier;
+    const carrier = this.#active;
     if (reached === undefined) {
       // A process that is only provisionally admitted may be a duplicate of the peer's node ID.
       this.#use(carrier ?? offers().find(({ admission }) => admission === "welcome"));
@@ -145,14 +145,14 @@ export class PeerLink {
 
   /** Called when a connection to the peer closes. */
   ended(connection: PeerConnection, closeStatus: CloseStatus): void {
-    if (connection === this.#carrier) {
-      this.#carrier = undefined;
+    if (connection === this.#active) {
+      this.#active = undefined;
       // After message loss, the queued messages would arrive late and with a gap before them.
       if (!connection.isRetiring) this.#clear();
     }
     const successor = connection.isRetiring ? this.#successorOf(connection) : undefined;
     this.#dialer.ended(connection, closeStatus, successor);
-    this.arrange();
+    this.selectConnection();
   }
 
   /** Adds what was sent since the last call to the metrics. */
@@ -171,7 +171,7 @@ export class PeerLink {
   /** Closes the link permanently. Nothing may be called afterwards. */
   close(): void {
     this.#dialer.disconnect();
-    this.#carrier = undefined;
+    this.#active = undefined;
     this.#clear();
   }
 
@@ -180,8 +180,8 @@ export class PeerLink {
   }
 
   #use(carrier: PeerConnection | undefined): void {
-    if (carrier !== this.#carrier) this.#silentSince = undefined;
-    this.#carrier = carrier;
+    if (carrier !== this.#active) this.#silentSince = undefined;
+    this.#active = carrier;
     if (carrier !== undefined) this.#scheduleFlush();
     else if (!this.#dialer.mayConnectSoon) this.#clear();
   }
@@ -190,7 +190,7 @@ export class PeerLink {
   #add(lane: PeerLane, message: PeerMessage, isCall: boolean): string | undefined {
     if (message.payload.length + messageOverheadBytes > limits.messageBytesMax) return "too-large";
     // While reconnecting, treat the peer as gone, so that callers do not wait for it.
-    if (this.#carrier === undefined && !this.#dialer.mayConnectSoon) return "disconnected";
+    if (this.#active === undefined && !this.#dialer.mayConnectSoon) return "disconnected";
     if (lane === "control") return this.#control.add(message) ? undefined : "full";
     const isAdded = isCall
       ? this.#calls.add(message, this.#bulk)
@@ -199,8 +199,8 @@ export class PeerLink {
   }
 
   #clear(): void {
-    clearTimeout(this.#again);
-    this.#again = undefined;
+    clearTimeout(this.#stallTimer);
+    this.#stallTimer = undefined;
     if (!this.#isEmpty()) this.#options.onLoss();
     for (const queue of [this.#control, this.#bulk, this.#calls]) {
       if (!queue.isEmpty) this.#drop(queue.lane, "disconnected", queue.clear());
@@ -214,7 +214,7 @@ export class PeerLink {
       this.#isFlushScheduled = false;
       this.#flush();
     };
-    if (this.isFar) setTimeout(flush, farPauseMs);
+    if (this.isRemote) setTimeout(flush, remoteBatchMs);
     else setImmediate(flush);
   }
 
@@ -231,7 +231,7 @@ export class PeerLink {
   };
 
   readonly #flush = (): void => {
-    const carrier = this.#carrier;
+    const carrier = this.#active;
     if (carrier === undefined || carrier.isRetiring || this.#isEmpty()) return;
     if (this.#isPeerSilent(performance.now())) {
       carrier.end({ code: status.UNAVAILABLE, details: "the peer stopped responding" });
@@ -239,15 +239,15 @@ export class PeerLink {
     }
     this.#control.join(this.#bulk);
     if (this.#bulk.isEmpty) this.#control.join(this.#calls);
-    this.#control.flush(carrier, this.isFar);
-    if (!this.isFar) this.#bulk.join(this.#calls, carrier);
+    this.#control.flush(carrier, this.isRemote);
+    if (!this.isRemote) this.#bulk.join(this.#calls, carrier);
     this.#flushBulk(carrier);
     if (this.#isEmpty()) return;
     // Check again later, in case the peer stops reading and no further send triggers a flush.
-    this.#again ??= setTimeout(() => {
-      this.#again = undefined;
+    this.#stallTimer ??= setTimeout(() => {
+      this.#stallTimer = undefined;
       this.#flush();
-    }, stuckMs);
+    }, stallCheckMs);
   };
 
   #isEmpty(): boolean {
@@ -262,8 +262,8 @@ export class PeerLink {
       const first = this.#isCallsTurn ? calls : bulk;
       const second = this.#isCallsTurn ? bulk : calls;
       let writer = first;
-      if (!first.writeNext(carrier, this.isFar, second)) {
-        if (!second.writeNext(carrier, this.isFar, first)) return;
+      if (!first.writeNext(carrier, this.isRemote, second)) {
+        if (!second.writeNext(carrier, this.isRemote, first)) return;
         writer = second;
       }
       this.#isCallsTurn = writer === bulk && !calls.isEmpty;

@@ -29,7 +29,7 @@ import {
 } from "./peer-connection.js";
 import { securityFor } from "./peer-credentials.js";
 import { encodePeerFrame, kindOf } from "./peer-frames.js";
-import { factsOf, Greeter } from "./peer-hello.js";
+import { factsOf, Handshake } from "./peer-hello.js";
 import { PeerLink } from "./peer-link.js";
 
 export type TcpPeerTransportOptions = {
@@ -64,9 +64,9 @@ export class TcpPeerTransport implements PeerTransport {
   /** All established connections, inbound and outbound. */
   readonly #connections = new Set<PeerConnection>();
   /** Nodes in other regions. */
-  readonly #far = new Set<NodeId>();
+  readonly #remotePeers = new Set<NodeId>();
   readonly #facts: PeerFacts;
-  readonly #hello: Greeter;
+  readonly #hello: Handshake;
   #handler: Handler | undefined;
   #admitPeer: Parameters<PeerTransport["onMeeting"]>[0] = () => "welcome";
   #admissionListener: ((by: NodeId, admission: Admission) => void) | undefined;
@@ -78,7 +78,7 @@ export class TcpPeerTransport implements PeerTransport {
     this.#options = options;
     const { self, address = "" } = options;
     this.#facts = options.facts ?? { versions: spokenVersions, holdsVersion: false };
-    this.#hello = new Greeter(self, this.#facts, address);
+    this.#hello = new Handshake(self, this.#facts, address);
   }
 
   send(to: NodeId, lane: PeerLane, message: PeerMessage): boolean {
@@ -119,11 +119,11 @@ export class TcpPeerTransport implements PeerTransport {
     this.#leaseMs = ms;
   }
 
-  setFar(node: NodeId, isFar: boolean): void {
-    if (isFar) this.#far.add(node);
-    else this.#far.delete(node);
+  setFar(node: NodeId, isRemote: boolean): void {
+    if (isRemote) this.#remotePeers.add(node);
+    else this.#remotePeers.delete(node);
     const link = this.#links.get(node);
-    if (link !== undefined) link.isFar = isFar;
+    if (link !== undefined) link.isRemote = isRemote;
   }
 
   sentBytesTo(node: NodeId): number {
@@ -168,7 +168,7 @@ export class TcpPeerTransport implements PeerTransport {
 
   /** @param proven the node ID in the caller's certificate; undefined if none was required */
   accept(stream: FrameStream, proven?: CertifiedNode): void {
-    awaitHello(stream, (hello) => this.#greet(stream, hello, proven));
+    awaitHello(stream, (hello) => this.#acceptHello(stream, hello, proven));
   }
 
   /** Ends all connections. Nothing is sent or received afterwards. */
@@ -204,7 +204,7 @@ export class TcpPeerTransport implements PeerTransport {
       logger,
       metrics,
     });
-    link.isFar = this.#far.has(peer);
+    link.isRemote = this.#remotePeers.has(peer);
     return link;
   }
 
@@ -245,7 +245,7 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /** Answers a peer's hello, or refuses the stream. */
-  #greet(
+  #acceptHello(
     stream: FrameStream,
     hello: cache.v1.PeerHello | undefined,
     proven: CertifiedNode | undefined,
@@ -274,11 +274,11 @@ export class TcpPeerTransport implements PeerTransport {
       if (isIts && older.guest.process === process) older.end();
     }
     // A node with TLS sends nothing to an unauthenticated caller.
-    const isFit = this.#options.tls === undefined || proven !== undefined;
-    const connection = this.#open({ stream, peer, hello, isDialed: false, isFit });
+    const isBidirectional = this.#options.tls === undefined || proven !== undefined;
+    const connection = this.#open({ stream, peer, hello, isDialed: false, isBidirectional });
     connection.admission = admission;
     // A returning peer sends requests at once, and the responses must not wait for a backoff.
-    this.#links.get(peer)?.expedite();
+    this.#links.get(peer)?.reconnectNow();
     return connection;
   }
 

@@ -38,7 +38,7 @@ function offsetOf(arg: Uint8Array | undefined): number {
 }
 
 /** A copy that has at least this many bits. */
-function withRoom(value: Uint8Array, bits: number): Uint8Array {
+function grownTo(value: Uint8Array, bits: number): Uint8Array {
   const copy = pooledBytes(Math.max(value.length, Math.ceil(bits / 8)));
   copy.set(value);
   return copy;
@@ -49,7 +49,7 @@ function setbit(items: Items, [, key = none, offsetArg, given]: Args): Reply {
   const noBit = "ERR bit is not an integer or out of range";
   const bit = Number(bigintOf(given, noBit));
   if (bit !== 0 && bit !== 1) throw new CommandError(noBit);
-  const value = withRoom(items.text(key) ?? none, offset + 1);
+  const value = grownTo(items.text(key) ?? none, offset + 1);
   const old = bitAt(value, offset);
   putBit(value, offset, bit);
   items.put(key, value, "keep");
@@ -189,7 +189,11 @@ function writeField(value: Uint8Array, { width, at }: Field, number: bigint): vo
 /**
  * Applies the overflow mode. Returns undefined if the number does not fit and must not be stored.
  */
-function fitted(number: bigint, { isSigned, width }: Field, overflow: string): bigint | undefined {
+function applyOverflow(
+  number: bigint,
+  { isSigned, width }: Field,
+  overflow: string,
+): bigint | undefined {
   const wrapped = isSigned ? BigInt.asIntN(width, number) : BigInt.asUintN(width, number);
   if (wrapped === number || overflow === "WRAP") return wrapped;
   if (overflow === "FAIL") return undefined;
@@ -241,13 +245,13 @@ const bitfield =
     const tasks = fieldTasks(args, mayWrite);
     const present = items.text(key) ?? none;
     const ends = tasks.map(({ kind, field }) => (kind === "GET" ? 0 : field.at + field.width));
-    const value = withRoom(present, Math.max(0, ...ends));
+    const value = grownTo(present, Math.max(0, ...ends));
     const replies = tasks.map(({ kind, field, by, overflow }): Reply => {
       const old = readField(value, field);
       if (kind === "GET") return old;
       // Redis reads the value for an unsigned field as unsigned, so a negative one is too large.
       const given = field.isSigned ? by : BigInt.asUintN(64, by);
-      const next = fitted(kind === "SET" ? given : old + by, field, overflow);
+      const next = applyOverflow(kind === "SET" ? given : old + by, field, overflow);
       if (next === undefined) return null;
       writeField(value, field, next);
       return kind === "SET" ? old : next;

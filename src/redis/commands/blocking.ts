@@ -8,17 +8,17 @@ import { type Args, bytesOf, CommandError, textOf, wrongType } from "../types/ar
 import type { Items } from "../types/items.js";
 import { type ItemCommand, itemCommands } from "./command.js";
 import { listCommands } from "./lists.js";
-import { keysBehind } from "./several-keys.js";
+import { keysAfterCount } from "./several-keys.js";
 import { sortedSetCommands } from "./sorted-sets.js";
 
 const none = emptyBytes;
 /** The value types that clients block on. Waiters for the same type and key compete. */
 type Kind = "list" | "zset";
 
-const relatives = new Map([...listCommands, ...sortedSetCommands].map((one) => [one.name, one]));
+const nonBlocking = new Map([...listCommands, ...sortedSetCommands].map((one) => [one.name, one]));
 
 function run(items: Items, name: string, args: Args): Reply {
-  return relatives.get(name)?.run(items, [bytesOf(name), ...args]) ?? null;
+  return nonBlocking.get(name)?.run(items, [bytesOf(name), ...args]) ?? null;
 }
 
 /**
@@ -66,10 +66,10 @@ function take(name: string, kind: Kind): ItemCommand["run"] {
 }
 
 /** Pops several elements from the first non-empty key. */
-function takeSome(name: string, kind: Kind): ItemCommand["run"] {
+function popMany(name: string, kind: Kind): ItemCommand["run"] {
   return (items, args) => {
     secondsOf(args[1]);
-    const { keys, rest } = keysBehind(args, 2);
+    const { keys, rest } = keysAfterCount(args, 2);
     const requested = items.hasWaited ? usable(items, keys, kind) : keys;
     const count = bytesOf(String(requested.length));
     const reply = requested.length === 0 ? null : run(items, name, [count, ...requested, ...rest]);
@@ -100,11 +100,11 @@ export const blockingListCommands = itemCommands("list", {
   brpop: [-3, "Blocking variant of RPOP.", { ...each, run: take("rpop", "list") }],
   blmove: [6, "Blocking variant of LMOVE.", { ...two, run: move("lmove") }],
   brpoplpush: [4, "Blocking variant of RPOPLPUSH.", { ...two, run: move("rpoplpush") }],
-  blmpop: [-5, "Blocking variant of LMPOP.", { ...counted, run: takeSome("lmpop", "list") }],
+  blmpop: [-5, "Blocking variant of LMPOP.", { ...counted, run: popMany("lmpop", "list") }],
 });
 
 export const blockingSetCommands = itemCommands("sorted-set", {
   bzpopmin: [-3, "Blocking variant of ZPOPMIN.", { ...each, run: take("zpopmin", "zset") }],
   bzpopmax: [-3, "Blocking variant of ZPOPMAX.", { ...each, run: take("zpopmax", "zset") }],
-  bzmpop: [-5, "Blocking variant of ZMPOP.", { ...counted, run: takeSome("zmpop", "zset") }],
+  bzmpop: [-5, "Blocking variant of ZMPOP.", { ...counted, run: popMany("zmpop", "zset") }],
 });

@@ -57,7 +57,7 @@ type Syntax = {
 };
 
 /** The arguments after `FIELDS count`, which may appear anywhere among the options. */
-function amongOptions(args: Args, { from, width, noCount, option }: Syntax): Args {
+function fieldsAmongOptions(args: Args, { from, width, noCount, option }: Syntax): Args {
   let fields: Args | undefined;
   for (let at = from; at < args.length; ) {
     const name = upper(args[at]);
@@ -98,7 +98,7 @@ export function expireOptions(args: Args): { fields: string[]; condition: string
     return 1;
   };
   const noCount = "ERR Parameter `numFields` should be greater than 0";
-  const fields = amongOptions(args, { from: 3, width: 1, noCount, option }).map(textOf);
+  const fields = fieldsAmongOptions(args, { from: 3, width: 1, noCount, option }).map(textOf);
   return { fields, condition };
 }
 
@@ -140,6 +140,6 @@ export function accessOptions(
     return unit === undefined ? 1 : 2;
   };
   const noCount = "ERR invalid number of fields";
-  const fields = amongOptions(args, { from: 2, width: isSet ? 2 : 1, noCount, option });
+  const fields = fieldsAmongOptions(args, { from: 2, width: isSet ? 2 : 1, noCount, option });
   return { fields, expiry, condition };
 }

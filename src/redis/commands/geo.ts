@@ -56,8 +56,8 @@ function add(items: Items, args: Args): Reply {
   let first = 2;
   while (["NX", "XX", "CH"].includes(upper(args[first]))) first++;
   const options = args.slice(2, first).map(upper);
-  const isContrary = options.includes("NX") && options.includes("XX");
-  if ((args.length - first) % 3 !== 0 || isContrary) throw new CommandError(syntaxError);
+  const isConflicting = options.includes("NX") && options.includes("XX");
+  if ((args.length - first) % 3 !== 0 || isConflicting) throw new CommandError(syntaxError);
   const scored = args.slice(0, first);
   for (let at = first; at < args.length; at += 3) {
     scored.push(bytesOf(String(scoreOfPoint(pointAt(args, at)))), args[at + 2] ?? none);

@@ -30,9 +30,9 @@ const remove = count((items, key) => items.invalidate(key));
 /** Whether the options let the new expiry replace the old one. */
 function mayExpire(options: ReadonlySet<string>, ms: number, present: number): boolean {
   if (options.size === 0) return true;
-  const isEndless = present === Number.POSITIVE_INFINITY;
-  if (options.has("NX")) return isEndless;
-  if (options.has("XX") && isEndless) return false;
+  const isPersistent = present === Number.POSITIVE_INFINITY;
+  if (options.has("NX")) return isPersistent;
+  if (options.has("XX") && isPersistent) return false;
   if (options.has("GT")) return ms > present;
   return !options.has("LT") || ms < present;
 }

@@ -16,7 +16,7 @@ import { indexRange } from "../types/collections.js";
 import type { Items } from "../types/items.js";
 import { SmallList } from "../types/small-collections.js";
 import { type ItemCommand, itemCommands, removal } from "./command.js";
-import { keysBehind } from "./several-keys.js";
+import { keysAfterCount } from "./several-keys.js";
 
 const none = emptyBytes;
 const notPositive = "ERR value is out of range, must be positive";
@@ -56,7 +56,7 @@ function endOf(arg: Uint8Array | undefined): End {
 }
 
 function popFirst(items: Items, args: Args): Reply {
-  const { keys, rest } = keysBehind(args, 1);
+  const { keys, rest } = keysAfterCount(args, 1);
   const [end, option, given] = rest;
   const from = endOf(end);
   if (rest.length !== 1 && (rest.length !== 3 || upper(option) !== "COUNT")) {
@@ -92,23 +92,23 @@ function move(items: Items, { from, to, ends: [leaves, enters] }: Move): Reply {
 }
 
 /** The number of elements that a search reads at a time. Most searches stop early. */
-const searchedAtOnce = 32;
+const searchBatchSize = 32;
 
 type Search = {
   readonly value: Uint8Array;
   readonly from: End;
   /** The search stops after this many matches, or after this many elements. */
   readonly matchesMax: number;
-  readonly lookedMax?: number;
+  readonly scannedMax?: number;
 };
 
 /** The indexes of a value, in the order in which they are found. */
 function search(items: Items, list: List, wanted: Search): number[] {
-  const { value, from, matchesMax, lookedMax = list.size } = wanted;
-  const end = Math.min(list.size, lookedMax);
+  const { value, from, matchesMax, scannedMax = list.size } = wanted;
+  const end = Math.min(list.size, scannedMax);
   const indexes: number[] = [];
-  for (let looked = 0; looked < end && indexes.length < matchesMax; looked += searchedAtOnce) {
-    const count = Math.min(searchedAtOnce, end - looked);
+  for (let looked = 0; looked < end && indexes.length < matchesMax; looked += searchBatchSize) {
+    const count = Math.min(searchBatchSize, end - looked);
     items.work.spend(count, parts);
     const first = from === "LEFT" ? looked : list.size - looked - count;
     const matches = [...list.from(first, count)].flatMap((one, at) => {
@@ -182,7 +182,7 @@ function lpos(items: Items, args: Args): Reply {
     value,
     from: rank < 0 ? "RIGHT" : "LEFT",
     matchesMax: skipped + ((count ?? 1) || list.size),
-    lookedMax: length || list.size,
+    scannedMax: length || list.size,
   }).slice(skipped);
   return count === undefined ? (matches[0] ?? null) : matches;
 }

@@ -8,7 +8,7 @@ import type { Items } from "../types/items.js";
 import { SmallMembers } from "../types/small-collections.js";
 import type { Work } from "../types/work.js";
 import { everyKey, type ItemCommand, itemCommands, removal } from "./command.js";
-import { countLimit, keysBehind } from "./several-keys.js";
+import { countLimit, keysAfterCount } from "./several-keys.js";
 
 const none = emptyBytes;
 type Compare = (first: Members, others: readonly Members[], work: Work) => SmallMembers;
@@ -60,7 +60,7 @@ function move(items: Items, [, from = none, to = none, member = none]: Args): Re
 function count(items: Items, args: Args): Reply {
   const few = "ERR numkeys should be greater than 0";
   const many = "ERR Number of keys can't be greater than number of args";
-  const { keys, rest } = keysBehind(args, 1, { few, many, noNumber: few });
+  const { keys, rest } = keysAfterCount(args, 1, { few, many, noNumber: few });
   const limit = countLimit(rest, upper(rest[0]));
   const { size } = compared(items, keys, inter);
   return limit === 0 ? size : Math.min(size, limit);

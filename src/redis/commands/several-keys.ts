@@ -2,7 +2,7 @@
 
 import { type Args, bigintOf, CommandError, syntaxError } from "../types/args.js";
 
-export type KeysBehind = { readonly keys: Args; readonly rest: Args };
+export type CountedKeys = { readonly keys: Args; readonly rest: Args };
 
 /** The errors for a key count that is too low, exceeds the arguments, or is not a number. */
 type Failures = { readonly few: string; readonly many: string; readonly noNumber?: string };
@@ -14,7 +14,7 @@ const defaults: Failures = { few, many: syntaxError, noNumber: few };
  * Returns the keys that follow a key count, and the remaining arguments.
  * @throws {CommandError} when the number is wrong
  */
-export function keysBehind(args: Args, at: number, failures: Failures = defaults): KeysBehind {
+export function keysAfterCount(args: Args, at: number, failures: Failures = defaults): CountedKeys {
   const count = Number(bigintOf(args[at], failures.noNumber));
   if (count < 1) throw new CommandError(failures.few);
   if (count > args.length - at - 1) throw new CommandError(failures.many);

@@ -9,7 +9,7 @@ import type { Items } from "../types/items.js";
 import { scoreOf } from "../types/score-range.js";
 import { SmallScores } from "../types/small-collections.js";
 import { type ItemCommand, itemCommands } from "./command.js";
-import { countLimit, keysBehind } from "./several-keys.js";
+import { countLimit, keysAfterCount } from "./several-keys.js";
 import { entriesReply } from "./sorted-sets.js";
 
 const none = emptyBytes;
@@ -109,7 +109,7 @@ function compared(
 function inputsOf(items: Items, args: Args, at: number) {
   const name = textOf(args[0] ?? none).toLowerCase();
   const few = `ERR at least 1 input key is needed for '${name}' command`;
-  const { keys, rest } = keysBehind(args, at, { few, many: syntaxError });
+  const { keys, rest } = keysAfterCount(args, at, { few, many: syntaxError });
   return { inputs: keys.map((key) => inputOf(items, key)), rest };
 }
 

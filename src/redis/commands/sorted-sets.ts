@@ -21,7 +21,7 @@ import { membersOf, partOf, type RangeOptions, scoreOf } from "../types/score-ra
 import { SmallScores } from "../types/small-collections.js";
 import { type ItemCommand, itemCommands, removal } from "./command.js";
 import { scanItem } from "./item-scan.js";
-import { keysBehind } from "./several-keys.js";
+import { keysAfterCount } from "./several-keys.js";
 
 const none = emptyBytes;
 const notPositive = "ERR value is out of range, must be positive";
@@ -130,7 +130,7 @@ function rangeOptions(args: Args, at: number): RangeOptions & { readonly withSco
 }
 
 /** The members in the requested range. */
-function returned(
+function membersInRange(
   items: Items,
   key: Uint8Array,
   find: ReturnType<typeof partOf>,
@@ -155,7 +155,7 @@ function range(by: RangeOptions["by"], isReverse: boolean): ItemCommand["run"] {
       } else throw new CommandError(syntaxError);
     }
     const find = partOf({ by, isReverse, from, to, limit });
-    return entriesReply(returned(items, key, find, isReverse), withScores);
+    return entriesReply(membersInRange(items, key, find, isReverse), withScores);
   };
 }
 
@@ -193,16 +193,16 @@ function take(items: Items, key: Uint8Array, scores: Scores, { index, count: gon
 }
 
 /** Removes and returns members from one end. */
-function taken(
+function popMembers(
   items: Items,
   key: Uint8Array,
-  options: { isMost: boolean; most: number },
+  options: { isMax: boolean; most: number },
 ): Scored[] {
   const scores = items.scores(key);
   const taking = Math.min(options.most, scores.size);
   items.work.spend(taking, "use a smaller count");
-  const part = { index: options.isMost ? scores.size - taking : 0, count: taking };
-  const entries = membersOf(scores, part, options.isMost);
+  const part = { index: options.isMax ? scores.size - taking : 0, count: taking };
+  const entries = membersOf(scores, part, options.isMax);
   take(items, key, scores, part);
   return entries;
 }
@@ -222,23 +222,23 @@ function rank(isReverse: boolean): ItemCommand["run"] {
   };
 }
 
-function pop(isMost: boolean): ItemCommand["run"] {
+function pop(isMax: boolean): ItemCommand["run"] {
   return (items, args) => {
     const [, key = none, wanted] = args;
     if (args.length > 3) throw new CommandError(syntaxError);
     const max = wanted === undefined ? 1 : Number(bigintOf(wanted, notPositive));
     if (max < 0) throw new CommandError(notPositive);
-    const entries = taken(items, key, { isMost, most: max });
+    const entries = popMembers(items, key, { isMax, most: max });
     if (wanted !== undefined) return entriesReply(entries, true);
     return entries.flatMap(([member, score]) => [bytesOf(member), double(score)]);
   };
 }
 
 function popFirst(items: Items, args: Args): Reply {
-  const { keys, rest } = keysBehind(args, 1);
+  const { keys, rest } = keysAfterCount(args, 1);
   const [end, option, given] = rest;
-  const isMost = upper(end) === "MAX";
-  if (!isMost && upper(end) !== "MIN") throw new CommandError(syntaxError);
+  const isMax = upper(end) === "MAX";
+  if (!isMax && upper(end) !== "MIN") throw new CommandError(syntaxError);
   if (rest.length !== 1 && (rest.length !== 3 || upper(option) !== "COUNT")) {
     throw new CommandError(syntaxError);
   }
@@ -246,7 +246,7 @@ function popFirst(items: Items, args: Args): Reply {
   const max = given === undefined ? 1 : Number(bigintOf(given, none));
   if (max < 1) throw new CommandError(none);
   for (const key of keys) {
-    const entries = taken(items, key, { isMost, most: max });
+    const entries = popMembers(items, key, { isMax, most: max });
     if (entries.length === 0) continue;
     return [key, entries.map(([member, score]) => [bytesOf(member), double(score)])];
   }
@@ -331,7 +331,7 @@ export const sortedSetCommands = itemCommands("sorted-set", {
       run: (items, args) => {
         const options = rangeOptions(args, 2);
         const find = partOf(options);
-        const entries = returned(items, args[1] ?? none, find, options.isReverse);
+        const entries = membersInRange(items, args[1] ?? none, find, options.isReverse);
         return entriesReply(entries, options.withScores);
       },
     },

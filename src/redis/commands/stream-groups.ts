@@ -27,10 +27,10 @@ import { itemCommands } from "./command.js";
 
 const none = emptyBytes;
 
-type Opened = { readonly stream: Stream; readonly groups: Groups; readonly group: Group };
+type OpenGroup = { readonly stream: Stream; readonly groups: Groups; readonly group: Group };
 
 /** @throws {CommandError} when the stream has no such group */
-function opened(items: Items, key: Uint8Array, name: string): Opened {
+function openGroup(items: Items, key: Uint8Array, name: string): OpenGroup {
   const stream = openStream(items, key);
   const groups = stream && new Groups(stream);
   const group = groups?.get(name);
@@ -67,7 +67,7 @@ function pending(items: Items, args: Args): Reply {
   const [from, to] = isSummary
     ? [lowestId, highestId]
     : [boundOf(first, true), boundOf(last, false)];
-  const { groups, group } = opened(items, key, textOf(name));
+  const { groups, group } = openGroup(items, key, textOf(name));
   if (isSummary) return summary(groups, group);
   const replies: Reply[] = [];
   for (const one of groups.pendingFrom(group.name, from)) {
@@ -113,7 +113,7 @@ type Claim = {
  */
 function claimOne(
   items: Items,
-  { stream, groups, group }: Opened,
+  { stream, groups, group }: OpenGroup,
   id: StreamId,
   claim: Claim,
 ): Reply | undefined {
@@ -143,7 +143,7 @@ function minIdleOf(arg: Uint8Array | undefined, command: string): number {
 function claim(items: Items, args: Args): Reply {
   const [, key = none, name = none, consumer = none, idle] = args;
   const minIdle = minIdleOf(idle, "XCLAIM");
-  const opening = opened(items, key, textOf(name));
+  const opening = openGroup(items, key, textOf(name));
   let at = 5;
   const ids: StreamId[] = [];
   for (; at < args.length && /^\d/.test(textOf(args[at] ?? none)); at++)
@@ -183,7 +183,7 @@ const visitsPerClaim = 10;
 /** The maximum number of entries to visit. The reply includes a cursor for the rest. */
 const visitsMax = 1000;
 
-function claimOld(items: Items, args: Args): Reply {
+function autoClaim(items: Items, args: Args): Reply {
   const [, key = none, name = none, consumer = none, idle, first] = args;
   const minIdle = minIdleOf(idle, "XAUTOCLAIM");
   const from = boundOf(first, true);
@@ -196,7 +196,7 @@ function claimOld(items: Items, args: Args): Reply {
       if (count < 1 || count >= 2 ** 59) throw new CommandError("ERR COUNT must be > 0");
     } else throw new CommandError(syntaxError);
   }
-  const opening = opened(items, key, textOf(name));
+  const opening = openGroup(items, key, textOf(name));
   const { groups, group, stream } = opening;
   const options = { times: undefined, isForced: false, isIdOnly };
   const how = { consumer: textOf(consumer), minIdle, givenAt: items.wall, ...options };
@@ -268,7 +268,7 @@ function changed(
     groups,
     name,
     group,
-  }: Pick<Opened, "stream" | "groups"> & {
+  }: Pick<OpenGroup, "stream" | "groups"> & {
     readonly name: string;
     readonly group: Group | undefined;
   },
@@ -328,6 +328,6 @@ export const streamGroupCommands = itemCommands("stream", {
   xautoclaim: [
     -6,
     "Transfers idle pending entries to another consumer.",
-    { writes: true, run: claimOld },
+    { writes: true, run: autoClaim },
   ],
 });

@@ -27,10 +27,10 @@ import { itemCommands } from "./command.js";
 
 const none = emptyBytes;
 /** The entry limit for a read without COUNT, and the approximate byte limit for any read. */
-const unnamedCount = 20_000;
+const defaultCount = 20_000;
 const replyBytes = 8 * 1024 * 1024;
 
-type Wanted = {
+type ReadOptions = {
   readonly keys: Args;
   /** Where to begin in each stream: an id, `$` or `>`. */
   readonly from: Args;
@@ -49,7 +49,7 @@ function millisecondsOf(arg: Uint8Array): number {
 }
 
 /** @throws {CommandError} when the arguments are malformed */
-function wantedBy(args: Args): Wanted {
+function readOptionsOf(args: Args): ReadOptions {
   const name = textOf(args[0] ?? none).toLowerCase();
   const isGroups = name === "xreadgroup";
   let [count, blockMs, isAcknowledged] = [0, undefined as number | undefined, false];
@@ -90,12 +90,15 @@ function unbalanced(name: string, isGroups: boolean): CommandError {
 }
 
 /** A lagging reader gets at most one atomic operation's worth of entries per call. */
-function countFor({ work }: Stream, { count, keys }: Pick<Wanted, "count" | "keys">): number {
-  return Math.min(count || unnamedCount, Math.max(1, Math.floor(work.max / keys.length)));
+function countFor({ work }: Stream, { count, keys }: Pick<ReadOptions, "count" | "keys">): number {
+  return Math.min(count || defaultCount, Math.max(1, Math.floor(work.max / keys.length)));
 }
 
 /** The first of these entries that fit into one reply, and at least one. */
-function fitting(entries: Iterable<StreamEntry>, { keys }: Pick<Wanted, "keys">): StreamEntry[] {
+function fitting(
+  entries: Iterable<StreamEntry>,
+  { keys }: Pick<ReadOptions, "keys">,
+): StreamEntry[] {
   const chosen: StreamEntry[] = [];
   let room = replyBytes / keys.length;
   for (const entry of entries) {
@@ -107,7 +110,7 @@ function fitting(entries: Iterable<StreamEntry>, { keys }: Pick<Wanted, "keys">)
 }
 
 function read(items: Items, args: Args): Reply {
-  const { keys, from, count } = wantedBy(args);
+  const { keys, from, count } = readOptionsOf(args);
   const replies: [Reply, Reply][] = [];
   const starts = from.map((arg) => {
     const given = textOf(arg);
@@ -141,7 +144,7 @@ type Reader = {
   readonly stream: Stream;
   readonly groups: Groups;
   readonly group: Group;
-  readonly wanted: Wanted;
+  readonly wanted: ReadOptions;
   readonly wall: number;
 };
 
@@ -172,7 +175,7 @@ function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
 }
 
 /** Reads the consumer's pending entries. */
-function readOwn({ groups, group, wanted, wall, stream }: Reader, from: StreamId): Reply[] {
+function readPending({ groups, group, wanted, wall, stream }: Reader, from: StreamId): Reply[] {
   const [name, count] = [wanted.consumer, countFor(stream, wanted)];
   const { activeAt = -1, pending = 0 } = groups.consumer(group.name, name) ?? {};
   const own: Pending[] = [];
@@ -197,7 +200,7 @@ function readOwn({ groups, group, wanted, wall, stream }: Reader, from: StreamId
 }
 
 function readAsGroup(items: Items, args: Args): Reply {
-  const wanted = wantedBy(args);
+  const wanted = readOptionsOf(args);
   const name = wanted.group ?? "";
   const starts = wanted.from.map((arg) => {
     const text = textOf(arg);
@@ -225,7 +228,7 @@ function readAsGroup(items: Items, args: Args): Reply {
   const replies: [Reply, Reply][] = [];
   for (const [at, reader] of readers.entries()) {
     const [key = none, start] = [wanted.keys[at], starts[at]];
-    const entries = start === undefined ? readNew(reader) : readOwn(reader, start);
+    const entries = start === undefined ? readNew(reader) : readPending(reader, start);
     if (start === undefined && entries.length === 0) continue;
     replies.push([key, entries]);
     storeStream(items, key, reader.stream);
@@ -237,7 +240,7 @@ function readAsGroup(items: Items, args: Args): Reply {
 
 const waits = {
   keys: { half: "STREAMS" },
-  waitMs: (args: Args) => wantedBy(args).blockMs,
+  waitMs: (args: Args) => readOptionsOf(args).blockMs,
 } as const;
 
 export const streamReadCommands = itemCommands("stream", {

@@ -27,20 +27,20 @@ import { itemCommands, removal } from "./command.js";
 
 const none = emptyBytes;
 /** The default limit on entries removed by an approximate trim. */
-const roughTrimMax = 10_000;
+const approximateTrimMax = 10_000;
 
-type TrimOptions = { readonly trim: Trim | undefined; readonly isOnlyForOld: boolean };
+type TrimOptions = { readonly trim: Trim | undefined; readonly mustExist: boolean };
 
 /** Reads the options from `at` on. Returns them, and the index of the first other argument. */
 function trimOptions(args: Args, at: number): TrimOptions & { readonly next: number } {
   let next = at;
   let limit = -1;
-  let isRough = false;
-  let isOnlyForOld = false;
+  let isApproximate = false;
+  let mustExist = false;
   let keeps: Trim["keeps"] | undefined;
   for (; next < args.length; next++) {
     const option = upper(args[next]);
-    if (option === "NOMKSTREAM") isOnlyForOld = true;
+    if (option === "NOMKSTREAM") mustExist = true;
     else if (option === "LIMIT" && args[next + 1] !== undefined) {
       limit = countOf(args[++next], "LIMIT");
     } else if ((option === "MAXLEN" || option === "MINID") && args[next + 1] !== undefined) {
@@ -49,23 +49,23 @@ function trimOptions(args: Args, at: number): TrimOptions & { readonly next: num
         throw new CommandError(`ERR syntax error, ${text}`);
       }
       const sign = upper(args[next + 1]);
-      isRough = sign === "~";
-      if (isRough || sign === "=") next++;
+      isApproximate = sign === "~";
+      if (isApproximate || sign === "=") next++;
       const given = args[++next];
       keeps =
         option === "MAXLEN" ? { length: countOf(given, "MAXLEN") } : { from: parsedId(given) };
     } else break;
   }
-  if (limit >= 0 && !isRough) {
+  if (limit >= 0 && !isApproximate) {
     throw new CommandError("ERR syntax error, LIMIT cannot be used without the special ~ option");
   }
-  const max = limit >= 0 ? limit : isRough ? roughTrimMax : 0;
-  return { trim: keeps && { keeps, isRough, limit: max }, isOnlyForOld, next };
+  const max = limit >= 0 ? limit : isApproximate ? approximateTrimMax : 0;
+  return { trim: keeps && { keeps, isRough: isApproximate, limit: max }, mustExist, next };
 }
 
 function add(items: Items, args: Args): Reply {
   const [, key = none] = args;
-  const { trim, isOnlyForOld, next } = trimOptions(args, 2);
+  const { trim, mustExist, next } = trimOptions(args, 2);
   const id = newIdOf(args[next]);
   const fields = args.slice(next + 1);
   if (fields.length === 0 || fields.length % 2 === 1) throw new CommandError(wrongArity("xadd"));
@@ -73,7 +73,7 @@ function add(items: Items, args: Args): Reply {
     throw new CommandError("ERR The ID specified in XADD must be greater than 0-0");
   }
   const present = openStream(items, key);
-  if (present === undefined && isOnlyForOld) return null;
+  if (present === undefined && mustExist) return null;
   const stream = present ?? newStream(items);
   const added = stream.add(id, fields, items.wall);
   if (trim !== undefined) stream.trim(trim);
@@ -83,8 +83,8 @@ function add(items: Items, args: Args): Reply {
 
 function trimTo(items: Items, args: Args): Reply {
   const [, key = none] = args;
-  const { trim, next, isOnlyForOld } = trimOptions(args, 2);
-  if (trim === undefined || next < args.length || isOnlyForOld) {
+  const { trim, next, mustExist } = trimOptions(args, 2);
+  if (trim === undefined || next < args.length || mustExist) {
     throw new CommandError(syntaxError);
   }
   const stream = openStream(items, key);

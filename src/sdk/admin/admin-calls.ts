@@ -8,7 +8,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { failureOf } from "../call/call-failure.js";
 import { queryPeers } from "../call/hedged.js";
 import { type BackoffOptions, nextDelay } from "../call/retry-policy.js";
-import { type CallPool, callUnary, checkArrival, type UnaryMethod } from "../call/unary-call.js";
+import { type CallPool, callUnary, checkRoundTrip, type UnaryMethod } from "../call/unary-call.js";
 import { timeoutOf } from "../call-options.js";
 import type { Router } from "../map/router.js";
 import type { AdminOptions } from "./admin-options.js";
@@ -55,21 +55,21 @@ export class AdminCalls {
   }
 
   /** Queries the nodes in turn and returns the first successful response. */
-  async ask<Request extends object, Reply extends object>(
+  async query<Request extends object, Reply extends object>(
     method: UnaryMethod<Request, Reply>,
     request: Request,
     options: AdminOptions,
-    askOthersMs = hedgeMs,
+    hedgeAfterMs = hedgeMs,
   ): Promise<Reply> {
-    checkArrival(method, request);
+    checkRoundTrip(method, request);
     const { pool, router, now, settings } = this.#parts;
     const reply = await queryPeers(
       (address, timeoutMs, signal) =>
         callUnary(method, request, { pool, address, timeoutMs, signal }),
       {
         addresses: router.addresses,
-        hedgeMs: askOthersMs,
-        timeoutMs: waitOf(options, settings),
+        hedgeMs: hedgeAfterMs,
+        timeoutMs: checkedTimeout(options, settings),
         now,
         signal: options.signal,
       },
@@ -80,7 +80,7 @@ export class AdminCalls {
   }
 
   /** Sends a request to one node at a time, and retries transient errors. */
-  retried<Request, Reply>(
+  callWithRetry<Request, Reply>(
     method: UnaryMethod<Request, Reply>,
     request: Request,
     options: AdminOptions,
@@ -97,7 +97,7 @@ export class AdminCalls {
     request: Request,
     options: AdminOptions,
   ): Promise<ChangeView> {
-    checkArrival(method, { ...request, requestId: "", basisIndex: 0 });
+    checkRoundTrip(method, { ...request, requestId: "", basisIndex: 0 });
     return this.submit(method, request, options);
   }
 
@@ -109,10 +109,10 @@ export class AdminCalls {
   ): Promise<ChangeView> {
     const { pool } = this.#parts;
     const requestId = options.requestId ?? randomBytes(16).toString("hex");
-    checkArrival(method, { requestId } as never);
+    checkRoundTrip(method, { requestId } as never);
     const { address: first, basisIndex } = await this.#basis(options);
     const identified = { ...request, requestId, basisIndex };
-    const silent = () => this.#silent(options);
+    const silent = () => this.#unresponsiveAddresses(options);
     const how = { options, tryMs: changeTryMs, first, silent };
     return this.repeat(how, async (address, timeoutMs) => {
       const target = { pool, address, timeoutMs, signal: options.signal };
@@ -130,7 +130,7 @@ export class AdminCalls {
     const { addresses } = router;
     const lastLeader = this.#leader;
     const order = lastLeader === undefined ? addresses : [...new Set([lastLeader, ...addresses])];
-    const any = await this.#basisAt(order, waitOf(options, settings), options);
+    const any = await this.#basisAt(order, checkedTimeout(options, settings), options);
     this.#leader = any.leader === "" ? undefined : router.addressOf(any.leader);
     if (this.#leader === undefined || any.node === any.leader) return any;
     try {
@@ -143,9 +143,9 @@ export class AdminCalls {
   }
 
   /** The addresses of unresponsive nodes; empty if the status is unavailable. */
-  async #silent(options: AdminOptions): Promise<readonly string[]> {
+  async #unresponsiveAddresses(options: AdminOptions): Promise<readonly string[]> {
     try {
-      const { nodes } = clusterStatusOf(await this.ask(admin.getStatus, {}, options));
+      const { nodes } = clusterStatusOf(await this.query(admin.getStatus, {}, options));
       return nodes.filter(({ pid }) => pid === null).map(({ address }) => address);
     } catch {
       return [];
@@ -182,7 +182,7 @@ export class AdminCalls {
   ): Promise<Result> {
     const { router, now, sleep, settings, backoff } = this.#parts;
     const { options, tryMs } = how;
-    const deadline = now() + waitOf(options, settings);
+    const deadline = now() + checkedTimeout(options, settings);
     let silent = new Set<string>();
     const tried = new Set<string>();
     let uncertain = false;
@@ -201,9 +201,9 @@ export class AdminCalls {
         const lastStart = deadline - tryMsMin;
         const { attemptsMax } = settings;
         const input = { attempt, attemptsMax, now: now(), deadline: lastStart };
-        const again = repeatable(error) && !options.signal?.aborted;
+        const again = isRetryable(error) && !options.signal?.aborted;
         const delay = again ? nextDelay(input, backoff) : undefined;
-        if (delay === undefined) throw final(again ? (refusal ?? error) : error, uncertain);
+        if (delay === undefined) throw finalError(again ? (refusal ?? error) : error, uncertain);
         if (attempt === 1 && answered && how.silent) silent = new Set(await how.silent());
         const others = router.addresses.filter((one) => !silent.has(one));
         if (tried.size >= others.length - 1) tried.clear();
@@ -215,18 +215,18 @@ export class AdminCalls {
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT if the caller's timeout is not positive */
-export function waitOf(options: AdminOptions, settings: AdminParts["settings"]): number {
+export function checkedTimeout(options: AdminOptions, settings: AdminParts["settings"]): number {
   return Math.min(timeoutOf(options) ?? settings.timeoutMs, timeoutMsMax);
 }
 
 /** Whether to retry. A CONFLICT returned by a node is for an operator to resolve. */
-function repeatable(error: CacheError): boolean {
+function isRetryable(error: CacheError): boolean {
   if (!error.retryable) return false;
   return error.code !== "CONFLICT" || failureOf(error) === undefined;
 }
 
 /** INDETERMINATE once any attempt may have taken effect; otherwise the last error. */
-function final(error: CacheError, uncertain: boolean): CacheError {
+function finalError(error: CacheError, uncertain: boolean): CacheError {
   if (!uncertain || error.outcome === "indeterminate") return error;
   const text = `the change may or may not have been applied: ${error.message}`;
   return new CacheError("INDETERMINATE", text, { cause: error, details: error.details });

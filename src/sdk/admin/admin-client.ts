@@ -9,7 +9,7 @@ import {
 } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
-import { callUnary, checkArrival } from "../call/unary-call.js";
+import { callUnary, checkRoundTrip } from "../call/unary-call.js";
 import { type Key, keyBytes } from "../item-fields.js";
 import { type ClusterSettingsView, clusterSettingsOf } from "../map/cluster-view.js";
 import { nodeStateNumber } from "../map/wire-records.js";
@@ -21,7 +21,7 @@ import {
   type LinkView,
   linkViewOf,
 } from "../receipt.js";
-import { AdminCalls, type AdminParts, waitOf } from "./admin-calls.js";
+import { AdminCalls, type AdminParts, checkedTimeout } from "./admin-calls.js";
 import type { AdminOptions } from "./admin-options.js";
 import {
   type ChangeView,
@@ -64,7 +64,7 @@ import {
 } from "./origin-view.js";
 import { PolicyAdmin } from "./policy-admin.js";
 import { type RegionsView, regionsOf } from "./region-view.js";
-import { type SettingValues, settingTexts } from "./setting-values.js";
+import { type SettingValues, settingStrings } from "./setting-values.js";
 import { UserAdmin } from "./user-admin.js";
 
 /** Options of changes that support a dry run. */
@@ -103,12 +103,12 @@ export class AdminClient {
 
   /** Returns an overview of the cluster's health. Works even without a Raft leader. */
   async status(options: AdminOptions = {}): Promise<ClusterStatus> {
-    return clusterStatusOf(await this.#calls.ask(admin.getStatus, {}, options));
+    return clusterStatusOf(await this.#calls.query(admin.getStatus, {}, options));
   }
 
   /** Lists all nodes, sorted by id. */
   async nodes(options: AdminOptions = {}): Promise<readonly NodeView[]> {
-    const reply = await this.#calls.ask(admin.listNodes, {}, options);
+    const reply = await this.#calls.query(admin.listNodes, {}, options);
     return nodeViewsOf(reply.nodes as cache.v1.NodeStatus[]);
   }
 
@@ -117,7 +117,7 @@ export class AdminClient {
     ids: readonly number[] = [],
     options: AdminOptions = {},
   ): Promise<readonly ShardStatus[]> {
-    const reply = await this.#calls.ask(admin.listShards, { ids: [...ids] }, options);
+    const reply = await this.#calls.query(admin.listShards, { ids: [...ids] }, options);
     return reply.shards.map(shardStatusOf).sort((a, b) => a.record.id - b.record.id);
   }
 
@@ -156,7 +156,7 @@ export class AdminClient {
     options: AdminOptions = {},
   ): Promise<RebalanceView> {
     const { shard, from = "", to } = move;
-    return rebalanceViewOf(await this.#calls.ask(admin.planMove, { shard, from, to }, options));
+    return rebalanceViewOf(await this.#calls.query(admin.planMove, { shard, from, to }, options));
   }
 
   /** Starts splitting a shard before slot `at` (default: the middle). `id` is the operation. */
@@ -205,7 +205,7 @@ export class AdminClient {
     options: AdminOptions = {},
   ): Promise<RebalanceView> {
     return rebalanceViewOf(
-      await this.#calls.ask(admin.planRebalance, { onto: plan.onto ?? "" }, options),
+      await this.#calls.query(admin.planRebalance, { onto: plan.onto ?? "" }, options),
     );
   }
 
@@ -227,7 +227,7 @@ export class AdminClient {
     options: AdminOptions = {},
   ): Promise<readonly OperationView[]> {
     const request = { ended: wanted.ended ?? false, ids: [...(wanted.ids ?? [])] };
-    const reply = await this.#calls.ask(admin.listOperations, request, options);
+    const reply = await this.#calls.query(admin.listOperations, request, options);
     return reply.operations.map(operationViewOf);
   }
 
@@ -245,7 +245,7 @@ export class AdminClient {
 
   /** Lists all namespaces, sorted by name. */
   async namespaces(options: AdminOptions = {}): Promise<readonly NamespaceView[]> {
-    const reply = await this.#calls.ask(admin.listNamespaces, {}, options);
+    const reply = await this.#calls.query(admin.listNamespaces, {}, options);
     return reply.namespaces.map(namespaceViewOf).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
@@ -254,7 +254,7 @@ export class AdminClient {
    * @throws {CacheError} UNKNOWN_NAMESPACE if it does not exist
    */
   async namespace(name: string, options: AdminOptions = {}): Promise<NamespaceView> {
-    return namespaceViewOf(await this.#calls.ask(admin.getNamespace, { name }, options));
+    return namespaceViewOf(await this.#calls.query(admin.getNamespace, { name }, options));
   }
 
   /**
@@ -266,7 +266,7 @@ export class AdminClient {
     options: AdminOptions = {},
   ): Promise<NamespaceStatsReport> {
     const { name = "", byShard = false } = question;
-    const reply = await this.#calls.ask(admin.getNamespaceStats, { name, byShard }, options);
+    const reply = await this.#calls.query(admin.getNamespaceStats, { name, byShard }, options);
     const stats = reply.stats.map(namespaceStatsViewOf);
     const regions = reply.regions.map(regionStatsViewOf);
     return { stats, silentNodes: reply.silentNodes, regions };
@@ -278,7 +278,7 @@ export class AdminClient {
    */
   async describeItem(namespace: string, key: Key, options: AdminOptions = {}): Promise<ItemView> {
     const request = { namespace, key: keyBytes(key) };
-    const { type, tags, length, elements } = await this.#calls.retried(
+    const { type, tags, length, elements } = await this.#calls.callWithRetry(
       admin.describeItem,
       request,
       options,
@@ -300,7 +300,7 @@ export class AdminClient {
 
   /** Lists hot keys, which take a large share of their node's capacity, heaviest first. */
   async hotKeys(options: AdminOptions = {}): Promise<HotKeysReport> {
-    const { keys, silentNodes } = await this.#calls.ask(admin.listHotKeys, {}, options);
+    const { keys, silentNodes } = await this.#calls.query(admin.listHotKeys, {}, options);
     return { keys: keys.map(hotKeyViewOf), silentNodes };
   }
 
@@ -310,7 +310,7 @@ export class AdminClient {
     config: SettingValues,
     options: ChangeOptions = {},
   ): Promise<ChangeView> {
-    const request = { name, config: settingTexts(config), dryRun: options.dryRun ?? false };
+    const request = { name, config: settingStrings(config), dryRun: options.dryRun ?? false };
     return this.#calls.change(admin.createNamespace, request, options);
   }
 
@@ -321,7 +321,7 @@ export class AdminClient {
     options: ChangeOptions & { readonly expectVersion?: number | undefined } = {},
   ): Promise<ChangeView> {
     const { dryRun = false, expectVersion = 0 } = options;
-    const request = { name, config: settingTexts(config), dryRun, expectVersion };
+    const request = { name, config: settingStrings(config), dryRun, expectVersion };
     return this.#calls.change(admin.setNamespace, request, options);
   }
 
@@ -355,7 +355,7 @@ export class AdminClient {
     options: AdminOptions & { readonly wait?: boolean | undefined } = {},
   ): Promise<ChangeView> {
     const { now, settings } = this.#parts;
-    const deadline = now() + waitOf(options, settings);
+    const deadline = now() + checkedTimeout(options, settings);
     const change = await this.#calls.change(admin.flushNamespace, { name }, options);
     if (options.wait === false) return change;
     try {
@@ -380,7 +380,7 @@ export class AdminClient {
    * @throws {CacheError} DEADLINE_EXCEEDED on timeout
    */
   async waitEffective(name: string, version: number, options: AdminOptions = {}): Promise<void> {
-    checkArrival(admin.waitEffective, { name, version });
+    checkRoundTrip(admin.waitEffective, { name, version });
     const late = `timed out waiting for shards to apply version ${version} of namespace ${name}`;
     try {
       await this.#calls.repeat({ options, tryMs: waitTryMs }, async (address, timeoutMs) => {
@@ -400,7 +400,7 @@ export class AdminClient {
   history(limit?: number, options?: HistoryOptions): Promise<readonly HistoryView[]>;
   async history(limit = 0, options: HistoryOptions = {}): Promise<readonly HistoryView[]> {
     const { afterIndex = 0 } = options;
-    const reply = await this.#calls.ask(admin.listHistory, { limit, afterIndex }, options);
+    const reply = await this.#calls.query(admin.listHistory, { limit, afterIndex }, options);
     return reply.rows.map(historyViewOf);
   }
 
@@ -411,19 +411,19 @@ export class AdminClient {
    */
   async traceInvalidation(id: string, options: AdminOptions = {}): Promise<InvalidationTrace> {
     return invalidationTraceOf(
-      await this.#calls.ask(invalidationServiceDefinition.trace, { id }, options),
+      await this.#calls.query(invalidationServiceDefinition.trace, { id }, options),
     );
   }
 
   /** Lists the links from this cluster to others, with their lag. */
   async links(options: AdminOptions = {}): Promise<readonly LinkView[]> {
-    const { links } = await this.#calls.ask(invalidationServiceDefinition.listLinks, {}, options);
+    const { links } = await this.#calls.query(invalidationServiceDefinition.listLinks, {}, options);
     return links.map(linkViewOf);
   }
 
   /** Lists the links from other clusters to this one. */
   async incomingLinks(options: AdminOptions = {}): Promise<readonly IncomingLinkView[]> {
-    const reply = await this.#calls.ask(invalidationServiceDefinition.listLinks, {}, options);
+    const reply = await this.#calls.query(invalidationServiceDefinition.listLinks, {}, options);
     return reply.incoming.map(incomingLinkViewOf);
   }
 
@@ -447,14 +447,14 @@ export class AdminClient {
    * Sends a link worker's heartbeat to its target.
    * @internal
    */
-  linkHeartbeat(beat: Heartbeat, options: AdminOptions): Promise<HeartbeatReply> {
-    const request = { ...beat, rejected: [...beat.rejected] };
-    return this.#calls.retried(invalidationServiceDefinition.linkHeartbeat, request, options);
+  linkHeartbeat(heartbeat: Heartbeat, options: AdminOptions): Promise<HeartbeatReply> {
+    const request = { ...heartbeat, rejected: [...heartbeat.rejected] };
+    return this.#calls.callWithRetry(invalidationServiceDefinition.linkHeartbeat, request, options);
   }
 
   /** Lists the connected origin workers, sorted by name. */
   async originWorkers(options: AdminOptions = {}): Promise<readonly OriginWorkerView[]> {
-    const { workers } = await this.#calls.ask(origins.listWorkers, {}, options);
+    const { workers } = await this.#calls.query(origins.listWorkers, {}, options);
     return workers.map(originWorkerViewOf).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
@@ -468,9 +468,9 @@ export class AdminClient {
     { sample, ...options }: AdminOptions & { readonly sample: number },
   ): Promise<InspectionView> {
     const request = { namespace, sample };
-    checkArrival(origins.inspect, request);
+    checkRoundTrip(origins.inspect, request);
     const { pool, settings } = this.#parts;
-    const timeoutMs = waitOf({ timeoutMs: inspectionMs, ...options }, settings);
+    const timeoutMs = checkedTimeout({ timeoutMs: inspectionMs, ...options }, settings);
     return this.#calls.repeat(
       { options: { ...options, timeoutMs }, tryMs: timeoutMs },
       (address, ms) => {
@@ -488,7 +488,7 @@ export class AdminClient {
     namespace: string,
     options: AdminOptions = {},
   ): Promise<readonly FailedItemView[]> {
-    return failedItemViewsOf(await this.#calls.ask(origins.listFailed, { namespace }, options));
+    return failedItemViewsOf(await this.#calls.query(origins.listFailed, { namespace }, options));
   }
 
   /**
@@ -503,9 +503,11 @@ export class AdminClient {
   ): Promise<readonly FailedItemView[]> {
     const { action, keys = [] } = settled;
     const request = { namespace, keys: keys.map(utf8), drop: action === "drop" };
-    checkArrival(origins.settleFailed, { namespace, drop: request.drop });
+    checkRoundTrip(origins.settleFailed, { namespace, drop: request.drop });
     // Not hedged: a second node would find nothing left to retry or drop.
-    return failedItemViewsOf(await this.#calls.retried(origins.settleFailed, request, options));
+    return failedItemViewsOf(
+      await this.#calls.callWithRetry(origins.settleFailed, request, options),
+    );
   }
 
   /** Returns up to `count` keys of live items, sampled at random from all shards. */
@@ -514,12 +516,12 @@ export class AdminClient {
     count: number,
     options: AdminOptions = {},
   ): Promise<readonly Uint8Array[]> {
-    return (await this.#calls.ask(origins.sampleKeys, { namespace, count }, options)).keys;
+    return (await this.#calls.query(origins.sampleKeys, { namespace, count }, options)).keys;
   }
 
   /** Lists the failovers that may have lost writes. */
   async losses(options: AdminOptions = {}): Promise<readonly LossView[]> {
-    const reply = await this.#calls.ask(admin.listLosses, {}, options);
+    const reply = await this.#calls.query(admin.listLosses, {}, options);
     return reply.losses.map(lossViewOf);
   }
 
@@ -540,18 +542,18 @@ export class AdminClient {
   ): Promise<void> {
     const { add = [], remove = [], force = false, lead = "" } = change;
     const request = { add: [...add], remove: [...remove], force, lead };
-    checkArrival(admin.changeVoters, request);
-    await this.#calls.retried(admin.changeVoters, request, options);
+    checkRoundTrip(admin.changeVoters, request);
+    await this.#calls.callWithRetry(admin.changeVoters, request, options);
   }
 
   /** Returns the cluster-wide settings and the cluster version. */
   async cluster(options: AdminOptions = {}): Promise<ClusterSettingsView> {
-    return clusterSettingsOf(await this.#calls.ask(admin.getCluster, {}, options));
+    return clusterSettingsOf(await this.#calls.query(admin.getCluster, {}, options));
   }
 
   /** Lists the regions and the settings for region failover. */
   async regions(options: AdminOptions = {}): Promise<RegionsView> {
-    return regionsOf(await this.#calls.ask(admin.listRegions, {}, options));
+    return regionsOf(await this.#calls.query(admin.listRegions, {}, options));
   }
 
   /**
@@ -559,7 +561,7 @@ export class AdminClient {
    * `auto_upgrade: "off"`; in a multi-region cluster also `home: "eu"` or `survive: "region"`.
    */
   async setCluster(settings: SettingValues, options: ChangeOptions = {}): Promise<ChangeView> {
-    const request = { settings: settingTexts(settings), dryRun: options.dryRun ?? false };
+    const request = { settings: settingStrings(settings), dryRun: options.dryRun ?? false };
     return this.#calls.change(admin.setCluster, request, options);
   }
 
@@ -576,13 +578,13 @@ export class AdminClient {
 
   /** Returns a backup of the control state for `cachectl raft recover`. It contains no items. */
   async backUpCluster(options: AdminOptions = {}): Promise<Uint8Array> {
-    return (await this.#calls.ask(admin.backUpCluster, {}, options)).content;
+    return (await this.#calls.query(admin.backUpCluster, {}, options)).content;
   }
 
   /** Returns the Raft status of the node at this address. */
   async raftStatus(address: string, options: AdminOptions = {}): Promise<RaftView> {
     const { pool, settings } = this.#parts;
-    const timeoutMs = waitOf(options, settings);
+    const timeoutMs = checkedTimeout(options, settings);
     const target = { pool, address, timeoutMs, signal: options.signal };
     return raftViewOf(await callUnary(admin.raftStatus, {}, target));
   }
@@ -596,7 +598,7 @@ export class AdminClient {
     options: AdminOptions = {},
   ): Promise<{ readonly inEffect: readonly string[]; readonly needRestart: readonly string[] }> {
     const { pool, settings } = this.#parts;
-    const timeoutMs = waitOf(options, settings);
+    const timeoutMs = checkedTimeout(options, settings);
     const target = { pool, address, timeoutMs, signal: options.signal };
     const { inEffect, needRestart } = await callUnary(admin.reloadNode, {}, target);
     return { inEffect, needRestart };

@@ -6,7 +6,7 @@ import type { Policy, PolicyChange, PolicyUser } from "../../model/policy.js";
 import type { AdminCalls } from "./admin-calls.js";
 import type { AdminOptions } from "./admin-options.js";
 import type { ChangeView } from "./admin-view.js";
-import { settingTexts } from "./setting-values.js";
+import { settingStrings } from "./setting-values.js";
 
 /** Options of `diff` and `apply`. */
 export type PolicyOptions = AdminOptions & {
@@ -37,7 +37,7 @@ export class PolicyAdmin {
   /** Returns the current policy. `users: false` omits that section. */
   async export(options: AdminOptions & { readonly users?: boolean } = {}): Promise<Policy> {
     const includeUsers = options.users ?? true;
-    const reply = await this.#calls.retried(admin.exportPolicy, { includeUsers }, options);
+    const reply = await this.#calls.callWithRetry(admin.exportPolicy, { includeUsers }, options);
     const namespaces = reply.namespaces.map(({ name, settings }) => {
       return { name: name ?? "", settings: { ...settings } };
     });
@@ -49,7 +49,11 @@ export class PolicyAdmin {
 
   /** Returns what {@link apply} would change, or rejects as it would. */
   async diff(policy: Policy, options: PolicyOptions = {}): Promise<readonly PolicyChange[]> {
-    const reply = await this.#calls.retried(admin.diffPolicy, requestOf(policy, options), options);
+    const reply = await this.#calls.callWithRetry(
+      admin.diffPolicy,
+      requestOf(policy, options),
+      options,
+    );
     for (const warning of reply.warnings) options.onWarning?.(warning);
     return (reply.changes as PolicyChange[]).map(({ kind, name, action, fields }) => {
       return {
@@ -74,9 +78,9 @@ function requestOf(
 ): cache.v1.ApplyPolicyRequest.$Properties {
   return {
     policy: {
-      cluster: settingTexts(cluster),
+      cluster: settingStrings(cluster),
       namespaces: (namespaces ?? []).map(({ name, settings }) => {
-        return { name, settings: settingTexts(settings) };
+        return { name, settings: settingStrings(settings) };
       }),
       users: (users ?? []).map(({ name, grants }) => ({ name, grants: [...grants] })),
     },

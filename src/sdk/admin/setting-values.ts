@@ -6,7 +6,7 @@ import { CacheError } from "../../model/cache-error.js";
 export type SettingValues = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** @throws {CacheError} INVALID_ARGUMENT naming a setting whose value has another type */
-export function settingTexts(settings: SettingValues = {}): Record<string, string> {
+export function settingStrings(settings: SettingValues = {}): Record<string, string> {
   const given = Object.entries({ ...settings }).filter(([, value]) => value !== undefined);
   for (const [name, value] of given) {
     if (["string", "number", "boolean"].includes(typeof value)) continue;

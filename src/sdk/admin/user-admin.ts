@@ -47,7 +47,7 @@ export class UserAdmin {
 
   /** Lists all users, sorted by name. */
   async list(options: AdminOptions = {}): Promise<readonly UserView[]> {
-    const reply = await this.#parts.ask(admin.listUsers, {}, options);
+    const reply = await this.#parts.query(admin.listUsers, {}, options);
     return reply.users.map(userViewOf);
   }
 

@@ -73,7 +73,7 @@ export function errorOfCall(error: ServiceError, address: string): CacheError {
 
 /** The error for requests still pending when a stream or call closed. */
 export function errorOfCloseStatus(closeStatus: CloseStatus, address: string): CacheError {
-  const described = describedError(closeStatus.error);
+  const described = decodeError(closeStatus.error);
   if (described !== undefined) return described;
   const text = closeStatus.details;
   if (text.startsWith(unsentPrefix) && closeStatus.code === status.UNAVAILABLE) {
@@ -158,7 +158,7 @@ export function unreadableError(error: unknown): CacheError {
 }
 
 /** Decodes a cache.v1.Error; undefined if it is missing or malformed. */
-function describedError(bytes: Uint8Array | undefined): CacheError | undefined {
+function decodeError(bytes: Uint8Array | undefined): CacheError | undefined {
   if (bytes === undefined) return undefined;
   try {
     return errorOfMessage(cache.v1.Error.decode(bytes));

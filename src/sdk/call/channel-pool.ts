@@ -35,7 +35,7 @@ const channelOptions = {
   "grpc.use_local_subchannel_pool": 1,
 } as const;
 
-export type ChannelTerms = {
+export type ChannelSettings = {
   /** Whether to use the proxy configured in the environment. */
   readonly proxy: boolean;
   /** Undefined means no TLS. */
@@ -48,7 +48,7 @@ export type ChannelTerms = {
 const rotations = new WeakMap<Client, () => boolean>();
 
 /** Creates a channel that never reconnects automatically. */
-export function channelTo(address: string, { proxy, secure, signal }: ChannelTerms): Client {
+export function channelTo(address: string, { proxy, secure, signal }: ChannelSettings): Client {
   const client = new Client(
     targetOf(address, abortableScheme),
     secure?.credentialsFor(address) ?? credentials.createInsecure(),
@@ -246,7 +246,7 @@ export class ChannelPool {
   }
 
   /** Registers a call, so that `close` can cancel it. */
-  began(call: Cancellable): void {
+  trackCall(call: Cancellable): void {
     this.#calls.add(call);
   }
 
@@ -281,7 +281,7 @@ export class ChannelPool {
       const state = channel.getConnectivityState(false);
       if (state === connectivityState.READY) link.failures = 0;
       else if (state === connectivityState.CONNECTING) this.#limit(link);
-      else this.#lost(link, state);
+      else this.#onDisconnected(link, state);
       this.#watch(link);
     });
   }
@@ -290,13 +290,13 @@ export class ChannelPool {
     const late = (): void => {
       if (this.#links.get(link.address) !== link) return;
       const state = link.client.getChannel().getConnectivityState(false);
-      if (state === connectivityState.CONNECTING) this.#lost(link, state);
+      if (state === connectivityState.CONNECTING) this.#onDisconnected(link, state);
     };
     setTimeout(late, connectMsMax).unref();
   }
 
   /** Reconnects to a cluster member after the backoff, even if no request needs it. */
-  #lost(link: Link, state: connectivityState): void {
+  #onDisconnected(link: Link, state: connectivityState): void {
     const { health, now, isMember } = this.#parts;
     const { address } = link;
     const at = now();

@@ -9,7 +9,7 @@ export type DetourParts = {
 };
 
 /** Milliseconds between pings of a bypassed primary. */
-const requestMs = 1000;
+const probeIntervalMs = 1000;
 
 type Detour = { readonly via: string; requestedAt: number };
 
@@ -30,7 +30,7 @@ export class Detours {
   to(primary: string | undefined): string | undefined {
     const detour = primary === undefined ? undefined : this.#detours.get(primary);
     if (primary === undefined || detour === undefined) return undefined;
-    this.#ask(primary, detour);
+    this.#probe(primary, detour);
     return detour.via;
   }
 
@@ -55,9 +55,9 @@ export class Detours {
   }
 
   /** Pings the primary in the background, and removes the detour once it responds. */
-  #ask(primary: string, detour: Detour): void {
+  #probe(primary: string, detour: Detour): void {
     const { now, answers } = this.#parts;
-    if (now() - detour.requestedAt < requestMs) return;
+    if (now() - detour.requestedAt < probeIntervalMs) return;
     detour.requestedAt = now();
     void answers(primary).then((isBack) => {
       if (isBack && this.#detours.get(primary) === detour) this.#detours.delete(primary);

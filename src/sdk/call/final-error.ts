@@ -5,7 +5,7 @@ import { failureOf } from "./call-failure.js";
 import { isMutation, type OperationKind } from "./operation.js";
 
 /** An operation that ended without a response. */
-export type EndedCourse = {
+export type FailedOperation = {
   readonly kind: OperationKind;
   readonly attempts: number;
   /** Whether an attempt may have taken effect. */
@@ -18,14 +18,14 @@ export type EndedCourse = {
  * A write is indeterminate if any of its attempts was. Otherwise a node's rejection is reported
  * first, since it is more informative than a timeout.
  */
-export function finalError(failure: CacheError, ended: EndedCourse): CacheError {
+export function finalError(failure: CacheError, ended: FailedOperation): CacheError {
   const error = errorOf(failure, ended);
   // The error came from a timer or socket, so its stack trace would only clutter logs.
   error.stack = String(error);
   return error;
 }
 
-function errorOf(failure: CacheError, ended: EndedCourse): CacheError {
+function errorOf(failure: CacheError, ended: FailedOperation): CacheError {
   const { kind, attempts, uncertain, refusal } = ended;
   const after = attempts <= 1 ? "" : ` (after ${attempts} attempts)`;
   const options = { cause: failure, details: failure.details };

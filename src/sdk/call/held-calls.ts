@@ -13,7 +13,7 @@ type Listener = Parameters<RawCall["start"]>[1];
 /** The longest delay that a Node.js timer supports. */
 const timerMsMax = 2 ** 31 - 1;
 
-export class HeldCall implements RawCall {
+export class BufferedCall implements RawCall {
   #call: RawCall | undefined;
   /** A gRPC stream writes its next message only after the previous write's callback. */
   #queued: ((call: RawCall) => void)[] = [];
@@ -95,7 +95,7 @@ export class HeldCall implements RawCall {
   }
 }
 
-export class HeldStream implements FrameStream {
+export class BufferedStream implements FrameStream {
   readonly #onClosed: () => void;
   #stream: FrameStream | undefined;
   #listener: FrameListener | undefined;

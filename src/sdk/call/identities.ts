@@ -36,7 +36,7 @@ export class Identities {
   }
 
   /** Queries the node. A failure is reported as for a call that waited and was never sent. */
-  ask(address: string): Promise<Identity | CloseStatus> {
+  query(address: string): Promise<Identity | CloseStatus> {
     const pool = this.#pool;
     if (pool.isClosed) return Promise.resolve(unsentCloseStatus("this client is closed"));
     const client = pool.channel(address);
@@ -73,7 +73,7 @@ export class Identities {
           }
         },
       );
-      this.#pool.began(call);
+      this.#pool.trackCall(call);
     });
   }
 

@@ -15,7 +15,7 @@ import { checkedKey, type Key } from "../item-fields.js";
 export type ItemBytes = Encoded & { readonly slot: Slot };
 
 /** One pending call retains a whole chunk. Items above a quarter of this size get their own. */
-const pieceBytes = 16 * 1024;
+const chunkBytes = 16 * 1024;
 /** Space for the protobuf tags and lengths of two fields. */
 const headerBytes = 12;
 /** The largest length that fits in a one-byte varint. */
@@ -24,9 +24,9 @@ const shortMax = 127;
 const keyField = 0x12;
 const valueField = 0x1a;
 
-type Piece = { readonly bytes: Uint8Array; readonly view: DataView; used: number };
+type Chunk = { readonly bytes: Uint8Array; readonly view: DataView; used: number };
 
-let shared = pieceOf(0);
+let shared = newChunk(0);
 /** The results of {@link commonFields}; cleared when full. */
 const common = new Map<string, Encoded>();
 const commonMax = 1024;
@@ -34,22 +34,22 @@ const commonMax = 1024;
 /** @throws {CacheError} as `keyBytes` does */
 export function itemBytes(key: Key, value: Uint8Array = emptyBytes): ItemBytes {
   if (typeof key === "string" && key.length > 0 && key.length <= shortMax) {
-    const piece = roomFor(key.length + value.length);
-    const at = piece.used;
-    const slot = slotOfCopied(key, piece.bytes, at + 2);
+    const chunk = reserve(key.length + value.length);
+    const at = chunk.used;
+    const slot = slotOfCopied(key, chunk.bytes, at + 2);
     if (slot !== undefined) {
-      piece.view.setUint16(at, (keyField << 8) | key.length);
-      piece.used = at + 2 + key.length;
-      append(piece, valueField, value);
-      return { view: piece.view, at, length: piece.used - at, slot };
+      chunk.view.setUint16(at, (keyField << 8) | key.length);
+      chunk.used = at + 2 + key.length;
+      append(chunk, valueField, value);
+      return { view: chunk.view, at, length: chunk.used - at, slot };
     }
   }
   const bytes = checkedKey(key);
-  const piece = roomFor(bytes.length + value.length);
-  const at = piece.used;
-  append(piece, keyField, bytes);
-  append(piece, valueField, value);
-  return { view: piece.view, at, length: piece.used - at, slot: slotOf(bytes) };
+  const chunk = reserve(bytes.length + value.length);
+  const at = chunk.used;
+  append(chunk, keyField, bytes);
+  append(chunk, valueField, value);
+  return { view: chunk.view, at, length: chunk.used - at, slot: slotOf(bytes) };
 }
 
 /** Encodes the fields shared by a namespace's calls: its name and, for sets, the client id. */
@@ -65,21 +65,21 @@ export function commonFields(namespace: string, clientId = ""): Encoded {
   return fields;
 }
 
-function append(piece: Piece, key: number, bytes: Uint8Array): void {
+function append(chunk: Chunk, key: number, bytes: Uint8Array): void {
   if (bytes.length === 0) return;
-  const at = putUint(piece.view, piece.used, key, bytes.length);
-  piece.bytes.set(bytes, at);
-  piece.used = at + bytes.length;
+  const at = putUint(chunk.view, chunk.used, key, bytes.length);
+  chunk.bytes.set(bytes, at);
+  chunk.used = at + bytes.length;
 }
 
-function roomFor(contentBytes: number): Piece {
+function reserve(contentBytes: number): Chunk {
   const bytes = contentBytes + headerBytes;
-  if (bytes > pieceBytes / 4) return pieceOf(bytes);
-  if (shared.used + bytes > shared.bytes.length) shared = pieceOf(pieceBytes);
+  if (bytes > chunkBytes / 4) return newChunk(bytes);
+  if (shared.used + bytes > shared.bytes.length) shared = newChunk(chunkBytes);
   return shared;
 }
 
-function pieceOf(length: number): Piece {
+function newChunk(length: number): Chunk {
   const bytes = Buffer.allocUnsafeSlow(length);
   return { bytes, view: viewOf(bytes), used: 0 };
 }

@@ -4,14 +4,14 @@
 import type { FrameWriter } from "../../wire/frame-writer.js";
 import type { AttemptFields } from "../../wire/request-frames.js";
 import { Attempt, type AttemptOwner } from "./attempt.js";
-import { type Operation, writeWhole } from "./operation.js";
+import { type Operation, writeGenerated } from "./operation.js";
 
-const nothing: Operation = {
+const emptyOperation: Operation = {
   kind: "get",
   slot: 0 as Operation["slot"],
   requestSeq: 0,
   anyReplica: false,
-  write: (to: FrameWriter, { tag }: AttemptFields) => writeWhole(to, { tag }),
+  write: (to: FrameWriter, { tag }: AttemptFields) => writeGenerated(to, { tag }),
   read: () => undefined,
 };
 
@@ -43,7 +43,7 @@ export class LivenessProbe implements AttemptOwner {
   ask(now: number): Attempt {
     this.#requested = true;
     const route = { address: this.#address, epoch: 0, settled: true };
-    return new Attempt(this, nothing, route, now, now + this.#timeoutMs);
+    return new Attempt(this, emptyOperation, route, now, now + this.#timeoutMs);
   }
 
   answered(): void {

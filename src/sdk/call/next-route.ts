@@ -69,7 +69,7 @@ function replicaRoute(
 ): Route | undefined {
   const near = router.nearest(slot, tried, at);
   // Other nodes in this region would have to forward the read to the remote primary.
-  if (spreads !== true || (near !== undefined && router.isFar(slot))) return near;
+  if (spreads !== true || (near !== undefined && router.isRemote(slot))) return near;
   return router.lessBusy(slot, tried, at, (address) => streams.openAt?.(address) ?? 0);
 }
 

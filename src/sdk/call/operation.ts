@@ -152,7 +152,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
     from.at = result.at;
     if (this.#sentSequence !== undefined)
       this.#replicaRead?.seen?.confirm(this.slot, this.#sentSequence);
-    if (!reply.readGet(from, result.end)) return this.#readWhole(from, result, node);
+    if (!reply.readGet(from, result.end)) return this.#readGenerated(from, result, node);
     if (reply.status !== GetResponse.Status.HIT) return this.#result(reply, undefined, node);
     if (reply.hotMs !== 0) this.#hot?.learn(this.#fields.key, this.slot, reply);
     const value = valueIn(from, reply, this.#codec);
@@ -161,7 +161,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
   }
 
   /** Reads a response with rare fields, for example one from another node. */
-  #readWhole(from: FrameReader, result: ResultFrame, node: string): Result {
+  #readGenerated(from: FrameReader, result: ResultFrame, node: string): Result {
     const whole = GetResponse.decode(from.buffer.subarray(result.at, result.end));
     reply.status = whole.status;
     reply.version = whole.version;
@@ -282,7 +282,7 @@ export class RareOperation<Kind extends keyof RareRequests, Result> implements O
     const { tag, deadlineMs, epoch, ackedUpTo, trace } = attempt;
     const acked = this.requestSeq === 0 ? {} : { ackedUpTo };
     const request = { [this.kind]: { epoch, ...acked, ...this.#request } };
-    writeWhole(to, { tag, deadlineMs, ...traced(trace), ...request });
+    writeGenerated(to, { tag, deadlineMs, ...traced(trace), ...request });
   }
 
   read(from: FrameReader, result: ResultFrame): Result {
@@ -316,7 +316,7 @@ function traced(trace: TraceContext | undefined): { readonly trace?: Uint8Array 
 }
 
 /** Encodes an operation with the generated codec. */
-export function writeWhole(
+export function writeGenerated(
   to: FrameWriter,
   operation: cache.v1.SessionOperation.$Properties,
 ): void {

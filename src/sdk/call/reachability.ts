@@ -18,7 +18,7 @@ export type ReachabilityParts = {
     readonly elsewhere: readonly string[];
   };
   /** Sends a request to any node. Rejects if none responds. */
-  readonly askAny: () => Promise<unknown>;
+  readonly pingAny: () => Promise<unknown>;
   /** Whether this node responds. Resolves within about a second. */
   readonly answers: (address: string) => Promise<boolean>;
   /** Records a responsive remote node as the relay for the unresponsive ones. */
@@ -47,7 +47,7 @@ export const alwaysReachable: Reachability = {
  */
 export const outageWaitMs = 100;
 /** Milliseconds without any response that count as an outage. A restart is shorter. */
-const silenceMs = 1000;
+const outageThresholdMs = 1000;
 const outageProbeMs = 500;
 const partitionProbeMs = 1000;
 /** Milliseconds for which a node's report of a partition is trusted. */
@@ -99,7 +99,7 @@ export class ClusterReachability {
     if (health.answeredAt > this.#silentSince) this.#silentSince = notSilent;
     if (health.answeredAt >= startedAt) return;
     this.#silentSince = Math.min(this.#silentSince, startedAt);
-    if (now() - this.#silentSince < silenceMs) return;
+    if (now() - this.#silentSince < outageThresholdMs) return;
     this.#isDown = true;
     this.#schedule();
   }
@@ -120,7 +120,7 @@ export class ClusterReachability {
     const remote = usable.filter((one) => nodes.elsewhere.includes(one));
     const isReached = at - this.#remoteReachedAt < 2 * partitionProbeMs;
     const isTrusted = !isReached && nodes.nearby.length > 0 && nodes.nearby.every(isUnusable);
-    if (remote.length > 0) this.#probeTogether(remote, at);
+    if (remote.length > 0) this.#probeConcurrently(remote, at);
     if (usable.length > 0 && !isTrusted) return false;
     this.#entry = address;
     this.#schedule();
@@ -163,7 +163,7 @@ export class ClusterReachability {
 
   async #probeAny(): Promise<void> {
     try {
-      await this.#parts.askAny();
+      await this.#parts.pingAny();
     } catch (error) {
       if (failureOf(error)?.kind !== "answered") return;
     }
@@ -183,15 +183,15 @@ export class ClusterReachability {
   }
 
   /** Without this, requests would discover the unreachable nodes one timeout at a time. */
-  #probeTogether(remote: readonly string[], at: number): void {
+  #probeConcurrently(remote: readonly string[], at: number): void {
     if (at - this.#remoteProbedAt < partitionProbeMs) return;
     this.#remoteProbedAt = at;
     const { health, answers, now } = this.#parts;
     let via: string | undefined;
     for (let count = 0; count < Math.min(concurrentProbesMax, remote.length); count++) {
       const address = remote[this.#turn++ % remote.length] ?? "";
-      void answers(address).then((isThere) => {
-        if (isThere) {
+      void answers(address).then((isReachable) => {
+        if (isReachable) {
           via ??= address;
           this.#remoteReached();
         } else health.silent(address, at, now());

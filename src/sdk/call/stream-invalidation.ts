@@ -9,7 +9,7 @@ import { whenAborted } from "../call-options.js";
 import { Attempt } from "./attempt.js";
 import { abortedError, silentError, unbegunError } from "./call-failure.js";
 import type { NodeStreams } from "./node-streams.js";
-import { expectField, type Operation, writeWhole } from "./operation.js";
+import { expectField, type Operation, writeGenerated } from "./operation.js";
 import type { CallTarget } from "./unary-call.js";
 
 export type InvalidationStreams = Pick<NodeStreams, "submit" | "cancel">;
@@ -69,7 +69,7 @@ function operationOf(
     isApart: true,
     // The node may wait for its peers. That must not block other operations or liveness probes.
     waitMs,
-    write: (to, { tag, deadlineMs }) => writeWhole(to, { tag, deadlineMs, invalidate }),
+    write: (to, { tag, deadlineMs }) => writeGenerated(to, { tag, deadlineMs, invalidate }),
     read(from, result) {
       expectField(result, resultField.invalidate, "delete");
       return cache.v1.InvalidateResponse.decode(from.buffer.subarray(result.at, result.end));

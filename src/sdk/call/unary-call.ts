@@ -14,7 +14,10 @@ export type UnaryMethod<Request, Reply> = {
   readonly responseDeserialize: (bytes: Buffer) => Reply;
 };
 
-export type CallPool = Pick<ChannelPool, "channel" | "began" | "ended" | "isClosed" | "headers">;
+export type CallPool = Pick<
+  ChannelPool,
+  "channel" | "trackCall" | "ended" | "isClosed" | "headers"
+>;
 
 export type CallTarget = {
   readonly pool: CallPool;
@@ -64,7 +67,7 @@ export function callUnary<Request, Reply>(
           }
         },
       );
-    pool.began(call);
+    pool.trackCall(call);
     signal?.addEventListener("abort", onAbort, { once: true });
   });
 }
@@ -74,23 +77,23 @@ export function callUnary<Request, Reply>(
  * number as 0, and for example fail over a shard that the caller did not specify.
  * @throws {CacheError} INVALID_ARGUMENT naming the field
  */
-export function checkArrival<Request extends object>(
+export function checkRoundTrip<Request extends object>(
   method: UnaryMethod<Request, unknown>,
   request: Request,
 ): void {
   const fields = Object.entries(request);
   for (const [name, given] of fields)
     if (typeof given === "string") assertValid(textProblem(name, given));
-  let arriving: object;
+  let decoded: object;
   try {
-    arriving = method.requestDeserialize(method.requestSerialize(request)) as object;
+    decoded = method.requestDeserialize(method.requestSerialize(request)) as object;
   } catch (error) {
     throw new CacheError("INVALID_ARGUMENT", `cannot encode the request: ${String(error)}`);
   }
-  const arrives = new Map<string, unknown>(Object.entries(arriving));
+  const decodedFields = new Map<string, unknown>(Object.entries(decoded));
   for (const [name, given] of fields) {
     // Default values are not sent. They are on the message's prototype.
-    const taken = arrives.get(name) ?? Reflect.get(arriving, name);
+    const taken = decodedFields.get(name) ?? Reflect.get(decoded, name);
     if (JSON.stringify(taken) === JSON.stringify(given)) continue;
     throw new CacheError("INVALID_ARGUMENT", `invalid value for ${name}: ${JSON.stringify(given)}`);
   }

@@ -12,7 +12,7 @@ import { relayedPaths, relayHeader } from "../../wire/relay.js";
 import type { ClusterMap } from "../map/shard-view.js";
 import { errorOfCloseStatus } from "./call-failure.js";
 import type { ChannelPool } from "./channel-pool.js";
-import { HeldCall, HeldStream, type RawCall } from "./held-calls.js";
+import { BufferedCall, BufferedStream, type RawCall } from "./held-calls.js";
 import { Identities, type Identity } from "./identities.js";
 import type { NodeHealth } from "./node-health.js";
 
@@ -64,11 +64,11 @@ export class VerifiedPool {
   /** Maps unusable advertised addresses to a configured endpoint of the same node. */
   readonly #aliases = new Map<string, string>();
   /** Addresses verified to belong to this cluster. A failure there is an ordinary outage. */
-  readonly #proven = new Set<string>();
+  readonly #verified = new Set<string>();
   readonly #foreign = new Map<string, { readonly identity: Identity; readonly until: number }>();
   /** Open request streams and their advertised addresses. */
-  readonly #streams = new Map<HeldStream, string>();
-  #isSole = false;
+  readonly #streams = new Map<BufferedStream, string>();
+  #isSingleChannel = false;
   #recheck: NodeJS.Timeout | undefined;
 
   constructor(parts: VerifiedPoolParts) {
@@ -90,7 +90,7 @@ export class VerifiedPool {
 
   /** Returns the channel of a single-channel pool. Closing it closes the pool. */
   soleChannel(address: string): Client {
-    this.#isSole = true;
+    this.#isSingleChannel = true;
     return this.#clientOf(address, () => this.close());
   }
 
@@ -102,14 +102,16 @@ export class VerifiedPool {
     const pool = this.unverified;
     pool.checkOpen();
     if (this.#isTrusted(address)) return pool.requestStream(address);
-    const stream = new HeldStream(() => this.#streams.delete(stream));
+    const stream = new BufferedStream(() => this.#streams.delete(stream));
     this.#streams.set(stream, address);
     const channel = (): Client => this.channel(address);
     void this.#search(address).prompt.then((target) => {
       if (typeof target !== "string") stream.fail(target);
       else if (pool.isClosed) stream.end();
       else
-        stream.release(() => pool.requestStream(target, channel, (id) => this.#isOurs(target, id)));
+        stream.release(() =>
+          pool.requestStream(target, channel, (id) => this.#isSameCluster(target, id)),
+        );
     });
     return stream;
   }
@@ -119,7 +121,7 @@ export class VerifiedPool {
     const { health, endpointsOnly } = this.#parts;
     if (isOtherCluster) {
       for (const address of [...health.excluded]) health.include(address);
-      for (const state of [this.#aliases, this.#proven, this.#foreign]) state.clear();
+      for (const state of [this.#aliases, this.#verified, this.#foreign]) state.clear();
       for (const stream of this.#streams.keys()) stream.end();
     }
     if (!endpointsOnly) return;
@@ -131,7 +133,7 @@ export class VerifiedPool {
 
   /** Drops the state of a node that has left the cluster. */
   forget(address: string): void {
-    const states = [this.#clients, this.#aliases, this.#proven, this.#foreign];
+    const states = [this.#clients, this.#aliases, this.#verified, this.#foreign];
     for (const state of states) state.delete(address);
     this.#parts.health.include(address);
     this.unverified.forget(address);
@@ -145,8 +147,8 @@ export class VerifiedPool {
     return this.unverified.isClosed;
   }
 
-  began(call: { cancel(): void }): void {
-    this.unverified.began(call);
+  trackCall(call: { cancel(): void }): void {
+    this.unverified.trackCall(call);
   }
 
   ended(call: { cancel(): void }): void {
@@ -162,7 +164,7 @@ export class VerifiedPool {
    * Whether a socket that has just been accepted leads to this cluster. Earlier releases send no
    * cluster id there, so a connection opened after the socket is checked instead.
    */
-  async #isOurs(target: string, named: string): Promise<boolean> {
+  async #isSameCluster(target: string, named: string): Promise<boolean> {
     const found = named === "" ? await this.#identities.refresh(target) : { clusterId: named };
     return "clusterId" in found && found.clusterId === this.#parts.map().clusterId;
   }
@@ -184,7 +186,7 @@ export class VerifiedPool {
         .createCall(...given);
     const normal = this.#aliases.get(address) ?? address;
     if (!pool.isClosed && this.#mayCarry(address, normal, method)) return open(normal);
-    const call = new HeldCall(deadline);
+    const call = new BufferedCall(deadline);
     void this.#routeOf(address, method).then(({ target, headers }) => {
       if (pool.isClosed) call.fail(unsentCloseStatus("this client is closed"));
       else if (typeof target === "string") call.release(() => open(target), headers);
@@ -219,7 +221,7 @@ export class VerifiedPool {
   async #routeToNode(address: string, target: string): Promise<Route> {
     const [node] = this.#nodesAt(address);
     if (node === undefined || this.isClosed) return { target };
-    const identity = this.#identities.of(target) ?? (await this.#identities.ask(target));
+    const identity = this.#identities.of(target) ?? (await this.#identities.query(target));
     if (!("node" in identity)) return { target: identity };
     const isWanted = (one: Identity): boolean => this.#nodesAt(address).includes(one.node);
     if (isWanted(identity)) return { target };
@@ -269,7 +271,7 @@ export class VerifiedPool {
   #untried(): string[] {
     const { map, health } = this.#parts;
     return [...map().nodes.values()].flatMap(({ address, state }) => {
-      const isTried = this.#proven.has(address) || this.#aliases.has(address);
+      const isTried = this.#verified.has(address) || this.#aliases.has(address);
       const isOut = state === "GONE" || address === "" || health.excluded.has(address);
       return isTried || isOut || this.#isEndpoint(address) ? [] : address;
     });
@@ -307,7 +309,9 @@ export class VerifiedPool {
 
   /** Whether a failure at this address is an outage of its node, rather than a wrong address. */
   #isReliable(address: string): boolean {
-    return (this.#proven.has(address) || this.#isEndpoint(address)) && !this.#foreign.has(address);
+    return (
+      (this.#verified.has(address) || this.#isEndpoint(address)) && !this.#foreign.has(address)
+    );
   }
 
   #failed(address: string): void {
@@ -319,7 +323,7 @@ export class VerifiedPool {
     }
     this.#exclude(address);
     // The other advertised addresses probably fail too. Calls must not find that out one by one.
-    if (this.#isSole || health.excluded.size > 1) return;
+    if (this.#isSingleChannel || health.excluded.size > 1) return;
     for (const other of this.#untried()) this.#search(other);
   }
 
@@ -363,7 +367,7 @@ export class VerifiedPool {
   /** For each endpoint: its address, if it belongs to this cluster and passes the test. */
   #endpointsWith(test: (identity: Identity) => boolean): Promise<Target>[] {
     return this.#parts.endpoints.map(async (endpoint) => {
-      const identity = await this.#identities.ask(endpoint);
+      const identity = await this.#identities.query(endpoint);
       const isOurs = "node" in identity && identity.clusterId === this.#parts.map().clusterId;
       return isOurs && test(identity) ? endpoint : unsentCloseStatus("another node");
     });
@@ -373,11 +377,11 @@ export class VerifiedPool {
     const { map, now, refresh } = this.#parts;
     const recent = this.#foreign.get(address);
     const isRecent = recent !== undefined && now() < recent.until;
-    const identity = isRecent ? recent.identity : await this.#identities.ask(address);
-    if (!("node" in identity)) return this.#unidentified(address, identity);
+    const identity = isRecent ? recent.identity : await this.#identities.query(address);
+    if (!("node" in identity)) return this.#identifyError(address, identity);
     const { clusterId } = map();
     if (identity.clusterId === clusterId) {
-      this.#proven.add(address);
+      this.#verified.add(address);
       this.#foreign.delete(address);
       // Streams that went through an endpoint reopen at the node itself.
       if (this.#aliases.delete(address)) {
@@ -397,12 +401,12 @@ export class VerifiedPool {
    * A node's error, such as UNAUTHENTICATED, may be another cluster's. It applies to the waiting
    * calls only at an endpoint, or at a proven address while no endpoint accepts this client.
    */
-  async #unidentified(address: string, failure: CloseStatus): Promise<CloseStatus> {
+  async #identifyError(address: string, failure: CloseStatus): Promise<CloseStatus> {
     if (failure.error === undefined || this.#isEndpoint(address)) return failure;
-    if (this.#proven.has(address)) {
+    if (this.#verified.has(address)) {
       const accepting = firstAddress(this.#endpointsWith(() => true));
       if (typeof (await Promise.race([accepting, pause(holdMs)])) !== "string") return failure;
-      this.#proven.delete(address);
+      this.#verified.delete(address);
     }
     return unsentCloseStatus(
       `its cluster cannot be verified: ${errorOfCloseStatus(failure, address).message}`,

@@ -29,7 +29,7 @@ export class Leadership implements AsyncDisposable {
 
   /** @internal */
   constructor(
-    ask: Ask,
+    sender: Ask,
     key: Key,
     work: (held: Held) => Promise<unknown> | unknown,
     options: LeaderOptions,
@@ -65,7 +65,7 @@ export class Leadership implements AsyncDisposable {
     const campaign = async (): Promise<void> => {
       while (!until.aborted) {
         try {
-          await new LockCall(ask, key, { ...settings, signal: until }).run(lead);
+          await new LockCall(sender, key, { ...settings, signal: until }).run(lead);
         } catch (error) {
           if (until.aborted) return;
           notify("onError", () => onError(error));

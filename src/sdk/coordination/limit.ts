@@ -33,17 +33,17 @@ export type LimitResult = {
 
 const limitNames: Names<LimitOptions> = { ...callNames, max: true, per: true, cost: true };
 
-export function takeLimit(ask: Ask, key: Key, options: LimitOptions): Promise<LimitResult> {
+export function takeLimit(sender: Ask, key: Key, options: LimitOptions): Promise<LimitResult> {
   if (typeof options !== "object" || options === null) {
     return Promise.reject(
       new CacheError("INVALID_ARGUMENT", `limit requires options such as { max: 5, per: "1m" }`),
     );
   }
   warnOfOptions("limit", options, limitNames);
-  return ask.run(options, () => {
+  return sender.run(options, () => {
     const max = wholeNumber("max", options.max, 1, limits.limitMax);
     const request = {
-      namespace: ask.namespace,
+      namespace: sender.namespace,
       key: keyBytes(key),
       max,
       periodMs: durationOf("per", options.per, 1, limits.ttlMsMax),

@@ -46,9 +46,9 @@ const defaultWaitMs = 60_000;
 const pauseMsMin = 2;
 const pauseMsMax = 250;
 /** Milliseconds for which a waiter keeps its place in the queue without polling. */
-const placeMs = 5000;
+const waiterTtlMs = 5000;
 /** Allows for clock drift: a holder considers the lock lost slightly early. */
-const ownShare = 0.97;
+const driftFactor = 0.97;
 /** Node.js timers fire immediately above 24 days; a lock is renewed long before that. */
 const timerMsMax = 86_400_000;
 /** The values of `LockRequest.Want`. */
@@ -75,7 +75,7 @@ export function lockSettings(options: LockOptions): LockSettings {
 
 /** One use of a lock, from the first request until the release. */
 export class LockCall {
-  readonly #ask: Ask;
+  readonly #sender: Ask;
   readonly #key: Key;
   readonly #settings: LockSettings;
   /** Short, because every change of the lock replicates the names of all waiters. */
@@ -83,8 +83,8 @@ export class LockCall {
   /** The `performance.now()` time until which the lock is certainly held. */
   #until = 0;
 
-  constructor(ask: Ask, key: Key, settings: LockSettings) {
-    this.#ask = ask;
+  constructor(sender: Ask, key: Key, settings: LockSettings) {
+    this.#sender = sender;
     this.#key = key;
     this.#settings = settings;
   }
@@ -99,12 +99,12 @@ export class LockCall {
     if (typeof work !== "function") {
       throw new CacheError("INVALID_ARGUMENT", "work must be a function: lock(key, options, work)");
     }
-    const fence = await this.#taken();
+    const fence = await this.#acquire();
     const lost = new AbortController();
     const { signal } = this.#settings;
     const aborted = signal === undefined ? lost.signal : AbortSignal.any([lost.signal, signal]);
     const ended = new AbortController();
-    const renewing = this.#keep(lost, ended.signal);
+    const renewing = this.#keepAlive(lost, ended.signal);
     try {
       const result = await work({ fence, signal: aborted });
       lost.signal.throwIfAborted();
@@ -117,22 +117,22 @@ export class LockCall {
       throw new CacheError("CONFLICT", message, { outcome, cause: error });
     } finally {
       ended.abort();
-      const leaving = renewing.then(() => this.#leave());
+      const releasing = renewing.then(() => this.#release());
       // After losing the lock, do not wait for a cluster that may be unresponsive.
-      if (!lost.signal.aborted) await leaving;
+      if (!lost.signal.aborted) await releasing;
     }
   }
 
   /** Waits in the queue. Returns the fencing token. */
-  async #taken(): Promise<number> {
+  async #acquire(): Promise<number> {
     const { waitMs, ttlMs, signal } = this.#settings;
     signal?.throwIfAborted();
     const last = performance.now() + waitMs;
     try {
-      for (const pace = new Pace(); ; ) {
+      for (const pace = new QueueRate(); ; ) {
         const requestedAt = performance.now();
         const response = await this.#attempt(last);
-        this.#until = requestedAt + ttlMs * ownShare;
+        this.#until = requestedAt + ttlMs * driftFactor;
         // After a slow response, little of the TTL is left. Another request renews it.
         const isFresh = performance.now() - requestedAt < ttlMs / 3;
         if (response.fence > 0 && (isFresh || performance.now() > last)) return response.fence;
@@ -142,25 +142,25 @@ export class LockCall {
       }
     } catch (error) {
       // A response may have been lost, so this call may hold the lock.
-      void this.#leave();
+      void this.#release();
       signal?.throwIfAborted();
       throw error;
     }
   }
 
   /** Blocks at the primary until it is this caller's turn, or its place needs renewal. */
-  async #awaitTurn(before: Reply, last: number, pace: Pace): Promise<void> {
+  async #awaitTurn(before: Reply, last: number, pace: QueueRate): Promise<void> {
     const { signal } = this.#settings;
     const requestedAt = performance.now();
-    const blockMs = before.ahead > shortQueueMax ? longPlaceMs : placeMs / 2 + pauseMsMax;
+    const blockMs = before.ahead > shortQueueMax ? longPlaceMs : waiterTtlMs / 2 + pauseMsMax;
     const { ahead, heldMs } = await this.#attempt(last, blockMs);
     if (ahead === 0) return;
     // Earlier releases and FakeCache respond at once, so this becomes polling. Callers far back in
     // the queue poll rarely, but never sleep past the holder's expiry.
     const intervalMs = Math.min(
       pace.pauseMs(ahead),
-      placeMs / 5,
-      heldMs > 0 ? heldMs + 1 : placeMs,
+      waiterTtlMs / 5,
+      heldMs > 0 ? heldMs + 1 : waiterTtlMs,
     );
     const pauseMs = Math.min(last, requestedAt + intervalMs) - performance.now();
     if (pauseMs > 0) await delay(pauseMs, undefined, signal === undefined ? {} : { signal });
@@ -173,7 +173,7 @@ export class LockCall {
       try {
         const options = signal === undefined ? {} : { signal };
         const blockMs = Math.max(0, Math.min(blockMsMax, Math.ceil(last - performance.now())));
-        const queueing = { placeMs: waitMs > 0 ? placeMs : 0, waitMs: blockMs };
+        const queueing = { placeMs: waitMs > 0 ? waiterTtlMs : 0, waitMs: blockMs };
         return await this.#request(take, options, queueing);
       } catch (error) {
         const mayEnd =
@@ -185,7 +185,7 @@ export class LockCall {
   }
 
   /** Renews the lock until the work ends, and aborts `lost` if that fails. */
-  async #keep(lost: AbortController, ended: AbortSignal): Promise<void> {
+  async #keepAlive(lost: AbortController, ended: AbortSignal): Promise<void> {
     const { ttlMs } = this.#settings;
     let denial: CacheError | undefined;
     const lose = (): void => lost.abort(lostError(this.#key, denial));
@@ -202,12 +202,12 @@ export class LockCall {
       if (ended.aborted || lost.signal.aborted) break;
       const requestedAt = performance.now();
       try {
-        const timeoutMs = Math.ceil(Math.max(1, Math.min(placeMs, this.#until - requestedAt)));
+        const timeoutMs = Math.ceil(Math.max(1, Math.min(waiterTtlMs, this.#until - requestedAt)));
         const { fence } = await this.#request(renew, { timeoutMs });
         pauseMs = defaultMs;
         denial = undefined;
         if (fence === 0) lose();
-        this.#until = requestedAt + ttlMs * ownShare;
+        this.#until = requestedAt + ttlMs * driftFactor;
         if (fence > 0 && !lost.signal.aborted) arm();
       } catch (error) {
         // The lock is held until the timer fires, so a later renewal may still succeed.
@@ -219,7 +219,7 @@ export class LockCall {
   }
 
   /** Releases the lock. If that fails, the lock expires. */
-  async #leave(): Promise<void> {
+  async #release(): Promise<void> {
     await this.#request(leave).catch(() => undefined);
   }
 
@@ -229,9 +229,9 @@ export class LockCall {
     queueing = { placeMs: 0, waitMs: 0 },
   ): Promise<Reply> {
     const { ttlMs } = this.#settings;
-    return this.#ask.run(options, () => {
+    return this.#sender.run(options, () => {
       const request = {
-        namespace: this.#ask.namespace,
+        namespace: this.#sender.namespace,
         key: keyBytes(this.#key),
         owner: this.#owner,
         want,
@@ -246,7 +246,7 @@ export class LockCall {
 }
 
 /** Estimates how fast the queue moves, so that a waiter polls just before its turn. */
-class Pace {
+class QueueRate {
   #eachMs = pauseMsMin;
   #before = { ahead: 0, at: 0 };
 

@@ -31,7 +31,7 @@ export type Switch = {
 export type FailoverTask =
   | ({ readonly kind: "switched" } & Switch)
   | { readonly kind: "probe" | "measure"; readonly cluster: number }
-  | { readonly kind: "repeat"; readonly cluster: number; readonly repetition: Repetition };
+  | { readonly kind: "repeat"; readonly cluster: number; readonly replay: Repetition };
 
 type Cluster = {
   readonly number: number;
@@ -97,7 +97,7 @@ export class FailoverMachine {
   }
 
   /** Records when a cluster last responded to the application. */
-  heard(cluster: number, at: number): void {
+  recordContact(cluster: number, at: number): void {
     this.#at(cluster).health.lastContactAt = at;
   }
 
@@ -118,8 +118,8 @@ export class FailoverMachine {
     });
   }
 
-  repeated(cluster: number, repetition: Repetition, isApplied: boolean, now: number): void {
-    this.#at(cluster).missing.repeated(repetition, isApplied, now);
+  replayed(cluster: number, replay: Repetition, isApplied: boolean, now: number): void {
+    this.#at(cluster).missing.replayed(replay, isApplied, now);
   }
 
   /** The work that is due. Call it after every report, and after `access` has returned `wait`. */
@@ -139,8 +139,8 @@ export class FailoverMachine {
       }
     }
     const { missing, number: cluster } = this.#active;
-    for (let repetition = missing.take(now); repetition; repetition = missing.take(now)) {
-      tasks.push({ kind: "repeat", cluster, repetition });
+    for (let replay = missing.take(now); replay; replay = missing.take(now)) {
+      tasks.push({ kind: "repeat", cluster, replay });
     }
     return tasks;
   }
@@ -173,8 +173,8 @@ export class FailoverMachine {
   #needsMeasuring({ number, health, missing }: Cluster, sinceMs: number): boolean {
     if (health.isSuspect || sinceMs < intervals.normal) return false;
     if (number < this.active) return true;
-    const isPressing = missing.isFilling || this.#active.health.isSuspect;
-    return (isPressing || sinceMs >= intervals.relaxed) && missing.awaitsLink;
+    const isUrgent = missing.isFilling || this.#active.health.isSuspect;
+    return (isUrgent || sinceMs >= intervals.relaxed) && missing.awaitsLink;
   }
 
   #at(number: number): Cluster {

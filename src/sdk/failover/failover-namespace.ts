@@ -374,7 +374,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
 
   async #send<Result>(options: CallOptions, call: Call<Result>): Promise<Result> {
     checkCallOptions(options);
-    const { settings, underWay } = this.#parts;
+    const { settings, inFlight } = this.#parts;
     const { timeoutMs = settings.timeoutMs, signal } = options;
     const { send, write, mayBypass } = call;
     let names: readonly string[] | undefined;
@@ -392,7 +392,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
       write,
       mayBypass,
     });
-    if (write !== undefined) void underWay?.add(running);
+    if (write !== undefined) void inFlight?.add(running);
     return running;
   }
 }

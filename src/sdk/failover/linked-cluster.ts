@@ -94,7 +94,7 @@ export class LinkedCluster {
   }
 
   /** Applies a change of another cluster here, as an invalidation. */
-  async repeat({ namespace, kind, names, soft }: Change): Promise<void> {
+  async replay({ namespace, kind, names, soft }: Change): Promise<void> {
     // An unlinked namespace may hold the only copy of its items.
     if (!this.isLinked(namespace)) return;
     const { parts } = this.access;

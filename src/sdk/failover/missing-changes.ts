@@ -36,16 +36,16 @@ export type Repetition = {
 const longAgo = Number.NEGATIVE_INFINITY;
 /** The heap memory of a name besides its characters. */
 const nameOverheadBytes = 64;
-const repetitionBytesMax = 32 * 1024;
-const repetitionsMax = 4;
+const replayBytesMax = 32 * 1024;
+const replaysMax = 4;
 /** A higher concurrency limit for replays that callers wait for, so that they do not queue. */
-const urgentRepetitionsMax = 16;
+const urgentReplaysMax = 16;
 const retryMs = 250;
 
 export class MissingChanges {
   readonly #bytesMax: number;
   readonly #groups = new Map<string, Group[]>();
-  readonly #repeating = new Set<Repetition>();
+  readonly #replaying = new Set<Repetition>();
   /** Keys that callers wait for. */
   readonly #urgent = new Map<Group, Set<string>>();
   #bytes = 0;
@@ -112,23 +112,23 @@ export class MissingChanges {
       }
     }
     // ⚑ failover-awaits-repetition
-    for (const { change, times } of this.#repeating) {
+    for (const { change, times } of this.#replaying) {
       if (change.namespace !== namespace) continue;
       isBlocked ||= change.kind !== "keys" || keys().some((key) => times.has(key));
     }
     return isBlocked;
   }
 
-  /** The next invalidation to send, if any. Report its completion to {@link repeated}. */
+  /** The next invalidation to send, if any. Report its completion to {@link replayed}. */
   take(now: number): Repetition | undefined {
-    const { size } = this.#repeating;
-    if (this.#bytes === 0 || size >= urgentRepetitionsMax) return undefined;
+    const { size } = this.#replaying;
+    if (this.#bytes === 0 || size >= urgentReplaysMax) return undefined;
     const due = this.#all().filter(({ names, notBefore }) => names.size > 0 && notBefore <= now);
     const urgent = due.find((one) => one.kind !== "keys" || this.#urgent.has(one));
-    const group = urgent ?? (size < repetitionsMax ? due[0] : undefined);
+    const group = urgent ?? (size < replaysMax ? due[0] : undefined);
     if (group === undefined) return undefined;
     const times = new Map<string, number>();
-    const bytesAfter = this.#bytes - repetitionBytesMax;
+    const bytesAfter = this.#bytes - replayBytesMax;
     for (const name of this.#urgent.get(group) ?? group.names.keys()) {
       if (this.#bytes <= bytesAfter) break;
       times.set(name, group.names.get(name) ?? now);
@@ -136,17 +136,17 @@ export class MissingChanges {
     }
     const { namespace, kind, soft } = group;
     const change = { namespace, kind, soft, names: [...times.keys()] };
-    const repetition = { change, group, times };
-    this.#repeating.add(repetition);
-    return repetition;
+    const replay = { change, group, times };
+    this.#replaying.add(replay);
+    return replay;
   }
 
-  repeated(repetition: Repetition, isApplied: boolean, now: number): void {
-    this.#repeating.delete(repetition);
+  replayed(replay: Repetition, isApplied: boolean, now: number): void {
+    this.#replaying.delete(replay);
     // ⚑ failover-retries-repetition
     if (isApplied) return;
-    repetition.group.notBefore = now + retryMs;
-    this.add(repetition.change, repetition.group.source, now);
+    replay.group.notBefore = now + retryMs;
+    this.add(replay.change, replay.group.source, now);
   }
 
   #all(): Group[] {

@@ -181,7 +181,7 @@ export class RegionFailover {
     if (access !== "wait") return access;
     const cause = this.#errors.get(namespace);
     if (!this.#isClosed && !signal?.aborted && !isPermanent(cause) && now() < deadline) {
-      this.#workSoon();
+      this.#scheduleWork();
       return access;
     }
     if (call.mayBypass) return "bypass";
@@ -247,7 +247,7 @@ export class RegionFailover {
   }
 
   /** The keys of all calls of this turn share one replay. */
-  #workSoon(): void {
+  #scheduleWork(): void {
     if (!this.#isWorkDue) nextTick(() => this.#work());
     this.#isWorkDue = true;
   }
@@ -255,17 +255,17 @@ export class RegionFailover {
   #work(): void {
     this.#isWorkDue = false;
     if (this.#isClosed) return;
-    this.#machine.heard(this.active, this.cluster(this.active).access.health.answeredAt);
+    this.#machine.recordContact(this.active, this.cluster(this.active).access.health.answeredAt);
     for (const task of this.#machine.ready(now())) void this.#perform(task);
   }
 
   async #perform(task: FailoverTask): Promise<void> {
     if (task.kind === "switched") return this.#switched(task);
     const { cluster } = task;
-    if (task.kind === "repeat") await this.#repeat(cluster, task.repetition);
+    if (task.kind === "repeat") await this.#replay(cluster, task.replay);
     else if (task.kind === "measure") this.#machine.measured(cluster, await this.#lags(cluster));
     else this.#machine.probed(cluster, await this.#probe(cluster), now());
-    this.#workSoon();
+    this.#scheduleWork();
   }
 
   #switched(event: Switch): void {
@@ -299,16 +299,16 @@ export class RegionFailover {
     );
   }
 
-  async #repeat(cluster: number, repetition: Repetition): Promise<void> {
-    const { change } = repetition;
+  async #replay(cluster: number, replay: Repetition): Promise<void> {
+    const { change } = replay;
     try {
-      await this.cluster(cluster).repeat(change);
+      await this.cluster(cluster).replay(change);
       this.#errors.delete(change.namespace);
-      this.#machine.repeated(cluster, repetition, true, now());
+      this.#machine.replayed(cluster, replay, true, now());
     } catch (error) {
       this.cluster(cluster).warn(error);
       this.#errors.set(change.namespace, error);
-      this.#machine.repeated(cluster, repetition, false, now());
+      this.#machine.replayed(cluster, replay, false, now());
     }
     this.#wake();
   }

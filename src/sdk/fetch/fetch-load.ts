@@ -28,7 +28,7 @@ const hardMsMax = 60_000;
 /** Milliseconds between checks of another caller's load. */
 const pollMs = 10;
 /** Errors in the caller's arguments or credentials. Falling back to the origin would hide them. */
-const ownErrors =
+const callerErrors =
   /^(?:INVALID_ARGUMENT|KEY_TOO_LARGE|UNKNOWN_NAMESPACE|UNAUTHENTICATED|PERMISSION_DENIED)$/;
 
 type Namespace<Value> = {
@@ -144,7 +144,7 @@ export class FetchLoad<Value> {
         const reply = await this.#send("Get");
         if (reply.number(1) === hit || reply.number(1) === negative) return reply;
       }
-      if (this.#options.strict || ownErrors.test(code)) throw error;
+      if (this.#options.strict || callerErrors.test(code)) throw error;
       return undefined;
     }
   }

@@ -7,18 +7,18 @@ import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isAccessError } from "../access-errors.js";
 import { type BackoffOptions, backoffDelay } from "../call/retry-policy.js";
-import type { LoadCalls, LoadHome, LoadQuery } from "./load-calls.js";
+import type { LoadCalls, LoadHost, LoadQuery } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
-import { checkEnds, isInLoader, nameOfLoad } from "./running-loads.js";
+import { checkNoDeadlock, isInLoader, nameOfLoad } from "./running-loads.js";
 import { distinctName, type SharedByKey } from "./shared-by-key.js";
 
 const { Loader } = cache.v1.GetRequest;
 
 /** Jittered backoff after a node's wait queue was full. */
-const crowdedBackoff: BackoffOptions = { initialMs: 50, maxMs: 1000, random: Math.random };
+const queueFullBackoff: BackoffOptions = { initialMs: 50, maxMs: 1000, random: Math.random };
 /** Errors in the caller's own arguments. Loading without the cache would only hide them. */
-const ownErrors: ReadonlySet<string> = new Set([
+const callerErrors: ReadonlySet<string> = new Set([
   "INVALID_ARGUMENT",
   "KEY_TOO_LARGE",
   "UNKNOWN_NAMESPACE",
@@ -33,14 +33,14 @@ const loading: Claim<never> = {
 };
 
 export class Claims<Value> {
-  readonly #home: LoadHome<Value>;
+  readonly #host: LoadHost<Value>;
   readonly #calls: LoadCalls<Value>;
   readonly #probes: SharedByKey<Promise<unknown>>;
   readonly #refreshing = new Set<string>();
 
-  constructor(home: LoadHome<Value>, calls: LoadCalls<Value>) {
-    this.#home = home;
-    this.#probes = home.parts.fallback.probesOf(home.name);
+  constructor(host: LoadHost<Value>, calls: LoadCalls<Value>) {
+    this.#host = host;
+    this.#probes = host.parts.fallback.probesOf(host.name);
     this.#calls = calls;
   }
 
@@ -52,8 +52,8 @@ export class Claims<Value> {
    *
    * Everything after the response is chained to a single promise, because hit latency dominates
    * `getOrLoad`. It must be a promise so that the loader runs in its caller's async context.
-   * @param answered receives undefined where {@link ask} would return it
-   * @param failed receives what {@link ask} would throw
+   * @param answered receives undefined where {@link request} would return it
+   * @param failed receives what {@link request} would throw
    */
   first<Result>(
     request: LoadQuery<Value>,
@@ -69,7 +69,7 @@ export class Claims<Value> {
         (error: unknown) => (isFinal(error, settings) ? failed(error) : answered(undefined)),
       );
     }
-    const requestedAt = this.#home.parts.now();
+    const requestedAt = this.#host.parts.now();
     const pending = this.#send(request, 0);
     probes.add(request, pending);
     return pending.then(
@@ -91,27 +91,27 @@ export class Claims<Value> {
    * @param waitMs how long to wait for another caller's load. Default: not at all
    * @throws {CacheError} errors in the caller's arguments or access; with `strict`, any error
    */
-  ask(request: LoadQuery<Value>, waitMs = 0): Promise<Claim<Value> | undefined> {
-    return this.#orWithout(request, () => this.#send(request, waitMs));
+  request(request: LoadQuery<Value>, waitMs = 0): Promise<Claim<Value> | undefined> {
+    return this.#orFallback(request, () => this.#send(request, waitMs));
   }
 
-  #orWithout(
+  #orFallback(
     { settings }: LoadQuery<Value>,
     send: () => Promise<Claim<Value> | undefined>,
   ): Promise<Claim<Value> | undefined> {
-    const requestedAt = this.#home.parts.now();
+    const requestedAt = this.#host.parts.now();
     return send().catch((error: unknown) => this.#recordFailure(error, settings, requestedAt));
   }
 
-  /** Like {@link ask}, but it may reject with any cache error. */
+  /** Like {@link request}, but it may reject with any cache error. */
   #send(request: LoadQuery<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
-    const { nearby, parts } = this.#home;
+    const { nearby, parts } = this.#host;
     const timeoutMs = Math.min(parts.settings.timeoutMs, request.settings.hardMs);
     // A caller that waits for the refresh of a stale value needs the primary anyway.
     const loader = request.settings.softMs === 0 ? Loader.TAKES_STALE : Loader.NEEDS_FRESH;
     const mayBeNear = waitMs === 0 && !parts.reachability.isDown;
     const reading = mayBeNear ? nearby(request.key, timeoutMs, loader) : undefined;
-    if (reading === undefined) return this.#askPrimary(request, waitMs);
+    if (reading === undefined) return this.#requestFromPrimary(request, waitMs);
     return this.#afterNearby(request, reading);
   }
 
@@ -123,11 +123,14 @@ export class Claims<Value> {
     // If this fails, the claim fails too and reports the reason.
     const read = await reading.catch(() => undefined);
     if (read !== undefined && read.status !== "MISS") return read;
-    return this.#orWithout(request, () => this.#askPrimary(request, 0));
+    return this.#orFallback(request, () => this.#requestFromPrimary(request, 0));
   }
 
-  #askPrimary(request: LoadQuery<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
-    const { fallback, reachability, now } = this.#home.parts;
+  #requestFromPrimary(
+    request: LoadQuery<Value>,
+    waitMs: number,
+  ): Promise<Claim<Value> | undefined> {
+    const { fallback, reachability, now } = this.#host.parts;
     // Another operation has already found the cluster unreachable.
     if (reachability.isDown && !fallback.isOpen) fallback.failed(now(), Number.POSITIVE_INFINITY);
     if (request.settings.strict || !fallback.isOpen) return this.#calls.claim(request, waitMs);
@@ -141,7 +144,7 @@ export class Claims<Value> {
    */
   async toRefresh(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
     const name = distinctName(request.key);
-    if (this.#refreshing.has(name) || this.#home.parts.fallback.isOpen) return undefined;
+    if (this.#refreshing.has(name) || this.#host.parts.fallback.isOpen) return undefined;
     this.#refreshing.add(name);
     const claim = await this.#calls.claim(request, 0).catch(() => undefined);
     this.#refreshing.delete(name);
@@ -150,7 +153,7 @@ export class Claims<Value> {
 
   /** Records a cache failure before falling back to the origin. @throws if no fallback applies */
   #recordFailure(error: unknown, settings: LoadSettings<Value>, requestedAt: number): undefined {
-    const { name: namespace, parts } = this.#home;
+    const { name: namespace, parts } = this.#host;
     const { fallback, now, events } = parts;
     if (!(error instanceof CacheError) || isFinal(error, settings)) throw error;
     // A timeout shorter than one attempt's says nothing about the node's health.
@@ -163,9 +166,9 @@ export class Claims<Value> {
 
   /** Checks whether the cache is available again. No caller waits for this. */
   async #probe(request: LoadQuery<Value>): Promise<void> {
-    const { fallback, now } = this.#home.parts;
+    const { fallback, now } = this.#host.parts;
     try {
-      this.#calls.giveBack(request.key, await this.#calls.claim(request, 0));
+      this.#calls.release(request.key, await this.#calls.claim(request, 0));
     } catch (error) {
       // The cache is reachable again, and the next caller gets the access error.
       if (isAccessError(error)) fallback.worked();
@@ -188,9 +191,9 @@ export class Claims<Value> {
     const { key, settings } = request;
     const until = startedAt + settings.hardMs;
     let claim = first;
-    let isOriginLimited = this.#home.parts.fallback.paceOf(this.#home.name).perSecond !== undefined;
+    let isOriginLimited = this.#host.parts.fallback.paceOf(this.#host.name).perSecond !== undefined;
     for (let refused = 1; claim?.status === "LOADING"; ) {
-      if (isInLoader()) checkEnds(nameOfLoad(this.#home.parts.router, this.#home.name, key));
+      if (isInLoader()) checkNoDeadlock(nameOfLoad(this.#host.parts.router, this.#host.name, key));
       isOriginLimited ||= claim.originBusy === true;
       const requestedAt = performance.now();
       const waitMs = Math.ceil(until - requestedAt);
@@ -199,11 +202,11 @@ export class Claims<Value> {
         const text = `hardTimeout (${settings.hardMs} ms) expired awaiting another caller's load`;
         throw new CacheError("DEADLINE_EXCEEDED", text);
       }
-      claim = await this.ask(request, waitMs);
+      claim = await this.request(request, waitMs);
       const left = until - performance.now();
       // An early response means that the node's wait queue is full.
       if (claim?.status === "LOADING" && left > waitMs / 2) {
-        await delay(Math.min(left, backoffDelay(refused++, crowdedBackoff)));
+        await delay(Math.min(left, backoffDelay(refused++, queueFullBackoff)));
       }
     }
     // Under a load limit, the lease is also the permit.
@@ -214,7 +217,7 @@ export class Claims<Value> {
   /** Releases the lease to the next waiter. This caller loads without it. */
   #forward({ key }: LoadQuery<Value>, claim: Claim<Value> | undefined): Claim<Value> | undefined {
     if (claim?.status !== "MISS") return claim;
-    this.#calls.giveBack(key, claim);
+    this.#calls.release(key, claim);
     return { ...claim, token: undefined };
   }
 }
@@ -222,7 +225,7 @@ export class Claims<Value> {
 /** Whether the caller gets this error, instead of loading without the cache. */
 function isFinal(error: unknown, { strict }: { readonly strict: boolean }): boolean {
   if (strict || !(error instanceof CacheError)) return true;
-  return error.code === "ORIGIN_BUSY" || ownErrors.has(error.code) || isAccessError(error);
+  return error.code === "ORIGIN_BUSY" || callerErrors.has(error.code) || isAccessError(error);
 }
 
 /** The error for a caller that the origin's load limit blocked until its timeout. */

@@ -1,7 +1,7 @@
 // Protects the application and its database while the cache is unavailable. A circuit breaker keeps
 // callers from waiting for a dead cache, and a limit bounds the loads that bypass it.
 
-import { OriginPace } from "./origin-pace.js";
+import { OriginRateLimiter } from "./origin-pace.js";
 import { SharedByKey } from "./shared-by-key.js";
 
 /** The number of consecutive failures that opens the circuit breaker. */
@@ -17,10 +17,10 @@ const waitingMax = 10_000;
 const stallMs = 100;
 
 /** A rate-limited caller, which is woken early if the cache recovers. */
-type Pausing = () => void;
+type Sleeper = () => void;
 
 /** A queued load. `enter` has no effect after the first call. */
-type Waiting = { isIn: boolean; readonly enter: () => void };
+type Waiting = { isAdmitted: boolean; readonly enter: () => void };
 
 /** The loads of one client that bypass the cache. */
 export class Fallback {
@@ -34,13 +34,13 @@ export class Fallback {
   /** The number of successful cache requests so far. */
   successes = 0;
   /** Load pacing by namespace, based on the nodes' reports about its origin. */
-  readonly #paces: Map<string, OriginPace>;
-  readonly #pausing = new Set<Pausing>();
+  readonly #limiters: Map<string, OriginRateLimiter>;
+  readonly #pausing = new Set<Sleeper>();
   readonly #probes = new Map<string, SharedByKey<Promise<unknown>>>();
 
   /** @param sibling shares its rate limits with this one */
   constructor(sibling?: Fallback) {
-    this.#paces = sibling === undefined ? new Map() : sibling.#paces;
+    this.#limiters = sibling === undefined ? new Map() : sibling.#limiters;
   }
 
   /** Whether loads bypass the cache because of recent failures. */
@@ -74,11 +74,11 @@ export class Fallback {
   }
 
   /** How fast this client may load the namespace's values without the cache. */
-  paceOf(namespace: string): OriginPace {
-    let pace = this.#paces.get(namespace);
+  paceOf(namespace: string): OriginRateLimiter {
+    let pace = this.#limiters.get(namespace);
     if (pace === undefined) {
-      pace = new OriginPace();
-      this.#paces.set(namespace, pace);
+      pace = new OriginRateLimiter();
+      this.#limiters.set(namespace, pace);
     }
     return pace;
   }
@@ -86,7 +86,7 @@ export class Fallback {
   /** Waits this many milliseconds, or until the cache responds. Returns whether it did. */
   pause(milliseconds: number): Promise<boolean> {
     return new Promise((resolve) => {
-      const back: Pausing = () => {
+      const back: Sleeper = () => {
         clearTimeout(timer);
         resolve(true);
       };
@@ -111,7 +111,7 @@ export class Fallback {
    */
   async run<Result>(load: () => Promise<Result>, timeoutMs: number): Promise<Result> {
     if (this.#running < loadsMax || this.#waiting.length >= waitingMax) this.#running++;
-    else await this.#room(timeoutMs);
+    else await this.#acquirePermit(timeoutMs);
     try {
       return await load();
     } finally {
@@ -121,42 +121,42 @@ export class Fallback {
     }
   }
 
-  #room(timeoutMs: number): Promise<void> {
+  #acquirePermit(timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
       const enter = (): void => {
-        if (waiting.isIn) return;
-        waiting.isIn = true;
+        if (waiting.isAdmitted) return;
+        waiting.isAdmitted = true;
         clearTimeout(timer);
         this.#running++;
         resolve();
       };
-      const waiting: Waiting = { isIn: false, enter };
+      const waiting: Waiting = { isAdmitted: false, enter };
       const timer = setTimeout(enter, timeoutMs);
       this.#waiting.push(waiting);
-      this.#stalls ??= setInterval(() => this.#evaluate(), stallMs);
+      this.#stalls ??= setInterval(() => this.#checkStall(), stallMs);
     });
   }
 
   #admit(): void {
-    while (this.#running < loadsMax && this.#enterNewest());
+    while (this.#running < loadsMax && this.#admitNewest());
   }
 
   /**
    * Starts the newest queued load, so that nested loads run first. Returns false if the queue is
    * empty.
    */
-  #enterNewest(): boolean {
+  #admitNewest(): boolean {
     let newest = this.#waiting.pop();
-    while (newest?.isIn) newest = this.#waiting.pop();
+    while (newest?.isAdmitted) newest = this.#waiting.pop();
     newest?.enter();
     return newest !== undefined;
   }
 
   /** Starts one more load when none has ended since the last check. */
-  #evaluate(): void {
+  #checkStall(): void {
     const isStalled = this.#ended === 0;
     this.#ended = 0;
-    if (this.#waiting.length > 0 && (!isStalled || this.#enterNewest())) return;
+    if (this.#waiting.length > 0 && (!isStalled || this.#admitNewest())) return;
     clearInterval(this.#stalls);
     this.#stalls = undefined;
   }

@@ -2,7 +2,7 @@
 // arrived before it was sent. A later caller may know of a newer change, so it needs its own.
 
 export class Flight<Result> {
-  /** Set by the caller that starts the flight, which also calls {@link answers}. */
+  /** Set by the caller that starts the flight, which also calls {@link markValidFor}. */
   declare result: Promise<Result>;
   /**
    * The `performance.now()` at the end of the turn in which the flight began; undefined until then.
@@ -20,18 +20,18 @@ export class Flight<Result> {
     return ++this.#callers;
   }
 
-  /** The number of callers so far, for {@link answers}. */
+  /** The number of callers so far, for {@link markValidFor}. */
   get callers(): number {
     return this.#callers;
   }
 
   /** Marks the result as valid for at least the first `callers` callers. */
-  answers(callers: number): void {
+  markValidFor(callers: number): void {
     this.#answered = Math.max(this.#answered, callers);
   }
 
   /** Whether the result is valid for the caller with this ticket. */
-  isFor(ticket: number): boolean {
+  isValidFor(ticket: number): boolean {
     return ticket <= this.#answered;
   }
 }

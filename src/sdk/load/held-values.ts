@@ -4,9 +4,9 @@
 import type { StoredForm } from "../stored-form.js";
 
 /** The maximum number of values; the oldest are evicted first. */
-const heldMax = 1000;
+const entriesMax = 1000;
 
-type Held<Value> = {
+type Entry<Value> = {
   readonly value: StoredForm<Value> | undefined;
   readonly until: number;
   /** The count of successful cache operations when the load began. */
@@ -16,25 +16,26 @@ type Held<Value> = {
 /** A value that may still be used; undefined means that the origin has none. */
 type UsableValue<Value> = { readonly value: Value | undefined };
 
-export class HeldValues<Value> {
-  readonly #values = new Map<string, Held<Value>>();
+export class FallbackValues<Value> {
+  readonly #values = new Map<string, Entry<Value>>();
 
   /**
    * Returns a value if it is still usable.
-   * @param worked the count of successful cache operations, any of which may have changed the value
+   * @param successes the count of successful cache operations, any of which may have changed the
+   * value
    */
-  find(name: string, now: number, worked: number): UsableValue<Value> | undefined {
+  find(name: string, now: number, successes: number): UsableValue<Value> | undefined {
     const held = this.#values.get(name);
     if (held === undefined) return undefined;
-    if (now < held.until && held.worked === worked) return { value: held.value?.copy() };
+    if (now < held.until && held.worked === successes) return { value: held.value?.copy() };
     this.#values.delete(name);
     return undefined;
   }
 
-  keep(name: string, held: Held<Value>): void {
+  keep(name: string, held: Entry<Value>): void {
     this.#values.delete(name);
     this.#values.set(name, held);
-    if (this.#values.size <= heldMax) return;
+    if (this.#values.size <= entriesMax) return;
     const [oldest] = this.#values.keys();
     if (oldest !== undefined) this.#values.delete(oldest);
   }

@@ -41,12 +41,12 @@ const backoffMs = 1000;
 const failing = new Set<string>();
 const failingMax = 10_000;
 /** No-op callbacks for a claim whose response is not needed. */
-const nobody: Claimant<undefined> = {
+const noopClaimant: Claimant<undefined> = {
   codec: { encode: () => new Uint8Array(), decode: () => undefined },
   saw: () => undefined,
   unreadable: () => undefined,
-  rated: () => undefined,
-  giveBack: () => undefined,
+  onLoadRate: () => undefined,
+  release: () => undefined,
 };
 
 /** Options for storing a value that was loaded without a lease. */
@@ -69,7 +69,7 @@ export function requestOf<Value>(key: Key, settings: LoadSettings<Value>): LoadQ
 }
 
 /** The dependencies of a namespace's loads. */
-export type LoadHome<Value> = {
+export type LoadHost<Value> = {
   readonly name: string;
   readonly encodedName: Encoded;
   /** The validation error for the namespace's name, if any. */
@@ -113,24 +113,24 @@ export type LoadHome<Value> = {
 };
 
 export class LoadCalls<Value> {
-  readonly #home: LoadHome<Value>;
+  readonly #host: LoadHost<Value>;
   readonly #warned = new Set<string>();
   readonly #claimant: Claimant<Value>;
   /** The last denial of a lease, and until when no lease is requested. */
   #denied: { readonly error: CacheError; readonly until: number } | undefined;
 
-  constructor(home: LoadHome<Value>) {
-    this.#home = home;
-    const { name, codec, hot, saw, parts } = home;
+  constructor(host: LoadHost<Value>) {
+    this.#host = host;
+    const { name, codec, hot, saw, parts } = host;
     this.#claimant = {
       codec,
       hot,
       saw,
       unreadable: (error) => this.#reportUnreadable(error),
-      rated: (node, perSecond) => {
+      onLoadRate: (node, perSecond) => {
         parts.fallback.paceOf(name).learn(node, perSecond, parts.now());
       },
-      giveBack: (key, token) => this.#end(keyBytes(key), token, true),
+      release: (key, token) => this.#end(keyBytes(key), token, true),
     };
   }
 
@@ -140,10 +140,10 @@ export class LoadCalls<Value> {
    */
   claim(query: LoadQuery<Value>, waitMs: number): Promise<Claim<Value>> {
     const { key, item, settings } = query;
-    const { encodedName: namespace, parts } = this.#home;
+    const { encodedName: namespace, parts } = this.#host;
     const denied = this.#denied;
     if (denied !== undefined && parts.now() < denied.until) return this.#read(query, denied.error);
-    const keep = this.#home.keep(key);
+    const keep = this.#host.keep(key);
     const load = { lease, leaseMs: settings.hardMs, waitMs, acceptStale: true };
     const request = { namespace, item, key, readMode: 0, near: keep !== undefined, load };
     const operation = new LoadOperation(this.#claimant, request, keep);
@@ -170,7 +170,7 @@ export class LoadCalls<Value> {
    * those that were shed must not load as well.
    */
   #withinOriginLimit(error: unknown): unknown {
-    const { parts, name } = this.#home;
+    const { parts, name } = this.#host;
     if (!(error instanceof CacheError) || error.code !== "OVERLOADED") return error;
     if (parts.fallback.paceOf(name).perSecond === undefined) return error;
     const text = "the cache is overloaded, and loading without it would exceed the origin's limit";
@@ -181,7 +181,7 @@ export class LoadCalls<Value> {
    * Limits the wait for the cache to the load timeout, if the caller can fall back to the origin.
    */
   #optionsFor({ hardMs }: LoadSettings<Value>): CallOptions {
-    return hardMs < this.#home.parts.settings.timeoutMs ? { timeoutMs: hardMs } : noOptions;
+    return hardMs < this.#host.parts.settings.timeoutMs ? { timeoutMs: hardMs } : noOptions;
   }
 
   /**
@@ -190,8 +190,8 @@ export class LoadCalls<Value> {
    */
   async #read(query: LoadQuery<Value>, denial: CacheError): Promise<Claim<Value>> {
     const { key, item, settings } = query;
-    const { encodedName: namespace, parts } = this.#home;
-    const keep = this.#home.keep(key);
+    const { encodedName: namespace, parts } = this.#host;
+    const keep = this.#host.keep(key);
     const request = { namespace, item, key, readMode: 0, near: keep !== undefined };
     const operation = new LoadOperation(this.#claimant, request, keep);
     const claim = await new Promise<Claim<Value>>((resolve, reject) => {
@@ -223,7 +223,7 @@ export class LoadCalls<Value> {
     loaded: LoaderResult<Value>,
     settings: LoadSettings<Value>,
   ): Promise<boolean> {
-    if (failing.size > 0) failing.delete(nameOfLoad(this.#home.parts.router, this.#home.name, key));
+    if (failing.size > 0) failing.delete(nameOfLoad(this.#host.parts.router, this.#host.name, key));
     // Aborting a promise-based timer would build two errors for every fill.
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<boolean>((resolve) => {
@@ -240,7 +240,7 @@ export class LoadCalls<Value> {
     loaded: LoaderResult<Value>,
     settings: LoadSettings<Value>,
   ): Promise<boolean> {
-    const { parts, set, negativeMs } = this.#home;
+    const { parts, set, negativeMs } = this.#host;
     const { tags, negativeTtl } = loaded;
     const isForgotten = loaded.value?.given === null && negativeMs() === 0;
     const value = isForgotten ? undefined : loaded.value;
@@ -264,12 +264,16 @@ export class LoadCalls<Value> {
       const outcome = value === undefined ? { notFound: true } : { value: value.bytes };
       return await this.#fill(keyBytes(key), { token, ...outcome, ...cached });
     } catch (reason) {
-      const { name: namespace } = this.#home;
+      const { name: namespace } = this.#host;
       const isOld = status !== "MISS" && isUnstorable(reason);
       const remove = () => this.#remove(key, {});
-      const error = isOld ? await withoutOld(reason, this.#home.mayDrop(), remove) : reason;
-      const isHeard = parts.events.emit("loadTrouble", { namespace, what: "not-stored", error });
-      if (!isHeard || isAccessError(error)) this.#warn(error);
+      const error = isOld ? await withoutOld(reason, this.#host.mayDrop(), remove) : reason;
+      const hasListeners = parts.events.emit("loadTrouble", {
+        namespace,
+        what: "not-stored",
+        error,
+      });
+      if (!hasListeners || isAccessError(error)) this.#warn(error);
       // If the value may still be stored, ending the lease now could overtake the fill.
       const isInDoubt = error instanceof CacheError && error.outcome === "indeterminate";
       if (token !== undefined && !isInDoubt) this.#end(keyBytes(key), token, true);
@@ -285,7 +289,7 @@ export class LoadCalls<Value> {
     ttlMs,
     graceMs,
   }: LoadSettings<Value>): Pick<LoadSettings<Value>, "ttlMs" | "graceMs"> {
-    const negativeMs = this.#home.negativeMs();
+    const negativeMs = this.#host.negativeMs();
     if (negativeMs === undefined) return { ttlMs, graceMs };
     return { ttlMs: ttlMs > 0 ? Math.min(ttlMs, negativeMs) : negativeMs, graceMs: 0 };
   }
@@ -298,12 +302,12 @@ export class LoadCalls<Value> {
     if (!isUnstorable(error) && !isAccessError(error)) return;
     if (this.#warned.has(error.code)) return;
     this.#warned.add(error.code);
-    const what = `getOrLoad cannot store a value in namespace ${this.#home.name}`;
+    const what = `getOrLoad cannot store a value in namespace ${this.#host.name}`;
     process.emitWarning(`${what}, so every call loads it again: ${error.message}`);
   }
 
   /** Releases a lease without a value, so that the next caller can acquire it. */
-  giveBack(key: Key, { token }: Pick<Claim<Value>, "token">): void {
+  release(key: Key, { token }: Pick<Claim<Value>, "token">): void {
     if (token !== undefined) this.#end(keyBytes(key), token, true);
   }
 
@@ -319,19 +323,19 @@ export class LoadCalls<Value> {
     if (!this.#hasFailedAgain(key)) return;
     const leaseMs = Math.ceil(backoffMs * (0.5 + Math.random() / 2));
     const load = { lease, leaseMs, waitMs: 0, acceptStale: true };
-    const { encodedName: namespace } = this.#home;
+    const { encodedName: namespace } = this.#host;
     const request = { namespace, item: itemBytes(key), key, readMode: 0, near: false, load };
-    const operation = new LoadOperation(nobody, request, undefined);
+    const operation = new LoadOperation(noopClaimant, request, undefined);
     this.#run(operation, {}).then(
       // The stale value is gone: callers must not wait for a load that never runs.
-      (next) => void (next.status === "MISS" && this.giveBack(key, next)),
+      (next) => void (next.status === "MISS" && this.release(key, next)),
       () => undefined,
     );
   }
 
   /** Records a failure. Returns whether the previous load of the key failed as well. */
   #hasFailedAgain(key: Key): boolean {
-    const name = nameOfLoad(this.#home.parts.router, this.#home.name, key);
+    const name = nameOfLoad(this.#host.parts.router, this.#host.name, key);
     if (failing.has(name)) return true;
     if (failing.size >= failingMax) failing.clear();
     failing.add(name);
@@ -341,17 +345,17 @@ export class LoadCalls<Value> {
   /** Removes an item. Returns the sequence of its removal. */
   #remove(key: Key, options: CallOptions): Promise<number> {
     const bytes = keyBytes(key);
-    const request = { namespace: this.#home.name, key: bytes };
+    const request = { namespace: this.#host.name, key: bytes };
     const operation = new RareOperation("delete", slotOf(bytes), request, ({ fence }) => {
       const sequence = fence?.sequence ?? 0;
-      this.#home.wrote(key, sequence);
+      this.#host.wrote(key, sequence);
       return sequence;
     });
     return this.#run(operation, options);
   }
 
   #reportUnreadable(cause: unknown): void {
-    const { name: namespace, parts } = this.#home;
+    const { name: namespace, parts } = this.#host;
     const text = `the codec cannot decode the cached value: ${String(cause)}`;
     const error = new CacheError("INTERNAL", text, { cause });
     parts.events.emit("loadTrouble", { namespace, what: "unreadable", error });
@@ -365,7 +369,7 @@ export class LoadCalls<Value> {
 
   /** Returns whether the value was stored. */
   async #fill(key: Uint8Array, fields: cache.v1.FillRequest.$Properties): Promise<boolean> {
-    const { name, parts, wrote } = this.#home;
+    const { name, parts, wrote } = this.#host;
     const { clientId, requestSeq } = parts.identities.next();
     const request = { namespace: name, key, ...fields, clientId, requestSeq };
     const operation = new RareOperation("fill", slotOf(key), request, (reply) => reply);
@@ -376,7 +380,7 @@ export class LoadCalls<Value> {
   }
 
   #run<Result>(operation: Operation<Result>, options: CallOptions): Promise<Result> {
-    const { parts } = this.#home;
+    const { parts } = this.#host;
     const request = new Promise<Result>((resolve, reject) => {
       new OperationRun(parts, operation, options, resolve, reject).begin();
     });

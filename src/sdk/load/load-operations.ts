@@ -66,9 +66,9 @@ export type Claimant<Value> = {
   /** Called when the codec cannot read a value. */
   readonly unreadable: (error: unknown) => void;
   /** Receives a node's share of the loads per second allowed while the cache is unreachable. */
-  readonly rated: (node: string, perSecond: number) => void;
+  readonly onLoadRate: (node: string, perSecond: number) => void;
   /** Called with a lease that arrived after the caller stopped waiting. */
-  readonly giveBack: (key: Key, token: Uint8Array) => void;
+  readonly release: (key: Key, token: Uint8Array) => void;
 };
 
 export class LoadOperation<Value> implements Operation<Claim<Value>> {
@@ -103,15 +103,15 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
       claimant.saw(this.slot, plain.version);
       return this.#withValue(hit, plain, node, from);
     }
-    return this.#readWhole(from, result, node);
+    return this.#readGenerated(from, result, node);
   }
 
-  #readWhole(from: FrameReader, result: ResultFrame, node: string): Claim<Value> {
+  #readGenerated(from: FrameReader, result: ResultFrame, node: string): Claim<Value> {
     const claimant = this.#claimant;
     const reply = this.#decode(from, result);
     const status = statuses[reply.status] ?? "MISS";
     claimant.saw(this.slot, Math.max(reply.version, reply.fence?.sequence ?? 0));
-    claimant.rated(node, reply.loadRate);
+    claimant.onLoadRate(node, reply.loadRate);
     const { loadStamp, originBusy, lease } = reply;
     const allowed = lease ? { leaseMs: lease.expiresMs } : {};
     const claim = {
@@ -140,7 +140,13 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
       value = isWhole ? codec.decode(new Uint8Array(from)) : valueIn(from, plain, codec);
     } catch (error) {
       unreadable(error);
-      return { status: insteadOf(status, token), value: undefined, token, loadStamp, leaseMs };
+      return {
+        status: unreadableStatus(status, token),
+        value: undefined,
+        token,
+        loadStamp,
+        leaseMs,
+      };
     }
     if (status === "HIT") this.#keep?.(near, value, node);
     return { status, value, token, loadStamp, leaseMs };
@@ -149,7 +155,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
   onUndelivered(from: FrameReader, result: ResultFrame): void {
     if (result.field !== resultField.get) return;
     const token = tokenOf(this.#decode(from, result));
-    if (token !== undefined) this.#claimant.giveBack(this.#request.key, token);
+    if (token !== undefined) this.#claimant.release(this.#request.key, token);
   }
 
   #decode(from: FrameReader, result: ResultFrame): cache.v1.GetResponse {
@@ -162,7 +168,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
 const hit = { status: "HIT", value: undefined, token: undefined, loadStamp: 0 } as const;
 
 /** The status of a claim with an unreadable value. A stale one is being loaded elsewhere. */
-function insteadOf(
+function unreadableStatus(
   status: Claim<unknown>["status"],
   token: Uint8Array | undefined,
 ): Claim<unknown>["status"] {

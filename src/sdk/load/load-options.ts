@@ -4,9 +4,9 @@ import { limits } from "../../model/limits.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
 import { checkCallOptions, noOptions } from "../call-options.js";
 import {
+  clampedDuration,
   concernOf,
   durationOf,
-  keepingTime,
   type Ttl,
   tagList,
   ttlOf,
@@ -135,7 +135,7 @@ function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
     ttlMs: ttlOf(options.ttl),
     tags: fixed,
     tagsOf: typeof tags === "function" ? tags : () => fixed,
-    graceMs: grace === undefined ? undefined : keepingTime("grace", grace, 0),
+    graceMs: grace === undefined ? undefined : clampedDuration("grace", grace, 0),
     softMs: durationOf("softTimeout", softTimeout ?? 0, 0, max),
     hardMs: durationOf("hardTimeout", hardTimeout ?? loadLeaseMs, 1, max),
     ttlJitterPct,

@@ -8,13 +8,13 @@ import { CacheError } from "../../model/cache-error.js";
 import { whenAborted } from "../call-options.js";
 import { type Key, listOf, ownKey, slotOfKey } from "../item-fields.js";
 import { nextTick } from "../next-tick.js";
-import { isChangeable } from "../stored-form.js";
+import { isMutable } from "../stored-form.js";
 import { busyError, Claims } from "./claims.js";
 import { isDeclined } from "./declined-load.js";
 import type { Fallback } from "./fallback.js";
 import { Flight } from "./flight.js";
-import { HeldValues } from "./held-values.js";
-import { LoadCalls, type LoadHome, type LoadQuery, requestOf } from "./load-calls.js";
+import { FallbackValues } from "./held-values.js";
+import { LoadCalls, type LoadHost, type LoadQuery, requestOf } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import {
   type Loader,
@@ -23,15 +23,15 @@ import {
   loadSettings,
   type ManyLoader,
 } from "./load-options.js";
-import { formOf, type LoaderResult, runLoader, tagsOf, withinTime } from "./run-loader.js";
-import { asLoader, awaited, checkEnds, isInLoader, nameOfLoad } from "./running-loads.js";
+import { formOf, type LoaderResult, runLoader, tagsOf, withTimeout } from "./run-loader.js";
+import { asLoader, checkNoDeadlock, isInLoader, nameOfLoad, trackWait } from "./running-loads.js";
 import { distinctName, SharedByKey } from "./shared-by-key.js";
 
 /** A key that this caller has to load. */
-type Owed<Value> = { readonly key: Key; readonly at: number; readonly claim: Claim<Value> };
+type KeyToLoad<Value> = { readonly key: Key; readonly at: number; readonly claim: Claim<Value> };
 
 /** A key whose first response has arrived. */
-type Begun<Value> = {
+type ClaimedKey<Value> = {
   readonly question: LoadQuery<Value>;
   readonly claim: Claim<Value> | undefined;
   /** When the request was made, by `performance.now()`. */
@@ -39,7 +39,7 @@ type Begun<Value> = {
 };
 
 /** The claim for a key while the cache is unavailable. */
-const nothing: Claim<never> = {
+const unavailableClaim: Claim<never> = {
   status: "MISS",
   value: undefined,
   token: undefined,
@@ -48,27 +48,27 @@ const nothing: Claim<never> = {
 
 /** The loads of one namespace client. */
 export class Loads<Value> {
-  readonly #home: LoadHome<Value>;
+  readonly #host: LoadHost<Value>;
   readonly #fallback: Fallback;
   readonly #calls: LoadCalls<Value>;
   readonly #claims: Claims<Value>;
   /** Values loaded while the cache was unavailable. */
-  readonly #held = new HeldValues<Value>();
+  readonly #fallbackValues = new FallbackValues<Value>();
   readonly #flights = new SharedByKey<Flight<Value | undefined>>();
   /** Flights that began in this turn. */
-  readonly #begun: Flight<Value | undefined>[] = [];
+  readonly #newFlights: Flight<Value | undefined>[] = [];
 
-  constructor(home: LoadHome<Value>) {
-    this.#home = home;
-    this.#fallback = home.parts.fallback;
-    this.#calls = new LoadCalls(home);
-    this.#claims = new Claims(home, this.#calls);
+  constructor(host: LoadHost<Value>) {
+    this.#host = host;
+    this.#fallback = host.parts.fallback;
+    this.#calls = new LoadCalls(host);
+    this.#claims = new Claims(host, this.#calls);
   }
 
   /** See {@link NamespaceClient.getOrLoad}. Creates few promises, to keep hits fast. */
   one(given: Key, loader: Loader<Value>, options: LoadOptions<Value>): Promise<Value | undefined> {
     try {
-      assertValid(this.#home.misnamed);
+      assertValid(this.#host.misnamed);
       const settings = loadSettings(options);
       checkLoader(loader);
       const request = requestOf(given, settings);
@@ -88,7 +88,7 @@ export class Loads<Value> {
     loader: Loader<Value>,
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
-    return awaited(this.#namesOf([request.key]), () => this.#shared(request, loader, signal));
+    return trackWait(this.#namesOf([request.key]), () => this.#shared(request, loader, signal));
   }
 
   /** Joins another caller's flight or starts one. */
@@ -110,10 +110,10 @@ export class Loads<Value> {
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
     if (flight.isLoading && isInLoader())
-      for (const name of this.#namesOf([request.key])) checkEnds(name);
+      for (const name of this.#namesOf([request.key])) checkNoDeadlock(name);
     const ticket = flight.join();
     return flight.result.then((value) => {
-      if (flight.isFor(ticket) || signal?.aborted) return flight.copy ? flight.copy() : value;
+      if (flight.isValidFor(ticket) || signal?.aborted) return flight.copy ? flight.copy() : value;
       return this.#shared(request, loader, signal);
     });
   }
@@ -129,14 +129,14 @@ export class Loads<Value> {
         return this.#endFlight(question, flight, claim.value);
       }
       const startedAt = flight.sentAt ?? performance.now();
-      const going = this.#resume({ question, claim, startedAt }, loader, flight);
-      return going.then((value) => this.#endFlight(question, flight, value), failed);
+      const inFlight = this.#resume({ question, claim, startedAt }, loader, flight);
+      return inFlight.then((value) => this.#endFlight(question, flight, value), failed);
     };
     flight.result = this.#claims.first(question, answered, failed);
     flight.join();
     this.#flights.add(question, flight);
     // The request is sent at the end of this turn. Callers until then share the response.
-    if (this.#begun.push(flight) === 1) nextTick(this.#closeTurn);
+    if (this.#newFlights.push(flight) === 1) nextTick(this.#closeTurn);
     return flight.result;
   }
 
@@ -147,8 +147,8 @@ export class Loads<Value> {
     value: Value | undefined,
   ): Value | undefined {
     this.#flights.delete(request, flight);
-    if (flight.callers > 1 && isChangeable(value)) {
-      const form = formOf(this.#home.codec, value);
+    if (flight.callers > 1 && isMutable(value)) {
+      const form = formOf(this.#host.codec, value);
       flight.copy = () => form?.copy();
     }
     return value;
@@ -156,11 +156,11 @@ export class Loads<Value> {
 
   readonly #closeTurn = (): void => {
     const now = performance.now();
-    for (const flight of this.#begun) {
-      flight.answers(flight.callers);
+    for (const flight of this.#newFlights) {
+      flight.markValidFor(flight.callers);
       flight.sentAt = now;
     }
-    this.#begun.length = 0;
+    this.#newFlights.length = 0;
   };
 
   /** See {@link NamespaceClient.getOrLoadMany}. */
@@ -169,7 +169,7 @@ export class Loads<Value> {
     loader: ManyLoader<Name, Value>,
     options: LoadOptions<Value>,
   ): Promise<(Value | undefined)[]> {
-    assertValid(this.#home.misnamed);
+    assertValid(this.#host.misnamed);
     const settings = loadSettings(options);
     checkLoader(loader);
     listOf("keys", keys);
@@ -188,14 +188,14 @@ export class Loads<Value> {
       );
     };
     const load = () => this.#many(different, asGiven, options, settings);
-    const loading = isInLoader() ? awaited(this.#namesOf(different), load) : load();
+    const loading = isInLoader() ? trackWait(this.#namesOf(different), load) : load();
     const results = await orAborted(loading, options.signal);
     const values = new Map([...keysByName.keys()].map((name, at) => [name, results[at]]));
     const taken = new Set<string>();
     return names.map((name) => {
       const value = values.get(name);
       // A key may be in the list twice.
-      if (taken.has(name)) return formOf(this.#home.codec, value)?.copy();
+      if (taken.has(name)) return formOf(this.#host.codec, value)?.copy();
       taken.add(name);
       return value;
     });
@@ -210,17 +210,17 @@ export class Loads<Value> {
   ): Promise<readonly (Value | undefined)[]> {
     const claims = await this.#claimAll(keys, settings, options.signal);
     const results = claims.map(({ value }) => value);
-    const owed: Owed<Value>[] = [];
+    const toLoad: KeyToLoad<Value>[] = [];
     const waits: Promise<void>[] = [];
     const held = claims.some(({ token }) => token !== undefined);
     /** Keys deferred by the origin's load limit. They are loaded next, also in one loader call. */
     const later: number[] = [];
     for (const [at, key] of keys.entries()) {
-      const claim = claims[at] ?? nothing;
+      const claim = claims[at] ?? unavailableClaim;
       if (held && claim.originBusy) later.push(at);
       else if (claim.status === "LOADING") {
         const alone: Loader<Value> = async (context) => {
-          return oneEach([key], await loader([key], context))[0];
+          return checkLoaderResults([key], await loader([key], context))[0];
         };
         waits.push(
           this.one(key, alone, options).then((value) => {
@@ -228,18 +228,19 @@ export class Loads<Value> {
           }),
         );
       } else if (claim.status === "MISS" || claim.token !== undefined)
-        owed.push({ key, at, claim });
+        toLoad.push({ key, at, claim });
     }
     const stale = keys.filter((_, at) => claims[at]?.needsLease);
     if (stale.length > 0) void this.#freshOr(0, this.#refreshMany(stale, loader, settings), 0);
-    const load = () => this.#loadMany(owed, loader, settings);
-    const isWithoutCache = owed.length > 0 && owed.every(({ claim }) => claim === nothing);
-    const loading = isWithoutCache ? this.#alone(load, settings) : load();
+    const load = () => this.#loadMany(toLoad, loader, settings);
+    const isWithoutCache =
+      toLoad.length > 0 && toLoad.every(({ claim }) => claim === unavailableClaim);
+    const loading = isWithoutCache ? this.#loadWithoutCache(load, settings) : load();
     const fresh = loading.then((values) => {
-      for (const [index, { at }] of owed.entries()) results[at] = values[index];
+      for (const [index, { at }] of toLoad.entries()) results[at] = values[index];
     });
-    const isMissing = owed.some(({ claim }) => claim.status === "MISS");
-    const isStale = owed.some(({ claim }) => claim.status === "STALE");
+    const isMissing = toLoad.some(({ claim }) => claim.status === "MISS");
+    const isStale = toLoad.some(({ claim }) => claim.status === "STALE");
     const softMs = isStale ? settings.softMs : 0;
     // If one key has to be waited for anyway, the others get their new values too.
     const loaded = isMissing ? fresh : this.#freshOr(undefined, fresh, softMs);
@@ -256,14 +257,14 @@ export class Loads<Value> {
    * last allowed.
    * @throws {CacheError} ORIGIN_BUSY if the load could not start in time
    */
-  async #alone<Result>(load: () => Promise<Result>, { hardMs }: LoadSettings<Value>) {
+  async #loadWithoutCache<Result>(load: () => Promise<Result>, { hardMs }: LoadSettings<Value>) {
     const turnMs = this.#turnMs(hardMs);
     if (turnMs > 0) await this.#fallback.pause(turnMs);
     return this.#fallback.run(load, hardMs);
   }
 
   #turnMs(hardMs: number): number {
-    const { name, parts } = this.#home;
+    const { name, parts } = this.#host;
     const turnMs = this.#fallback.paceOf(name).take(parts.now(), hardMs);
     if (turnMs === undefined) throw busyError(hardMs);
     return turnMs;
@@ -282,33 +283,37 @@ export class Loads<Value> {
     const responses = await Promise.allSettled(
       keys.map((key) => this.#cachedOrClaimed(key, settings)),
     );
-    const claims = responses.map((one) => (one.status === "fulfilled" ? one.value : nothing));
+    const claims = responses.map((one) =>
+      one.status === "fulfilled" ? one.value : unavailableClaim,
+    );
     const failure = responses.find((one) => one.status === "rejected");
     if (failure === undefined && !signal?.aborted) return claims;
-    for (const [at, key] of keys.entries()) this.#calls.giveBack(key, claims[at] ?? nothing);
+    for (const [at, key] of keys.entries())
+      this.#calls.release(key, claims[at] ?? unavailableClaim);
     throw failure === undefined ? signal?.reason : failure.reason;
   }
 
   async #cachedOrClaimed(key: Key, settings: LoadSettings<Value>): Promise<Claim<Value>> {
-    const cached = this.#home.cached(key);
-    if (cached !== undefined) return { ...nothing, status: "HIT", value: cached.value as Value };
-    return (await this.#claims.ask(requestOf(key, settings))) ?? nothing;
+    const cached = this.#host.cached(key);
+    if (cached !== undefined)
+      return { ...unavailableClaim, status: "HIT", value: cached.value as Value };
+    return (await this.#claims.request(requestOf(key, settings))) ?? unavailableClaim;
   }
 
   /** Continues after a first response that was not a plain hit. */
   async #resume(
-    { question, claim: first, startedAt }: Begun<Value>,
+    { question, claim: first, startedAt }: ClaimedKey<Value>,
     loader: Loader<Value>,
     flight: Flight<Value | undefined>,
   ): Promise<Value | undefined> {
     const { key, settings } = question;
     const claim = await this.#claims.settle(question, first, startedAt);
     if (claim === undefined) {
-      const { codec, parts } = this.#home;
+      const { codec, parts } = this.#host;
       const { now } = parts;
       const name = distinctName(key);
-      const worked = this.#fallback.successes;
-      const held = this.#held.find(name, now(), worked);
+      const successes = this.#fallback.successes;
+      const held = this.#fallbackValues.find(name, now(), successes);
       if (held !== undefined) return held.value;
       const turnMs = this.#turnMs(settings.hardMs);
       const isBack = turnMs > 0 && (await this.#fallback.pause(turnMs));
@@ -320,16 +325,16 @@ export class Loads<Value> {
           flight,
         );
       }
-      const until = now() + this.#home.heldMs();
+      const until = now() + this.#host.heldMs();
       const load = (): Promise<LoaderResult<Value>> => {
-        flight.answers(flight.callers);
+        flight.markValidFor(flight.callers);
         flight.isLoading = true;
         return this.#asLoader([key], () => runLoader(loader, { codec, settings }));
       };
       const { value } = await this.#fallback.run(load, settings.hardMs);
-      if (until > now()) this.#held.keep(name, { value, until, worked });
+      if (until > now()) this.#fallbackValues.keep(name, { value, until, worked: successes });
       // Without the cache, no invalidations arrive, so one load must serve all callers.
-      if (this.#fallback.isOpen) flight.answers(flight.callers);
+      if (this.#fallback.isOpen) flight.markValidFor(flight.callers);
       return value?.asHit();
     }
     const { status, value, token } = claim;
@@ -370,54 +375,54 @@ export class Loads<Value> {
     let loaded: LoaderResult<Value>;
     // Callers that joined while a stale value was in flight may know of a later change.
     if (claim.status === "MISS") {
-      flight.answers(flight.callers);
+      flight.markValidFor(flight.callers);
       flight.isLoading = true;
     }
     try {
       const hardMs = Math.min(settings.hardMs, claim.leaseMs ?? settings.hardMs);
       const parts = {
-        codec: this.#home.codec,
+        codec: this.#host.codec,
         settings: { ...settings, hardMs },
         stale: claim.value,
       };
       loaded = await this.#asLoader([key], () => runLoader(loader, parts));
     } catch (error) {
-      if (isDeclined(error)) this.#calls.giveBack(key, claim);
+      if (isDeclined(error)) this.#calls.release(key, claim);
       else this.#calls.failed(key, claim);
       throw error;
     }
     const { callers } = flight;
     // The value was stored, so no newer change came in between. It is valid for all callers so far.
-    if (await this.#calls.fill(key, claim, loaded, settings)) flight.answers(callers);
+    if (await this.#calls.fill(key, claim, loaded, settings)) flight.markValidFor(callers);
     return loaded.value?.asHit();
   }
 
   /** Loads keys in one call and fills each. Returns the values in the same order. */
   async #loadMany<Name extends Key>(
-    owed: readonly Owed<Value>[],
+    toLoad: readonly KeyToLoad<Value>[],
     loader: ManyLoader<Name, Value>,
     settings: LoadSettings<Value>,
   ): Promise<readonly (Value | undefined)[]> {
-    if (owed.length === 0) return [];
+    if (toLoad.length === 0) return [];
     let loaded: LoaderResult<Value>[];
     try {
-      const keys = owed.map(({ key }) => key as Name);
+      const keys = toLoad.map(({ key }) => key as Name);
       const loaderResult = await this.#asLoader(keys, () =>
-        withinTime(settings.hardMs, (signal) => loader(keys, { signal })),
+        withTimeout(settings.hardMs, (signal) => loader(keys, { signal })),
       );
-      const values = oneEach(keys, loaderResult);
-      loaded = owed.map((_, index) => {
+      const values = checkLoaderResults(keys, loaderResult);
+      loaded = toLoad.map((_, index) => {
         const value = values[index];
         const tags = tagsOf(value, settings);
-        return { value: formOf(this.#home.codec, value), tags, negativeTtl: undefined };
+        return { value: formOf(this.#host.codec, value), tags, negativeTtl: undefined };
       });
     } catch (error) {
-      for (const { key, claim } of owed) this.#calls.failed(key, claim);
+      for (const { key, claim } of toLoad) this.#calls.failed(key, claim);
       throw error;
     }
     const filled = loaded.map((one, index) => {
-      const { key, claim } = owed[index] ?? { key: "", claim: nothing };
-      return claim === nothing ? undefined : this.#calls.fill(key, claim, one, settings);
+      const { key, claim } = toLoad[index] ?? { key: "", claim: unavailableClaim };
+      return claim === unavailableClaim ? undefined : this.#calls.fill(key, claim, one, settings);
     });
     await Promise.all(filled);
     return loaded.map(({ value }) => value?.asHit());
@@ -428,14 +433,14 @@ export class Loads<Value> {
   }
 
   #namesOf(keys: readonly Key[]): readonly string[] {
-    const { name, parts } = this.#home;
+    const { name, parts } = this.#host;
     return keys.map((key) => nameOfLoad(parts.router, name, key));
   }
 
   /** The new value if it arrives within `softMs` and does not fail; otherwise the stale one. */
   async #freshOr<Result>(stale: Result, fresh: Promise<Result>, softMs: number): Promise<Result> {
     const good = fresh.catch((error: unknown) => {
-      const { parts, name: namespace } = this.#home;
+      const { parts, name: namespace } = this.#host;
       parts.events.emit("loadTrouble", { namespace, what: "served-stale", error });
       return stale;
     });
@@ -470,7 +475,7 @@ function checkLoader(loader: unknown): void {
  * values.
  * @throws {CacheError} INVALID_ARGUMENT unless there is one value or undefined for each key
  */
-function oneEach<Value>(
+function checkLoaderResults<Value>(
   keys: readonly Key[],
   values: readonly (Value | undefined)[],
 ): readonly (Value | undefined)[] {

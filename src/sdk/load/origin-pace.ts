@@ -5,7 +5,7 @@
 /** A node's rate is dropped once it is this many milliseconds older than the newest. */
 const retainedMs = 60_000;
 
-export class OriginPace {
+export class OriginRateLimiter {
   readonly #random: () => number;
   /** Each node's latest rate, in loads per second. */
   readonly #rates = new Map<string, { readonly perSecond: number; readonly at: number }>();
@@ -39,11 +39,11 @@ export class OriginPace {
   take(now: number, timeoutMs: number): number | undefined {
     const { perSecond } = this;
     if (perSecond === undefined) return 0;
-    const apartMs = 1000 / perSecond;
+    const intervalMs = 1000 / perSecond;
     // The first load after an idle period is jittered too, since others may have been idle.
-    const at = Math.max(this.#next, now + this.#random() * apartMs);
+    const at = Math.max(this.#next, now + this.#random() * intervalMs);
     if (at - now > timeoutMs) return undefined;
-    this.#next = at + apartMs * (0.5 + this.#random());
+    this.#next = at + intervalMs * (0.5 + this.#random());
     return at - now;
   }
 }

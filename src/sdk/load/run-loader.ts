@@ -35,7 +35,7 @@ export async function runLoader<Value>(
   const stale = present === undefined ? undefined : new StoredForm(codec, present).copy();
   let added: readonly string[] = [];
   let negativeTtl: Ttl | undefined;
-  const value = await withinTime(settings.hardMs, (signal) =>
+  const value = await withTimeout(settings.hardMs, (signal) =>
     loader({
       signal,
       stale,
@@ -80,7 +80,7 @@ export function tagsOf<Value>(
  * Waits for the promise of `begin`, but at most `hardMs` milliseconds.
  * @throws {CacheError} DEADLINE_EXCEEDED on a timeout, or any error from `begin`
  */
-export async function withinTime<Result>(
+export async function withTimeout<Result>(
   hardMs: number,
   begin: (signal: AbortSignal) => Promise<Result> | Result,
 ): Promise<Result> {

@@ -10,7 +10,7 @@ import type { Router } from "../map/router.js";
 type Running = { readonly loads: readonly string[]; readonly awaits: Set<readonly string[]> };
 
 /** The enclosing loader of the current async context. */
-const around = new AsyncLocalStorage<Running>();
+const currentLoader = new AsyncLocalStorage<Running>();
 const running = new Map<string, Set<Running>>();
 const unnamed = new WeakMap<Router, string>();
 let clients = 0;
@@ -37,7 +37,7 @@ export async function asLoader<Result>(
     else others.add(one);
   }
   try {
-    return await around.run(one, load);
+    return await currentLoader.run(one, load);
   } finally {
     for (const name of loads) {
       const others = running.get(name);
@@ -45,21 +45,21 @@ export async function asLoader<Result>(
       if (others?.size === 0) running.delete(name);
     }
     // While async context is tracked, every promise of the process is slower.
-    if (running.size === 0) around.disable();
+    if (running.size === 0) currentLoader.disable();
   }
 }
 
 /** Whether the current async context is inside a loader. */
 export function isInLoader(): boolean {
-  return running.size > 0 && around.getStore() !== undefined;
+  return running.size > 0 && currentLoader.getStore() !== undefined;
 }
 
 /** Records that the surrounding loader waits for these keys until `wait` ends. */
-export async function awaited<Result>(
+export async function trackWait<Result>(
   names: readonly string[],
   wait: () => Promise<Result>,
 ): Promise<Result> {
-  const loader = around.getStore();
+  const loader = currentLoader.getStore();
   loader?.awaits.add(names);
   try {
     return await wait();
@@ -72,8 +72,8 @@ export async function awaited<Result>(
  * Call this before waiting for a running load of a key.
  * @throws {CacheError} INVALID_ARGUMENT when that load waits for the surrounding loader
  */
-export function checkEnds(name: string): void {
-  const loader = around.getStore();
+export function checkNoDeadlock(name: string): void {
+  const loader = currentLoader.getStore();
   if (loader === undefined || !waitsFor(name, loader, new Set())) return;
   const text = "deadlock: a loader requested the key that it is loading, and would wait for itself";
   throw new CacheError("INVALID_ARGUMENT", `${text}; read from the origin instead`);

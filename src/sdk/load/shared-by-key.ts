@@ -24,17 +24,17 @@ export type KeyRequest<Settings extends Timeouts = Timeouts> = {
 };
 
 /** A power of two. */
-const rowsMin = 16;
+const bucketsMin = 16;
 /** The number of trailing characters or bytes of a key that are hashed. */
-const endLength = 6;
+const hashedSuffixLength = 6;
 
 export class SharedByKey<Shared> {
   /** Indexed by the low bits of the key's hash. */
-  #rows: (Entry<Shared> | undefined)[] = new Array(rowsMin).fill(undefined);
+  #buckets: (Entry<Shared> | undefined)[] = new Array(bucketsMin).fill(undefined);
   #count = 0;
 
   find({ key, hash, settings }: KeyRequest): Shared | undefined {
-    let entry = this.#rows[hash & (this.#rows.length - 1)];
+    let entry = this.#buckets[hash & (this.#buckets.length - 1)];
     for (; entry !== undefined; entry = entry.next) {
       if (entry.hash === hash && areSame(entry.key, key) && areAlike(entry.settings, settings))
         break;
@@ -43,34 +43,34 @@ export class SharedByKey<Shared> {
   }
 
   add({ key, hash, settings }: KeyRequest, shared: Shared): void {
-    if (++this.#count > this.#rows.length) this.#grow();
+    if (++this.#count > this.#buckets.length) this.#grow();
     this.#put({ key, hash, settings, shared, next: undefined });
   }
 
   /** Has no effect if the entry was already removed. */
   delete({ hash }: KeyRequest, shared: Shared): void {
-    const row = hash & (this.#rows.length - 1);
+    const row = hash & (this.#buckets.length - 1);
     let before: Entry<Shared> | undefined;
-    let entry = this.#rows[row];
+    let entry = this.#buckets[row];
     while (entry !== undefined && entry.shared !== shared) {
       before = entry;
       entry = entry.next;
     }
     if (entry === undefined) return;
-    if (before === undefined) this.#rows[row] = entry.next;
+    if (before === undefined) this.#buckets[row] = entry.next;
     else before.next = entry.next;
     this.#count--;
   }
 
   #put(entry: Entry<Shared>): void {
-    const row = entry.hash & (this.#rows.length - 1);
-    entry.next = this.#rows[row];
-    this.#rows[row] = entry;
+    const row = entry.hash & (this.#buckets.length - 1);
+    entry.next = this.#buckets[row];
+    this.#buckets[row] = entry;
   }
 
   #grow(): void {
-    const old = this.#rows;
-    this.#rows = new Array(2 * old.length).fill(undefined);
+    const old = this.#buckets;
+    this.#buckets = new Array(2 * old.length).fill(undefined);
     for (const first of old) {
       for (let entry = first; entry !== undefined; ) {
         const { next } = entry;
@@ -84,7 +84,7 @@ export class SharedByKey<Shared> {
 /** Keys with the same hash tag share their slot, and mostly differ at the end. */
 export function hashOf(key: Key, slot: Slot): number {
   let hash: number = slot;
-  for (let at = Math.max(0, key.length - endLength); at < key.length; at++) {
+  for (let at = Math.max(0, key.length - hashedSuffixLength); at < key.length; at++) {
     const unit = typeof key === "string" ? key.charCodeAt(at) : (key[at] ?? 0);
     hash = (Math.imul(hash, 31) + unit) | 0;
   }

@@ -22,12 +22,12 @@ export const healthCheck = {
 };
 
 /** Pings per node. The fastest counts, since the first includes connection setup. */
-const callsEach = 4;
+const pingsPerNode = 4;
 const callMsMax = 2000;
 /** Nodes to ping per region, since one may be down. */
-const nodesEach = 2;
+const nodesPerRegion = 2;
 /** The interval between measurements, since the client may move or a region may be added. */
-const againMs = 10 * 60_000;
+const intervalMs = 10 * 60_000;
 
 /** Measures a node's round-trip time in milliseconds; undefined if it does not respond. */
 export async function pingMs(
@@ -64,11 +64,11 @@ export class MeasuredRegion {
       if (state === "GONE" || address === "") continue;
       const addresses = regions.get(region);
       if (addresses === undefined) regions.set(region, [address]);
-      else if (addresses.length < nodesEach) addresses.push(address);
+      else if (addresses.length < nodesPerRegion) addresses.push(address);
     }
     if (regions.size < 2 || regions.has(configured)) return;
     const names = [...regions.keys()].sort().join(" ");
-    if (names === this.#compared && now() - this.#comparedAt < againMs) return;
+    if (names === this.#compared && now() - this.#comparedAt < intervalMs) return;
     this.#compared = names;
     this.#comparedAt = now();
     void this.#compare(regions);
@@ -89,7 +89,7 @@ export class MeasuredRegion {
 
   async #fastest(address: string): Promise<number> {
     let best = Number.POSITIVE_INFINITY;
-    for (let call = 0; call < callsEach; call++) {
+    for (let call = 0; call < pingsPerNode; call++) {
       const ms = await pingMs(this.#parts, address);
       if (ms === undefined) break;
       best = Math.min(best, ms);

@@ -49,11 +49,11 @@ export class Router {
   #addresses: readonly string[];
   #elsewhere: readonly string[] = [];
   /** The serving nodes that are nearest by region. */
-  #helpers: readonly string[] = [];
+  #nearestServing: readonly string[] = [];
   /** The number of known nodes in this client's region. Their addresses sort first. */
   #nearby = 0;
   /** Addresses of fenced nodes, which are tried last. */
-  #away: ReadonlySet<string> = new Set();
+  #fenced: ReadonlySet<string> = new Set();
   /** The last foreign cluster to respond, and when it became the only one responding. */
   #foreignCluster: { readonly id: string; readonly since: number } | undefined;
   #turn = 0;
@@ -134,8 +134,8 @@ export class Router {
     this.#take(mapWithShards(map, newer));
     this.#addresses = this.#sortedAddresses();
     const fenced = [...map.nodes.values()].filter((node) => node.state === "FENCED");
-    this.#away = new Set(fenced.map((node) => node.address));
-    this.#helpers = this.#activeNearby();
+    this.#fenced = new Set(fenced.map((node) => node.address));
+    this.#nearestServing = this.#activeNearby();
   }
 
   /** Adopts one shard's record from a rejection. Returns whether it was newer. */
@@ -163,7 +163,7 @@ export class Router {
   }
 
   /** Whether the primary of the slot's shard is in another region than this client. */
-  isFar(slot: Slot): boolean {
+  isRemote(slot: Slot): boolean {
     const primary = this.shardOf(slot)?.primary;
     return this.#map.nodes.get(primary?.node ?? ("" as NodeId))?.region !== this.#locality.region;
   }
@@ -234,7 +234,7 @@ export class Router {
     random: () => number = Math.random,
   ): Route | undefined {
     const shard = this.shardOf(slot);
-    const nodes = this.#helpers;
+    const nodes = this.#nearestServing;
     if (shard?.primary === undefined || failed.length > 0 || nodes.length < 2) return undefined;
     const first = Math.floor(random() * nodes.length);
     const other = (first + 1 + Math.floor(random() * (nodes.length - 1))) % nodes.length;
@@ -272,14 +272,15 @@ export class Router {
     const turn = this.#turn++;
     const near = rotated(this.nearby, turn);
     const rest = [...near, ...rotated(this.#addresses.slice(this.#nearby), turn)];
-    const isFar = [...tried].some((address) => !near.includes(address));
-    const order = isFar ? [...near, ...replicas, ...rest] : [...replicas, ...rest];
+    const isRemote = [...tried].some((address) => !near.includes(address));
+    const order = isRemote ? [...near, ...replicas, ...rest] : [...replicas, ...rest];
     const fresh = order.filter((address) => !tried.has(address));
-    const calm = (address: string) =>
-      !this.#away.has(address) && !this.#health.isSuspect(address, now);
+    const healthy = (address: string) =>
+      !this.#fenced.has(address) && !this.#health.isSuspect(address, now);
     // Prefer a node that has just failed to an address that is known to be unusable.
     const usable = (address: string) => !this.#health.excluded.has(address);
-    const next = fresh.find(calm) ?? fresh.find(usable) ?? rest.find(calm) ?? rest.find(usable);
+    const next =
+      fresh.find(healthy) ?? fresh.find(usable) ?? rest.find(healthy) ?? rest.find(usable);
     return next ?? fresh[0] ?? rest[0] ?? "";
   }
 

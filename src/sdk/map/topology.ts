@@ -30,7 +30,7 @@ const hedgeMs = 300;
 /** The time-out of one topology request in milliseconds. */
 const requestTimeoutMs = 2000;
 /** The timeout for a background request. */
-const surveyMs = 10_000;
+const identifyTimeoutMs = 10_000;
 /** The period over which a lost node's clients spread their reconnections. */
 const spreadMs = 1000;
 /** How long to wait for the stream to deliver a known change before fetching the map. */
@@ -76,7 +76,7 @@ export class TopologyWatcher {
     try {
       // Without a cluster id, other addresses cannot be verified.
       const requested = router.map.clusterId === "" ? endpoints : addresses;
-      this.#learn(await queryPeers(ask, { addresses: requested, hedgeMs, timeoutMs, now }));
+      this.#applyMap(await queryPeers(ask, { addresses: requested, hedgeMs, timeoutMs, now }));
     } catch (error) {
       // A recovered cluster may coexist with surviving nodes of the lost one, which its id refers
       // to.
@@ -85,7 +85,7 @@ export class TopologyWatcher {
       const [, other] = [...reported].find(hasReplaced) ?? [];
       if (other === undefined || this.#closed) throw error;
       const isEverywhere = endpoints.every((at) => reported.get(at)?.clusterId === other.clusterId);
-      if (!this.#learn(other, isEverywhere)) throw error;
+      if (!this.#applyMap(other, isEverywhere)) throw error;
     }
     for (const [at, map] of reported) this.#history.note(at, map.clusterId, router.map.clusterId);
   }
@@ -179,12 +179,12 @@ export class TopologyWatcher {
    * Queries the endpoints whose cluster id is still unknown. Once this cluster is down, the client
    * can no longer tell that an endpoint always belonged to another.
    */
-  #survey(): void {
+  #identifyEndpoints(): void {
     const { router } = this.#parts;
     const followed = router.map.clusterId;
     if (this.#closed) return;
     for (const endpoint of router.endpoints.filter((one) => !this.#history.has(one))) {
-      this.#mapAt(endpoint, surveyMs).then(
+      this.#mapAt(endpoint, identifyTimeoutMs).then(
         ({ clusterId }) => this.#history.note(endpoint, clusterId, followed),
         () => undefined,
       );
@@ -206,7 +206,7 @@ export class TopologyWatcher {
     try {
       this.#streamedMap = mapAfter(this.#streamedMap, message);
       const ours = this.#parts.router.map.clusterId;
-      if (ours === "" || this.#streamedMap.clusterId === ours) this.#learn(this.#streamedMap);
+      if (ours === "" || this.#streamedMap.clusterId === ours) this.#applyMap(this.#streamedMap);
       else {
         // A proxy has kept the connection while the cluster behind it changed.
         stream.cancel();
@@ -217,7 +217,7 @@ export class TopologyWatcher {
     }
   }
 
-  #learn(map: ClusterMap, isEverywhere = false): boolean {
+  #applyMap(map: ClusterMap, isEverywhere = false): boolean {
     const { router, now } = this.#parts;
     const before = router.map;
     const isOurs = router.learn(map, now(), isEverywhere);
@@ -225,7 +225,7 @@ export class TopologyWatcher {
     if (router.map.clusterId !== before.clusterId) {
       this.#newestObserved = 0;
       // Deferred until `fetch` has recorded the endpoints that it queried.
-      queueMicrotask(() => this.#survey());
+      queueMicrotask(() => this.#identifyEndpoints());
     }
     this.onChange(router.map);
     return isOurs;

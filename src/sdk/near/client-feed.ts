@@ -38,11 +38,11 @@ export function feedSourceOf(
 /** Starts the feed. Returns a function that closes it. */
 export function runFeed(
   cache: FeedClient,
-  feed: Pick<InvalidationFeed, "settle" | "tick" | "close">,
+  feed: Pick<InvalidationFeed, "reconcile" | "tick" | "close">,
 ): () => void {
-  const stopListening = cache.on("topology", () => feed.settle());
+  const stopListening = cache.on("topology", () => feed.reconcile());
   const timer = setInterval(() => feed.tick(), nearTickMs);
-  feed.settle();
+  feed.reconcile();
   return () => {
     clearInterval(timer);
     stopListening();

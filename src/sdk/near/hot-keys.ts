@@ -55,7 +55,7 @@ const ticksPerReport = 2;
 /** The maximum hot keys that a client tracks per namespace. */
 const keysMax = 64;
 /** Jitter added to the hinted duration, so that clients do not all refetch at the same time. */
-const spreadShare = 0.3;
+const jitterRatio = 0.3;
 
 /** The hot keys of one client. */
 export class HotKeys {
@@ -88,8 +88,8 @@ export class HotKeys {
   }
 
   /** Resubscribes at new primaries. Call this after every change of the map. */
-  settle(): void {
-    for (const { own } of this.#namespaces.values()) own?.settle();
+  reconcile(): void {
+    for (const { own } of this.#namespaces.values()) own?.reconcile();
   }
 
   close(): void {
@@ -121,7 +121,7 @@ export class HotNamespace {
   /** Processes a reply's hot key hint. */
   learn(key: Key, slot: Slot, { hotMs, hot: isCached, isFromReplica = false }: HotReply): void {
     const { now, onHot, near, open, random } = this.#parts;
-    const until = now() + hotMs * (1 + spreadShare * random());
+    const until = now() + hotMs * (1 + jitterRatio * random());
     const name = nameOf(key);
     const existing = this.#keys.get(name);
     if (existing !== undefined) {
@@ -136,7 +136,7 @@ export class HotNamespace {
     }
     if (near?.namespace(this.name) !== undefined) return;
     if (isCached) this.own ??= open(this.name, (shard) => this.#isIn(shard));
-    this.own?.settle();
+    this.own?.reconcile();
   }
 
   /** @param reports whether to report near cache hits */

@@ -20,7 +20,7 @@ export type FeedSource = {
 export type FeedParts = {
   readonly source: FeedSource;
   /** The first request of every stream. */
-  readonly greeting: cache.v1.SubscribeRequest.$Properties;
+  readonly initialRequest: cache.v1.SubscribeRequest.$Properties;
   readonly positions: SavedPositions;
   /** Called before the shard's position advances. */
   readonly apply: (shard: NearShard, update: NearUpdate) => void;
@@ -38,7 +38,7 @@ export class InvalidationFeed {
   readonly positions: ShardPositions;
   readonly #follower: InvalidationFollower<ShardView>;
 
-  constructor({ source, greeting, positions: saved, apply, replaced, flushed }: FeedParts) {
+  constructor({ source, initialRequest, positions: saved, apply, replaced, flushed }: FeedParts) {
     const positions = new ShardPositions(source.map, saved);
     this.positions = positions;
     this.#follower = new InvalidationFollower({
@@ -64,7 +64,7 @@ export class InvalidationFeed {
       now: source.now,
       stalenessMs: silenceMsMax,
       reconnectMs,
-      greeting,
+      initialRequest,
     });
   }
 
@@ -82,9 +82,9 @@ export class InvalidationFeed {
   }
 
   /** Call this at the start and after every change of the map. */
-  settle(): void {
+  reconcile(): void {
     this.positions.dropMerged();
-    this.#follower.settle();
+    this.#follower.reconcile();
   }
 
   /** Call this every `nearTickMs`. */

@@ -34,7 +34,7 @@ export class KeyWatches {
   nextChange(namespace: string, key: string, timeoutMs: number): Promise<void> {
     const watch = this.#isClosed ? undefined : this.#watchOf(namespace, key);
     watch?.idle.refresh();
-    watch?.follower.settle();
+    watch?.follower.reconcile();
     return new Promise((resolve) => {
       const wake = (): void => {
         clearTimeout(timer);
@@ -79,7 +79,7 @@ export class KeyWatches {
       follows: ({ slots }) => slots.lo <= slot && slot <= slots.hi,
       stalenessMs: 0,
       reconnectMs,
-      greeting: { clientId, namespaces: [namespace], unawaited: [namespace] },
+      initialRequest: { clientId, namespaces: [namespace], unawaited: [namespace] },
     });
     const watch = { follower, waiters, idle: setTimeout(() => this.#end(name), idleMs).unref() };
     this.#watches.set(name, watch);

@@ -39,7 +39,7 @@ export const nearTickMs = 200;
 /** The hot key cache reconnects slowly, since the node may have too many subscribers. */
 const partialReconnectMs = 2000;
 /** Allows for clock drift: the staleness bound must expire on the client before the node. */
-const driftShare = 0.99;
+const driftFactor = 0.99;
 
 export class NearCache {
   readonly table: NearTable;
@@ -67,9 +67,9 @@ export class NearCache {
     this.#follower ??= new InvalidationFollower({
       ...shared,
       consumer: this.table,
-      stalenessMs: settings.maxStalenessMs * driftShare,
+      stalenessMs: settings.maxStalenessMs * driftFactor,
       reconnectMs: shared.follows === undefined ? 0 : partialReconnectMs,
-      greeting: { clientId, namespaces: [...settings.namespaces] },
+      initialRequest: { clientId, namespaces: [...settings.namespaces] },
     });
   }
 
@@ -110,8 +110,8 @@ export class NearCache {
   }
 
   /** Call after every change of the map. */
-  settle(): void {
-    this.#follower?.settle();
+  reconcile(): void {
+    this.#follower?.reconcile();
   }
 
   /** Call every {@link nearTickMs}. */

@@ -10,7 +10,7 @@ import { nameOf } from "../../near/near-table.js";
 import type { ReplyFrame } from "../../wire/reply-frames.js";
 import type { Codec } from "../codec.js";
 import type { Receipt } from "../receipt.js";
-import { isChangeable, StoredForm } from "../stored-form.js";
+import { isMutable, StoredForm } from "../stored-form.js";
 import type { HotNamespace } from "./hot-keys.js";
 import type { NearCache } from "./near-cache.js";
 
@@ -126,7 +126,7 @@ export class NearReader<Value> {
       if (position !== undefined && position < read.sequence) return;
       table.endRead(read, {
         codec: this.#codec,
-        value: this.#isShared || !isChangeable(value) ? value : new StoredForm(this.#codec, value),
+        value: this.#isShared || !isMutable(value) ? value : new StoredForm(this.#codec, value),
         length: valueLength,
         version,
         tags,

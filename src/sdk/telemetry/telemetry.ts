@@ -27,7 +27,7 @@ const clientKind = 2;
 const errorStatus = 2;
 const sampled = 1;
 /** The context key of a call's {@link CallSpan}. */
-const ownKey = Symbol("holdfast call");
+const spanKey = Symbol("holdfast call");
 
 /** In seconds, as the semantic conventions recommend. */
 const durationBuckets = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10];
@@ -116,14 +116,14 @@ export class Telemetry {
       attributes: { ...attributes, ...batch },
     });
     const own = new CallSpan(span, keys !== undefined);
-    const inside: OtelContext = trace.setSpan(context.active(), span).setValue(ownKey, own);
+    const inside: OtelContext = trace.setSpan(context.active(), span).setValue(spanKey, own);
     const result = context.with(inside, run);
     return { result, end: (end) => this.#end(span, attributes, keys ?? 1, end) };
   }
 
   /** The span of the current call, if any. */
   get current(): CallSpan | undefined {
-    return this.#api.context.active().getValue(ownKey) as CallSpan | undefined;
+    return this.#api.context.active().getValue(spanKey) as CallSpan | undefined;
   }
 
   #end(

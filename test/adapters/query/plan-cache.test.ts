@@ -1,13 +1,13 @@
 // A plan is reused only while everything that it was computed from is unchanged.
 import { expect, it } from "vitest";
 import { PlanCache } from "../../../src/adapters/query/plan-cache.js";
-import { type Circumstances, planOf } from "../../../src/adapters/query/query-plan.js";
+import { type PlanContext, planOf } from "../../../src/adapters/query/query-plan.js";
 import type { ReadQuery } from "../../../src/adapters/query/query-types.js";
 import { ResultCodec } from "../../../src/adapters/query/result-codec.js";
 
 const codec = new ResultCodec([]);
 const users = { version: "1", key: [], columns: [], changes: [] };
-const given: Circumstances = {
+const given: PlanContext = {
   facts: {
     database: "1.1",
     schemas: ["public"],
@@ -38,7 +38,7 @@ function queryOf(...values: unknown[]): ReadQuery {
   return { name, parts: [name, values], values };
 }
 
-it.each<[string, Partial<Circumstances>, unknown]>([
+it.each<[string, Partial<PlanContext>, unknown]>([
   ["value", {}, "1"],
   ["unserializable value", {}, new Map()],
   ["scope", { scope: "tenant" }, 1],

@@ -309,7 +309,7 @@ it("stops caching permanently after a connection's settings have changed", async
   onTestFinished(() => clock.mockRestore());
   const ask = async () => [{ id: "1", replica: "false", schemas: "[]", state: path }];
   const [spoiled, mixed] = [new DatabaseSession(ask), new DatabaseSession(ask)];
-  spoiled.spoil("changed");
+  spoiled.disableCaching("changed");
   for (path of ["a", "b", "a", "a", "a"]) {
     await Promise.all([spoiled.get(), mixed.get()]);
     await new Promise(setImmediate);

@@ -3,7 +3,7 @@ import { drizzle } from "drizzle-orm/node-postgres";
 import pg from "pg";
 import { expect, it, onTestFinished } from "vitest";
 import { cached, holdfastCache } from "../../../src/adapters/drizzle.js";
-import { isDatabaseAway } from "../../../src/adapters/query/database-errors.js";
+import { isDatabaseUnavailable } from "../../../src/adapters/query/database-errors.js";
 import { eventually } from "../../eventually.js";
 import { postgresPrograms } from "../../origin/own-postgres.js";
 import { QueryScene } from "./query-fixture.js";
@@ -28,7 +28,7 @@ it.skipIf(postgresPrograms() === undefined)("survives a lost connection in a mis
   await eventually(async () => expect(await scene.outcomes(() => read("warm"))).toEqual(["hit"]));
   for (const [tag, statement] of Object.entries({ query: /FROM notes/, begin: /^begin/i })) {
     breaksAt = statement;
-    await expect(read(tag), tag).rejects.toSatisfy(isDatabaseAway);
+    await expect(read(tag), tag).rejects.toSatisfy(isDatabaseUnavailable);
     breaksAt = undefined;
     expect((await read(tag)).rows).toEqual([]);
   }

@@ -96,8 +96,8 @@ it("passes Kysely's cancellation to the connection that runs the query", async (
     cancelQuery: () => cancel?.(new Error("cancelled")),
   } as unknown as Connection;
   const missing = {
-    notice: vi.fn(),
-    noticePooled: vi.fn(),
+    observe: vi.fn(),
+    observePooled: vi.fn(),
     read: (_: unknown, load: () => unknown) => load(),
   };
   const connection = new CachedConnection(missing as unknown as QueryCache, (work) => work(real));

@@ -14,7 +14,7 @@ import {
   queryStats,
 } from "../../../src/adapters/kysely.js";
 import * as forPrisma from "../../../src/adapters/prisma.js";
-import { askEach } from "../../../src/adapters/query/database-session.js";
+import { runEach } from "../../../src/adapters/query/database-session.js";
 import {
   analysisLock,
   busyReason,
@@ -131,7 +131,7 @@ describe.skipIf(isMissing)("the query cache", () => {
     const ask = async (text: string, values: readonly string[] = []) =>
       (await client.query(text, [...values])).rows;
     await ask("BEGIN");
-    const result = await explain(`SELECT * FROM ${from}`, (all) => askEach(ask, all));
+    const result = await explain(`SELECT * FROM ${from}`, (all) => runEach(ask, all));
     expect(result).toMatchObject({ plan: null });
     const locks = "SELECT FROM pg_locks WHERE pid = pg_backend_pid() AND relation >= 16384";
     expect((await ask(locks)).length).toBeLessThan(2);

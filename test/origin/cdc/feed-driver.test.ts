@@ -63,7 +63,7 @@ it("continues with other changes while some wait for a shard without a primary",
     feed.begin(id, BigInt(10 * id));
     feed.change("users", (to) => to.addKey("users", `${id}`));
     feed.commit(BigInt(10 * id + 1));
-    driver.noted();
+    driver.schedule();
     await vi.advanceTimersByTimeAsync(1000);
   }
   expect(sent).toEqual(["1", "2", "3", "4", "5"]);

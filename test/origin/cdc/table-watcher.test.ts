@@ -27,7 +27,7 @@ it("also waits for replicas to replay commits made after the schema snapshot", a
     settings: { publication: "holdfast", tables: [{ ...mapped, mappings: [mapping] }] },
     slot: {
       ...{ name: "s", from: 1n, isTemporary: true, tables: undefined },
-      ...{ nameFor: () => undefined, leftName: () => "" },
+      ...{ nameFor: () => undefined, handoverName: () => "" },
     },
     catalogue: { text: "picture", tables: [] },
     before: undefined,

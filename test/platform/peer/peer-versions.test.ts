@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { cache } from "../../../src/gen/messages.js";
 import { type NodeId, nodeId } from "../../../src/model/ids.js";
-import { factsOf, Greeter } from "../../../src/platform/peer/peer-hello.js";
+import { factsOf, Handshake } from "../../../src/platform/peer/peer-hello.js";
 
 const n1 = nodeId("n1");
 const n2 = nodeId("n2");
@@ -11,13 +11,13 @@ const speaking = (oldest: number, newest: number) => ({
   holdsVersion: false,
 });
 
-function greeter(self: NodeId, oldest: number, newest: number, version = oldest): Greeter {
-  const made = new Greeter(self, speaking(oldest, newest));
+function greeter(self: NodeId, oldest: number, newest: number, version = oldest): Handshake {
+  const made = new Handshake(self, speaking(oldest, newest));
   made.version = version;
   return made;
 }
 
-const onResponse = (from: Greeter, to: NodeId) =>
+const onResponse = (from: Handshake, to: NodeId) =>
   factsOf(cache.v1.PeerHello.decode(cache.v1.PeerHello.encode(from.to(to)).finish()));
 
 /** The message of commit 646d712. */

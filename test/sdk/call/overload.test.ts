@@ -5,7 +5,7 @@ import { slot } from "../../../src/model/ids.js";
 import { Attempt, type AttemptOwner } from "../../../src/sdk/call/attempt.js";
 import { NodeHealth } from "../../../src/sdk/call/node-health.js";
 import { NodeStream } from "../../../src/sdk/call/node-stream.js";
-import { type Operation, writeWhole } from "../../../src/sdk/call/operation.js";
+import { type Operation, writeGenerated } from "../../../src/sdk/call/operation.js";
 import { RetryBudget } from "../../../src/sdk/call/retry-policy.js";
 import type { Turn } from "../../../src/sdk/call/turn.js";
 import type { FrameListener, FrameStream } from "../../../src/stream/frame-stream.js";
@@ -47,7 +47,7 @@ class SlowNode {
       slot: slot(1),
       requestSeq: 0,
       anyReplica: false,
-      write: (to, { tag }) => writeWhole(to, { tag, [kind]: {} }),
+      write: (to, { tag }) => writeGenerated(to, { tag, [kind]: {} }),
       read: () => undefined,
     };
     for (let left = count; left > 0; left--) {

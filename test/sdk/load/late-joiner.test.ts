@@ -29,7 +29,7 @@ it("does not give a caller a value read before an earlier invalidation", async (
     const [sent] = cache.v1.SessionRequest.decode(request.written).operations;
     if (sent === undefined) throw new Error("nothing was sent");
     // The node responds immediately, but the response arrives later.
-    const answer = cache.v1.SessionResult.encode(store.answer(sent)).finish();
+    const answer = cache.v1.SessionResult.encode(store.execute(sent)).finish();
     void way.then(() => {
       if (attempt.owner.over) return;
       const [reader, result] = [new FrameReader(), new ResultFrame()];

@@ -11,7 +11,7 @@ import {
   text,
 } from "../../../src/sdk/index.js";
 import { Fallback } from "../../../src/sdk/load/fallback.js";
-import { withinTime } from "../../../src/sdk/load/run-loader.js";
+import { withTimeout } from "../../../src/sdk/load/run-loader.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 import { eventually, until } from "../../eventually.js";
 import { onVirtualTime } from "../../virtual-time.js";
@@ -378,7 +378,7 @@ describe("a load", () => {
   it("that never finishes does not keep the process alive", async () => {
     const held = () => process.getActiveResourcesInfo().filter((one) => one === "Timeout").length;
     const before = held();
-    const stuck = withinTime(20, () => new Promise<never>(() => {}));
+    const stuck = withTimeout(20, () => new Promise<never>(() => {}));
     expect(held()).toBe(before);
     await expect(stuck).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED" });
   });

@@ -1,10 +1,10 @@
 // How fast clients load while they cannot reach the cache.
 import { expect, it } from "vitest";
 import { Random } from "../../../src/base/random.js";
-import { OriginPace } from "../../../src/sdk/load/origin-pace.js";
+import { OriginRateLimiter } from "../../../src/sdk/load/origin-pace.js";
 
 it("sums the nodes' reports and expires old ones", () => {
-  const pace = new OriginPace(() => 0.5);
+  const pace = new OriginRateLimiter(() => 0.5);
   expect([pace.perSecond, pace.take(0, 0)]).toEqual([undefined, 0]);
   pace.learn("n1", 2, 0);
   pace.learn("n2", 3, 10_000);
@@ -20,7 +20,7 @@ it("spreads the loads of many clients over time, from the first moment on", () =
   const random = new Random(7);
   const loads: number[] = [];
   for (let client = 0; client < 1000; client++) {
-    const pace = new OriginPace(() => random.float());
+    const pace = new OriginRateLimiter(() => random.float());
     pace.learn("n1", 0.3, 0);
     for (let at = pace.take(0, 10_000); at !== undefined; at = pace.take(0, 10_000)) loads.push(at);
   }
@@ -32,7 +32,7 @@ it("spreads the loads of many clients over time, from the first moment on", () =
 });
 
 it("refuses a load that would start too late, and leaves its slot to others", () => {
-  const pace = new OriginPace(() => 0.5);
+  const pace = new OriginRateLimiter(() => 0.5);
   pace.learn("n1", 1, 0);
   expect([pace.take(0, 600), pace.take(0, 600), pace.take(0, 2000)]).toEqual([
     500,

@@ -91,19 +91,19 @@ describe("a failing origin with a stale value available", () => {
     await items.set("k", "old", { ttl: 10, graceMs: 3_600_000 });
     cache.advance(10);
     const fail = vi.fn((): Promise<never> => Promise.reject(new Error("origin is down")));
-    const ask = async (): Promise<void> => {
+    const request = async (): Promise<void> => {
       if (how === "one key") expect(await items.getOrLoad("k", fail, options)).toBe("old");
       else expect(await items.getOrLoadMany(["k"], fail, options)).toEqual(["old"]);
       await new Promise(setImmediate);
     };
     // The first failure may be an accident.
-    for (let call = 0; call < 20; call++) await ask();
+    for (let call = 0; call < 20; call++) await request();
     expect(fail).toHaveBeenCalledTimes(2);
     cache.advance(499);
-    await ask();
+    await request();
     expect(fail).toHaveBeenCalledTimes(2);
     cache.advance(501);
-    for (let call = 0; call < 20; call++) await ask();
+    for (let call = 0; call < 20; call++) await request();
     expect(fail).toHaveBeenCalledTimes(3);
     expect(problems).toHaveLength(3);
     cache.advance(1000);

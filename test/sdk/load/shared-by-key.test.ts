@@ -4,7 +4,7 @@ import { type Key, slotOfKey } from "../../../src/sdk/item-fields.js";
 import { hashOf, SharedByKey } from "../../../src/sdk/load/shared-by-key.js";
 
 const patient = { softMs: 0, hardMs: 1000, strict: false };
-const ask = (key: Key, settings = patient) => ({
+const request = (key: Key, settings = patient) => ({
   key,
   hash: hashOf(key, slotOfKey(key)),
   settings,
@@ -13,23 +13,23 @@ const ask = (key: Key, settings = patient) => ({
 it("returns a key's entry to callers with the same wait options until it is deleted", () => {
   const table = new SharedByKey<number>();
   const keys = Array.from({ length: 1000 }, (_, at) => `{all in one slot}${at}`);
-  for (const [at, key] of keys.entries()) table.add(ask(key), at);
+  for (const [at, key] of keys.entries()) table.add(request(key), at);
   const strict = { ...patient, strict: true };
-  table.add(ask("{all in one slot}7", strict), -7);
-  for (const [at, key] of keys.entries()) expect(table.find(ask(key, { ...patient }))).toBe(at);
-  expect(table.find(ask("{all in one slot}7", strict))).toBe(-7);
-  expect(table.find(ask("{all in one slot}8", strict))).toBeUndefined();
-  for (let at = 0; at < 1000; at += 2) table.delete(ask(keys[at] ?? ""), at);
-  table.delete(ask("{all in one slot}2"), 2);
-  const left = keys.map((key) => table.find(ask(key)));
+  table.add(request("{all in one slot}7", strict), -7);
+  for (const [at, key] of keys.entries()) expect(table.find(request(key, { ...patient }))).toBe(at);
+  expect(table.find(request("{all in one slot}7", strict))).toBe(-7);
+  expect(table.find(request("{all in one slot}8", strict))).toBeUndefined();
+  for (let at = 0; at < 1000; at += 2) table.delete(request(keys[at] ?? ""), at);
+  table.delete(request("{all in one slot}2"), 2);
+  const left = keys.map((key) => table.find(request(key)));
   expect(left).toEqual(keys.map((_, at) => (at % 2 === 0 ? undefined : at)));
 });
 
 it("distinguishes a string key from its bytes", () => {
   const table = new SharedByKey<string>();
-  table.add(ask("key"), "text");
-  table.add(ask(Buffer.from("key")), "bytes");
-  expect(table.find(ask("key"))).toBe("text");
-  expect(table.find(ask(new Uint8Array(Buffer.from("key"))))).toBe("bytes");
-  expect(table.find(ask(Buffer.from("kez")))).toBeUndefined();
+  table.add(request("key"), "text");
+  table.add(request(Buffer.from("key")), "bytes");
+  expect(table.find(request("key"))).toBe("text");
+  expect(table.find(request(new Uint8Array(Buffer.from("key"))))).toBe("bytes");
+  expect(table.find(request(Buffer.from("kez")))).toBeUndefined();
 });

@@ -27,7 +27,12 @@ async function clusterAfter(phases: readonly string[]): Promise<string> {
     },
   });
   const ignore = (): void => undefined;
-  const pool = { channel, began: ignore, ended: ignore, isClosed: false } as unknown as CallPool;
+  const pool = {
+    channel,
+    trackCall: ignore,
+    ended: ignore,
+    isClosed: false,
+  } as unknown as CallPool;
   const router = new Router(endpoints, new NodeHealth(), { region: "", zone: "" });
   const sleep = (): Promise<void> => Promise.resolve();
   const topology = new TopologyWatcher({

@@ -130,10 +130,10 @@ export class SimFailoverClient {
     const [machine, { scheduler }] = [this.#machine, this.#world];
     if (task.kind === "switched") this.switches.push(task);
     else if (task.kind === "repeat") {
-      const { cluster, repetition } = task;
-      const ended = (isOk = false) => machine.repeated(cluster, repetition, isOk, scheduler.now);
+      const { cluster, replay } = task;
+      const ended = (isOk = false) => machine.replayed(cluster, replay, isOk, scheduler.now);
       if (this.losesRepetitions) scheduler.after(requestMs, () => ended());
-      else this.#invalidate(cluster, repetition.change, true, ended);
+      else this.#invalidate(cluster, replay.change, true, ended);
     } else if (task.kind === "measure") {
       const ended = (lags?: LinkLag[]) => machine.measured(task.cluster, lags);
       this.#call<LinkLag[]>(task.cluster, (at, reply) => this.#measure(at, reply), ended);

@@ -121,7 +121,7 @@ export class SimLinkWorker {
         };
         process.links.push(new Link(options, this.#ports(process, target)));
       }
-      for (const link of process.links) link.settle();
+      for (const link of process.links) link.reconcile();
     });
   }
 

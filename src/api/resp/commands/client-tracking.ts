@@ -18,7 +18,7 @@ import { invalidation, type Tracker, type TrackingMode } from "../push/tracking.
 
 const none = emptyBytes;
 /** RESP2 clients receive invalidations on this channel. */
-const forgetChannel = "__redis__:invalidate";
+const invalidationChannel = "__redis__:invalidate";
 
 type TrackingOptions = Pick<Tracker, "mode" | "prefixes" | "redirect" | "isNoLoop">;
 
@@ -58,7 +58,7 @@ function optionsOf(client: Client, args: Args): TrackingOptions {
 }
 
 /** @throws {CommandError} when a client with tracking enabled cannot change to this mode */
-function requireSwitch(from: TrackingMode, to: TrackingMode): void {
+function checkModeChange(from: TrackingMode, to: TrackingMode): void {
   const isBroad = (from === "bcast") !== (to === "bcast");
   const isOpposite = from !== to && from.startsWith("opt") && to.startsWith("opt");
   if (!isBroad && !isOpposite) return;
@@ -97,7 +97,7 @@ export function track(client: Client, args: Args): Reply | Promise<Reply> {
     requireDisjoint([], options.prefixes);
     return begin(client, { ...options, prefixes: options.prefixes.toSorted() });
   }
-  requireSwitch(tracker.mode, options.mode);
+  checkModeChange(tracker.mode, options.mode);
   requireDisjoint(tracker.prefixes, options.prefixes);
   // Without prefixes, the client tracks every key.
   const isAll = tracker.mode === "bcast" && tracker.prefixes.length * options.prefixes.length === 0;
@@ -132,8 +132,8 @@ async function begin(client: Client, options: TrackingOptions): Promise<Reply> {
           isBroken = true;
         }
       } else if (recipient.version === 3) recipient.push(invalidation(keys), "invalidation");
-      else if (recipient.followed.channel.has(forgetChannel)) {
-        recipient.push(["message", forgetChannel, keys]);
+      else if (recipient.followed.channel.has(invalidationChannel)) {
+        recipient.push(["message", invalidationChannel, keys]);
       }
     },
   };

@@ -20,7 +20,7 @@ const none = emptyBytes;
 const keysInOptions = new Set(["sort", "sort_ro", "georadius", "georadiusbymember"]);
 
 /** COMMAND LIST: commands and their subcommands. ACL categories map to command groups. */
-function listed(commands: readonly Command[], args: Args): Reply {
+function listCommands(commands: readonly Command[], args: Args): Reply {
   const [, , option, by, wanted = none] = args;
   const filter = upper(by);
   const isValid = upper(option) === "FILTERBY" && ["MODULE", "ACLCAT", "PATTERN"].includes(filter);
@@ -68,7 +68,7 @@ function keyRangeOf({ name, keys }: Command): typeof noKeys {
 }
 
 /** A command as COMMAND describes it. */
-function described(command: Command): Reply {
+function describeCommand(command: Command): Reply {
   const { name, arity, group } = command;
   const { first, last, step } = keyRangeOf(command);
   const category: Reply = { kind: "status", text: `@${group}` };
@@ -90,16 +90,16 @@ export function command(client: Client, args: Args): Reply {
   const named = (name: string) => commands.find((one) => one.name === name);
   switch (upper(args[1])) {
     case "":
-      return commands.map(described);
+      return commands.map(describeCommand);
     case "COUNT":
       return commands.length;
     case "LIST":
-      return listed(commands, args);
+      return listCommands(commands, args);
     case "INFO": {
-      if (names.length === 0) return commands.map(described);
+      if (names.length === 0) return commands.map(describeCommand);
       return names.map((name): Reply => {
         const command = named(name);
-        return command === undefined ? null : described(command);
+        return command === undefined ? null : describeCommand(command);
       });
     }
     case "DOCS": {

@@ -50,7 +50,7 @@ export class PubSub {
   readonly #peers: Peers;
   readonly #mayRead: (user: string, namespace: string) => boolean;
   readonly #deliveries = new Deliveries();
-  readonly #followers = {
+  readonly #subscribers = {
     channel: new Map<string, Set<Subscriber>>(),
     pattern: new PatternIndex<Set<Subscriber>>(),
     shard: new Map<string, Set<Subscriber>>(),
@@ -62,8 +62,8 @@ export class PubSub {
     this.#mayRead = mayRead;
     this.remote = new RemoteSubscribers({
       ...peers.forSubscriberCounts(),
-      names: (kind) => this.#followers[kind].keys(),
-      counts: (kind, name) => countsByUser(this.#followers[kind].get(name) ?? []),
+      names: (kind) => this.#subscribers[kind].keys(),
+      counts: (kind, name) => countsByUser(this.#subscribers[kind].get(name) ?? []),
     });
   }
 
@@ -71,18 +71,18 @@ export class PubSub {
     const names = subscriber.followed[kind];
     if (!names.has(name)) subscriber.followedBytes += nameBytes + name.length;
     names.add(name);
-    const followers = this.#followers[kind].get(name) ?? new Set();
-    this.#followers[kind].set(name, followers.add(subscriber));
+    const subscribers = this.#subscribers[kind].get(name) ?? new Set();
+    this.#subscribers[kind].set(name, subscribers.add(subscriber));
     this.remote.changed(kind, name);
   }
 
   leave(subscriber: Subscriber, kind: ChannelKind, name: string): void {
-    const wasThere = subscriber.followed[kind].delete(name);
-    if (wasThere) subscriber.followedBytes -= nameBytes + name.length;
-    const followers = this.#followers[kind].get(name);
-    followers?.delete(subscriber);
-    if (followers?.size === 0) this.#followers[kind].delete(name);
-    if (wasThere) this.remote.changed(kind, name);
+    const wasSubscribed = subscriber.followed[kind].delete(name);
+    if (wasSubscribed) subscriber.followedBytes -= nameBytes + name.length;
+    const subscribers = this.#subscribers[kind].get(name);
+    subscribers?.delete(subscriber);
+    if (subscribers?.size === 0) this.#subscribers[kind].delete(name);
+    if (wasSubscribed) this.remote.changed(kind, name);
   }
 
   leaveAll(subscriber: Subscriber): void {
@@ -107,7 +107,7 @@ export class PubSub {
 
   /** Delivers messages to local subscribers. Resolves with the number of receivers. */
   deliver(messages: readonly Published[]): Promise<number> {
-    const { channel: channels, pattern, shard } = this.#followers;
+    const { channel: channels, pattern, shard } = this.#subscribers;
     const mayHaveSubscribers = ({ channel, isSharded }: Published): boolean =>
       isSharded ? shard.has(textOf(channel)) : pattern.size > 0 || channels.has(textOf(channel));
     let bytes = 0;
@@ -126,13 +126,14 @@ export class PubSub {
       const { namespace, channel, message, isSharded } = published;
       const excluded = this.isForOtherNode(published) ? "cluster" : undefined;
       const kind = isSharded ? "smessage" : "message";
-      for (const { glob, value: followers } of this.#candidates(channel, isSharded)) {
+      for (const { glob, value: subscribers } of this.#candidates(channel, isSharded)) {
         yield matchMicros;
         if (glob !== undefined && !matchesGlob(glob, channel)) continue;
         const items = glob ? ["pmessage", glob, channel, message] : [kind, channel, message];
         // A client that subscribes again during the delivery must not get the message twice.
-        for (const one of [...followers]) {
-          if (!followers.has(one) || one.kind === excluded || !mayReceive(one, namespace)) continue;
+        for (const one of [...subscribers]) {
+          if (!subscribers.has(one) || one.kind === excluded || !mayReceive(one, namespace))
+            continue;
           one.push({ kind: "push", items });
           receivers++;
           yield pushMicros(message.length);
@@ -148,24 +149,24 @@ export class PubSub {
     isSharded: boolean,
   ): Generator<{ readonly glob?: Uint8Array; readonly value: ReadonlySet<Subscriber> }> {
     const name = textOf(channel);
-    const value = this.#followers[isSharded ? "shard" : "channel"].get(name);
+    const value = this.#subscribers[isSharded ? "shard" : "channel"].get(name);
     if (value !== undefined) yield { value };
-    if (!isSharded) yield* [...this.#followers.pattern.candidates(name)];
+    if (!isSharded) yield* [...this.#subscribers.pattern.candidates(name)];
   }
 
   /** How many subscribers in the cluster a message would reach. Counts from other nodes may lag. */
   subscribers({ namespace, channel, isSharded }: Audience): number {
     let count = this.remote.count(channel, isSharded, (user) => this.#mayRead(user, namespace));
-    for (const { glob, value: followers } of this.#candidates(channel, isSharded)) {
+    for (const { glob, value: subscribers } of this.#candidates(channel, isSharded)) {
       if (glob !== undefined && !matchesGlob(glob, channel)) continue;
-      for (const one of followers) if (mayReceive(one, namespace)) count++;
+      for (const one of subscribers) if (mayReceive(one, namespace)) count++;
     }
     return count;
   }
 
   /** The number of names of this kind that have local subscribers. */
   count(kind: ChannelKind): number {
-    return this.#followers[kind].size;
+    return this.#subscribers[kind].size;
   }
 
   /**
@@ -173,14 +174,14 @@ export class PubSub {
    * are visible to the viewer.
    */
   rows(kind: ChannelKind, names: readonly Uint8Array[], viewer: Viewer | undefined): PeerRows {
-    const followers = this.#followers[kind];
+    const subscribers = this.#subscribers[kind];
     const countOf = (name: string): number => {
-      const all = followers.get(name) ?? new Set();
+      const all = subscribers.get(name) ?? new Set();
       return viewer === undefined
         ? all.size
         : [...all].filter((one) => one.isVisibleTo(viewer)).length;
     };
-    const all = names.length > 0 ? names.map(textOf) : [...followers.keys()];
+    const all = names.length > 0 ? names.map(textOf) : [...subscribers.keys()];
     const rows = all.map((name) => ({ name: bytesOf(name), count: countOf(name) }));
     return names.length > 0 ? rows : rows.filter(({ count }) => count > 0);
   }

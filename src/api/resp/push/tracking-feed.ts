@@ -89,7 +89,7 @@ export class TrackingFeed {
       now: () => clock.now(),
       stalenessMs,
       reconnectMs: 0,
-      greeting: {},
+      initialRequest: {},
     });
     this.#tick(positions);
   }
@@ -126,7 +126,7 @@ export class TrackingFeed {
     const [waiter] = this.#waiting;
     const isAged = now >= this.#allFreshUntil - stalenessMs + renewalMs;
     if (isAged || waiter !== undefined) this.#follower?.tick();
-    else this.#follower?.settle();
+    else this.#follower?.reconcile();
     // A caller that times out must also learn of the slots that were reported before its call.
     const hasTimedOut = waiter !== undefined && waiter.until <= now;
     const before = this.#checkedAt;

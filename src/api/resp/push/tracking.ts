@@ -35,7 +35,7 @@ export type Tracker = {
 };
 
 /** The state of a key that a client has read. */
-type Reading = {
+type TrackedRead = {
   /** The item's version; undefined means that the response is in flight. */
   version: Sequence | undefined;
   /** The last change received meanwhile. */
@@ -56,7 +56,7 @@ type ItemName = { readonly namespace: string; readonly key: string };
 
 const keysMax = 1_000_000;
 /** The width of an expiry bucket. */
-const stepMs = 100;
+const bucketMs = 100;
 
 export class Tracking {
   /** The size limit of the tracking table. Beyond that, the oldest are dropped and invalidated. */
@@ -66,7 +66,7 @@ export class Tracking {
   readonly #trackers = new Set<Tracker>();
   readonly #beginning = new Set<Tracker>();
   /** The readers of each key, by namespace and key. */
-  readonly #readers = new Map<string, Map<Tracker, Reading>>();
+  readonly #readers = new Map<string, Map<Tracker, TrackedRead>>();
   /** Keys by expiry bucket. */
   readonly #expiring = new Map<number, Set<string>>();
   /** The number of change reports from the feed. */
@@ -84,7 +84,7 @@ export class Tracking {
       },
       missed: (hasSlot) => {
         this.#changes++;
-        this.#forgetSlots(hasSlot);
+        this.#invalidateSlots(hasSlot);
       },
     });
   }
@@ -121,7 +121,7 @@ export class Tracking {
     await this.#feed.caughtUp();
     if (!this.#beginning.delete(tracker)) return;
     this.#trackers.add(tracker);
-    this.#timer ??= setInterval(() => this.#expire(), stepMs).unref();
+    this.#timer ??= setInterval(() => this.#expire(), bucketMs).unref();
   }
 
   end(tracker: Tracker): void {
@@ -164,7 +164,7 @@ export class Tracking {
           // `notifyOwnChanges` would notify the client before it has cached the reply.
           const isOverwritten = response?.isChanged && one.version === 0 && !tracker.isNoLoop;
           const isStale = isOverwritten || (mayBeMissed && this.#changes !== changesBefore);
-          this.#keep(tracker, name, one, isStale ? undefined : response?.record);
+          this.#recordRead(tracker, name, one, isStale ? undefined : response?.record);
         }
         // Clients that track prefixes are notified of changes, but not of expiry. A client that is
         // not notified of its own writes may cache the values that it has written.
@@ -204,7 +204,12 @@ export class Tracking {
   }
 
   /** Records a client's read. @param record undefined means that it must not cache the value */
-  #keep(tracker: Tracker, name: string, seen: SeenKey, record: ShardRecord | undefined): void {
+  #recordRead(
+    tracker: Tracker,
+    name: string,
+    seen: SeenKey,
+    record: ShardRecord | undefined,
+  ): void {
     const reading = this.#readers.get(name)?.get(tracker);
     const version = (seen.isNew ? (record?.sequence ?? 0) : seen.version) as Sequence;
     const isKnown =
@@ -223,7 +228,7 @@ export class Tracking {
   #expireLater(tracker: Tracker, name: string, ttlMs: number): void {
     const reading = this.#readers.get(name)?.get(tracker);
     if (reading === undefined) return;
-    reading.due = ttlMs < 0 ? undefined : Math.ceil((performance.now() + ttlMs) / stepMs);
+    reading.due = ttlMs < 0 ? undefined : Math.ceil((performance.now() + ttlMs) / bucketMs);
     if (reading.due === undefined) return;
     const due = this.#expiring.get(reading.due) ?? new Set();
     this.#expiring.set(reading.due, due.add(name));
@@ -238,7 +243,7 @@ export class Tracking {
   #record(tracker: Tracker, name: string, version?: Sequence): void {
     // Commands still run after their client has disconnected.
     if (!this.#trackers.has(tracker)) return;
-    const readers = this.#readers.get(name) ?? new Map<Tracker, Reading>();
+    const readers = this.#readers.get(name) ?? new Map<Tracker, TrackedRead>();
     this.#readers.set(name, readers);
     if (!readers.has(tracker)) readers.set(tracker, { version, changedAt: 0, due: undefined });
     this.#enforceLimit();
@@ -247,7 +252,7 @@ export class Tracking {
   #enforceLimit(): void {
     for (const oldest of this.#readers.keys()) {
       if (this.#readers.size <= this.#keysMax) return;
-      this.#forget(oldest);
+      this.#invalidateKey(oldest);
       this.#readers.delete(oldest);
     }
   }
@@ -260,22 +265,22 @@ export class Tracking {
         const key = this.#slots.shown(event.namespace, event.key);
         const name = textOf(key);
         changed.push({ name, key, namespace: event.namespace, record: { shard, sequence } });
-        this.#forget(trackedName(event.namespace, name), changed.at(-1)?.record);
-      } else if (event.kind === "namespace") this.#forgetAll(event.namespace);
-      else if (event.kind === "lost") this.#forgetSlots(hasSlot);
+        this.#invalidateKey(trackedName(event.namespace, name), changed.at(-1)?.record);
+      } else if (event.kind === "namespace") this.#invalidateAll(event.namespace);
+      else if (event.kind === "lost") this.#invalidateSlots(hasSlot);
       // This node does not know which keys have the tag.
-      else this.#forgetSlots(hasSlot, event.namespace);
+      else this.#invalidateSlots(hasSlot, event.namespace);
     }
     if (changed.length === 0) return;
     for (const tracker of this.#trackers)
-      if (tracker.mode === "bcast") notifyFollower(tracker, changed);
+      if (tracker.mode === "bcast") notifyTracker(tracker, changed);
   }
 
   /**
    * Invalidates a key for the readers that cached it before a change.
    * @param change the record of the change; absent means the key is invalidated unconditionally
    */
-  #forget(name: string, change?: ShardRecord): void {
+  #invalidateKey(name: string, change?: ShardRecord): void {
     for (const tracker of [...(this.#readers.get(name)?.keys() ?? [])]) {
       const notify = (): void => this.#notifyReader(tracker, name, change?.sequence);
       if (change !== undefined && tracker.isNoLoop) tracker.own.onRecord(change, notify);
@@ -303,7 +308,7 @@ export class Tracking {
   }
 
   /** Invalidates all keys for all clients, as Redis does after FLUSHDB. */
-  #forgetAll(namespace: string): void {
+  #invalidateAll(namespace: string): void {
     const notified = new Set([...this.#trackers].filter((tracker) => tracker.follows(namespace)));
     for (const [name, readers] of this.#readers) {
       for (const [tracker, reading] of readers) {
@@ -317,12 +322,12 @@ export class Tracking {
   }
 
   /** Invalidates all keys in these slots, or only those of one namespace. */
-  #forgetSlots(hasSlot: (slot: Slot) => boolean, only?: string): void {
+  #invalidateSlots(hasSlot: (slot: Slot) => boolean, only?: string): void {
     for (const name of [...this.#readers.keys()]) {
       const { namespace, key } = itemNameOf(name);
       if (only !== undefined && namespace !== only) continue;
       const slot = this.#slots.slotsOf(namespace)(bytesOf(key));
-      if (hasSlot(slot)) this.#forget(name);
+      if (hasSlot(slot)) this.#invalidateKey(name);
     }
     for (const tracker of this.#trackers) {
       if (tracker.mode !== "bcast") continue;
@@ -343,7 +348,7 @@ export class Tracking {
   }
 
   #expire(): void {
-    const now = Math.floor(performance.now() / stepMs);
+    const now = Math.floor(performance.now() / bucketMs);
     for (const [step, due] of this.#expiring) {
       if (step > now) continue;
       this.#expiring.delete(step);
@@ -388,7 +393,7 @@ function notifyPrefixes(
   }
 }
 
-function notifyFollower(tracker: Tracker, all: readonly ChangedKey[]): void {
+function notifyTracker(tracker: Tracker, all: readonly ChangedKey[]): void {
   const changed = all.filter(({ namespace }) => tracker.follows(namespace));
   // Without writes of its own, one message for each prefix is enough.
   if (tracker.own.isEmpty) {
