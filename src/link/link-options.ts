@@ -43,7 +43,7 @@ export type TargetSettings = {
   readonly name: string;
   readonly client: ConnectOptions;
   readonly replicas: readonly string[];
-  /** 0 = none. */
+  /** 0 means none. */
   readonly delayMs: number;
   readonly wait: "in-sync" | "all";
 };

@@ -32,7 +32,7 @@ export type FollowerParts<View> = Omit<NearStreamParts, "send" | "now"> & {
   readonly connect: NearConnect;
   /** Whether to subscribe to a shard. Default: all shards. */
   readonly follows?: (shard: View) => boolean;
-  /** Monotonic milliseconds. The start of the event-loop turn is precise enough. */
+  /** The monotonic clock, in milliseconds. The start of the event-loop turn is precise enough. */
   readonly now: () => number;
   /** The delay before a node whose stream has ended is tried again. */
   readonly reconnectMs: number;

@@ -8,7 +8,7 @@ import type { NearEvent, NearTable, NearUpdate } from "./near-table.js";
 import { slotRangeOf } from "./slot-range.js";
 
 type InvalidationConsumer = Pick<NearTable, "shard" | "apply" | "forgetAll"> & {
-  /** Resolves when all events so far have taken effect. Absent = `apply` is synchronous. */
+  /** Resolves when all events so far have taken effect. Absent means `apply` is synchronous. */
   readonly flushed?: () => Promise<unknown>;
 };
 
@@ -33,7 +33,7 @@ export type StreamResponse = Pick<cache.v1.SubscribeResponse, "following" | "ans
 export type NearStreamParts = {
   readonly consumer: InvalidationConsumer;
   readonly send: (request: cache.v1.SubscribeRequest.$Properties) => void;
-  /** Monotonic milliseconds. */
+  /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
   /** How long after a probe was sent its response proves freshness. */
   readonly stalenessMs: number;

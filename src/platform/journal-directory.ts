@@ -138,7 +138,7 @@ export class JournalDirectory implements JournalFiles {
     this.#files.delete(file);
     const remove = async (): Promise<void> => {
       for (const path of this.#pathsOf(file)) await rm(path, { force: true });
-      // Otherwise a power cut could bring this file back without its successor.
+      // Otherwise a power failure could bring this file back without its successor.
       await syncPath(this.#directory);
     };
     this.#removals = this.#removals.then(remove).catch(() => undefined);
@@ -172,7 +172,7 @@ export class JournalDirectory implements JournalFiles {
     return [this.markPathOf(file), this.pathOf(file)];
   }
 
-  /** A new file survives a power cut only once its parent directories are synced. */
+  /** A new file survives a power failure only once its parent directories are synced. */
   async #syncWithFolders(file: number): Promise<void> {
     await Promise.all([this.pathOf(file), this.#directory, this.#data].map(syncPath));
   }

@@ -1,5 +1,5 @@
-// Flushes a file or a directory to disk. A new, renamed or deleted entry survives a power cut only
-// once its directory is synced.
+// Flushes a file or a directory to disk. A new, renamed or deleted entry survives a power failure
+// only once its directory is synced.
 
 import { closeSync, fsyncSync, openSync, renameSync } from "node:fs";
 import { open } from "node:fs/promises";

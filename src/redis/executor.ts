@@ -32,7 +32,7 @@ import { LocalCall, PreparedCall, type StepCall, type StepResult } from "./steps
 import { type Args, bytesOf, integerOf, textOf } from "./types/args.js";
 import { Items } from "./types/items.js";
 
-/** The addressees of a message: subscribers of its channel who may read its namespace. */
+/** The recipients of a message: subscribers of its channel who may read its namespace. */
 export type Audience = {
   readonly namespace: string;
   readonly channel: Uint8Array;
@@ -41,7 +41,7 @@ export type Audience = {
 
 /** All external dependencies of steps, so that a simulation can reproduce them. */
 export type StepWorld = {
-  /** `wall` is for times that clients give as dates. */
+  /** `wall` is for absolute times in commands. */
   readonly clock: ScriptClock & { wall(): number };
   readonly random: Random;
   readonly refusal: Refusal;
@@ -54,7 +54,7 @@ export type StepWorld = {
   readonly thread?: { readonly slice: number } | "background";
 };
 
-/** The program of all nodes: Redis commands and scripts, locks and rate limits. */
+/** The executor that every node runs, for Redis commands and scripts, locks and rate limits. */
 export function createStepProgram(world: StepWorld): StepProgram {
   const execute = (call: PreparedCall, view: StepItems): Uint8Array =>
     call.encodeResult(new Step(world, call, view).execute());
@@ -271,7 +271,7 @@ function repliesOf(step: Step, work: StepCall["work"]): Reply[] {
       items.window = from < 0 ? undefined : { from, most, total: 0, count: 0 };
       const reply = step.run(work.command);
       const { total, count } = items.window ?? { total: 0, count: 0 };
-      // Only a read in several parts compares marks.
+      // Only a multi-part read checks whether the key has changed.
       const isWhole = from <= 0 && count === total;
       const mark = isWhole ? "" : markOf(items.item(work.command[1] ?? emptyBytes));
       return [reply, `${total}`, `${count}`, mark];
@@ -306,7 +306,7 @@ function runMixed(
   });
 }
 
-/** The keys that the work names itself. */
+/** The operation's declared keys. */
 function namedKeys(work: StepCall["work"]): readonly Uint8Array[] {
   if ("keys" in work) return work.keys;
   if (!("commands" in work)) return [];

@@ -23,7 +23,7 @@ export function announces(letters: string, letter: string): boolean {
   return letters.includes(letter) || (letters.includes("A") && allClasses.includes(letter));
 }
 
-/** Whether they choose events that only the step of a command can produce. */
+/** Whether they enable events that only command execution can produce. */
 export function announcesCommands(letters: string): boolean {
   return letters !== "none" && [..."g$lshztn"].some((letter) => announces(letters, letter));
 }

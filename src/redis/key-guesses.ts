@@ -27,7 +27,7 @@ export class KeyGuesses {
     this.#patterns = [];
   }
 
-  /** The keys of all ids, if this one is the first of a new pattern. */
+  /** Predicts the keys for all ids, if this key is the first of a new pattern. */
   like(key: Uint8Array): Uint8Array[] {
     const name = textOf(key);
     const isKnown = this.#patterns.some(

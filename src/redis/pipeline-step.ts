@@ -45,7 +45,9 @@ export function mayShareStep(command: ItemCommand, args: Args): boolean {
   return !isSet || !args.slice(3).some((arg) => upper(arg) === "GET");
 }
 
-/** Returns the replies of the commands that have run. None = the first must run alone. */
+/**
+ * Returns the replies of the commands that have run. If there are none, the first must run alone.
+ */
 export function runPipeline(
   step: PipelineStep,
   commands: readonly Args[],

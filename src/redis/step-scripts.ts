@@ -90,7 +90,7 @@ const scriptFailuresMax = 4;
 /**
  * Runs the script at a position of the step.
  * @throws {CacheError} when it fails for a reason that Redis does not have
- * @throws {ScriptFailure} when it fails for another one
+ * @throws {ScriptFailure} when it fails for any other reason
  */
 export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Reply {
   const { failures, budget } = step;
@@ -111,7 +111,7 @@ export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Rep
     if (!(error instanceof CommandError || error instanceof ScriptLimitError)) throw error;
     if (budget.exceeded !== undefined && step.slice !== undefined) throw exceedsSlice();
     const text = withPrefix(error.message, "ERR");
-    // With this code the transaction may be divided, so that each script has the limits to itself.
+    // This code lets the transaction be split, so that each script gets its own limits.
     if (budget.isShared) throw new CacheError("ITEM_TOO_LARGE", text);
     if (budget.exceeded !== undefined || calls.isUnsupported) throw unsupported(text);
     if (failures.size === scriptFailuresMax) throw new CacheError("ITEM_TOO_LARGE", text);

@@ -72,10 +72,11 @@ const stepCall = struct({
     /** Commands of which only a prefix may run and get replies. Since cluster version 3. */
     pipeline: struct({ commands: list(args) }),
     /**
-     * Reads a key's mark, number of tags, PTTL and DUMP. Since cluster version 5, like the next.
+     * Reads a key's change marker, number of tags, PTTL and DUMP. Since cluster version 5, like the
+     * next.
      */
     "move-source": struct({ keys: args }),
-    /** Writes one end of a move between slots in sync, and announces that as one event. */
+    /** Writes one side of a cross-slot move to all in-sync replicas, and emits a single event. */
     "move-end": struct({ commands: list(args), event: text() }),
   }),
   /** The prefix of stored keys in a single-slot namespace; otherwise empty. */

@@ -6,7 +6,7 @@ import { ok, type Reply } from "./reply.js";
 const [okCode, nullCode, zeroCode] = [1, 2, 3];
 const integerMax = 2 ** 50;
 
-/** A positive number; undefined if the reply has none. */
+/** A positive number; undefined if the reply has no code. */
 export function codeOfReply(reply: Reply): number | undefined {
   if (reply === ok) return okCode;
   if (reply === null) return nullCode;

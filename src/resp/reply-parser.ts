@@ -4,7 +4,7 @@
 import { byteText, emptyBytes } from "../base/bytes.js";
 import { ProtocolError } from "./request-parser.js";
 
-/** The content of a reply. Maps are flat lists, and every kind of text or fraction is bytes. */
+/** The content of a reply. Maps are flat lists, and strings and doubles are bytes. */
 export type ParsedReply = null | number | Uint8Array | ServerError | readonly ParsedReply[];
 
 /** An error reply from a server. */

@@ -43,7 +43,7 @@ export class RequestParser {
   count = 0;
   /** Why the request that {@link next} found cannot be served: it was too long to be kept. */
   refusal: string | undefined;
-  /** Whether the client has signed in. Unauthenticated clients may send only short requests. */
+  /** Whether the client has authenticated. Unauthenticated clients may send only short requests. */
   isTrusted = true;
   /** Where the unread bytes are, and where the current request begins. */
   #buffer: Uint8Array = noBytes;
@@ -77,7 +77,7 @@ export class RequestParser {
     return this.#from === this.#end && this.#missing < 0;
   }
 
-  /** Whether the unread bytes begin with a request, of which nothing has been examined. */
+  /** Whether the parser is at a request boundary. */
   get isBetween(): boolean {
     return this.#missing < 0 && this.#at < this.#end;
   }

@@ -472,7 +472,7 @@ export class NamespaceClient<Value> {
     this.#notifiedReader()?.wrote(key, sequence);
   }
 
-  /** The policy for reads without an explicit mode; undefined = read from the primary. */
+  /** The policy for reads without an explicit mode; undefined means read from the primary. */
   #followed(): ReadPolicy | undefined {
     const { map } = this.#parts.router;
     if (map !== this.#policyOf) {

@@ -61,7 +61,7 @@ async function run(flags: Flags): Promise<void> {
   }).run();
 }
 
-/** @throws {UsageError} unless the flag is set and names something in Kubernetes */
+/** @throws {UsageError} unless the flag is set and is a valid Kubernetes name */
 function labelIn(flags: Flags, flag: string): string {
   const text = flags.get(flag);
   if (text === undefined) throw new UsageError(`--${flag} NAME is required; see --help`);

@@ -11,8 +11,8 @@ const flags = [
   // Young generation: collect rarely, and without waiting for other threads to get a processor.
   "--semi-space-growth-factor=16",
   "--no-parallel-scavenge",
-  // Plain requests create little garbage, but they leave buffers that only a collection frees. At
-  // 64 MB of those, V8 would run a full collection.
+  // Fast-path requests create little garbage, but they leave buffers that only a collection frees.
+  // At 64 MB of those, V8 would run a full collection.
   "--minor-gc-task-trigger=25",
   // After one burst on a cold node, V8 would allocate all later requests in the old generation.
   "--no-allocation-site-pretenuring",
@@ -20,8 +20,8 @@ const flags = [
   // requests. Concurrent marking would occupy every processor of a small machine for 50 ms.
   "--heap-growing-percent=100",
   "--no-concurrent-marking",
-  // A write passes many small functions. Never change these later: V8 compiles in other threads,
-  // and ends the process when a limit changes under them.
+  // Inline more, since a write passes through many small functions. Never change these later: V8
+  // compiles in other threads, and aborts if a limit changes during a compilation.
   "--max-inlined-bytecode-size=700",
   "--max-inlined-bytecode-size-cumulative=2000",
 ];

@@ -30,7 +30,7 @@ import { type RunningNode, startNode } from "./node/start-node.js";
 const closingMs = 1000;
 /** How often to check which nodes a new cluster is waiting for. */
 const awaitedMs = 1000;
-/** Milliseconds for the last message to the starter. */
+/** Milliseconds for the last message to the launcher. */
 const noticeMsMax = 200;
 
 /** grpc-js prints headers that it cannot read. They may hold a token with a typing error. */
@@ -147,7 +147,7 @@ function endOnSignals(running: RunningNode, stopMsMax: number): void {
     end(handedOver.then(() => running.seal(left())).then(() => running.stop()));
   };
   onEndSignal((signal) => {
-    // A terminal signals the whole local cluster, and the starter decides what to do.
+    // A terminal signals the whole local cluster, and the launcher decides what to do.
     if (signal !== "SIGINT" || !process.connected) leave(signal);
   });
   // The parent process has died or is stopping the whole cluster, so no node can take over.
@@ -182,7 +182,7 @@ function notifyParent(notice: NodeNotice, done: () => void = () => undefined): v
   if (process.connected) process.send?.(notice, done);
 }
 
-/** One line for an expected error, the stack for a defect. */
+/** One line for an expected error, the stack for a bug. */
 function lineOf(error: Error): string {
   const { code } = error as { code?: unknown };
   const expected =

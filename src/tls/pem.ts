@@ -13,7 +13,7 @@ export type Chain = readonly [X509Certificate, ...X509Certificate[]];
 
 /** A certificate with its key, ready for OpenSSL. */
 export type KeyPair = {
-  /** The certificate, then those that lead to its authority. */
+  /** The leaf certificate, followed by its issuers. */
   readonly chain: Chain;
   readonly key: KeyObject;
 };
@@ -96,7 +96,7 @@ function privateKeyIn({ text, source }: PemText): KeyObject {
   }
 }
 
-/** Texts out of JSON or a variable often have `\n` instead of line ends. */
+/** Text from JSON or an environment variable often has a literal `\n` instead of line breaks. */
 function blocksIn(text: string): readonly { readonly label: string; readonly pem: string }[] {
   const lines = text.replace(/\\r|\\n/g, "\n").replace(/^[ \t]+|[ \t\r]+$/gm, "");
   return [...lines.matchAll(block)].map(([pem, label = ""]) => ({ label, pem }));

@@ -183,7 +183,7 @@ export class NextItems {
 
   /**
    * Stores an entry, unless one of its tags has expired since its render began.
-   * @param start undefined = Next.js has rendered it without a read
+   * @param start undefined means Next.js has rendered it without a read
    */
   async write<Content>(
     name: string,

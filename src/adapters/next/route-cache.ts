@@ -177,7 +177,7 @@ class Builds {
     this.#items = items;
   }
 
-  /** undefined while the folder has no build, as in development. */
+  /** Undefined while the folder has no build, as in development. */
   of(serverDistDir: string | undefined): BuiltPages | undefined {
     if (serverDistDir === undefined) return undefined;
     const cached = this.#builds.get(serverDistDir);

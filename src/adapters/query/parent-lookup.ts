@@ -28,7 +28,7 @@ export class ParentLookup {
     this.#tagsOf = tagsOf;
   }
 
-  /** undefined if a lookup would narrow nothing. */
+  /** Undefined if a lookup would narrow nothing. */
   static of(
     used: readonly UsedTable[],
     resolve: Resolve,

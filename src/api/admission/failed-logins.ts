@@ -4,7 +4,7 @@
 
 import type { Instant } from "../../base/time.js";
 
-/** Different wrong tokens from one address within a window; more are refused until it ends. */
+/** The limit on distinct invalid tokens per address and window. */
 const guessesMax = 50;
 const windowMs = 10_000;
 /** The maximum number of tracked addresses. The oldest are discarded first. */

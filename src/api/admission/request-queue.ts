@@ -1,6 +1,6 @@
-// Queues unary gRPC and HTTP requests once clients have used their time of a turn, and sheds those
-// that wait too long. Rejecting a request for one key costs almost as much as serving it, so this
-// mainly protects against batches, pipelines and scripts.
+// Queues unary gRPC and HTTP requests once clients have used their share of an event loop
+// iteration, and sheds those that wait too long. Rejecting a request for one key costs almost as
+// much as serving it, so this mainly protects against batches, pipelines and scripts.
 
 import { LoadShedder } from "../../base/load-shedder.js";
 import { RingBuffer } from "../../base/ring-buffer.js";

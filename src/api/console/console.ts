@@ -128,7 +128,7 @@ export class Console {
   #memory(request: IncomingMessage, response: ServerResponse, viewer: Viewer): void {
     const query = new URLSearchParams(request.url?.slice(memoryPath.length));
     const [namespace, prefix] = [query.get("namespace") ?? "", utf8(query.get("prefix") ?? "")];
-    // The sizes of prefixes would spell out keys.
+    // Memory sizes by prefix would reveal key names.
     const isAllowed = prefix.length > 0 ? viewer.reads(namespace) : viewer.sees(namespace);
     if (namespace !== "" && !isAllowed) throw notReader(viewer);
     this.#source.memory({ namespace, prefix }, (report) => {

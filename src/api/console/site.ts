@@ -18,7 +18,7 @@ const ipAddress = /^(?:\d{1,3}(?:\.\d{1,3}){3}|\[[0-9a-f:.]+\])$/i;
 const privateName = /^[^.]+$|\.(?:svc|local|internal|localdomain|lan|home\.arpa|test)$/;
 const thisMachine = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])$/;
 
-/** Other nodes that a page may reconnect to. Each takes room in a header of the page. */
+/** The maximum nodes that a page may reconnect to. Each lengthens the CSP header. */
 const originsMax = 64;
 
 /** The browser URL of a node's console; empty if it has none. */
@@ -38,7 +38,7 @@ export type Visit = {
   readonly nodes: readonly Reached[];
 };
 
-/** The parts of a visit that come from its connection. */
+/** The request properties that come from its connection. */
 export function connectionOf(socket: Socket): Pick<Visit, "isSecure" | "isLocal"> {
   const isLocal = /^(?:::ffff:)?127\.|^::1$/.test(socket.localAddress ?? "");
   return { isSecure: socket instanceof TLSSocket, isLocal };

@@ -18,7 +18,7 @@ export type Welcome = {
 export type SettingView = {
   readonly name: string;
   readonly help: string;
-  /** Empty means any text of the right form. */
+  /** The allowed values; empty if the setting is not an enumeration. */
   readonly words: readonly string[];
 };
 
@@ -263,7 +263,7 @@ export type Views = {
   readonly hotKeys: readonly HotKeyView[];
 };
 
-/** A request of a page. A repeated `requestId` takes effect once. */
+/** An action submitted by the console. A repeated `requestId` takes effect once. */
 export type Action = { readonly requestId: string } & (
   | ItemAction
   | { readonly kind: "fail-over"; readonly shard: number; readonly to: string }

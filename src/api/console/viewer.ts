@@ -3,7 +3,7 @@
 
 import type { AccessGuard, Caller } from "../admission/guard.js";
 
-/** The user of a page, with the current rights. */
+/** A console user and their current permissions. */
 export type Viewer = {
   /** The user's name, for the history; undefined means anonymous. */
   readonly name: string | undefined;

@@ -139,7 +139,7 @@ const admin: Readonly<Record<string, AccessRule>> = {
   },
   GetMemory: {
     ...settings("see"),
-    // The sizes of prefixes would spell out keys.
+    // Memory sizes by prefix would reveal key names.
     needs: ({ name, prefix }: Named & { readonly prefix: Uint8Array }) => {
       if (name === "") return { action: "see" };
       return { action: prefix.length > 0 ? "read" : "see", namespace: name };

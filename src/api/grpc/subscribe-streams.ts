@@ -44,7 +44,7 @@ export class SubscribeStreams {
   readonly #context: CallContext;
   readonly #subscriptions: Pick<Subscriptions, "open">;
   /**
-   * The streams of callers with limited roles. Streams of one user share it, as parts read for one.
+   * Cached filters for callers with limited roles. A user's streams share them, and thus log reads.
    */
   readonly #limited = new WeakMap<NamespaceView, Map<string, NamespaceView>>();
   /** The function that ends each stream's subscription. */
@@ -120,7 +120,7 @@ export class SubscribeStreams {
         wanted === undefined
           ? view
           : { has: (namespace) => wanted.has(namespace) && view.has(namespace) };
-      // A client may invent any number of lists.
+      // A client may send any number of lists.
       if (cached.size >= filtersMax) cached.clear();
       cached.set(key, filter);
     }

@@ -12,7 +12,7 @@ export type ResponseForm = "one" | "pipeline" | "multi-exec" | "stream";
 export type Asked = {
   readonly form: ResponseForm;
   readonly commands: readonly (readonly Arg[])[];
-  /** The number of a database; undefined = 0. */
+  /** The number of a database; undefined means 0. */
   readonly database: string | undefined;
 };
 

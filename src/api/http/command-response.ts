@@ -211,7 +211,7 @@ function statusOfReply({ kind, json }: JsonToken): number {
   return kind === "error" ? statusFor(json) : 200;
 }
 
-/** @param error in quotes */
+/** @param error as a JSON string */
 function statusFor(error: string): number {
   return statusOf[/^"(\w+)/.exec(error)?.[1] ?? ""] ?? 400;
 }

@@ -25,7 +25,7 @@ const malformed = (): RequestError =>
   new RequestError('ERR the body is not valid JSON; expected an array such as ["GET", "key"]');
 const noCommand = 'ERR a command must be a non-empty JSON array, such as ["GET", "key"]';
 
-/** Only chooses between two errors, so a large body gets the benefit of the doubt. */
+/** Only chooses between two errors, so a large body is assumed to be JSON. */
 function isJson(body: Buffer): boolean {
   try {
     return body.length > turnBytes || JSON.parse(body.toString("utf8")) !== undefined;

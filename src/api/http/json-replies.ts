@@ -29,7 +29,7 @@ export class JsonReplies {
     this.#isBase64 = isBase64;
   }
 
-  /** The bytes may end anywhere. */
+  /** Adds input, which may end in the middle of a value. */
   push(bytes: Uint8Array): void {
     this.#bytes =
       this.#at < this.#bytes.length

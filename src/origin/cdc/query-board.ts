@@ -38,7 +38,7 @@ export type QueryBoardParts = {
   readonly database: Database;
   readonly databaseId: string;
   readonly unread: UnreadTables;
-  /** Reports a problem by its subject; undefined = resolved. */
+  /** Reports a problem by its subject; undefined means resolved. */
   readonly onWaiting: (about: string, reason: string | undefined) => void;
 };
 
@@ -80,7 +80,7 @@ export class QueryBoard {
   #board: Board | undefined;
   /** The position at which the board gains a column. */
   #rebuildAt: LogPosition | undefined;
-  /** Tables that applications may know; undefined = none were published yet. */
+  /** Tables that applications may know; undefined means none were published yet. */
   #listed: Set<string> | undefined;
   /** Tables not yet listed, each with the next transaction ID at the time of its discovery. */
   readonly #new = new Map<string, bigint>();
@@ -95,7 +95,7 @@ export class QueryBoard {
     return tableWideTags(this.#parts.databaseId, tableName(snapshot.schema, snapshot.table));
   }
 
-  /** How row changes invalidate a table's query results; undefined = they are not cached. */
+  /** How row changes invalidate a table's query results; undefined means they are not cached. */
   readonly queriedOf = (snapshot: SchemaSnapshot): QueriedRows | undefined => {
     if (!this.#isWanted(snapshot) || gapOf(snapshot) !== undefined) return undefined;
     const { databaseId } = this.#parts;

@@ -23,7 +23,7 @@ export type QueryHeartbeatParts = {
   readonly databaseId: string;
   readonly items: NamespaceClient<unknown>;
   readonly maxStalenessMs: number;
-  /** undefined while a schema change is being handled. */
+  /** Undefined while a schema change is being handled. */
   readonly board: () => QueryBoard | undefined;
   readonly invalidated: () => LogPosition;
   /** Awaited before readers may use a board with other contents. */

@@ -35,7 +35,7 @@ export type QueryInvalidatorParts = {
   readonly invalidate: (targets: Targets, signal: AbortSignal) => Promise<void>;
   /** Counts tags that were invalidated without `invalidate`. */
   readonly onInvalidated: (tags: number) => void;
-  /** Reports a problem by its subject; undefined = resolved. */
+  /** Reports a problem by its subject; undefined means resolved. */
   readonly onWaiting: (about: string, reason: string | undefined) => void;
 };
 

@@ -14,10 +14,11 @@ export type Relation = Pick<TrackedTable, "columns" | "changes"> & {
   readonly name: string;
   readonly unique: readonly string[];
   readonly security: Pick<TrackedTable, "guards" | "calls" | "exemptOwner">;
-  /** undefined if the relation is not a view. */
+  /** Undefined if the relation is not a view. */
   readonly view: ViewParts | undefined;
   /**
-   * Why its results cannot be cached, regardless of replication settings; undefined = cacheable.
+   * Why its results cannot be cached, regardless of replication settings; undefined means
+   * cacheable.
    */
   readonly trouble: string | undefined;
 };
@@ -162,7 +163,7 @@ export async function writersOf(database: Database): Promise<readonly string[]> 
   return functions.map(({ name }) => name);
 }
 
-/** All tables that a write to this table can also change; null = any table. */
+/** All tables that a write to this table can also change; null means any table. */
 function changesOf(
   name: string,
   byName: ReadonlyMap<string, RelationRow>,

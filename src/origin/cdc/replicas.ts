@@ -9,8 +9,8 @@ import { type Database, databaseProblem } from "../../postgres/database.js";
 export type OnAbsent = (reason: string | undefined) => void;
 
 /**
- * The position that a replica has replayed; undefined = unreachable. A replica that is down serves
- * no loads, so the others and the primary need not wait for it.
+ * The position that a replica has replayed; undefined means unreachable. A replica that is down
+ * serves no loads, so the others and the primary need not wait for it.
  * @throws {CacheError} CONFLICT when the server is not a replica
  */
 export async function replayedBy(

@@ -8,7 +8,7 @@ export type StandbyStatus = {
    * The received WAL position. At shutdown, the server waits until clients have received all WAL.
    */
   readonly received: LogPosition;
-  /** The position up to which the database may discard WAL; undefined = unchanged. */
+  /** The position up to which the database may discard WAL; undefined means unchanged. */
   readonly confirmed: LogPosition | undefined;
   /** Whether to request an immediate reply. */
   readonly wantsAnswer: boolean;
@@ -32,7 +32,7 @@ function messageOf(received: LogPosition, flushed: LogPosition, wantsResponse: b
   const bytes = Buffer.alloc(34);
   bytes.write("r");
   bytes.writeBigUInt64BE(received, 1);
-  // The flush and apply positions; 0 = none.
+  // The flush and apply positions; 0 means none.
   bytes.writeBigUInt64BE(flushed, 9);
   bytes.writeBigUInt64BE(flushed, 17);
   bytes.writeBigInt64BE(BigInt(Date.now() - epochMs) * 1000n, 25);

@@ -23,7 +23,7 @@ type Frame = {
   /** This frame's contribution to the queue's totals. */
   messages: number;
   bytes: number;
-  /** The encoded frame; undefined = messages may still be added. */
+  /** The encoded frame; undefined means messages may still be added. */
   sealed: Buffer | "compressing" | undefined;
 };
 

@@ -10,7 +10,7 @@ import type { TlsMaterial } from "../tls-material.js";
 
 /**
  * The TLS options for one connection, from the current certificates.
- * @param peer the node; undefined = any node of the cluster
+ * @param peer the node; undefined means any node of the cluster
  */
 export function securityFor(material: TlsMaterial, peer?: NodeId): DialSecurity {
   return {

@@ -29,7 +29,7 @@ export type PeerDialerOptions = {
   /** Possible addresses of the peer, the likeliest first. */
   readonly addresses: readonly string[];
   readonly hasTls: boolean;
-  /** The TLS options after this many consecutive failures; undefined = plaintext. */
+  /** The TLS options after this many consecutive failures; undefined means plaintext. */
   readonly security: (failures: number) => DialSecurity | undefined;
   /** Creates a connection from a stream that has completed the handshake. */
   readonly open: (options: Omit<ConnectionOptions, "events">) => PeerConnection;

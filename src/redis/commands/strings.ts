@@ -210,7 +210,7 @@ function getex(items: Items, args: Args): Reply {
   return value;
 }
 
-/** The part from `start` to `end`, both included; negative indexes count from the end. */
+/** The part from `start` to `end`, inclusive; negative indexes count from the end. */
 function rangeOf(value: Uint8Array, start: number, end: number): Uint8Array {
   if (start < 0 && end < 0 && start > end) return none;
   const fromStart = (at: number) => (at < 0 ? Math.max(0, value.length + at) : at);

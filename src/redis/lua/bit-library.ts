@@ -3,7 +3,7 @@
 import { utf8 } from "../../base/bytes.js";
 import { failLua, type LuaState, lua } from "./interpreter.js";
 
-/** An argument as such a number. Larger ones wrap around. */
+/** Reads an argument as a signed 32-bit integer, with wraparound. */
 function numberAt(state: LuaState, index: number): number {
   if (lua.lua_type(state, index) === lua.LUA_TNUMBER) return lua.lua_tonumber(state, index) | 0;
   return failLua(state, `bad argument #${index}: number expected`);

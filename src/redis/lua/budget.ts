@@ -12,12 +12,14 @@ export class ScriptLimitError extends Error {
   override readonly name = "ScriptLimitError";
 }
 
-/** Bytes of strings that scripts may make or pass to commands, and the same in the background. */
+/**
+ * The limits on string bytes that scripts create or pass to commands: main thread and background.
+ */
 const defaultBytesMax = 32 * 1024 * 1024;
 const backgroundBytesMax = 256 * 1024 * 1024;
 /**
- * The instruction limit takes some ten milliseconds. The time limit covers slow instructions, such
- * as commands.
+ * The instruction limit corresponds to tens of milliseconds. The time limit covers slow
+ * instructions, such as commands.
  */
 const defaults = { instructions: 250_000, ms: 500 };
 /** The limits at which a script leaves a batch or moves to the background thread. */

@@ -29,7 +29,7 @@ type Arguments = {
 
 const integerMax = 2 ** 31 - 1;
 const [letterX, lowerCase] = ["x".charCodeAt(0), 0x20];
-/** No name of an infinite number is longer, unless it has many spaces around it. */
+/** The longest spelling of infinity that is recognized, including surrounding spaces. */
 const nameBytesMax = 16;
 
 // Both functions must run before the interpreter's libraries are loaded, which capture the
@@ -55,7 +55,7 @@ export function useDoublesOnly(require: NodeJS.Require): void {
     value.setfltvalue(exact);
     return length === 0 ? text.length + 1 : length;
   };
-  // Tables keep whole keys as integers.
+  // Tables store integral keys as integers.
   const tables = require("fengari/src/ltable.js") as Tables;
   const { luaH_next: next } = tables;
   tables.luaH_next = (state, table, keyAt) => {
@@ -79,7 +79,7 @@ export function cutOffFractions(require: NodeJS.Require): void {
   };
 }
 
-/** The interpreter reads only the last 32 bits of it. */
+/** The interpreter would read only the low 32 bits of a long hexadecimal number. */
 function longHexadecimal(text: Uint8Array): number | undefined {
   if (!text.some((byte) => (byte | lowerCase) === letterX)) return undefined;
   const [, sign, digits] = /^\s*([+-]?)(0x[\da-f]+)[\s\0]*$/i.exec(textOf(text)) ?? [];

@@ -12,7 +12,7 @@ import { cutOffFractions, useDoublesOnly } from "./doubles.js";
 import { formatNumber } from "./number-format.js";
 import { type Table, tuneInterpreter } from "./tuning.js";
 
-/** A state of the interpreter; its content is the interpreter's own. */
+/** An opaque interpreter state. */
 export type LuaState = { readonly brand: "lua" };
 type LuaFunction = (state: LuaState) => number;
 
@@ -95,7 +95,7 @@ type Errors = { luaG_runerror(state: LuaState, text: Uint8Array): never };
 /** The function behind every table assignment. */
 type Tables = { luaH_setfrom(state: LuaState, table: Table, key: object, value: object): void };
 
-/** Instructions are counted in portions of this size. */
+/** Instructions are counted in batches of this size. */
 const portion = 100;
 /** Bytes of strings that count as one instruction. */
 const bytesPerInstruction = 256;
@@ -114,7 +114,7 @@ export function spend(bytes: number): void {
   spendText(bytes);
 }
 
-/** Counts text that a library handles. */
+/** Charges for text that a library function processes. */
 export function spendText(bytes: number): void {
   if (bytes >= bytesPerInstruction) spendSteps(Math.floor(bytes / bytesPerInstruction));
 }
@@ -130,7 +130,7 @@ export function pushCpuSeconds(state: LuaState): number {
   return 1;
 }
 
-/** A number as scripts write it: with 14 digits, as by "%.14g" in C. */
+/** Formats a number as Lua does, like "%.14g" in C. */
 export function numberText(value: number, precision = 14): string {
   const isShort = Number.isInteger(value) && Math.abs(value) < 10 ** precision;
   if (isShort && !Object.is(value, -0)) return String(value);
@@ -195,7 +195,7 @@ function meterTableLibrary(require: NodeJS.Require): void {
     spendSteps(1 / elementsPerInstruction);
     write(state, index, at);
   };
-  // It also joins them before the result counts as a string.
+  // It also concatenates them before the result is charged as a string.
   const joining = require("fengari/src/lauxlib.js") as Joining;
   const { luaL_addlstring: addText, luaL_addvalue: addValue } = joining;
   joining.luaL_addlstring = (buffer, text, length) => {
@@ -214,13 +214,13 @@ type LuaLibraries = {
 
 export const { lua, lauxlib, lualib } = load();
 
-/** Whether the table at an index of the stack refuses every change, even by `rawset`. */
+/** Sets whether the table at a stack index is read-only, even for `rawset`. */
 export function setSealed(state: LuaState, index: number, isSealed: boolean): void {
   (lua.lua_topointer(state, index) as Table).isSealed = isSealed;
 }
 
 /**
- * Runs something that calls Lua, within a budget.
+ * Runs Lua code under a resource budget.
  * @throws {ScriptLimitError} when the script exceeds its budget
  */
 export function limited<T>(state: LuaState, given: ScriptBudget, run: () => T): T {
@@ -249,8 +249,8 @@ export function limited<T>(state: LuaState, given: ScriptBudget, run: () => T): 
 const instructionsPerValue = 4;
 
 /**
- * Makes room for the next value. Libraries call it for each one, which counts as some instructions:
- * tables that contain themselves would keep them busy forever.
+ * Reserves stack space for a value and charges a few instructions for it. Otherwise a cyclic table
+ * would make a library function loop forever.
  */
 export function makeRoom(state: LuaState): void {
   spendSteps(instructionsPerValue);

@@ -65,10 +65,7 @@ function push(state: LuaState, value: Json, depth: number): void {
   }
 }
 
-/**
- * JSON whose characters are the bytes of a string. An escaped character beyond ASCII becomes the
- * bytes that it has in UTF-8.
- */
+/** Parses JSON from a byte string. Non-ASCII escapes are converted to UTF-8. */
 function parsed(text: Uint8Array): Json {
   const source = Buffer.from(text.buffer, text.byteOffset, text.length).toString("latin1");
   const plain = source.replace(/(?:\\u[0-9a-f]{4})+|\\./gis, (escapes) => {
@@ -188,7 +185,7 @@ function writeTable(state: LuaState, index: number, how: Parameters<typeof write
   writer.u8(0x7d);
 }
 
-/** A number among the arguments of a setting, if it is given. */
+/** Reads an optional numeric argument of a setting. */
 function given(state: LuaState, index: number, present: number, [min, max]: [number, number]) {
   if (lua.lua_type(state, index) !== lua.LUA_TNUMBER) return present;
   const value = lua.lua_tonumber(state, index);

@@ -25,7 +25,7 @@ function extreme(isBeyond: (one: number, other: number) => boolean): Run {
   };
 }
 
-/** In two steps, since the power alone may lie beyond what a double holds. */
+/** In two steps, since the power alone may overflow a double. */
 function timesPowerOfTwo(value: number, exponent: number): number {
   const half = Math.trunc(exponent / 2);
   return value * 2 ** half * 2 ** (Math.trunc(exponent) - half);

@@ -40,7 +40,7 @@ const isDigit = isBetween("0", "9");
 const isLetter = (byte: number): boolean => isLower(byte) || isUpper(byte);
 const isVisible = (byte: number): boolean => byte > 0x20 && byte < 0x7f;
 
-/** Classes such as %a; a capital letter stands for all other bytes. */
+/** Classes such as %a; an uppercase letter negates the class. */
 const classes: Readonly<Record<string, (byte: number) => boolean>> = {
   a: isLetter,
   c: (byte) => byte < 0x20 || byte === 0x7f,

@@ -41,7 +41,9 @@ export type Script = {
 };
 
 export type ScriptWorld = {
-  /** Runs a command. Errors are replies; what it throws ends the script and undoes it. */
+  /**
+   * Runs a command. Errors are returned as replies; an exception aborts and rolls back the script.
+   */
   readonly call: (args: Args) => Reply;
   /** Replies 1 if the script may call a command, 0 if not, or with an error. Throws like `call`. */
   readonly permits: (args: Args) => Reply;
@@ -53,11 +55,11 @@ type Run = ScriptMode & Pick<ScriptWorld, "call" | "permits">;
 const noRun: Run = { version: 2, call: () => null, permits: () => 0 };
 let run = noRun;
 
-/** Compiled scripts that are kept, and the bytes of their sources together. */
+/** The limits of the compiled script cache: entries, and total source bytes. */
 const compiledMax = 256;
 const compiledBytesMax = 1024 * 1024;
 
-/** An error that a script catches takes as long as this many instructions. */
+/** The cost of a caught error, in instructions. */
 const instructionsPerError = 50;
 
 /** A compiled script: its index in the table at index 2, and the bytes of its source. */
@@ -110,7 +112,7 @@ class Interpreter {
     this.#keep(sha, source.length);
   }
 
-  /** Keeps the function on top of the stack, instead of the oldest ones if need be. */
+  /** Caches the function on top of the stack, evicting the oldest entries if necessary. */
   #keep(sha: string, bytes: number): void {
     const { state } = this;
     if (bytes > compiledBytesMax) return;

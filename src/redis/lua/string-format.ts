@@ -5,7 +5,7 @@ import { bytesOf, textOf } from "../types/args.js";
 import { failAtLine, type LuaState, lauxlib, lua, spendSteps, spendText } from "./interpreter.js";
 import { type Conversion, formatNumber, isNumberKind } from "./number-format.js";
 
-/** One conversion takes as long as this many instructions. */
+/** The cost of one conversion, in instructions. */
 const instructionsPerConversion = 30;
 const escapes: Readonly<Record<string, string>> = { "\r": "\\r", "\0": "\\000" };
 

@@ -24,7 +24,7 @@ const signs: ReadonlySet<number> = new Set(Buffer.from("^$*+?.([%-"));
 /** Steps of a search that count as one instruction. */
 const stepsPerInstruction = 8;
 
-/** A text among the arguments; numbers count as text. */
+/** Reads a string argument. Numbers are converted. */
 function textArgument(state: LuaState, index: number, name: string): Uint8Array {
   const type = lua.lua_type(state, index);
   if (type === lua.LUA_TSTRING || type === lua.LUA_TNUMBER) {

@@ -52,7 +52,7 @@ type Modules = {
   readonly pushFrame: (state: State) => Frame;
 };
 
-/** A caller that takes any number of results. */
+/** LUA_MULTRET: the caller accepts any number of results. */
 const allResults = -1;
 /** The stack slots that every native function may use. */
 const nativeSlots = 20;
@@ -60,7 +60,7 @@ const nativeSlots = 20;
 /** A table's entries: list elements in an array, and all other keys in a Map. */
 class Entries {
   size = 0;
-  /** The keys from 1 to its length are nowhere else. */
+  /** The array part, which is the only storage for the keys from 1 to its length. */
   readonly list: unknown[] = [];
   others: Map<unknown, unknown> | undefined = undefined;
 
@@ -126,7 +126,7 @@ export class Table {
   l: unknown = undefined;
   metatable: unknown = null;
   flags = ~0;
-  /** Whether it refuses every change, even by `rawset`. */
+  /** Whether the table is read-only, even for `rawset`. */
   isSealed = false;
   /** The number of list items in its constructor, including those that were nil. */
   constructed = 0;
@@ -249,7 +249,7 @@ function tuneCalls(calls: Calls, { Value, nil, nativeFunction, pushFrame }: Modu
     return nresults !== allResults;
   };
 
-  /** False means the value at this slot is no native function. */
+  /** Returns false if the value in this slot is not a native function. */
   const callNative = (state: State, at: number, results: number): boolean => {
     const callee = state.stack[at] as Value;
     if (callee.type !== nativeFunction) return false;

@@ -164,8 +164,8 @@ const tagNames = ["err", "ok", "double", "map", "set", "big_number", "verbatim_s
 const tags = tagNames.map((name) => [name, utf8(name)] as const);
 
 /**
- * Pushes a field of the table at an absolute index, and returns its type. No function of a
- * metatable runs: its error would not be caught here.
+ * Pushes a field of the table at an absolute index, and returns its type. Metamethods are bypassed,
+ * since their errors would not be caught here.
  */
 function pushField(state: LuaState, index: number, name: Uint8Array): number {
   lua.lua_pushstring(state, name);

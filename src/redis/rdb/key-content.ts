@@ -9,17 +9,17 @@ export type Part = readonly [name: string, ...words: Arg[]];
 export type KeyContent = {
   /** Unix time in milliseconds on this machine's clock; undefined means that it does not expire. */
   readonly expiresAt: number | undefined;
-  /** Only strings in an export of Holdfast have any. */
+  /** Only strings in a Holdfast export have tags. */
   readonly tags?: readonly string[] | undefined;
   readonly parts: AsyncIterable<Part> | Iterable<Part>;
 };
 
-/** A key that cannot be copied, however often it is tried. */
+/** A permanent failure to copy a key. */
 export class NotCopyable extends Error {
   override readonly name = "NotCopyable";
 }
 
-/** Arguments and bytes at which a command, or a transaction, is large enough. */
+/** The argument count and size at which a command or transaction is split. */
 export const partArgsMax = 2000;
 export const partBytesMax = 1024 * 1024;
 

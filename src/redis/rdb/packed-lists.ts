@@ -50,7 +50,7 @@ export function ziplist(bytes: Buffer): Buffer[] {
       at += head + length;
     };
     while (bytes.readUInt8(at) !== endMark) {
-      // The size of the entry before.
+      // The length of the previous entry.
       at += bytes.readUInt8(at) === 0xfe ? 5 : 1;
       const first = bytes.readUInt8(at);
       if (first < 0x40) text(1, first);

@@ -17,7 +17,7 @@ export class DamagedFile extends Error {
 }
 
 const bufferBytes = 256 * 1024;
-/** No string of Redis is longer, unless its server was configured otherwise. */
+/** Redis' default maximum string length. */
 const stringBytesMax = 1024 ** 3;
 /** Three bytes of LZF expand to at most 264. */
 const expansionMax = 88;
@@ -66,7 +66,7 @@ export class RdbInput {
       : this.bytes(1).readUInt8();
   }
 
-  /** A length with all its 64 bits. */
+  /** Reads a full 64-bit length. */
   bigLength(): bigint {
     return BigInt(this.#lengthAfter(this.byte()));
   }

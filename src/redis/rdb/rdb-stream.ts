@@ -89,12 +89,12 @@ function consumersIn(input: RdbInput, form: number): Pick<ConsumerGroup, "consum
   }
   for (let left = input.length(); left > 0; left--) {
     const consumer = input.string();
-    // When it was last seen, and last got an entry.
+    // The consumer's seen time and active time.
     input.bytes(form >= 3 ? 16 : 8);
     consumers.push(consumer);
     readClaims(consumer);
   }
-  // Entries that XNACK gave back have no consumer. Others can claim them from this one.
+  // Entries that XNACK released have no consumer. Others can claim them from this one.
   if (form >= 5) readClaims("released");
   return { consumers, pending };
 }

@@ -119,7 +119,7 @@ export function skipModuleData(input: RdbInput): void {
 
 // biome-ignore lint/correctness/useYield: like every reader, it must not read before it is asked
 function* moduleValue(input: RdbInput): Iterable<Part> {
-  // Nine letters of six bits each, and ten bits of a version.
+  // A module id has nine 6-bit characters and a 10-bit version.
   const id = Buffer.alloc(8);
   id.writeBigUInt64BE(input.bigLength());
   skipModuleData(input);
@@ -163,7 +163,7 @@ const own: Readonly<Record<Vendor, typeof common>> = {
   Valkey: { 22: (input) => expiring(input, valkeyFields(input)) },
 };
 
-/** Returns undefined if the type is unknown, and so is where its value ends. */
+/** Returns undefined for an unknown type, whose value cannot be skipped either. */
 export function valueReaderOf(type: number, vendor: Vendor): ValueReader | undefined {
   return common[type] ?? own[vendor][type];
 }

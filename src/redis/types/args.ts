@@ -49,7 +49,7 @@ export const crossSlot =
 /** Up to this length, a loop converts faster than a Buffer does. */
 const shortMax = 48;
 
-/** The bytes as text with one character for each, so that different bytes stay different. */
+/** Decodes bytes as latin1, which is lossless. */
 export function textOf(arg: Uint8Array): string {
   return textIn(arg, 0, arg.length);
 }
@@ -75,7 +75,7 @@ export function putText(bytes: Uint8Array, at: number, text: string): void {
   else for (let i = 0; i < length; i++) bytes[at + i] = text.charCodeAt(i);
 }
 
-/** The name of an option or command, in capitals. */
+/** The name of an option or command, in uppercase. */
 export function upper(arg: Uint8Array | undefined): string {
   if (arg === undefined) return "";
   // `toUpperCase` is a slow call into the runtime, and most clients send uppercase.
@@ -115,7 +115,7 @@ export function bigintOf(arg: Uint8Array | undefined, failure: string = noIntege
 export type GivenTime = {
   readonly unitMs: 1 | 1000;
   readonly isDate: boolean;
-  /** For the error. */
+  /** The command name for error messages. */
   readonly command: string;
   /** Unix time in milliseconds. */
   readonly wall: number;

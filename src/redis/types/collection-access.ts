@@ -30,7 +30,7 @@ export function lengthOf({ size, length = size }: Elements<unknown>): number {
   return length;
 }
 
-/** A part of a scan: its elements, and where the next part begins. */
+/** One page of a scan: its elements and the next cursor. */
 export type ScanPart = {
   readonly index: number;
   readonly count: number;
@@ -43,8 +43,8 @@ export interface Named<E> extends Elements<E> {
   has(name: string): boolean;
   delete(name: string): boolean;
   /**
-   * About `count` elements from a cursor on, which is 0 or the end of an earlier part. Every
-   * element that exists throughout is returned at least once.
+   * About `count` elements starting at a cursor, which is 0 or from an earlier page. Every element
+   * that exists throughout is returned at least once.
    */
   part(cursor: number, count: number): ScanPart;
 }
@@ -82,6 +82,6 @@ export interface Scores extends Named<Scored> {
   below(score: number, isOver: boolean): number;
   /** Ranks by name, for sets whose members all have the same score. */
   belowName(name: string, isOver: boolean): number;
-  /** Removes this many members from an index on. */
+  /** Removes this many members starting at an index. */
   remove(index: number, count: number): void;
 }

@@ -15,7 +15,7 @@ export type ValueKind = "string" | "hash" | "set" | "list" | "zset" | "stream";
 export type CollectionKind = Exclude<ValueKind, "string">;
 
 const mark = Uint8Array.of(0xff, 0x68, 0x66, 0xfe, 0x00, 0xc3, 0x28);
-/** The mark and the kind. */
+/** The magic prefix and the type byte. */
 export const headBytes = mark.length + 1;
 const codes = { hash: 1, set: 2, list: 3, zset: 4, stream: 5 } as const;
 const kinds: readonly (ValueKind | undefined)[] = [
@@ -140,7 +140,7 @@ export function decodeStream(value: Uint8Array): WholeTrees {
   return WholeTrees.read(new Reader(value, headBytes));
 }
 
-/** The indexes from `start` to `end`, both included; negative ones count from the end. */
+/** The indexes from `start` to `end`, inclusive; negative ones count from the end. */
 export function indexRange(size: number, start: number, end: number): Range {
   const index = start < 0 ? Math.max(0, size + start) : start;
   const last = Math.min(end < 0 ? size + end : end, size - 1);

@@ -2,7 +2,7 @@
 
 import { CommandError, textOf } from "./args.js";
 
-/** In units of 10^-scale; "infinite" = more than Redis can count to. */
+/** In units of 10^-scale; "infinite" is beyond Redis' numeric range. */
 export type Decimal = bigint | "infinite";
 
 /** Decimal places: the digits displayed, and guard digits for rounding. */

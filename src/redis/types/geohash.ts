@@ -10,7 +10,7 @@ export type Shape =
   | { readonly radius: number }
   | { readonly width: number; readonly height: number };
 
-/** Scores from `min` on, and below `max`. */
+/** A half-open score range, [min, max). */
 export type ScoreRange = { readonly min: number; readonly max: number };
 
 /** The latitude limit of the Web Mercator projection. */
@@ -45,7 +45,7 @@ function interleaved(column: number, row: number): number {
   return bits;
 }
 
-/** Bits 0, 2, 4 … of a number of 32 bits, side by side. */
+/** Packs the even bits of a 32-bit number together. */
 function evenBits(arg: number): number {
   let bits = arg & 0x5555_5555;
   bits = (bits | (bits >>> 1)) & 0x3333_3333;
@@ -58,7 +58,7 @@ export function scoreOfPoint({ longitude, latitude }: Point): number {
   return interleaved(cellOf(longitude, longitudeMax), cellOf(latitude, latitudeMax));
 }
 
-/** The middle of the cell that a score names. */
+/** The centre of the cell that a score encodes. */
 export function pointOf(score: number): Point {
   const [high, low] = [(score / 2 ** 32) >>> 0, score >>> 0];
   const axis = (shift: number, max: number): number => {

@@ -214,7 +214,7 @@ function spliced(value: Uint8Array, start: number, end: number, codes: number[])
   return copy;
 }
 
-/** The count that Redis has left in a sketch, if it still holds. */
+/** The cardinality that Redis cached in a sketch, if it is still valid. */
 export function storedCount(value: Uint8Array): bigint | undefined {
   checkHead(value);
   if ((value[outdatedAt] ?? 0) >= 0x80) return undefined;

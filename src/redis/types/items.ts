@@ -41,7 +41,7 @@ import type { SmallHash } from "./small-collections.js";
 import { type StreamTrees, streamTrees, WholeTrees } from "./streams/trees.js";
 import { Work } from "./work.js";
 
-/** Larger collections are in pages: decoding this much takes as long as changing some pages. */
+/** Larger collections are paged: decoding this many bytes costs as much as updating a few pages. */
 const wholeBytesMax = 1536;
 /** Below cluster version 4, the largest collection that can be converted to pages. */
 const newBytesMax = limits.stepBytesMax * 0.8;
@@ -485,7 +485,7 @@ export class Items {
     return this.#items.get(key) !== undefined && this.invalidate(key);
   }
 
-  /** Removes a key, and refuses loads that began before, even if it is absent. */
+  /** Removes a key, and invalidates running loads, even if it is absent. */
   invalidate(key: Uint8Array): boolean {
     this.#record(key);
     return this.#items.delete(key);

@@ -1,12 +1,12 @@
 // MurmurHash64A, which Redis uses to hash HyperLogLog elements. It computes with 32-bit halves,
 // since BigInt would be ten times slower.
 
-/** A number of 64 bits. Each half is a signed integer of 32 bits. */
+/** A 64-bit number as two signed 32-bit halves. */
 export type Halves = { high: number; low: number };
 
 const factor = { high: 0xc6a4_a793 | 0, low: 0x5bd1_e995 } as const;
 
-/** @param seed of 32 bits */
+/** @param seed a 32-bit seed */
 export function murmur64(bytes: Uint8Array, seed: number): Halves {
   const hash = { high: 0, low: bytes.length };
   multiply(hash);

@@ -85,7 +85,7 @@ export class Packed<Whole extends Elements<unknown>> {
     return this.end;
   }
 
-  /** Visits up to `count` elements from an index on. */
+  /** Visits up to `count` elements starting at an index. */
   protected collect<E>(index: number, count: number, element: () => E): E[] {
     const elements: E[] = [];
     const last = Math.min(index + count, this.#count);

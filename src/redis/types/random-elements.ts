@@ -8,10 +8,10 @@ import type { Work } from "./work.js";
 
 /** Up to this size, reading a collection once costs less than finding several indexes in it. */
 const smallMax = 1000;
-/** Redis' own limit on a count, below which its reply would be longer than its numbers. */
+/** Redis' lower limit on a count, below which the reply length would overflow. */
 const countMin = -(2 ** 62);
 
-/** All indexes below `size` in random order, without a list of them. */
+/** All indexes below `size` in random order, generated lazily. */
 function* shuffled(size: number, random: Random): Generator<number> {
   // A sparse partial shuffle, which stores only the positions that were swapped.
   const moved = new Map<number, number>();

@@ -47,7 +47,7 @@ function scoreBound(arg: Uint8Array | undefined): Bound<number> {
   return { value: scoreOf(number, "ERR min or max is not a float"), isOpen };
 }
 
-/** Undefined means beyond all names in this direction. */
+/** Parses a lexicographic bound; undefined means unbounded. */
 function nameBound(arg: Uint8Array | undefined): Bound<string> | "-" | "+" {
   const text = arg === undefined ? "" : textOf(arg);
   if (text === "-" || text === "+") return text;
@@ -74,7 +74,7 @@ function bordersOf(
 }
 
 /**
- * Finds the part in any sorted set.
+ * Returns a function that resolves the range in a sorted set.
  * @throws {CommandError} at once, when the bounds are malformed
  */
 export function partOf({
@@ -103,7 +103,7 @@ export function partOf({
   };
 }
 
-/** The members in a range, in the direction that the client wants. */
+/** The members in a range, in the requested direction. */
 export function membersOf(scores: Scores, { index, count }: Range, isReverse: boolean): Scored[] {
   const members = [...scores.from(index, count)];
   return isReverse ? members.reverse() : members;

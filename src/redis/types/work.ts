@@ -14,7 +14,7 @@ const bytesMax = 160 * 1024 * 1024;
 
 /** Elements that a step may process on the main thread. Each takes up to about 10 µs. */
 export const defaultSlice = 4096;
-/** Bytes that are copied in the time of one element. */
+/** The number of copied bytes that cost as much as one element. */
 const bytesPerElement = 4096;
 
 export class Work {

@@ -2,7 +2,7 @@
 // can, requests go through that node instead of each timing out at the primary first.
 
 export type DetourParts = {
-  /** Monotonic milliseconds. */
+  /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
   /** Pings a node. Resolves within about a second. */
   readonly answers: (address: string) => Promise<boolean>;

@@ -8,7 +8,7 @@ import type { NodeHealth } from "./node-health.js";
 
 export type ReachabilityParts = {
   readonly health: Pick<NodeHealth, "answeredAt" | "isSuspect" | "silent">;
-  /** Monotonic milliseconds. */
+  /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
   readonly nodes: {
     /** All nodes of the cluster. */

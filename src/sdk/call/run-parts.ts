@@ -25,7 +25,7 @@ export type RunParts = RouteParts & {
     readonly tryTimeoutMs: number;
     readonly attemptsMax: number;
   };
-  /** Monotonic milliseconds. */
+  /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
 };
 

@@ -12,7 +12,10 @@ export class Turn {
   #isOpen = false;
   readonly #atEnd: (() => void)[] = [];
 
-  /** Monotonic milliseconds. In a long turn, the time may lag a little behind the clock. */
+  /**
+   * The monotonic clock, in milliseconds. In a long turn, the time may lag a little behind the
+   * clock.
+   */
   now(): number {
     if (this.#isOpen) {
       if (++this.#requested % callsPerCheck === 0) this.#time = performance.now();

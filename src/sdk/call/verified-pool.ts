@@ -23,7 +23,7 @@ export type VerifiedPoolParts = {
   /** Whether to connect to no other address. */
   readonly endpointsOnly: boolean;
   readonly health: NodeHealth;
-  /** Monotonic milliseconds. */
+  /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
   /** The shard map. Every connection must report its cluster id. */
   readonly map: () => ClusterMap;

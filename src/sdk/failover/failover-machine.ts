@@ -7,7 +7,7 @@ import { type Change, MissingChanges, type Repetition } from "./missing-changes.
 
 export type FailoverOptions = {
   readonly clusters: number;
-  /** A namespace's `ttl_max` in a cluster; 0 = it is not linked there. */
+  /** A namespace's `ttl_max` in a cluster; 0 means it is not linked there. */
   readonly ttlMaxMs: (cluster: number, namespace: string) => number;
   /** The memory limit for each cluster's backlog of missed changes. */
   readonly bytesMax?: number | undefined;
@@ -17,7 +17,7 @@ export type FailoverOptions = {
 export type LinkLag = {
   readonly source: number;
   readonly namespace: string;
-  /** Infinity = unknown. */
+  /** Infinity means unknown. */
   readonly lagMs: number;
 };
 
@@ -105,7 +105,7 @@ export class FailoverMachine {
     this.#at(cluster).health.probed(result, now);
   }
 
-  /** @param lags of every source and namespace in use; undefined = the request failed */
+  /** @param lags of every source and namespace in use; undefined means the request failed */
   measured(number: number, lags: readonly LinkLag[] | undefined): void {
     const cluster = this.#at(number);
     const { missing, measuredAt } = cluster;

@@ -33,7 +33,9 @@ export function frozenEntry<Value>(
   return { pair: [key, value], key };
 }
 
-/** Translates versions and load stamps for a cluster; undefined = they are from another cluster. */
+/**
+ * Translates versions and load stamps for a cluster; undefined means they are from another cluster.
+ */
 export function optionsIn(cluster: number, options: SetOptions): SetOptions | undefined {
   let own = options;
   for (const name of ["loadStamp", "ifVersion"] as const) {

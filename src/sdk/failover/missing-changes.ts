@@ -2,7 +2,7 @@
 // may lack. Entries are removed when a link has delivered them or the client has replayed them. No
 // I/O.
 
-/** What a call has replaced or invalidated. Keys have one character for each byte. */
+/** What a call has replaced or invalidated. Keys are latin1 strings. */
 export type Change = {
   readonly namespace: string;
   /**
@@ -15,7 +15,7 @@ export type Change = {
 };
 
 type Group = Omit<Change, "names"> & {
-  /** The cluster whose link forwards these changes; undefined = no link does. */
+  /** The cluster whose link forwards these changes; undefined means no link does. */
   readonly source: number | undefined;
   /** The time of each name's last change, oldest first. */
   readonly names: Map<string, number>;

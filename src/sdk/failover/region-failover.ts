@@ -21,7 +21,7 @@ export type Placement = {
   readonly cluster: number;
   /** Whether the cluster may have values that this client has changed, and must not be read. */
   readonly isBypassed: boolean;
-  /** The call's remaining timeout; undefined = the full timeout. */
+  /** The call's remaining timeout; undefined means the full timeout. */
   readonly timeoutMs: number | undefined;
   /** Pins the call to this cluster. Returns false if it has already failed over. */
   readonly pin: () => boolean;

@@ -19,7 +19,7 @@ const { Status } = GetResponse;
 
 /** The cache's response to a caller that can load the value. */
 export type Claim<Value> = {
-  /** UNREADABLE = the codec cannot read a value that no other caller is replacing. */
+  /** UNREADABLE means the codec cannot read a value that no other caller is replacing. */
   readonly status: "HIT" | "STALE" | "MISS" | "NEGATIVE" | "LOADING" | "UNREADABLE";
   /** Only with HIT and STALE. */
   readonly value: Value | undefined;

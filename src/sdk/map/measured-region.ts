@@ -5,7 +5,7 @@ import type { ClusterMap } from "./shard-view.js";
 
 export type MeasuredRegionParts = {
   readonly pool: CallPool;
-  /** Monotonic milliseconds. */
+  /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
   /** The configured region; empty if there is none. */
   readonly configured: string;

@@ -20,14 +20,14 @@ export type TopologyParts = {
   readonly pool: CallPool & { readonly unverified?: CallPool };
   readonly router: Router;
   readonly backoff: BackoffOptions;
-  /** Monotonic milliseconds. */
+  /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
   readonly sleep: (ms: number) => Promise<void>;
 };
 
 /** Milliseconds after which a second node is asked as well. */
 const hedgeMs = 300;
-/** The time-out of one topology request in milliseconds. */
+/** The timeout of one topology request in milliseconds. */
 const requestTimeoutMs = 2000;
 /** The timeout for a background request. */
 const identifyTimeoutMs = 10_000;

@@ -22,7 +22,7 @@ export type HotKey = {
   reads: number;
 };
 
-/** The fields of a reply that describe a hot key. `hotMs` 0 = it is not hot. */
+/** The fields of a reply that describe a hot key. `hotMs` 0 means it is not hot. */
 export type HotReply = {
   readonly hotMs: number;
   readonly hot: boolean;
@@ -42,7 +42,7 @@ export type HotKeysParts = {
   readonly report: (slot: Slot, reads: cache.v1.NearReads.$Properties) => void;
   /** Called when a key becomes hot. From then on, {@link HotKeys.tick} must be called. */
   readonly onHot: (namespace: string, key: HotKey) => void;
-  /** Monotonic milliseconds. */
+  /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
   /** A number in [0, 1). */
   readonly random: () => number;

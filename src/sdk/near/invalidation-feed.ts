@@ -13,7 +13,7 @@ import type { ClusterMap, ShardView } from "../map/shard-view.js";
 export type FeedSource = {
   readonly map: () => ClusterMap;
   readonly connect: NearConnect;
-  /** Monotonic milliseconds. */
+  /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
 };
 

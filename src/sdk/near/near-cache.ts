@@ -44,7 +44,7 @@ const driftFactor = 0.99;
 export class NearCache {
   readonly table: NearTable;
   readonly #parts: NearCacheParts;
-  /** undefined while it is paused. */
+  /** Undefined while it is paused. */
   #follower: InvalidationFollower<ShardView> | undefined;
   #hits = 0;
   #misses = 0;

@@ -22,7 +22,7 @@ import { certifiedUri, issuedUri, processesUri } from "../../model/certified-nam
 /** A certificate and its private key, in PEM form. */
 export type KeyPair = { readonly cert: string; readonly key: string };
 
-/** A certificate's subject. `hosts`: names and addresses by which programs reach a node. */
+/** A certificate's subject. `hosts`: names and addresses for the subject alternative names. */
 export type Subject =
   | {
       readonly kind: "node";

@@ -71,7 +71,7 @@ export function writeSecret(path: string, text: string): void {
   writeWhole(path, text, ownerOnly);
 }
 
-/** The authority in the form that signing needs, however its files were saved. */
+/** Reads the CA's files and normalizes their encoding for signing. */
 function authorityIn(certPath: string, keyPath: string): KeyPair {
   const textOf = (source: string) => ({ text: readPart(source), source });
   try {
@@ -93,7 +93,7 @@ function authorityPaths(folder: string): [cert: string, key: string] {
 /** Replaces a file atomically. */
 function writeWhole(path: string, text: string, mode: number): void {
   const part = `${path}.new`;
-  // A file that exists would keep its mode.
+  // An existing file would keep its permissions.
   rmSync(part, { force: true });
   writeFileSync(part, text, { mode, flag: "wx" });
   renameSync(part, path);

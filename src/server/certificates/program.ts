@@ -61,7 +61,7 @@ const verbs: Readonly<Record<string, Verb>> = {
 
 /**
  * Runs the arguments after `holdfast cert`. Returns what to print.
- * @throws {UsageError} naming the mistake
+ * @throws {UsageError} describing the problem
  */
 export async function runCertificates(args: readonly string[]): Promise<string> {
   const [verb = "", ...rest] = args;

@@ -53,7 +53,7 @@ export function advertisedBy(listen: string, { own, others }: ConfiguredAddresse
   return `${host ?? "127.0.0.1"}${listen.slice(listen.lastIndexOf(":"))}`;
 }
 
-/** Such addresses reach no further than the next switch, and may be the same on each machine. */
+/** Link-local addresses are not routable, and may be the same on every machine. */
 function isLinkLocal(one: string): boolean {
   return one.startsWith("169.254.") || /^fe[89ab]/i.test(one);
 }

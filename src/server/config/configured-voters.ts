@@ -5,7 +5,7 @@ import { isNodeId, type NodeId, type StoreId, storeId } from "../../model/ids.js
 import { address, reachable } from "./address.js";
 import { UsageError } from "./flags.js";
 
-/** A first voter, identified by its data directory. */
+/** An initial voter, identified by its data directory. */
 export type ConfiguredVoter = {
   readonly id: NodeId;
   readonly storeId: StoreId;
@@ -21,7 +21,9 @@ export type FirstVoters = {
   readonly founders: readonly InitialVoter[];
 };
 
-/** Reads "id@host:port,…" or "id=storeId@host:port,…". @throws {UsageError} naming the mistake */
+/**
+ * Reads "id@host:port,…" or "id=storeId@host:port,…". @throws {UsageError} describing the problem
+ */
 export function firstVotersOf(text: string | undefined, origin: string): FirstVoters {
   const voters: ConfiguredVoter[] = [];
   const founders: InitialVoter[] = [];

@@ -16,7 +16,7 @@ export type BannerFacts = {
   readonly seconds: number;
   readonly data: string;
   readonly basePort: number;
-  /** Whether the cluster demands credentials. Default: false. */
+  /** Whether the cluster requires credentials. Default: false. */
   readonly secure?: boolean;
 };
 

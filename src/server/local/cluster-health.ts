@@ -1,4 +1,4 @@
-// Waits until a local cluster is complete. It asks the nodes over the public admin API.
+// Waits until a local cluster is healthy, by polling the nodes' admin API.
 
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
@@ -7,7 +7,7 @@ import { clientOf, queryNode, Unanswered } from "../node/query-node.js";
 
 type Status = cache.v1.GetStatusResponse;
 
-/** Milliseconds for one response, and between requests. */
+/** The request timeout and the polling interval. */
 const requestMsMax = 1000;
 const pauseMs = 50;
 

@@ -13,7 +13,7 @@ export function isSecured(data: string): boolean {
   return existsSync(join(credentialsFolder(data), "ca.pem"));
 }
 
-/** The files of a node's TLS. */
+/** The paths of a node's TLS files. */
 export function tlsPathsOf(data: string, directory: string): TlsPaths {
   const [cert, key] = [join(directory, "node.pem"), join(directory, "node.key")];
   return { cert, key, ca: join(credentialsFolder(data), "ca.pem") };

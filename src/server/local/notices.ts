@@ -9,5 +9,5 @@ export type NodeNotice =
    */
   | { readonly kind: "failed"; readonly message: string; readonly storeIsLost: boolean };
 
-/** From the starter: the whole cluster stops, so do not hand over. */
+/** From the launcher: the whole cluster stops, so do not hand over. */
 export type StarterNotice = { readonly kind: "stop" };

@@ -18,13 +18,14 @@ export function regionsOf(text: string): readonly string[] {
   });
 }
 
-/** How long the cluster may take to accept its home, and the pause between two requests. */
+/** The timeout for setting the home region, and the retry interval. */
 const timeoutMs = 20_000;
 const pauseMs = 250;
 
 /**
- * Makes the first region home, unless the cluster has one. A home with a single node keeps the
- * other replica in the next region. Returns why that was not possible; undefined if it is done.
+ * Makes the first region the home region, unless the cluster has one. A home region with a single
+ * node keeps the other replica in the next region. Returns why that was not possible; undefined if
+ * it is done.
  */
 export async function settleAtHome(options: {
   readonly address: string;

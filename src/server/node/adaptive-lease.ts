@@ -10,7 +10,7 @@ import type { AdminService } from "../../service/admin/admin-service.js";
 
 /**
  * The ticks of an idle node are too far apart to measure delays. Once one is `suspectMs` late, a
- * timer looks every `pollMs`, until nothing has been that late for `watchMs`.
+ * timer fires every `pollMs`, until nothing has been that late for `watchMs`.
  */
 const suspectMs = 25;
 const pollMs = 50;
@@ -18,7 +18,7 @@ const watchMs = 10_000;
 /** Milliseconds for a change of the settings. */
 const changeMs = 5000;
 
-/** The first cluster version that stores the usual lease duration. */
+/** The first cluster version that stores the baseline lease duration. */
 const since = 3;
 
 /** Watches this process until the returned function is called. */
@@ -50,7 +50,7 @@ export function adaptLeases(
   const adjust = (now: Instant): void => {
     const { settings, clusterVersion } = node.state;
     if (isChanging || node.leader !== node.self || clusterVersion < since) return;
-    // Nothing was late, and there is no usual lease to return to.
+    // No timer was late, and there is no baseline lease to restore.
     if (now >= watchUntil && settings.leaseUsualMs === undefined) return;
     const wanted = slowness.wanted(settings, now);
     if (wanted === undefined || !isLease(wanted.leaseMs)) return;

@@ -129,7 +129,7 @@ async function clusterAmong(
 
 /**
  * The voters according to the node at this address.
- * @param newcomer the new node's name, which no living node may have
+ * @param newcomer the new node's name, which no live node may have
  */
 async function clusterAt(
   address: string,

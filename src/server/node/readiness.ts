@@ -17,9 +17,9 @@ export function notReady(node: NodeDriver, startUp: StartUp): string | undefined
 }
 
 /**
- * Why the next node must not be stopped now: the problems of the cluster as the log has them;
- * undefined if it may. A node that restarts is still a member, so its replicas are missing until
- * they have caught up.
+ * Why a rolling update must not stop the next node yet, according to the control state; undefined
+ * if it may. A restarted node is still a member, so its replicas count as missing until they have
+ * caught up.
  * @param isLate whether the caller has waited long enough for nodes that are down
  */
 export function unhealthy(node: NodeDriver, isLate: boolean): string | undefined {

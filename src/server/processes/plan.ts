@@ -14,7 +14,7 @@ import { type NodeConfig, requireAddressable } from "../config/node-config.js";
 const { processesMax } = limits;
 const memoryMin = 16 * 1024 * 1024;
 
-/** How many nodes "N" or "auto" means. @throws {UsageError} when it is neither */
+/** Parses the node count, "N" or "auto". @throws {UsageError} when it is neither */
 export function processesOf(text: string): number {
   if (text === "auto") return Math.min(availableParallelism(), processesMax);
   return wholeNumberFlag("--processes", text, 1, processesMax);

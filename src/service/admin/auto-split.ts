@@ -43,7 +43,7 @@ export class AutoSplit {
   #policies: { readonly split: SplitPolicy; readonly merge: MergePolicy } | undefined;
   #nextAt: Instant = longAgo;
   readonly #samples = new Map<ShardId, Sample>();
-  /** The new half of a hot shard, while the same node leads both. */
+  /** The new half of a hot shard, while both primaries are on the same node. */
   #hotHalf: ShardId | undefined;
 
   constructor(options: AutoSplitOptions) {
@@ -73,7 +73,7 @@ export class AutoSplit {
 
   #evaluate(state: ControlState, reports: Reports): void {
     const loads = state.shards.flatMap((shard) => this.#loadOf(shard, reports) ?? []);
-    // Without all reports the mean is wrong, and the cluster has other work.
+    // Skip the check while operations are running, or if missing reports would skew the mean.
     if (state.underWay.size > 0 || loads.length < state.shards.length) return;
     if (this.#handOverHalf(state, reports.work)) return;
     const memories = [...state.nodes.values()]

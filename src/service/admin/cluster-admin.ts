@@ -153,7 +153,7 @@ export class ClusterAdmin {
     return `${problem}, so one failed link could make ${home} unavailable: ${fix}`;
   }
 
-  /** The region that must not be lost although the changed settings promise to survive it. */
+  /** A region whose loss the cluster would not survive, although the new settings promise that. */
   #decisiveRegion(change: SettingsChange): string | undefined {
     const { settings, nodes } = this.#node.state;
     const { home = settings.home, survive = settings.survive, givenUp = "" } = change;

@@ -63,7 +63,7 @@ export class ClusterWatch {
   }
 
   /**
-   * Follows the cluster until the returned function is called.
+   * Watches the cluster until the returned function is called.
    * @param listener called about once a second, after something may have changed
    */
   watch(listener: () => void): () => void {

@@ -35,7 +35,7 @@ export function refusalAsOf(error: CacheError, { confirmed }: StateAge): CacheEr
   );
 }
 
-/** The index that the leader confirmed, or undefined if it does not lead. */
+/** The index that the leader confirmed, or undefined if the node is not the leader. */
 export const readIndexResponse = message(optional(counter()));
 
 const nothing = new Uint8Array(0);

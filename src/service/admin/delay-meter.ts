@@ -6,7 +6,7 @@ import type { NodeDelays } from "../../model/slow-nodes.js";
 
 /** A busy machine delays timers all the time, so they are watched for longer than queues. */
 const windowSeconds = { eventLoop: 15, queues: 5 };
-/** Clients may report anything. */
+/** Caps the values that clients report. */
 const queueMsMax: Duration = 600_000;
 
 class Second {

@@ -82,7 +82,7 @@ export class HotNodeOffload {
   #nextAt: Instant = longAgo;
   /** The number of consecutive checks at which each node was overloaded. */
   readonly #overloadedChecks = new Map<NodeId, number>();
-  /** Shards that were handed over, the epoch since then, and where they belong. */
+  /** Offloaded shards, with their epoch after the handover and their original node. */
   readonly #offloaded = new Map<ShardId, { readonly home: NodeId; readonly epoch: Epoch }>();
 
   constructor(options: HotNodeOffloadOptions) {

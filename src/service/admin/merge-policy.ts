@@ -65,7 +65,7 @@ export class MergePolicy {
   }
 }
 
-/** A merge moves replicas, and an operator wants these where they are. */
+/** Whether an operator has placed these replicas. A merge would move them. */
 function isPlaced({ shard }: LoadedShard): boolean {
   return shard.chosen !== undefined || shard.pinned !== undefined;
 }

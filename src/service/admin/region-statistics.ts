@@ -8,7 +8,7 @@ import { queryNodes } from "./query-nodes.js";
 
 const nodeCounts = struct({
   copyReads: counter(),
-  /** Undefined means that some replica cannot prove its age, or there is none. */
+  /** Undefined if there is no replica, or the staleness of one is unknown. */
   stalenessMs: optional(counter()),
   /** Replicas here whose primary is elsewhere. */
   copies: counter(),

@@ -23,7 +23,9 @@ export type LoadSample = {
 };
 
 export type SplitPolicyOptions = {
-  /** `--split-above`: this many times the mean bytes or requests suffice, whatever else holds. */
+  /**
+   * `--split-above`: a shard with this multiple of the mean bytes or requests qualifies regardless.
+   */
   readonly above: number | undefined;
   /** Shards below this load are never split. */
   readonly floor?: Load | undefined;
@@ -93,7 +95,7 @@ export class SplitPolicy {
     return { shard, measure, reason };
   }
 
-  /** After a merge, ids stand for other slots. */
+  /** After a merge, shard ids refer to different slots. */
   #forgetMerged({ loads }: LoadSample): void {
     const isMerged = loads.length < this.#shards;
     this.#shards = loads.length;

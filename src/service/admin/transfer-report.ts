@@ -21,7 +21,10 @@ const shardReport = struct({
 });
 export type ShardReport = ValueOf<typeof shardReport>;
 
-/** The shards to report on; no bytes = all. Released nodes ignore it, and report on all. */
+/**
+ * The shards to report on; an empty payload selects all. Released nodes ignore it, and report on
+ * all.
+ */
 export const transferRequest = message(list(counter<ShardId>()));
 export const transferResponse = message(list(shardReport));
 

@@ -82,7 +82,10 @@ export class ImportGate {
     return views.some(({ relaysFor = {} }) => Object.hasOwn(relaysFor, namespace));
   }
 
-  /** Records a note. A failure is ignored, because the client's request has already succeeded. */
+  /**
+   * Stores a marker for the importer. A failure is ignored, because the client's request has
+   * already succeeded.
+   */
   note(
     note: ImportNote,
     text: string,
@@ -145,7 +148,7 @@ export class ImportGate {
     attempt();
   }
 
-  /** Records a write that runs in the cluster. Call the result when it has ended. */
+  /** Records a write that runs in the cluster. Call the returned function when it has ended. */
   beginWrite(namespace: string): () => void {
     const write = { namespace };
     this.#writes.add(write);

@@ -27,7 +27,7 @@ export type Invalidation = {
   readonly keys: readonly Uint8Array[];
   readonly tags: readonly string[];
   readonly wholeNamespace: boolean;
-  /** Whether the items may still be served as stale, within their grace. */
+  /** Whether the items may still be served as stale, within their grace period. */
   readonly soft: boolean;
   /**
    * The replicas that the call waits for: the primaries, all in-sync replicas, all replicas in the
@@ -74,10 +74,10 @@ export class InvalidationService {
   readonly #slowRounds: Rounds<Invalidation, Invalidated>;
   #isStopped = false;
   readonly #slots: OneSlots;
-  /** The near caches that follow this node's shards. */
+  /** The near caches that subscribe to this node's shards. */
   readonly subscriptions: Subscriptions;
   readonly polls: PeerPolls;
-  /** The invalidations that this node carried out. */
+  /** The invalidations that this node coordinated. */
   readonly receipts: Receipts;
 
   constructor(node: DataNode, cache: CacheService) {

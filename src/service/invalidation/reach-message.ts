@@ -15,18 +15,18 @@ import {
 } from "../../base/shape.js";
 import type { Sequence, ShardId } from "../../model/ids.js";
 
-/** A node or near cache, and the milliseconds until it confirmed; undefined = not in time. */
+/** A node or near cache, and the milliseconds until it confirmed; undefined means not in time. */
 export const reached = struct({ name: text(), ms: optional(counter()) });
 export type Reached = ValueOf<typeof reached>;
 
 /** Asks a primary which replicas have its shards' records up to these sequences. */
 const requestShape = struct({
   positions: list(struct({ shard: counter<ShardId>(), sequence: counter<Sequence>() })),
-  /** Only the replicas in this region, and no near caches; undefined = all. */
+  /** Only the replicas in this region, and no near caches; undefined means all. */
   region: optional(text()),
   /** Whether a caller waits for the response. Otherwise it is only for later traces. */
   isAwaited: flag,
-  /** The invalidated namespace; empty = unknown. */
+  /** The invalidated namespace; empty means unknown. */
   namespace: omittable(since(3, text(), ""), ""),
 });
 export type ReachRequest = ValueOf<typeof requestShape> & {

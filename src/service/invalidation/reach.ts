@@ -113,7 +113,7 @@ class Observation {
   readonly #namespace: string;
   readonly #began: Instant;
   readonly #shards: readonly ObservedShard[];
-  /** Whether all replicas count, also those that are partitioned. */
+  /** Whether all replicas are awaited, including partitioned ones. */
   readonly #isEverywhere: boolean;
   #near: readonly Near[] = [];
   readonly #end: { readonly deadline: Instant; readonly done: (reach: Reach) => void };
@@ -274,7 +274,7 @@ function observedShardsOf(
 
 function has(node: DataNode, { driver, sequence }: ObservedShard, member: Member): boolean {
   const { record, replica } = driver;
-  // Whatever it has applied, what it serves is unknown.
+  // What it serves is unknown, regardless of what it has applied.
   if (node.map().nodes.get(member.node)?.state === "FENCED") return false;
   if (sameMember(member, record?.primary)) return replica.last() >= sequence;
   // Most replicas are in sync, and all of those have what the primary counts as acknowledged.

@@ -38,7 +38,7 @@ const trace = struct({
 });
 export type Trace = ValueOf<typeof trace>;
 
-/** The response to a request for a receipt; undefined = this node does not know it. */
+/** The response to a request for a receipt; undefined means this node does not know it. */
 /** The id of a receipt. */
 export const traceRequest = message(text());
 export const traceResponse = message(optional(trace));
@@ -52,7 +52,7 @@ export type Followed = {
   readonly parts: readonly (Pick<TracedPart, "shard" | "epoch" | "sequence"> & {
     readonly slots: SlotRange;
   })[];
-  /** Only replicas in this region count; undefined = all replicas and near caches. */
+  /** Only replicas in this region count; undefined means all replicas and near caches. */
   readonly region: string | undefined;
   /** Whether a caller waits for all of them. */
   readonly isAwaited: boolean;
@@ -133,8 +133,8 @@ export class Receipts {
   }
 
   /**
-   * The trace of an invalidation. undefined when its node forgot it or is gone, "silent" when the
-   * node does not answer.
+   * The trace of an invalidation. Undefined if its node has dropped it or is gone, "silent" when
+   * the node does not answer.
    */
   trace(
     id: string,
@@ -171,7 +171,7 @@ export class Receipts {
     }
   }
 
-  /** Asks the primaries about missing parts, and ends receipts that are complete or late. */
+  /** Queries the primaries for missing parts, and ends receipts that are complete or timed out. */
   #check(receipt: Receipt, now: Instant): void {
     // A response may arrive after the receipt has finished.
     if (!this.#open.has(receipt)) return;

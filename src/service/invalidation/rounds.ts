@@ -35,7 +35,9 @@ export class Rounds<Request extends Call, Result> {
   readonly #joinable = new Map<string, Round<Request, Result>>();
   /** The unfinished rounds among those that were started last. */
   #running = { count: 0 };
-  /** The number of waiting calls, and the count that starts their rounds; 0 = no such threshold. */
+  /**
+   * The number of waiting calls, and the count that starts their rounds; 0 means no such threshold.
+   */
   #calls = 0;
   #expected = 0;
   #timer: Timer | undefined;

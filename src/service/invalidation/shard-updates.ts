@@ -43,7 +43,7 @@ export type ShardUpdate = {
   readonly ended: boolean;
 };
 
-/** The namespaces that a subscriber follows; undefined = all. */
+/** The namespaces that a subscriber follows; undefined means all. */
 export type NamespaceFilter = NamespaceView | undefined;
 
 /** A part of the log that was read. `next` is where the following part begins. */
@@ -52,7 +52,7 @@ export type Part = {
   readonly next: number;
   readonly filter: NamespaceFilter;
   readonly sequence: Sequence;
-  /** undefined when nothing was invalidated. */
+  /** Undefined when nothing was invalidated. */
   readonly update: ShardUpdate | undefined;
 };
 

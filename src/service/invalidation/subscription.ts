@@ -36,18 +36,18 @@ export type Subscriber = {
   readonly ignoresKeys?: boolean;
   /** The link that it delivers for. It then reads the link log, and confirms by its reports. */
   readonly link?: LinkReader | undefined;
-  /** Sends updates. False = send no more until {@link Subscription.drained}. */
+  /** Sends updates. If it returns false, send no more until {@link Subscription.drained}. */
   send(notification: Notification): boolean;
 };
 
-/** A subscriber's position in one shard. Epoch 0 = it begins now. */
+/** A subscriber's position in one shard. Epoch 0 means it begins now. */
 export type ReadPosition = {
   readonly shard: ShardId;
   readonly epoch: Epoch;
   readonly sequence: Sequence;
 };
 
-/** One shard that the subscriber follows. */
+/** The subscriber's read cursor in one shard. */
 type Follower = Listable & {
   readonly shard: ShardId;
   readonly reader: ShardReader;
@@ -65,9 +65,9 @@ type Follower = Listable & {
   loggedAtProbe: number;
 };
 
-/** The most parts in one message. */
+/** The maximum parts in one message. */
 const partsPerNotificationMax = 48;
-/** The most unconfirmed marks of one subscriber. */
+/** The maximum unconfirmed marks of one subscriber. */
 const awaitedMax = 1024;
 /**
  * The minimum interval between marks that no caller waits for: each takes a message to the
@@ -124,12 +124,12 @@ export class Subscription {
     return neverLapses ? never : this.lapsesAt;
   }
 
-  /** From this time on, it uses none of its values, unless another probe is answered. */
+  /** When the subscriber's cached values expire, unless another probe is answered. */
   get lapsesAt(): Instant {
     return this.#subscriber.link === undefined ? after(this.#answeredAt, lapseMs) : longAgo;
   }
 
-  /** Follows a shard from a position, even if it was already followed. */
+  /** Subscribes to a shard from a position, replacing any earlier position. */
   follow(reader: ShardReader, { shard, epoch, sequence }: ReadPosition): void {
     const before = this.#followers.get(shard);
     if (before !== undefined) this.#due.delete(before);
@@ -210,7 +210,7 @@ export class Subscription {
     this.flush();
   }
 
-  /** Call it every tick. Sends due marks, and a keepalive after a long silence. */
+  /** Call it every tick. Sends due marks, and a keepalive when the stream has been idle. */
   beat(now: Instant, silenceMs: number): void {
     if (this.#isMarkDue(now)) this.flush();
     if (this.#isFull || now - this.#sentAt < silenceMs) return;
@@ -218,7 +218,7 @@ export class Subscription {
     this.#send({ shards: [...this.#gather(), ...this.#cursorUpdate()], answers: 0, mark: 0 });
   }
 
-  /** Sends all updates, as long as there is room. */
+  /** Sends pending updates while the stream is writable. */
   flush(): void {
     while (!this.#isFull) {
       const now = this.#node.clock.now();
@@ -272,7 +272,7 @@ export class Subscription {
     return updates;
   }
 
-  /** The next update for a follower; undefined if there is none. */
+  /** The next update for a shard's cursor; undefined if there is none. */
   #next(follower: Follower): ShardUpdate | undefined {
     const driver = this.#node.shard(follower.shard);
     // Without a lease, this node proves nothing ⚑: a successor may have logged newer records.

@@ -28,7 +28,7 @@ export type Listener = {
   readonly name: string;
   /** Until when it may use them, unless that is extended. */
   readonly lapsesAt: Instant;
-  /** Calls back when it has applied everything logged so far. Absent = it is disconnected. */
+  /** Calls back when it has applied everything logged so far. Absent means it is disconnected. */
   readonly whenReached?: Subscription["whenReached"];
 };
 
@@ -127,7 +127,7 @@ export class Subscriptions {
     return reader;
   }
 
-  /** Runs once in every turn with changes, and thoroughly once a tick. */
+  /** Runs in every event loop turn with changes, and performs a full check once per tick. */
   #progress(isThorough: boolean): void {
     if (this.#open.size === 0) return;
     let notified: Set<Subscription> | undefined;

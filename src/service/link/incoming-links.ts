@@ -21,7 +21,7 @@ import type { DataNode } from "../data-node.js";
 
 type Sender = {
   readonly by: string | undefined;
-  /** The namespaces that it may write; undefined = all. */
+  /** The namespaces that it may write; undefined means all. */
   readonly writable: NamespaceView | undefined;
   readonly deadline: Instant;
 };
@@ -157,7 +157,7 @@ export class IncomingLinks {
     });
   }
 
-  /** What the control state lacks about the sender of a heartbeat. */
+  /** The control state changes needed to register the sender of a heartbeat. */
   #plan({ clusterId, name, address, replaces }: Heartbeat, namespaces: readonly string[]) {
     const links = this.#links();
     const known = links.find((one) => one.clusterId === clusterId);

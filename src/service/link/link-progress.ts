@@ -23,7 +23,7 @@ export type LinkReport = {
   /** The age of the oldest invalidation that the target has not confirmed. */
   readonly lagMs: number;
   readonly pending: number;
-  /** Why the link is not making progress; empty = no known reason. */
+  /** Why the link is not making progress; empty means no known reason. */
   readonly error: string;
 };
 

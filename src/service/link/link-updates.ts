@@ -95,7 +95,7 @@ function lowest(stored: StoredPosition | undefined): number {
 
 /**
  * For a reader without a valid position: the least stored position which proves that another worker
- * has already made up for what the shard lost; 0 = it lost nothing of the namespace.
+ * has already made up for what the shard lost; 0 means it lost nothing of the namespace.
  */
 function lostThrough(
   { replica, record }: ShardDriver,

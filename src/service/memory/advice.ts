@@ -8,7 +8,7 @@ export type Contender = {
   readonly name: string;
   readonly maxBytes: number;
   readonly bytes: number;
-  /** Undefined means not known well enough. */
+  /** Undefined if there are too few samples. */
   readonly curve: MissCurve | undefined;
   /** The minimum size. At `maxBytes` or above, the namespace donates nothing. */
   readonly keptBytes: number;
@@ -16,7 +16,7 @@ export type Contender = {
 
 /** A move must save this fraction of the loads of both namespaces. */
 const savedPartMin = 0.01;
-/** The gain must rest on this many simulated reads, or it may be chance. */
+/** The minimum simulated reads for a gain to be statistically significant. */
 const gainedReadsMin = 30;
 /**
  * The gain must be this multiple of the loss, so that reversing the move is clearly unprofitable.
@@ -26,7 +26,7 @@ const gainFactorMin = 1.5;
 const nearlyAll = 0.95;
 /** Without a curve, a namespace keeps this multiple of its current usage. */
 const headroom = 1.5;
-/** The sizes that are tried, as parts of the most that can move. */
+/** The candidate sizes, as fractions of the largest possible move. */
 const tries = 20;
 const adviceMax = 5;
 

@@ -5,7 +5,7 @@ import { after, type Instant } from "../../base/time.js";
 import type { MemoryAdvice } from "../../model/statistics/memory-report.js";
 import { adviceFor, type Contender, roundBytes } from "./advice.js";
 
-/** Curves must have been counted for this long. They restart with every change of size. */
+/** Curves must have been measured for this long. They restart with every change of size. */
 const defaultSettledMs = 5 * 60_000;
 /** The largest fractions by which one move shrinks the donor and grows the recipient. */
 const takenPartMax = 0.1;

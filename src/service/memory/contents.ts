@@ -59,7 +59,7 @@ export function* contentsOf(
   request: ContentsRequest,
 ): Steps<MemoryContents> {
   const { prefix } = request;
-  // A sample is a moment older than the totals, and may lack a shard.
+  // A sample is slightly older than the totals, and may lack a shard.
   const factorOf = (field: "items" | "bytes") =>
     request[field] / (sample.reduce((sum, item) => sum + item[field], 0) || 1);
   const factors = { items: factorOf("items"), bytes: factorOf("bytes") };

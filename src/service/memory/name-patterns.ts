@@ -16,7 +16,7 @@ const partsMin = { first: 0.002, later: 0.02, numbered: 0.1 };
 /** The total size of all names that contain a word, and the size of the largest. */
 type Usage = { bytes: number; largest: number; isFirst: boolean };
 
-/** Count all names first, then ask for their patterns. A name has a character for each byte. */
+/** Count all names first, then ask for their patterns. Names are latin1 strings. */
 export class NamePatterns {
   readonly #usages = new Map<string, Usage>();
   #bytes = 0;

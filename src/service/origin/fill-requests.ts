@@ -8,7 +8,7 @@ import type { OriginItem } from "./origin-workers.js";
 /** Identifies an item. */
 export type ItemName = { readonly namespace: string; readonly key: Uint8Array };
 
-/** Asks for the lease of a missing item, or waits as long for another caller's load. */
+/** Requests the load lease of a missing item, or waits equally long for another caller's load. */
 export function leaseRequest({ namespace, key }: ItemName, ms: number): LoadRequest {
   const leaseMs = Math.min(Math.max(1, Math.floor(ms)), limits.loadLeaseMsMax);
   return {
@@ -34,7 +34,7 @@ type FillFields = Partial<Pick<SetRequest, "ttl" | "ttlJitterPct" | "graceMs" | 
  */
 export type LoadEnd = OriginItem | undefined | "failed" | "unused";
 
-/** Redeems a lease. */
+/** Builds the fill request that completes a lease. */
 export function fillRequest(
   { namespace, key }: ItemName,
   lease: number,

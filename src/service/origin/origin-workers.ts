@@ -45,7 +45,7 @@ export type TaskEnd =
    */
   | { readonly kind: "failed"; readonly error: CacheError; readonly isUnused?: boolean };
 
-/** A worker's report on itself. */
+/** A worker's self-reported status. */
 export type WorkerView = {
   readonly name: string;
   /** The namespaces that the worker can load, write, and write in batches. */
@@ -74,7 +74,7 @@ type Asked = {
   readonly done: (end: TaskEnd) => void;
 };
 
-/** A write that has not begun, since no worker could do it. */
+/** A write that waits for a capable worker. */
 type PendingRequest = {
   readonly namespace: string;
   readonly workerBy: Instant;
@@ -120,7 +120,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     });
   }
 
-  /** The workers that have described themselves. */
+  /** The workers that have reported their status. */
   views(): readonly View[] {
     return [...this.#workers].flatMap(({ view }) => (view === undefined ? [] : [view]));
   }
@@ -258,7 +258,7 @@ function mayHaveWritten(task: OriginTask): boolean {
   return task.kind === "relay" ? !task.isRead : task.kind === "write" || task.kind === "flush";
 }
 
-/** No worker got the task. */
+/** The outcome of a task that no worker received. */
 function refused(error: CacheError): TaskEnd {
   return { kind: "failed", error, isUnused: true };
 }

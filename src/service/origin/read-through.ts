@@ -82,7 +82,7 @@ export class ReadThrough {
     });
   }
 
-  /** Redeems the lease, if there is one. */
+  /** Completes the load lease, if there is one. */
   #fill(
     request: GetRequest,
     lease: number | undefined,

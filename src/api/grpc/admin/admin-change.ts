@@ -7,7 +7,7 @@ import type { cache } from "../../../gen/messages.js";
 import type { Changed, ChangeTerms } from "../../../service/admin/admin-service.js";
 import { type CallContext, type Reply, unary } from "../unary.js";
 
-/** The fields that identify a change, so that repetitions are recognized. */
+/** The fields that identify a change, so that retries are deduplicated. */
 export type ChangeFields = { readonly requestId: string; readonly basisIndex: number };
 
 /** Creates the handler for a mutation. `work` calls the service. */

@@ -259,7 +259,7 @@ function nodeName(text: string): NodeId {
   throw refusal(`invalid node name "${text}": use 1–64 characters of [a-z0-9-]`);
 }
 
-/** @throws {CacheError} when the node cannot get that state */
+/** @throws {CacheError} when the node cannot enter that state */
 export function nodeStateCommand(
   request: Pick<cache.v1.SetNodeStateRequest, "node" | "state" | "reason">,
   current: ControlState,

@@ -25,7 +25,7 @@ export function memoryHandlers(
     getMemory: unary<cache.v1.GetMemoryRequest, Response>(context, (request, deadline, reply) => {
       memory.ask({ namespace: request.name, prefix: request.prefix }, deadline, (response) => {
         if (response instanceof CacheError) reply.fail(response);
-        // The message has the fields of the report, only not read-only.
+        // The message has the same fields as the report, but they are mutable.
         else
           reply.ok({ ...response, asOf: asOfMessage(response.asOf, self) } as unknown as Response);
       });

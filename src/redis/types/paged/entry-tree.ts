@@ -22,7 +22,7 @@ export type Entry = {
   readonly value: Uint8Array;
 };
 
-/** An index in a tree. It is valid until the tree changes. */
+/** A position in a tree. It is valid until the tree changes. */
 export type Spot = {
   /** The number of preceding entries. */
   readonly index: number;
@@ -45,8 +45,8 @@ export interface EntryTree<S extends Spot = Spot> {
   insert(spot: S, key: Uint8Array, value: Uint8Array): void;
   /** Replaces the value of a found entry. */
   replace(spot: S, value: Uint8Array): void;
-  /** Removes this many entries from an index on. */
+  /** Removes this many entries starting at an index. */
   remove(index: number, count: number): void;
-  /** Up to `count` entries from an index on, in this order, or backwards from it. */
+  /** Up to `count` entries starting at an index, in this order, or backwards from it. */
   entries(index: number, count: number, isReverse?: boolean): Iterable<Entry>;
 }

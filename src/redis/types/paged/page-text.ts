@@ -10,7 +10,7 @@
 
 import { copyBytes, pooledBytes } from "../../../base/byte-pool.js";
 
-/** A row of a page above leaves. */
+/** A row of an internal page. */
 export type Row = { readonly page: number; readonly entries: number; readonly key: Uint8Array };
 
 /** Bytes of a row before its key's length. */
@@ -119,7 +119,8 @@ export const found = { before: 0 };
 
 /**
  * Pages have no offset table, so a search must walk them. Skipping is much cheaper than comparing:
- * it notes the offsets of a stretch, compares the key after it, and bisects the last stretch.
+ * it records the offsets of a block of entries, compares the key after it, and bisects the last
+ * block.
  */
 const stretch = 32;
 const offsets = new Int32Array(stretch + 1);
@@ -176,14 +177,14 @@ function compareRow(bytes: Uint8Array, at: number, key: Uint8Array): number {
   return compareAt(bytes, read.next, read.next + length, key);
 }
 
-/** Compares the key of the entry that begins here with another: below 0 = it is lower. */
+/** Compares the key of the entry that begins here with another: negative if it is lower. */
 export function compareEntry(bytes: Uint8Array, at: number, key: Uint8Array): number {
   const length = varintAt(bytes, at);
   varintAt(bytes, read.next);
   return compareAt(bytes, read.next, read.next + length, key);
 }
 
-/** Compares the bytes [start, end) with a key: below 0 = they are lower. */
+/** Compares the bytes [start, end) with a key: negative if they are lower. */
 function compareAt(bytes: Uint8Array, start: number, end: number, key: Uint8Array): number {
   const length = Math.min(end - start, key.length | 0);
   for (let i = 0; i < length; i++) {

@@ -32,21 +32,24 @@ const pageMax = 4000;
 /** A page below this size is merged with a neighbour if their total is within the next limit. */
 const smallPage = pageMax / 4;
 const joinedMax = (pageMax * 3) / 4;
-/** Rows of an internal page, however long their keys. With one, each split would add a level. */
+/**
+ * The minimum rows of an internal page, however long their keys. With one, each split would add a
+ * level.
+ */
 const rowsMin = 2;
 
 /** The tree metadata stored in the owning item. */
 export type TreeState = {
-  /** The number of its top page, if it has any entries. */
+  /** The root page number, unless the tree is empty. */
   root: number;
-  /** How many pages are above each leaf. */
+  /** The number of internal levels. */
   height: number;
   size: number;
 };
 
 /** A tree's interface to its collection. */
 export type TreeHost = {
-  /** A number that no page of the item has had. */
+  /** Allocates a page number that the item has never used. */
   newPage(): number;
   /** Called with the size of each entry before it is returned. */
   onRead(bytes: number): void;
@@ -305,7 +308,7 @@ export class PageTree implements EntryTree<PathSpot> {
     return spot.isFound && spot.page === page ? spot.index : undefined;
   }
 
-  /** Pages with these rows. */
+  /** Builds the internal pages for these rows. */
   #above(rows: readonly Row[]): Row[] {
     const gathered: Row[] = [];
     let [parts, bytes, entries, key]: [Uint8Array[], number, number, Uint8Array] = [
@@ -338,7 +341,7 @@ export class PageTree implements EntryTree<PathSpot> {
     throw new CacheError("INTERNAL", `page ${page} of a collection is missing`);
   }
 
-  /** Adds to the counts of the rows on the way. */
+  /** Adjusts the entry counts along the path to the root. */
   #count(parent: Parent | undefined, change: number): void {
     for (let row = parent; row !== undefined; row = row.parent) {
       this.#pages.edit(row.page, row.at + 4, 4, u32(row.entries + change));
@@ -378,7 +381,7 @@ export class PageTree implements EntryTree<PathSpot> {
     this.#addRow(above, { page, entries }, { page: added, entries: entriesBelow(other), key });
   }
 
-  /** Removes a page that had `gone` entries, and those above it that become empty. */
+  /** Removes a page that had `gone` entries, and its ancestors that become empty. */
   #drop({ page, parent }: Position, gone: number): void {
     this.#pages.remove(page);
     if (parent === undefined) return;
@@ -415,7 +418,7 @@ export class PageTree implements EntryTree<PathSpot> {
     this.#pages.edit(parent.page, first, 8, concatBytes([u32(right), u32(entries)]));
   }
 
-  /** Removes top pages that have only one row. */
+  /** Collapses root pages that have only one child. */
   #lower(): void {
     const { state } = this;
     while (state.size > 0 && state.height > 0) {

@@ -237,7 +237,7 @@ export class PagedScores extends PagedNames implements Scores {
   below(score: number, isOver: boolean): number {
     const key = scoreOrder(score, "");
     if (!isOver) return this.#order.seek(key).index;
-    // The next number in this order: no member has a key in between.
+    // The successor of the encoded score: no member's key lies in between.
     let at = key.length - 1;
     while (at > 0 && key[at] === 0xff) key[at--] = 0;
     key[at] = (key[at] ?? 0) + 1;

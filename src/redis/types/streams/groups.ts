@@ -7,7 +7,7 @@ import type { EntryTree } from "../paged/entry-tree.js";
 import { type Stream, treeOf } from "./stream.js";
 import { idBytes, idIn, lowestId, type StreamId } from "./stream-id.js";
 
-/** Names have one character for each byte. */
+/** Names are latin1 strings. */
 export type Group = {
   readonly name: string;
   lastId: StreamId;
@@ -25,7 +25,7 @@ export type Consumer = {
   pending: number;
 };
 
-/** An entry that was given to a consumer. */
+/** An entry that was delivered to a consumer but not acknowledged. */
 export type Pending = {
   readonly id: StreamId;
   consumer: string;

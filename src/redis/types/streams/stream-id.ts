@@ -80,7 +80,7 @@ export function boundOf(arg: Uint8Array | undefined, isStart: boolean): StreamId
   return isStart ? id + 1n : id - 1n;
 }
 
-/** A new entry's id: given, or with one part or both left to the stream. */
+/** The id argument of XADD: explicit, or partly or fully auto-generated. */
 export type NewId =
   | { readonly kind: "given"; readonly id: StreamId }
   | { readonly kind: "number"; readonly ms: bigint }
@@ -94,7 +94,7 @@ export function newIdOf(arg: Uint8Array | undefined): NewId {
   return { kind: "given", id: parsedId(arg) };
 }
 
-/** A count that may not be below 0. */
+/** Parses a non-negative count. */
 export function countOf(arg: Uint8Array | undefined, name: string): number {
   const count = integerOf(arg);
   if (count < 0) throw new CommandError(`ERR The ${name} argument must be >= 0.`);

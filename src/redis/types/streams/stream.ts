@@ -21,7 +21,7 @@ import {
 } from "./stream-id.js";
 import type { StreamTrees } from "./trees.js";
 
-/** The trees of a stream. The first one has its own facts and groups, so it is never empty. */
+/** The trees of a stream. The first one holds the metadata and groups, so it is never empty. */
 export const treeOf = { facts: 0, log: 1, pending: 2 } as const;
 
 export type StreamEntry = {
@@ -35,7 +35,7 @@ export type Trim = {
   readonly keeps: { readonly length: number } | { readonly from: StreamId };
   /** Whether trimming is approximate, so that entries are removed in blocks. */
   readonly isRough: boolean;
-  /** The most to remove; 0 means no limit. */
+  /** The maximum entries to remove; 0 means no limit. */
   readonly limit: number;
 };
 
@@ -48,7 +48,7 @@ export class Stream {
   readonly work: Work;
   readonly #log: EntryTree;
   lastId = lowestId;
-  /** The greatest id of an entry that was deleted from within. */
+  /** The highest id of an entry that was deleted, as opposed to trimmed. */
   maxDeletedId = lowestId;
   /** The number of entries ever added. */
   entriesAdded = 0;
@@ -68,7 +68,7 @@ export class Stream {
     this.entriesAdded = new Reader(value, 32).varint();
   }
 
-  /** Writes the facts into their tree. Call this after changes, before the trees are stored. */
+  /** Writes the metadata into its tree. Call this after changes, before the trees are stored. */
   finish(): void {
     const { lastId, maxDeletedId, entriesAdded } = this;
     if (!Number.isSafeInteger(entriesAdded)) {
@@ -130,7 +130,7 @@ export class Stream {
     return next;
   }
 
-  /** Up to `count` entries with ids from `from` to `to`, both included. */
+  /** Up to `count` entries with ids from `from` to `to`, inclusive. */
   range(from: StreamId, to: StreamId, count: number, isReverse = false): Iterable<StreamEntry> {
     const range = this.rangeOf(from, to, count, isReverse);
     this.work.spend(range.count, "use a smaller COUNT");
@@ -180,7 +180,8 @@ export class Stream {
   }
 
   /**
-   * Whether an entry above an id was deleted from within, so that counts of entries are unknown.
+   * Whether an entry above an id was deleted rather than trimmed, so that counts of entries are
+   * unknown.
    */
   hasGapFrom(id: StreamId): boolean {
     return this.length > 0 && this.maxDeletedId !== lowestId && id <= this.maxDeletedId;

@@ -62,7 +62,7 @@ class WholeTree implements EntryTree {
     this.#entries.splice(index, count);
   }
 
-  /** Up to `count` entries from an index on, in this order, or backwards from it. */
+  /** Up to `count` entries starting at an index, in this order, or backwards from it. */
   *entries(index: number, count: number, isReverse = false): Iterable<Entry> {
     for (let i = 0; i < count; i++) {
       const entry = this.#entries[isReverse ? index - i : index + i];
