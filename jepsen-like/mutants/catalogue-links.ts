@@ -14,7 +14,7 @@ import type { Mutant } from "./mutant.js";
 type Row = readonly [at: string, change: Change, scenario: string, rule: string];
 
 const rows: Readonly<Record<string, Row>> = {
-  "link-echoes": ["link-no-echo", dropped, "link-delivers", "what a link applied is not sent on"],
+  "link-echoes": ["link-no-echo", dropped, "link-delivers", "linked changes are not forwarded"],
   "link-sends-fills": ["link-fills-stay", dropped, "link-delivers", "fills are not sent"],
   "link-omits-writes": ["link-sends-writes", alwaysTrue, "link-delivers", "`writes` sends sets"],
   "link-omits-absent-keys": [
@@ -31,12 +31,12 @@ const rows: Readonly<Record<string, Row>> = {
     "link-in-flight",
     "a name that arrives during its own delivery is sent again",
   ],
-  "link-drops-failed": ["link-retries", dropped, "link-partition", "a failed request is repeated"],
+  "link-drops-failed": ["link-retries", dropped, "link-partition", "a failed request is retried"],
   "link-drops-rejected": [
     "link-keeps-rejected",
     dropped,
     "link-rejected",
-    "a rejected request is repeated",
+    "a rejected request is retried",
   ],
   "link-confirms-rejected": [
     "link-rejected-is-missing",
@@ -48,7 +48,7 @@ const rows: Readonly<Record<string, Row>> = {
     "link-spared-is-missing",
     dropped,
     "link-gap-during-wait",
-    "a sparing gap completes no receipt",
+    "a gap that spares items completes no receipt",
   ],
   "link-confirms-early": [
     "link-confirms-after-receipt",
@@ -72,7 +72,7 @@ const rows: Readonly<Record<string, Row>> = {
     "link-overflow-is-whole",
     dropped,
     "link-partition",
-    "a full set becomes the whole namespace",
+    "a backlog overflow invalidates the whole namespace",
   ],
   "link-ignores-replay": [
     "link-waits-for-replay",

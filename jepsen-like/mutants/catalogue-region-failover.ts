@@ -7,18 +7,18 @@ type Row = readonly [name: string, at: string, change: Change, rule: string];
 
 const byScenario: Readonly<Record<string, readonly Row[]>> = {
   "client-repeats-changes": [
-    ["client-reads-at-once", "failover-repeats-first", dropped, "a client repeats before it reads"],
+    ["client-reads-at-once", "failover-repeats-first", dropped, "a client replays before it reads"],
     [
       "client-overtakes-repetition",
       "failover-awaits-repetition",
       dropped,
-      "calls wait for repetitions in flight",
+      "calls wait for replayed invalidations in flight",
     ],
     [
       "client-repeats-once",
       "failover-retries-repetition",
       alwaysTrue,
-      "a failed repetition is retried",
+      "a failed replay is retried",
     ],
     [
       "client-confirms-sets",
@@ -46,13 +46,13 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
       "client-returns-at-once",
       "failback-when-stable",
       valued("this.#servingSince"),
-      "a client returns only to a stable cluster",
+      "a client fails back only to a stable cluster",
     ],
     [
       "client-skips-barrier",
       "failback-after-barrier",
       alwaysTrue,
-      "a client returns only behind a barrier",
+      "a client fails back only after a barrier",
     ],
   ],
   "client-trusts-lag": [
